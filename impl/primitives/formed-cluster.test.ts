@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { split } from '../../harness/model/rng.ts';
-import { everybodyOf, FormedPeers, FormedTable, FormedTurns } from './formed-cluster.ts';
+import { everybodyOf, FormedPeers, FormedTurns } from './formed-cluster.ts';
+import { FormedTable } from './formed-table.ts';
 import { aliveClaims, numbersOf } from './member-table.ts';
 import { DEAD, SUSPECT, type Update } from './membership-order.ts';
 

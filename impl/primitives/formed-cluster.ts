@@ -1,12 +1,11 @@
 /**
- * What a member keeps about the others where all knew each other before it started: the list that all members share, and what has changed
+ * Whom a member contacts where all knew each other before it started: the list that all members share, and what has changed
  * since. So the memory for a large cluster grows with what happens in it, and not with the square of its size.
  */
 import type { PeerPool } from '../member/peers.ts';
 import type { Random } from '../protocol.ts';
 import { entryOf } from './entries.ts';
-import { orderOf, type Table } from './member-table.ts';
-import { ALIVE, DEAD, type Update } from './membership-order.ts';
+import type { Update } from './membership-order.ts';
 import type { Turns } from './rotation.ts';
 
 type Numbers = ReadonlyMap<string, number>;
@@ -18,11 +17,7 @@ export interface Everybody {
   readonly names: readonly string[];
   /** By number: the claim that the member lives, in its first life. */
   readonly claims: readonly Update[];
-  /** Whole states that members sent, by what changed in them: most members have the same one. */
-  readonly lists: Map<string, readonly Update[]>;
 }
-
-const MOST_LISTS = 200;
 
 const known = new WeakMap<Numbers, Everybody>();
 
@@ -33,78 +28,8 @@ export function everybodyOf(
 ): Everybody {
   return entryOf(known, numbers, () => {
     const names = [...numbers.keys()];
-    return { numbers, names, claims: names.map((name) => alive(name, 1, 0)), lists: new Map() };
+    return { numbers, names, claims: names.map((name) => alive(name, 1, 0)) };
   });
-}
-
-/** For each list that came from a `FormedTable`: what it says beyond the start. */
-const news = new WeakMap<readonly Update[], readonly Update[]>();
-
-/** The beliefs about all other members. */
-export class FormedTable implements Table<Update> {
-  readonly #all: Everybody;
-  readonly #own: number;
-  readonly #changed = new Map<number, Update>();
-
-  constructor(all: Everybody, self: string) {
-    this.#all = all;
-    this.#own = all.numbers.get(self) ?? -1;
-  }
-
-  get(name: string): Update | undefined {
-    const number = this.#all.numbers.get(name);
-    if (number === undefined || number === this.#own) return undefined;
-    return this.#changed.get(number) ?? this.#all.claims[number];
-  }
-
-  set(name: string, value: Update): void {
-    this.#changed.set(this.#all.numbers.get(name) as number, value);
-  }
-
-  byName(_: string, own: Update): readonly Update[] {
-    const list = this.#list(own);
-    return orderOf(this.#all.numbers).map((number) => list[number] as Update);
-  }
-
-  #list(own: Update): Update[] {
-    const list = this.#all.claims.slice();
-    for (const [number, claim] of this.#changed) list[number] = claim;
-    list[this.#own] = own;
-    return list;
-  }
-
-  listWith(own: Update): readonly Update[] {
-    const { numbers, claims, lists } = this.#all;
-    const numberOf = ([name]: Update): number => numbers.get(name) ?? -1;
-    // In the order of the list, so that a receiver takes in both in the same order.
-    const changed = [...this.#changed.values(), own]
-      .filter((claim) => claim !== claims[numberOf(claim)])
-      .sort((a, b) => numberOf(a) - numberOf(b));
-    const key = changed.map((claim) => claim.join('/')).join();
-    if (lists.size >= MOST_LISTS) lists.clear();
-    return entryOf(lists, key, () => {
-      const list = this.#list(own);
-      news.set(list, changed);
-      return list;
-    });
-  }
-
-  unknownOf(list: readonly Update[]): readonly Update[] {
-    const { numbers, claims } = this.#all;
-    // What was known at the start is news to nobody.
-    return (news.get(list) ?? list).filter((claim) => {
-      const number = numbers.get(claim[0]) ?? -1;
-      return claim !== claims[number] && claim !== this.#changed.get(number);
-    });
-  }
-
-  showsAs(own: Update): string {
-    const texts: string[] = [];
-    for (const [name, life, , status] of [...this.#changed.values(), own]) {
-      if (life !== 1 || status !== ALIVE) texts.push(`${name}/${life}/${Math.min(status, DEAD)}`);
-    }
-    return texts.sort().join();
-  }
 }
 
 /** Peers to draw from. At the start these are all other members. */

@@ -6,7 +6,8 @@
 import { type PeerPool, PeerSet } from '../member/peers.ts';
 import type { Context, Data } from '../protocol.ts';
 import { entryOf } from './entries.ts';
-import { everybodyOf, FormedPeers, FormedTable, FormedTurns } from './formed-cluster.ts';
+import { everybodyOf, FormedPeers, FormedTurns } from './formed-cluster.ts';
+import { FormedTable } from './formed-table.ts';
 import { aliveClaims, lifeTexts, MemberTable, numbersOf, type Table } from './member-table.ts';
 import { MAX_NUMBER, sumOfRecords } from './membership-claims.ts';
 import { ALIVE, DEAD, isUp, LEFT, STATUS_NAMES, SUSPECT, type Update } from './membership-order.ts';
@@ -38,7 +39,7 @@ export interface Beliefs {
   /** Beliefs that changed in this step; they are persisted at its end. */
   readonly changed: Set<string>;
   incarnationChanged: boolean;
-  /** The whole state for a sync; undefined when something changed since it was last made, and in a cluster that had formed. */
+  /** The whole state for a sync; undefined when something changed since it was last made. */
   whole: readonly Update[] | undefined;
   /** The view last shown, and the whole state that it shows. */
   shown: { readonly whole: readonly Update[]; readonly view: MembershipView } | undefined;
@@ -192,11 +193,8 @@ export function updatesToRide(state: Beliefs, first: Update | undefined, ride: R
 
 /** Returns the whole state, self included, as one list that is never changed. */
 export function wholeState(state: Beliefs): readonly Update[] {
-  if (state.whole !== undefined) return state.whole;
-  const whole = state.beliefs.listWith(ownUpdate(state));
-  // Thousands of members would keep thousands of long lists, and there they are made quickly.
-  if (state.beliefs.showsAs === undefined) state.whole = whole;
-  return whole;
+  state.whole ??= state.beliefs.listWith(ownUpdate(state));
+  return state.whole;
 }
 
 /**

@@ -5,25 +5,41 @@
 
 interface Waiting<T> {
   readonly subject: string;
-  readonly update: T;
-  readonly bytes: number;
+  update: T;
+  bytes: number;
   /** How often it was taken. */
   sent: number;
+  before: Waiting<T> | undefined;
+  next: Waiting<T> | undefined;
 }
 
+/** After a partition an update about each member waits, so no step passes more of them than it takes. */
 export class PiggybackQueue<T> {
-  /** In the order in which they go: by times sent, then by the time at which they got there. */
-  readonly #waiting: Waiting<T>[] = [];
+  /** They are linked in the order in which they go: by times sent, then by the time at which they got there. */
+  #first: Waiting<T> | undefined;
+  /** By times sent: the last one that was sent so often. */
+  readonly #last: (Waiting<T> | undefined)[] = [undefined];
+  readonly #bySubject = new Map<string, Waiting<T>>();
+  #size = 0;
 
   get size(): number {
-    return this.#waiting.length;
+    return this.#size;
   }
 
   /** Replaces the waiting update about this subject; the new one starts at zero. `bytes`: its encoded size. */
   put(subject: string, update: T, bytes: number): void {
-    const before = this.#waiting.findIndex((waiting) => waiting.subject === subject);
-    if (before >= 0) this.#waiting.splice(before, 1);
-    this.#place([{ subject, update, bytes, sent: 0 }]);
+    let waiting = this.#bySubject.get(subject);
+    if (waiting === undefined) {
+      waiting = { subject, update, bytes, sent: 0, before: undefined, next: undefined };
+      this.#bySubject.set(subject, waiting);
+      this.#size++;
+    } else {
+      this.#unlink(waiting);
+      waiting.update = update;
+      waiting.bytes = bytes;
+      waiting.sent = 0;
+    }
+    this.#link(waiting);
   }
 
   /**
@@ -31,49 +47,48 @@ export class PiggybackQueue<T> {
    * sent `limit` times is dropped.
    */
   take(entries: number, bytes: number, limit: number): T[] {
-    const all = this.#waiting;
-    let count = 0;
+    const updates: T[] = [];
+    let taken = this.#first;
     let left = bytes;
-    while (count < all.length && count < entries) {
-      const next = (all[count] as Waiting<T>).bytes;
-      if (next > left) break;
-      left -= next;
-      count++;
+    // All of them leave the list before any comes back: it must stand behind those that were not taken.
+    for (let next = taken; next !== undefined && updates.length < entries && next.bytes <= left; next = next.next) {
+      left -= next.bytes;
+      updates.push(next.update);
+      this.#unlink(next);
     }
-    if (count < all.length) {
-      const taken = all.splice(0, count);
-      let group: Waiting<T>[] = [];
-      for (const waiting of taken) {
-        if (++waiting.sent >= limit) continue;
-        if (group[0] !== undefined && group[0].sent !== waiting.sent) {
-          this.#place(group);
-          group = [];
-        }
-        group.push(waiting);
+    for (let count = updates.length; count > 0; count--) {
+      const waiting = taken as Waiting<T>;
+      taken = waiting.next;
+      if (++waiting.sent < limit) this.#link(waiting);
+      else {
+        this.#bySubject.delete(waiting.subject);
+        this.#size--;
       }
-      this.#place(group);
-      return taken.map(updateOf);
     }
-    // Most of the time all of them go. Then those that stay keep their order.
-    const updates = all.map(updateOf);
-    let kept = 0;
-    for (const waiting of all) if (++waiting.sent < limit) all[kept++] = waiting;
-    if (kept < count) all.length = kept;
     return updates;
   }
 
-  /** Places updates that were sent equally often. Passes from the end those that were sent more often: of many new ones, none. */
-  #place(group: readonly Waiting<T>[]): void {
-    const all = this.#waiting;
-    let at = all.length;
-    for (const waiting of group) all.push(waiting);
-    const sent = group[0]?.sent ?? 0;
-    for (; at > 0 && (all[at - 1] as Waiting<T>).sent > sent; at--)
-      all[at - 1 + group.length] = all[at - 1] as Waiting<T>;
-    for (const waiting of group) all[at++] = waiting;
+  /** Leaves its own links as they are. */
+  #unlink(waiting: Waiting<T>): void {
+    const { before, next, sent } = waiting;
+    if (before === undefined) this.#first = next;
+    else before.next = next;
+    if (next !== undefined) next.before = before;
+    if (this.#last[sent] === waiting) this.#last[sent] = before?.sent === sent ? before : undefined;
   }
-}
 
-function updateOf<T>({ update }: Waiting<T>): T {
-  return update;
+  /** Places it behind all that were sent as often or less often. */
+  #link(waiting: Waiting<T>): void {
+    const last = this.#last;
+    if (waiting.sent === last.length) last.push(undefined);
+    let before: Waiting<T> | undefined;
+    for (let sent = waiting.sent; before === undefined && sent >= 0; sent--) before = last[sent];
+    const next = before === undefined ? this.#first : before.next;
+    waiting.before = before;
+    waiting.next = next;
+    if (before === undefined) this.#first = waiting;
+    else before.next = waiting;
+    if (next !== undefined) next.before = waiting;
+    last[waiting.sent] = waiting;
+  }
 }

@@ -2,6 +2,7 @@
  * Plain data as MessagePack: computes its exact length without encoding it, and checks, before anything is allocated,
  * that bytes are one well-formed piece of plain data.
  */
+import { outlineOf } from './unmade-list.ts';
 
 /** Largest depth of nested containers: deeper data is neither sent nor accepted. */
 export const MAX_DEPTH = 64;
@@ -107,6 +108,8 @@ export class LastLists {
 
   /** `depth`: that of the items. */
   bytes(list: readonly unknown[], depth: number): number {
+    const outline = outlineOf(list);
+    if (outline !== undefined) return containerBytes(outline.length) + outline.itemBytes;
     const digits = 32 - Math.clz32(list.length);
     while (this.#lists.length <= digits) this.#lists.push(new LastList());
     return (this.#lists[digits] as LastList).bytes(list, depth);
