@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { tellDeaths } from './death-story.ts';
 import { BeliefPicture } from './pictures/belief.ts';
 import { factsOf, syntheticRun } from './synthetic-run.testkit.ts';
 
@@ -11,7 +10,7 @@ function told(isTold: (line: Line) => boolean) {
   const beliefs = facts.beliefs.get('swim');
   if (beliefs === undefined) throw new Error('no beliefs');
   const picture = new BeliefPicture(beliefs, facts.timeline);
-  return { ...tellDeaths(picture, beliefs.merges()), picture };
+  return { ...picture.told, picture };
 }
 
 test('both sides of a split, the merge after it, and a real death', () => {

@@ -2,12 +2,22 @@
 import type { Merge } from '../harness/facts/beliefs.ts';
 import { nameList } from '../harness/model/names.ts';
 import { faultName, plural, seconds } from '../harness/model/wording.ts';
-import type { BeliefPicture, DeathBelief } from './pictures/belief.ts';
 
 /** Declarations closer together than this belong to one episode, ns. */
 const EPISODE_GAP = 3e9;
 const MOST_EPISODES = 6;
 const MOST_SENTENCES = 4;
+
+/** A member was believed dead, either wrongly (it ran) or rightly (it had crashed); ns. */
+export interface DeathBelief {
+  readonly observer: string;
+  readonly subject: string;
+  readonly from: number;
+  /** Infinity: held until the end. */
+  readonly until: number;
+  /** The subject ran when it was declared dead. */
+  readonly running: boolean;
+}
 
 export interface DeathSummary {
   readonly sentences: readonly string[];
@@ -16,16 +26,21 @@ export interface DeathSummary {
   readonly unmended: number;
 }
 
-export function tellDeaths(beliefs: BeliefPicture, merges: readonly Merge[]): DeathSummary {
-  const falseDeaths = beliefs.deaths.filter((death) => death.running).sort((a, b) => a.from - b.from);
+/** `names`: all members, in the order in which they are named. */
+export function tellDeaths(
+  names: readonly string[],
+  deaths: readonly DeathBelief[],
+  merges: readonly Merge[],
+): DeathSummary {
+  const falseDeaths = deaths.filter((death) => death.running).sort((a, b) => a.from - b.from);
   const unmended = falseDeaths.filter((death) => death.until === Number.POSITIVE_INFINITY).length;
   const episodes = episodesOf(falseDeaths);
   const sentences: string[] = [];
-  for (const episode of episodes.slice(0, MOST_EPISODES)) sentences.push(...tellEpisode(episode, beliefs, merges));
+  for (const episode of episodes.slice(0, MOST_EPISODES)) sentences.push(...tellEpisode(episode, names, merges));
   if (episodes.length > MOST_EPISODES)
     sentences.push(`${plural(episodes.length - MOST_EPISODES, 'more such episode')} not shown.`);
   if (falseDeaths.length === 0) sentences.push('No running member was declared dead by another.');
-  const real = beliefs.deaths.filter((death) => !death.running);
+  const real = deaths.filter((death) => !death.running);
   for (const subject of new Set(real.map((death) => death.subject))) {
     const of = real.filter((death) => death.subject === subject);
     const first = of.reduce((a, b) => Math.min(a, b.from), Number.POSITIVE_INFINITY);
@@ -50,8 +65,8 @@ function episodesOf(deaths: readonly DeathBelief[]): DeathBelief[][] {
   return episodes;
 }
 
-function tellEpisode(episode: readonly DeathBelief[], beliefs: BeliefPicture, merges: readonly Merge[]): string[] {
-  const order = new Map(beliefs.names.map((name, index) => [name, index]));
+function tellEpisode(episode: readonly DeathBelief[], names: readonly string[], merges: readonly Merge[]): string[] {
+  const order = new Map(names.map((name, index) => [name, index]));
   const place = (name: string): number => order.get(name) ?? 0;
   const byObserver = new Map<string, Set<string>>();
   for (const death of episode) {
@@ -80,7 +95,8 @@ function tellEpisode(episode: readonly DeathBelief[], beliefs: BeliefPicture, me
     );
   } else {
     for (const side of list) {
-      const times = episode.filter((death) => side.observers.includes(death.observer)).map((death) => death.from);
+      const own = new Set(side.observers);
+      const times = episode.filter((death) => own.has(death.observer)).map((death) => death.from);
       const observers = nameList(side.observers.sort((a, b) => place(a) - place(b)));
       const from = times.reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
       const until = times.reduce((a, b) => Math.max(a, b), 0);

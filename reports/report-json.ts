@@ -1,5 +1,4 @@
 /** Writes `report.json`: the verdict, a summary of the plan, and the charts as vega-lite specs with their data. */
-import { tellDeaths } from './death-story.ts';
 import type { Gallery } from './gallery.ts';
 import { describeFault, type RunStory } from './run-story.ts';
 import { errorsOf } from './sections/course.ts';
@@ -39,10 +38,7 @@ export function reportJson(story: RunStory, gallery: Gallery): string {
       operations: story.facts.operations.kinds,
       errors: errorsOf(story.facts.operations),
     },
-    membership: [...story.beliefs].map(([channel, beliefs]) => {
-      const merges = story.facts.beliefs.get(channel)?.merges() ?? [];
-      return { channel, ...tellDeaths(beliefs, merges) };
-    }),
+    membership: [...story.beliefs].map(([channel, { told }]) => ({ channel, ...told })),
     coverage: story.coverage.map(({ channel, kind, items, started }) => ({
       channel,
       kind,

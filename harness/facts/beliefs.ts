@@ -27,10 +27,28 @@ export interface BeliefLog {
   readonly stay: number;
   /** The last belief of an earlier boot of the same life. */
   readonly before: Belief | undefined;
-  readonly beliefs: Belief[];
+  beliefs: readonly Belief[];
   /** What the boot read back from its records, if it restarted with state. */
   recalled: Belief | undefined;
+  /** The log of the same pair in an earlier stay. */
+  readonly earlier?: BeliefLog | undefined;
 }
+
+/** A list that grows by `push` takes room for 17 items. A large cluster has a million logs, and most have three. */
+const FEW = 8;
+
+function withBelief(beliefs: readonly Belief[], belief: Belief): readonly Belief[] {
+  if (beliefs.length >= FEW) {
+    (beliefs as Belief[]).push(belief);
+    return beliefs;
+  }
+  const longer = new Array<Belief>(beliefs.length + 1);
+  for (let at = 0; at < beliefs.length; at++) longer[at] = beliefs[at] as Belief;
+  longer[beliefs.length] = belief;
+  return longer;
+}
+
+const NO_BELIEFS: readonly Belief[] = [];
 
 /** A period in which an observer believed a member suspect, dead or gone. */
 export interface Accusation {
@@ -82,8 +100,10 @@ export interface Merge {
 export class Beliefs {
   /** In the order in which they began. */
   readonly logs: BeliefLog[] = [];
-  /** observer -> subject -> its logs, in order of the observer's stays. */
-  readonly #byPair = new Map<string, Map<string, BeliefLog[]>>();
+  /** observer -> subject -> its last log. */
+  readonly #byPair = new Map<string, Map<string, BeliefLog>>();
+  /** What an observer believes of each other member at the start of a stay, where the cluster had formed. */
+  readonly #atStart = new Map<Stay, readonly Belief[]>();
   readonly #timeline: Timeline;
   /** The cluster had formed before the run. So a member in its first life knows all others in theirs, which is in no line. */
   readonly haveFormed: boolean;
@@ -110,21 +130,20 @@ export class Beliefs {
     // A status that names no life is about the subject's current life.
     const life = line.subjectLife || (this.#timeline.stays.get(line.subject)?.at(-1)?.life ?? 1);
     if (line.kind === 'recall') log.recalled = { time, life, status, incarnation };
-    else log.beliefs.push({ time, life, status, incarnation, by: line.by });
+    else log.beliefs = withBelief(log.beliefs, { time, life, status, incarnation, by: line.by });
   }
 
   #logFor(observer: string, subject: string, isRecalled: boolean): BeliefLog {
     const stays = this.#timeline.stays.get(observer) ?? [];
     const stay = stays.length - 1;
     const row = entryOf(this.#byPair, observer, () => new Map());
-    const logs = entryOf(row, subject, () => []);
-    const previous = logs.at(-1);
+    const previous = row.get(subject);
     if (previous?.stay === stay) return previous;
     const isSameLife = previous !== undefined && stays[previous.stay]?.life === stays[stay]?.life;
     const before = isSameLife ? (previous.beliefs.at(-1) ?? previous.before) : undefined;
-    const beliefs = isSameLife || isRecalled ? [] : this.#knownAtStart(observer, subject, stay);
-    const log: BeliefLog = { observer, subject, stay, before, beliefs, recalled: undefined };
-    logs.push(log);
+    const beliefs = isSameLife || isRecalled ? NO_BELIEFS : this.#knownAtStart(observer, subject, stay);
+    const log: BeliefLog = { observer, subject, stay, before, beliefs, recalled: undefined, earlier: previous };
+    row.set(subject, log);
     this.logs.push(log);
     return log;
   }
@@ -134,15 +153,16 @@ export class Beliefs {
     return this.#byPair.get(observer)?.keys() ?? [];
   }
 
-  #knownAtStart(observer: string, subject: string, stay: number): Belief[] {
+  #knownAtStart(observer: string, subject: string, stay: number): readonly Belief[] {
     const own = this.haveFormed && observer !== subject ? this.#timeline.stays.get(observer)?.[stay] : undefined;
-    return own?.life === 1 ? [{ time: own.from, life: 1, status: 'alive', incarnation: 0 }] : [];
+    if (own?.life !== 1) return NO_BELIEFS;
+    return entryOf(this.#atStart, own, () => [{ time: own.from, life: 1, status: 'alive', incarnation: 0 }]);
   }
 
   /** Returns what `observer` believed about `subject` in its stay with that index; undefined if it knew and said nothing. */
   of(observer: string, subject: string, stay: number): BeliefLog | undefined {
-    const logs = this.#byPair.get(observer)?.get(subject);
-    const log = logs?.find((one) => one.stay === stay);
+    let log = this.#byPair.get(observer)?.get(subject);
+    while (log !== undefined && log.stay !== stay) log = log.earlier;
     if (log !== undefined || !this.haveFormed) return log;
     const beliefs = this.#knownAtStart(observer, subject, stay);
     return beliefs.length === 0

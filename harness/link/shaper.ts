@@ -47,6 +47,11 @@ export function newLink(from: string, to: string, index = 0): Link {
   return { from, to, index, version: -1, cuts: NO_CUTS, rules: NO_RULES };
 }
 
+/** Tells whether the fate of the link's next message depends on earlier ones. */
+export function hasNote({ rules }: Link): boolean {
+  return rules.some(({ note }) => note !== 0);
+}
+
 const NOTHING_HELD: readonly { readonly fault: PlannedFault; readonly tally: Tally }[] = [];
 
 export class LinkShaper {

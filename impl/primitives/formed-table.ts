@@ -32,7 +32,7 @@ class Whole implements ListOutline<Update> {
   }
 
   items(): Update[] {
-    return this.pages.flatMap((page) => page);
+    return this.pages.flat();
   }
 }
 

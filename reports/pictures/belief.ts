@@ -1,7 +1,8 @@
 /** Collects what members of one membership channel believed of each other over time, for charts and sentences. */
-import { type Beliefs, endOf } from '../../harness/facts/beliefs.ts';
+import { type Belief, type Beliefs, endOf } from '../../harness/facts/beliefs.ts';
 import { isRunning, type Timeline } from '../../harness/facts/timeline.ts';
 import type { MemberStatus } from '../../impl/protocol.ts';
+import { type DeathBelief, type DeathSummary, tellDeaths } from '../death-story.ts';
 import { TimeGrid } from './time-grid.ts';
 
 export const STATUSES: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left'];
@@ -14,12 +15,6 @@ export interface BeliefSegment {
   readonly from: number;
   /** Infinity: held until the end. */
   readonly until: number;
-}
-
-/** A member was believed dead, either wrongly (it ran) or rightly (it had crashed). */
-export interface DeathBelief extends BeliefSegment {
-  /** The subject ran when it was declared dead. */
-  readonly running: boolean;
 }
 
 /** How many pairs of observer and subject held a belief at a time. */
@@ -42,48 +37,47 @@ export class BeliefPicture {
   readonly segments: readonly BeliefSegment[];
   readonly segmentsNotDrawn: number;
   readonly deaths: readonly DeathBelief[];
+  readonly told: DeathSummary;
   readonly counts: readonly BeliefCount[];
 
   constructor(beliefs: Beliefs, timeline: Timeline) {
     this.names = [...timeline.stays.keys()];
-    const segments = segmentsOf(beliefs, timeline);
-    this.segments = this.names.length > STRIP_MEMBERS ? [] : segments.slice(0, MOST_SEGMENTS);
-    this.segmentsNotDrawn = this.names.length > STRIP_MEMBERS ? 0 : Math.max(0, segments.length - MOST_SEGMENTS);
+    const segments: BeliefSegment[] = [];
+    if (this.names.length <= STRIP_MEMBERS) forEachSegment(beliefs, timeline, (segment) => segments.push(segment));
+    this.segments = segments.slice(0, MOST_SEGMENTS);
+    this.segmentsNotDrawn = segments.length - this.segments.length;
     this.deaths = beliefs.accusations().flatMap(({ log: { observer, subject, stay }, dead, end }) => {
       const own = timeline.stays.get(observer)?.[stay];
       if (dead === undefined || own === undefined) return [];
       const running = isRunning(timeline, subject, dead.life, dead.time);
       const until = end?.time ?? Math.max(dead.time, endOf(own));
-      return [{ observer, subject, status: 'dead', from: dead.time, until, running } as const];
+      return [{ observer, subject, from: dead.time, until, running }];
     });
+    this.told = tellDeaths(this.names, this.deaths, beliefs.merges());
     // Who is alive for whom is in no line of a cluster that had formed, and would be the square of its members.
-    const counts = countsOf(segments, timeline);
+    const counts = countsOf(beliefs, timeline);
     this.counts = beliefs.haveFormed ? counts.filter(({ status }) => status !== 'alive') : counts;
   }
 }
 
-/** Returns every belief of every boot: from when it was reported, or loaded after a restart, until the next one or the boot's end. */
-function segmentsOf(beliefs: Beliefs, timeline: Timeline): BeliefSegment[] {
-  const segments: BeliefSegment[] = [];
+/** Visits every belief of every boot: from when it was reported, or loaded after a restart, until the next one or the boot's end. */
+function forEachSegment(beliefs: Beliefs, timeline: Timeline, visit: (segment: BeliefSegment) => void): void {
   for (const { observer, subject, stay, recalled, beliefs: said } of beliefs.logs) {
     const own = timeline.stays.get(observer)?.[stay];
     if (observer === subject || own === undefined) continue;
-    const all = recalled === undefined ? said : [recalled, ...said];
-    let open: { status: MemberStatus; from: number } | undefined;
-    const close = (until: number): void => {
-      if (open !== undefined) segments.push({ observer, subject, ...open, until: Math.max(open.from, until) });
-    };
-    for (const { status, time } of all) {
-      if (open?.status === status) continue;
-      close(time);
-      open = { status, from: time };
+    const close = ({ status, time: from }: Belief, until: number): void =>
+      visit({ observer, subject, status, from, until: Math.max(from, until) });
+    let open = recalled;
+    for (const belief of said) {
+      if (open?.status === belief.status) continue;
+      if (open !== undefined) close(open, belief.time);
+      open = belief;
     }
-    close(endOf(own));
+    if (open !== undefined) close(open, endOf(own));
   }
-  return segments;
 }
 
-function countsOf(segments: readonly BeliefSegment[], timeline: Timeline): BeliefCount[] {
+function countsOf(beliefs: Beliefs, timeline: Timeline): BeliefCount[] {
   const grid = new TimeGrid(timeline.lastTime, STEPS, 100);
   const step = (time: number): number => Math.min(grid.bins, Math.max(0, Math.ceil(time / grid.width)));
   // For each step, how many more pairs there are than at the step before, by status, for running and for stopped subjects.
@@ -96,14 +90,14 @@ function countsOf(segments: readonly BeliefSegment[], timeline: Timeline): Belie
     at[step(from)] = (at[step(from)] ?? 0) + by;
     at[step(until)] = (at[step(until)] ?? 0) - by;
   };
-  for (const { subject, status, from, until } of segments) {
+  forEachSegment(beliefs, timeline, ({ subject, status, from, until }) => {
     count(false, status, from, until, 1);
     for (const stay of timeline.stays.get(subject) ?? []) {
       const [start, end] = [Math.max(from, stay.from), Math.min(until, endOf(stay))];
       count(true, status, start, end, 1);
       count(false, status, start, end, -1);
     }
-  }
+  });
   const counts: BeliefCount[] = [];
   for (const { running, status, at } of changes.flat()) {
     let pairs = 0;

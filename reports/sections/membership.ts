@@ -2,7 +2,6 @@
 
 import { plural } from '../../harness/model/wording.ts';
 import { beliefCounts, beliefStrips } from '../charts/belief-chart.ts';
-import { tellDeaths } from '../death-story.ts';
 import type { Gallery } from '../gallery.ts';
 import { INK } from '../palette.ts';
 import { type BeliefPicture, STRIP_MEMBERS } from '../pictures/belief.ts';
@@ -16,7 +15,7 @@ export function membership(story: RunStory, gallery: Gallery): Markup | undefine
 }
 
 function one(story: RunStory, gallery: Gallery, channel: string, beliefs: BeliefPicture, index: number): Markup {
-  const told = tellDeaths(beliefs, story.facts.beliefs.get(channel)?.merges() ?? []);
+  const { told } = beliefs;
   const legend = [
     { colour: INK.alive, text: 'alive' },
     { colour: INK.suspect, text: 'suspect' },

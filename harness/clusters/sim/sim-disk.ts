@@ -3,6 +3,7 @@
  * Messages of such steps are lost, because later they would all be sent at once.
  */
 import type { Records } from '../../../impl/member/member.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { Effects } from '../../model/effects.ts';
 import { durableCopy } from './durable.ts';
@@ -10,13 +11,23 @@ import type { HostCounts } from './host-counts.ts';
 
 type Action = () => void;
 
+/** A channel's records. The first ones are copies, which are made quickly. All later ones are JSON, which takes a quarter of the memory. */
+interface Stored {
+  readonly copies: Data[];
+  readonly texts: string[];
+}
+
+const MOST_COPIES = 100;
+
+const noRecords = (): Stored => ({ copies: [], texts: [] });
+
 const NOTHING: readonly Action[] = [];
 
 export class SimDisk {
   readonly #counts: HostCounts;
   readonly #effects: Effects;
   /** Stored records of the current life, by channel; they are copies, so no other code can change them. */
-  #records = new Map<string, Data[]>();
+  #records = new Map<string, Stored>();
   /** Ids of the faults that fill the disk. */
   #fullBy: readonly string[] = [];
   #isFull = false;
@@ -57,22 +68,25 @@ export class SimDisk {
   }
 
   persist(channel: string, record: Data): void {
-    const written = durableCopy(record);
     if (this.isFull) {
       for (const fault of this.#fullBy) this.#effects.count(fault, true);
-      this.#unstored.push({ channel, written });
-    } else this.#store(channel, written);
+      this.#unstored.push({ channel, written: durableCopy(record) });
+    } else this.#store(channel, record);
   }
 
-  #store(channel: string, written: Data): void {
-    const list = this.#records.get(channel);
-    if (list === undefined) this.#records.set(channel, [written]);
-    else list.push(written);
+  #store(channel: string, record: Data): void {
+    const { copies, texts } = entryOf(this.#records, channel, noRecords);
+    if (copies.length < MOST_COPIES) copies.push(durableCopy(record));
+    else texts.push(JSON.stringify(record));
   }
 
   read(): Records {
     // Copies again, because a boot may change the records that it has read.
-    return new Map([...this.#records].map(([channel, list]) => [channel, list.map(durableCopy)]));
+    const all = ({ copies, texts }: Stored): Data[] => [
+      ...copies.map(durableCopy),
+      ...texts.map((text) => JSON.parse(text) as Data),
+    ];
+    return new Map([...this.#records].map(([channel, stored]) => [channel, all(stored)]));
   }
 
   /** Runs a step's report: at once, or, if the disk is full, when the step's records are stored. */

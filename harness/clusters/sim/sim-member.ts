@@ -101,13 +101,8 @@ export class SimMember {
   readonly #witness: ClockWitness;
   /** The faults with Byzantine behaviour in force, by channel. */
   readonly #byzantineBehaviours = new Map<string, string>();
-  /** By the receiver's number; undefined where it has sent nothing. */
-  links: (SimLink | undefined)[];
-  /**
-   * In a cluster that had formed: those that it used before its last traffic line. Links that are older than this are forgotten, because in the
-   * end there would be one for each pair. By then a link has no queue left.
-   */
-  #oldLinks: (SimLink | undefined)[] = [];
+  /** By the receiver's number; undefined where it has sent nothing. Empty in a cluster that had formed. */
+  readonly links: (SimLink | undefined)[];
   /** Size of a frame without its message, by channel, bytes. */
   readonly #overheads: readonly number[];
   /** By channel: what its messages are measured by. */
@@ -120,6 +115,7 @@ export class SimMember {
   #bootOfLife = 0;
   #restore = false;
   #life = 0;
+  #messages = 0;
   #streams = 0;
   /** Actions that wait, in order, while the member is paused or has used up its quota of processor time. */
   #waiting: Waiting[] | undefined;
@@ -143,8 +139,7 @@ export class SimMember {
     this.#world = world;
     this.name = name;
     this.number = number;
-    // Of thousands of members each speaks with few, so there the list only has entries for these.
-    this.links = lastLists === undefined ? new Array<SimLink | undefined>(roster.length).fill(undefined) : [];
+    this.links = new Array<SimLink | undefined>(world.plan.hasFormed === true ? 0 : roster.length).fill(undefined);
     this.#roster = roster;
     this.#neighbours = neighboursOf(world.plan, name);
     this.#channels = channels;
@@ -176,11 +171,8 @@ export class SimMember {
     return this.#paused;
   }
 
-  /** Returns a link that it has not used for some time, and keeps it. */
-  oldLink(number: number): SimLink | undefined {
-    const link = this.#oldLinks[number];
-    if (link !== undefined) this.links[number] = link;
-    return link;
+  nextMessage(): number {
+    return this.#messages++;
   }
 
   nextStream(): number {
@@ -206,9 +198,7 @@ export class SimMember {
     if (this.#boot !== token) return;
     const world = this.#world;
     const now = world.now();
-    this.links.forEach((link) => {
-      if (link !== undefined) link.sequence = 0;
-    });
+    for (const link of this.links) if (link !== undefined) link.sequence = 0;
     this.counts.begin(now, this.#clock);
     const identity = {
       name: this.name,
@@ -571,8 +561,5 @@ export class SimMember {
     const now = this.#world.now();
     if (!this.#world.countsTraffic || this.#member === undefined || this.#paused || now === this.counts.since) return;
     this.#world.events.traffic(this.counts.line(now, this.name, this.#life, this.#clock));
-    if (this.#world.plan.hasFormed !== true) return;
-    this.#oldLinks = this.links;
-    this.links = [];
   }
 }

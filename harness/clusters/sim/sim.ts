@@ -20,10 +20,12 @@ import {
   type SignatureCounts,
 } from '../../model/keys.ts';
 import { secondsBetweenLines } from '../../model/line-rate.ts';
+import type { Passage } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
 import { drawAt, hash32, placeOf } from '../../model/rng.ts';
 import { EventQueue } from './event-queue.ts';
 import { MessageSizes } from './message-sizes.ts';
+import { NotedLinks } from './noted-links.ts';
 import { isOfConnection, Parcel } from './parcel.ts';
 import { isProgramProtocol, isRunProtocol, type Log, type RunProtocol, type RunWorld } from './run-world.ts';
 import { type SimLink, SimMember, type SimPacket, type SimWorld } from './sim-member.ts';
@@ -111,6 +113,8 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
   readonly #latencyNs: number;
   readonly #jitterNs: number;
   readonly #base: BaseLatency;
+  /** undefined: members keep all their links. */
+  readonly #noted: NotedLinks | undefined;
   readonly tallies = new Effects();
   #now = 0;
   #ticks = 0;
@@ -140,6 +144,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
     this.#latencyNs = Math.round(plan.network.latencyMs * MS);
     this.#jitterNs = Math.round(plan.network.jitterMs * MS);
     this.#base = new BaseLatency(plan.seed, plan.network.links, plan.hasFormed !== true);
+    this.#noted = plan.hasFormed === true ? new NotedLinks(plan.members.length) : undefined;
     const channels = Array.from(plan.channels, (channel) => {
       const protocol = protocols.get(channel.protocol);
       invariant(protocol !== undefined, `unknown protocol ${channel.protocol}`);
@@ -148,7 +153,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
       return { name: channel.name, protocol: own, settings: channel.settings };
     });
     const roster = Array.from(plan.members, (member) => member.name);
-    // Members that know a formed cluster send the same long lists, apart from what has changed.
+    // Members of a formed cluster send the same news.
     const lists = plan.hasFormed === true ? Array.from(channels, () => new LastLists()) : undefined;
     for (const [number, name] of roster.entries()) {
       this.#hosts.set(name, new SimMember(this, number, roster, channels, lists));
@@ -273,31 +278,28 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
   /** Returns the link to a message's receiver. Counts messages to unknown members or to their own sender as dropped. */
   #linkTo(host: SimMember, name: string): SimLink | undefined {
     const to = this.#hosts.get(name);
-    const known = to === undefined ? undefined : (host.links[to.number] ?? host.oldLink(to.number));
-    if (known !== undefined) return known;
     if (to === undefined || to === host) {
       host.counts.dropped(to === host ? 'to-itself' : 'no-address');
       return undefined;
     }
-    const link: SimLink = {
-      to,
-      shaped: this.#shapedLink(host.name, name),
-      back: undefined,
-      latencyPlace: placeOf(this.plan.seed, 'latency', host.name, name),
-      sequence: this.#firstIndex(),
-    };
-    host.links[to.number] = link;
-    return link;
+    if (this.#noted === undefined) {
+      host.links[to.number] ??= this.#newLink(host, to, this.shaper.link(host.name, name));
+      return host.links[to.number];
+    }
+    // A link that is made again must not draw the same again.
+    const index = host.nextMessage() * STREAM_TRIES;
+    return this.#noted.find(host, to) ?? this.#newLink(host, to, newLink(host.name, name, index));
   }
 
-  /** In a cluster that had formed members forget links (`SimMember.oldLink`), so nobody else may look for one by its names. */
-  #shapedLink(from: string, to: string): Link {
-    return this.plan.hasFormed === true ? newLink(from, to, this.#firstIndex()) : this.shaper.link(from, to);
+  #newLink(from: SimMember, to: SimMember, shaped: Link): SimLink {
+    const latencyPlace = placeOf(this.plan.seed, 'latency', from.name, to.name);
+    return { to, shaped, back: undefined, latencyPlace, sequence: this.#noted === undefined ? 0 : shaped.index };
   }
 
-  /** The number of a link's first message. Where links are forgotten, one that is made again must not draw the same again. */
-  #firstIndex(): number {
-    return this.plan.hasFormed === true ? Math.floor(this.#now / MS) : 0;
+  #fateOf({ from, link, bytes }: SimPacket, isStream: boolean): Readonly<Passage> {
+    const fate = this.shaper.fateOn(link.shaped, bytes, this.#now, isStream);
+    this.#noted?.used(from, link, this.#now);
+    return fate;
   }
 
   send(host: SimMember, to: string, channel: number, message: unknown): void {
@@ -327,7 +329,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
   #transmit(packet: SimPacket): void {
     const { link } = packet;
     const isStream = isOfConnection(packet.message);
-    const { isCorrupt, isLost, delayNs, copies } = this.shaper.fateOn(link.shaped, packet.bytes, this.#now, isStream);
+    const { isCorrupt, isLost, delayNs, copies } = this.#fateOf(packet, isStream);
     if (isCorrupt) packet.corrupt = true;
     if (isLost) return;
     const arriveAt = this.#now + this.#latency(link, packet.sequence) + delayNs;
@@ -400,7 +402,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
 
   /** Connects and sends. Packets that are lost, and connections across a cut, are tried again as TCP does. */
   #tryStream(packet: SimPacket, attempt: number, connects = 1): void {
-    const { from, link, bytes } = packet;
+    const { from, link } = packet;
     const retry = (afterNs: number, nextAttempt: number, nextConnects: number): void =>
       this.at(this.#now + afterNs, () => {
         if (from.boot === packet.fromBoot) this.#tryStream(packet, nextAttempt, nextConnects);
@@ -409,7 +411,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
       if (connects < CONNECT_TRIES) retry(CONNECT_RETRY_NS * 2 ** (connects - 1), attempt, connects + 1);
       return;
     }
-    const { isCorrupt, isLost, delayNs } = this.shaper.fateOn(link.shaped, bytes, this.#now, true);
+    const { isCorrupt, isLost, delayNs } = this.#fateOf(packet, true);
     if (!isCorrupt && !isLost) {
       // Two one-way trips to connect, one for the data.
       const latency = 3 * this.#latency(link, packet.sequence);
@@ -420,7 +422,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
   /** Tells whether no stream can pass, because a fault cuts the link in either direction. */
   #isCut({ link }: SimPacket): boolean {
     const { from, to } = link.shaped;
-    link.back ??= this.#shapedLink(to, from);
+    link.back ??= newLink(to, from);
     return this.shaper.isCut(link.shaped) || this.shaper.isCut(link.back);
   }
 
