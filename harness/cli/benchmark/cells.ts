@@ -52,7 +52,7 @@ export const runFolder = (cell: Cell, run: number): string => join(folderOf(cell
 /** The same members, clients and faults for all systems; each run has other random choices. */
 export async function planOf({ contender, column, scenario }: Cell, subject: Subject, run: number): Promise<Plan> {
   const { protocol, system } = contender;
-  const settings = column === 'tuned' ? Object.entries(contender.tuned ?? {}) : [];
+  const settings = Object.entries({ ...contender.settings, ...(column === 'tuned' && contender.tuned) });
   const set = settings.map(([key, value]) => ({ protocol: protocol ?? system ?? '', key, text: String(value) }));
   const options = {
     ...{ nodes: scenario.members, time: scenario.seconds * 1000, seed: `${scenario.name}-${run}`, set },

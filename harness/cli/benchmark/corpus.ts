@@ -22,6 +22,8 @@ export interface Scenario extends Named {
   readonly faults: readonly PlannedFault[];
 }
 
+type Settings = Readonly<Record<string, string | number | boolean>>;
+
 /** What is compared. Its people can correct its file. */
 export interface Contender extends Named {
   readonly title: string;
@@ -31,8 +33,10 @@ export interface Contender extends Named {
   readonly protocol?: string | undefined;
   /** Another program than the system's usual one. */
   readonly program?: string | undefined;
+  /** In both columns, instead of the product's defaults. */
+  readonly settings?: Settings | undefined;
   /** Settings with which it notices a death within 5 s. Absent: it has none. */
-  readonly tuned?: Readonly<Record<string, string | number | boolean>> | undefined;
+  readonly tuned?: Settings | undefined;
   /** Why it has no tuned settings. */
   readonly untuned?: string | undefined;
 }

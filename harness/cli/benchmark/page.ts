@@ -32,7 +32,7 @@ ${first}
 <h2>Each question</h2>
 ${answers.map((answer, index) => section(answer, index, most, figure))}
 <h2>How they were started</h2>
-<p>By default each product runs as it comes. Measured on ${[...new Set(runs.map(({ where }) => where))].join('; ')}.</p>${settingsTable(answers)}
+<p>Measured on ${[...new Set(runs.map(({ where }) => where))].join('; ')}.</p>${settingsTable(answers)}
 ${absent.length > 0 && html`<p>Not here:</p><ul class="story">${absent.map((line) => html`<li>${line}</li>`)}</ul>`}</main>
 <footer><p>benchmark.csv beside this file has a row for each run.</p></footer>`;
   return documentOf('Gossip systems under the same faults · hearsay', body);
@@ -63,15 +63,19 @@ function tableRow(row: Row, shows: readonly MeasureName[]): Markup {
   return html`<tr><th>${rowTitle(row.cell)}</th>${figures}<td class="number">${row.runs.length}</td></tr>`;
 }
 
+const settingsText = (settings: object = {}): string =>
+  Object.entries(settings)
+    .map(([key, value]) => `${key} ${value}`)
+    .join(', ');
+
 function settingsTable(answers: readonly Answer[]): Markup {
   const all = answers.flatMap(({ rows }) => rows);
   const cells = new Map(all.map(({ cell }) => [cell.contender, cell]));
   const rows = [...cells].map(([contender, cell]) => {
-    const { name, tuned, untuned } = contender;
+    const { name, settings, tuned, untuned } = contender;
     const own = all.filter((row) => row.cell.contender === contender).flatMap(({ runs }) => runs);
     const version = [...new Set(own.flatMap((run) => run.version ?? []))].join('; ');
-    const settings = Object.entries(tuned ?? {}).map(([key, value]) => `${key} ${value}`);
-    return html`<tr><th>${titleOf(cell)}</th><td><code>${name}</code></td><td>${version}</td><td>${settings.join(', ') || (untuned ?? '')}</td></tr>`;
+    return html`<tr><th>${titleOf(cell)}</th><td><code>${name}</code></td><td>${version}</td><td>${settingsText(settings) || 'as it comes'}</td><td>${settingsText(tuned) || (untuned ?? '')}</td></tr>`;
   });
-  return html`<div class="scroll"${SCROLLS}><table><thead><tr><th>system</th><th>NAME</th><th>version</th><th>tuned settings</th></tr></thead><tbody>${rows}</tbody></table></div>`;
+  return html`<div class="scroll"${SCROLLS}><table><thead><tr><th>system</th><th>NAME</th><th>version</th><th>default settings</th><th>tuned settings</th></tr></thead><tbody>${rows}</tbody></table></div>`;
 }
