@@ -37,6 +37,19 @@ describe.each(['swim', 'consul'])('%s', (protocol) => {
     expect(storedOnSim(plan, { codec: true }).hash).toBe(storedOnSim(plan).hash);
   });
 
+  it('loses the share of messages that the plan says, although it keeps no links', () => {
+    const lines = linesOf(formed(protocol, { loss: '10%' }));
+    const [[met, hit] = [0, 0]] = lines.flatMap((line) => (line.type === 'effects' ? Object.values(line.counts) : []));
+    expect(met).toBeGreaterThan(5000);
+    expect(Math.abs(hit / met - 0.1)).toBeLessThan(0.01);
+  });
+
+  it('has nothing to refute where no belief changes, and is judged by its views', () => {
+    const { properties } = storedOnSim(formed(protocol, {}, { timeMs: 5000 }));
+    const verdictOf = (wanted: string) => properties.find(({ name }) => name === wanted)?.verdict;
+    expect([verdictOf('refutation'), verdictOf('convergence')]).toEqual(['not-applicable', 'valid']);
+  });
+
   it('says nothing of what all know at the start', () => {
     const lines = linesOf(formed(protocol, { partition: 'halves' }));
     const first = lines.findIndex(({ type }) => type === 'fault');

@@ -211,7 +211,7 @@ describe('LHA-Probe: helpers', () => {
     runTo(first + 600);
     const outsider = roster.slice(1).find((name) => !probe?.helpers.includes(name) && name !== probe?.target) ?? '';
     deliver(outsider, { k: 'nack', s: probe?.sequence ?? 0, i: 0, u: [] });
-    expect(probe?.nacks.size).toBe(0);
+    expect(probe?.nacks.length).toBe(0);
   });
 });
 

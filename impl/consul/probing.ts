@@ -8,6 +8,8 @@ import { type ConsulContext, type ConsulState, changeHealth, type Timer } from '
 /** Weight of a new round-trip time in the smoothed one (RFC 6298, section 2). */
 const ROUND_TRIP_WEIGHT = 1 / 8;
 
+const NOBODY: readonly string[] = [];
+
 function nextSequence(state: ConsulState): number {
   state.sequence = (state.sequence + 1) % 2 ** 31;
   return state.sequence;
@@ -45,8 +47,8 @@ function startProbe(state: ConsulState, target: string, held: Update, ctx: Consu
     held,
     sentAt: ctx.monotonic(),
     intervalsLeft: scale,
-    helpers: [],
-    nacks: new Set(),
+    helpers: NOBODY,
+    nacks: NOBODY,
     acked: false,
   };
   const accused = settings.buddy && held[3] === SUSPECT ? held : undefined;
@@ -62,7 +64,7 @@ function startProbe(state: ConsulState, target: string, held: Update, ctx: Consu
 function failProbe(state: ConsulState, ctx: ConsulContext): void {
   const probe = state.probe;
   if (probe === undefined) return;
-  changeHealth(state, probe.helpers.length > 0 ? probe.helpers.length - probe.nacks.size : 1, ctx);
+  changeHealth(state, probe.helpers.length > 0 ? probe.helpers.length - probe.nacks.length : 1, ctx);
   const [name, life, incarnation] = probe.held;
   // Uses the belief from the start of the probe: a member that raised its incarnation since then is not suspected.
   learn(state, [name, life, incarnation, SUSPECT, state.self], false, ctx);
@@ -118,7 +120,7 @@ export function onProbeMessage(
       noteAck(state, message.t, message.s, ctx);
       return;
     case 'nack':
-      if (state.probe?.sequence === message.s && state.probe.helpers.includes(from)) state.probe.nacks.add(from);
+      noteNack(state, from, message.s);
       return;
   }
 }
@@ -128,6 +130,11 @@ function noteAck(state: ConsulState, target: string, sequence: number, ctx: Cons
   if (probe === undefined || probe.sequence !== sequence || probe.target !== target || probe.acked) return;
   probe.acked = true;
   changeHealth(state, -1, ctx);
+}
+
+function noteNack({ probe }: ConsulState, helper: string, sequence: number): void {
+  if (probe?.sequence !== sequence || !probe.helpers.includes(helper) || probe.nacks.includes(helper)) return;
+  probe.nacks = [...probe.nacks, helper];
 }
 
 function noteRoundTrip(state: ConsulState, target: string, sequence: number, ctx: ConsulContext): void {

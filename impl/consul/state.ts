@@ -38,7 +38,7 @@ export interface Probe {
   /** Members that were asked to help. */
   helpers: readonly string[];
   /** Helpers that reported no success, but are well themselves. */
-  readonly nacks: Set<string>;
+  nacks: readonly string[];
   acked: boolean;
 }
 

@@ -38,7 +38,8 @@ export interface Beliefs {
   joined: boolean;
   /** Beliefs that changed in this step; they are persisted at its end. */
   readonly changed: Set<string>;
-  incarnationChanged: boolean;
+  /** Whether there are such, or the own incarnation changed. */
+  isUnsaved: boolean;
   /** The whole state for a sync; undefined when something changed since it was last made. */
   whole: readonly Update[] | undefined;
   /** The view last shown, and the whole state that it shows. */
@@ -71,7 +72,7 @@ export function createBeliefs(ctx: BeliefsContext): Beliefs {
     seeds: [],
     joined: all !== undefined,
     changed: new Set(),
-    incarnationChanged: false,
+    isUnsaved: false,
     whole: undefined,
     shown: undefined,
     ignored: 0,
@@ -125,6 +126,7 @@ export function putBelief(state: Beliefs, update: Update, ctx: Pick<Context<neve
 /** Notes that a belief changed in this step. */
 export function noteChange(state: Beliefs, name: string): void {
   state.changed.add(name);
+  state.isUnsaved = true;
 }
 
 /** Reports a changed belief to the history, and to the other channels, which contact the members that are up. */
@@ -153,7 +155,7 @@ export function refute(
   if (state.left || status === ALIVE) return false;
   if (life !== state.life || claimed < state.incarnation || claimed >= MAX_NUMBER) return false;
   state.incarnation = claimed + 1;
-  state.incarnationChanged = true;
+  state.isUnsaved = true;
   state.whole = undefined;
   const own = ownUpdate(state);
   state.queue.put(state.self, own, bytesOf(own));
@@ -215,7 +217,7 @@ export function askSeeds(state: Beliefs, ask: (peer: string) => void): boolean {
 
 /** Persists what this step changed: the own incarnation, and beliefs. A restart with state continues from them. */
 export function persistChanges(state: Beliefs, ctx: Pick<Context<never>, 'persist'>): void {
-  if (state.changed.size === 0 && !state.incarnationChanged) return;
+  if (!state.isUnsaved) return;
   const updates: Update[] = [];
   for (const name of state.changed) {
     const update = state.beliefs.get(name);
@@ -223,7 +225,7 @@ export function persistChanges(state: Beliefs, ctx: Pick<Context<never>, 'persis
   }
   ctx.persist({ i: state.incarnation, u: updates });
   state.changed.clear();
-  state.incarnationChanged = false;
+  state.isUnsaved = false;
 }
 
 /**

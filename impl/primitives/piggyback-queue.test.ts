@@ -35,6 +35,31 @@ describe('PiggybackQueue', () => {
     expect([take(queue, 1, 2), take(queue, 1, 2), take(queue, 1, 2)]).toEqual([['new'], ['new'], []]);
   });
 
+  it('takes them in the order of a list that is sorted by times sent', () => {
+    const step = fc.oneof(
+      fc.record({ subject: fc.constantFrom(...'abcdefgh') }),
+      fc.record({ entries: fc.integer({ min: 0, max: 9 }), limit: fc.integer({ min: 1, max: 5 }) }),
+    );
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
+        const queue = new PiggybackQueue<number>();
+        let list: { subject: string; update: number; sent: number }[] = [];
+        for (const [update, each] of steps.entries()) {
+          if ('subject' in each) {
+            queue.put(each.subject, update, 1);
+            list = [...list.filter(({ subject }) => subject !== each.subject), { ...each, update, sent: 0 }];
+          } else {
+            const taken = list.splice(0, each.entries);
+            expect(queue.take(each.entries, 100, each.limit)).toEqual(taken.map((one) => one.update));
+            list.push(...taken.filter((one) => ++one.sent < each.limit));
+          }
+          list.sort((a, b) => a.sent - b.sent);
+          expect(queue.size).toBe(list.length);
+        }
+      }),
+    );
+  });
+
   it('keeps within entries and bytes, and to each subject its limit', () => {
     const step = fc.oneof(
       fc.record({ put: fc.constantFrom('a', 'b', 'c', 'd', 'e'), bytes: fc.integer({ min: 1, max: 9 }) }),

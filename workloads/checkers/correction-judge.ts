@@ -226,15 +226,18 @@ export class CorrectionJudge {
       violations: tallies.reduce((sum, tally) => sum + tally.count, 0),
       isLate: broken.every(([, tally]) => tally === this.corrected || tally === this.known),
       witness: broken[0]?.[1].witness,
-      inapplicable:
-        this.context.plan.members.length < 2
-          ? `the plan has one member, so there is no other one to ${accuse}`
-          : undefined,
+      inapplicable: this.#inapplicable(accuse, accused),
       missing: this.#missing(accused) ?? cutShort,
       sound,
       broken: broken.map(([part, { count, judged }]) => `${count} of ${judged} ${TOLD[part] ?? part}`).join('; '),
       details,
     });
+  }
+
+  #inapplicable(accuse: string, accused: string): string | undefined {
+    if (this.context.plan.members.length < 2) return `the plan has one member, so there is no other one to ${accuse}`;
+    // Members that knew each other from the start only report changes.
+    return this.beliefs.haveFormed && this.statuses === 0 ? `no member was ${accused}` : undefined;
   }
 
   #missing(accused: string): string | undefined {

@@ -31,6 +31,8 @@ export class SimDisk {
   /** Ids of the faults that fill the disk. */
   #fullBy: readonly string[] = [];
   #isFull = false;
+  /** If it never was, nothing waits. */
+  #wasFull = false;
   /** Records that wait for room, in order. `#held`: the reports that wait with them. */
   #unstored: { readonly channel: string; readonly written: Data }[] = [];
   #held: Action[] = [];
@@ -62,6 +64,7 @@ export class SimDisk {
   setFull(fullBy: readonly string[]): void {
     this.#fullBy = fullBy;
     this.#isFull = fullBy.length > 0;
+    this.#wasFull ||= this.#isFull;
     if (this.isFull) return;
     for (const { channel, written } of this.#unstored) this.#store(channel, written);
     this.#unstored = [];
@@ -102,7 +105,7 @@ export class SimDisk {
 
   /** Returns the actions that are due now, in order. Call it at the end of each step. */
   takeDue(): readonly Action[] {
-    if (this.#held.length === 0 && this.#departing.length === 0) return NOTHING;
+    if (!this.#wasFull || (this.#held.length === 0 && this.#departing.length === 0)) return NOTHING;
     const departing = this.#departing;
     this.#departing = [];
     if (this.#unstored.length > 0) {
