@@ -15,6 +15,7 @@ import { machineText } from '../../run/run-and-store.ts';
 import { writeWhole } from '../../run/store.ts';
 import { parseSummary, SUMMARY_FILE, type SummarizedRun } from '../../slo/summary.ts';
 import type { Contender, Scenario } from './corpus.ts';
+import { idleFaults } from './idle-faults.ts';
 import { measured, withViews } from './measures.ts';
 
 export const COLUMNS = ['default', 'tuned'] as const;
@@ -131,8 +132,8 @@ export async function makeRun(
   if (verdict === undefined) return undefined;
   const result = measured(verdict);
   if (result.isOverloaded === true) return result;
-  const idle = verdict.properties.find((each) => each.name === 'fault-effect' && each.verdict === 'unknown');
-  if (idle !== undefined) throw new Error(idle.reason);
+  const idle = idleFaults(verdict.properties);
+  if (idle !== undefined) throw new Error(idle);
   writeWhole(join(folder, WHERE_FILE), `${machineText()}, ${new Date().toISOString().slice(0, 10)}\n`);
   writeSummary(folder, plan, { cluster, version: await subject.version?.(), runs: [result] });
   return result;
