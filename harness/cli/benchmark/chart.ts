@@ -6,14 +6,15 @@ import type { Point } from './first-answers.ts';
 import { valueText } from './measures.ts';
 
 const COLOURS: Readonly<Record<Column, string>> = { default: '#0072b2', tuned: '#e69f00' };
-const ROW_PX = 30;
+/** For each column of a system: its line and its figure. */
+const LINE_PX = 26;
 
 export const LEGEND: readonly LegendEntry[] = [
   { colour: COLOURS.default, text: 'default settings' },
   { colour: COLOURS.tuned, text: 'tuned, with the aim of noticing a death within 5 s' },
 ];
 
-/** What never happened stands at the right end, with that word. */
+/** What never happened is an arrow at the right end, with that word. */
 export function pointsChart(id: string, label: string, unit: string, points: readonly Point[]): Chart {
   const finite = points.flatMap(({ median, most }) => [median, most]).filter(Number.isFinite);
   const largest = Math.max(...finite) || 1;
@@ -21,6 +22,7 @@ export function pointsChart(id: string, label: string, unit: string, points: rea
   const at = (value: number): number => (Number.isFinite(value) ? value : end);
   const values = points.map((point) => ({
     ...{ system: point.system, column: point.column, text: valueText(point.median) },
+    shape: Number.isFinite(point.median) ? 'circle' : 'triangle-right',
     ...{ median: at(point.median), least: at(point.least), most: at(point.most) },
   }));
   const systems = [...new Set(points.map(({ system }) => system))];
@@ -30,7 +32,7 @@ export function pointsChart(id: string, label: string, unit: string, points: rea
     type: 'nominal',
     sort: systems,
     axis: {
-      ...{ title: null, ticks: false, domain: false, labelLimit: 0, labelPadding: 5, labelFontSize: 10 },
+      ...{ title: null, ticks: false, domain: false, labelLimit: 0, labelPadding: 8, labelFontSize: 10 },
       // What stands in brackets gets a line of its own.
       labelExpr: "split(replace(datum.label, ' (', '\\n('), '\\n')",
     },
@@ -57,13 +59,13 @@ export function pointsChart(id: string, label: string, unit: string, points: rea
     {
       data: { values },
       mark: { type: 'point', filled: true, size: 70, opacity: 1 },
-      encoding: { ...place, x: x('median'), color },
+      encoding: { ...place, x: x('median'), color, shape: { field: 'shape', type: 'nominal', scale: null } },
     },
     {
       data: { values },
-      mark: { type: 'text', align: 'left', dx: 9, fontSize: 12 },
-      encoding: { ...place, x: x('most'), text: { field: 'text' } },
+      mark: { type: 'text', align: 'left', dx: 6, dy: { expr: "datum.column === 'tuned' ? 9 : -8" }, fontSize: 12 },
+      encoding: { ...place, x: x('median'), text: { field: 'text' } },
     },
   ];
-  return { id, label, heightPx: ROW_PX * systems.length, layers };
+  return { id, label, heightPx: LINE_PX * systems.length * Math.max(1.25, columns.length), layers };
 }

@@ -52,10 +52,14 @@ export function pointsOf(figure: MeasureName | ((row: Row) => Spread | undefined
     const spread = typeof figure === 'string' ? spreadOf(figure, row.runs) : figure(row);
     return spread === undefined ? [] : [{ ...spread, system: titleOf(row.cell), column: row.cell.column }];
   });
-  const rank = new Map(usual(points).map(({ system, median }) => [system, median]));
-  const of = ({ system, median }: Point): number => rank.get(system) ?? median;
-  return points.sort((a, b) => (of(a) === of(b) ? a.system.localeCompare(b.system) : of(a) - of(b)));
+  const usuals = new Map(usual(points).map((point) => [point.system, point]));
+  const of = (point: Point): Point => usuals.get(point.system) ?? point;
+  return points.sort((a, b) => byFigure(of(a), of(b)));
 }
+
+/** Never less never is not a number, and so counts as equal. */
+const byFigure = (a: Point, b: Point): number =>
+  a.median - b.median || a.most - b.most || a.system.localeCompare(b.system);
 
 const usual = (points: readonly Point[]): Point[] => points.filter(({ column }) => column === 'default');
 
@@ -66,7 +70,12 @@ const areApart = (a: Point, b: Point): boolean =>
 function withEquals(one: Point, all: readonly Point[], name: MeasureName): string {
   const equals = all.filter((other) => other === one || !areApart(one, other));
   const unitOf = (value: number): string => measureOf(name).unit || (value === 1 ? 'time' : 'times');
-  return equals.map(({ system, median }) => `${system} ${valueText(median)} ${unitOf(median)}`).join(' ~ ');
+  // That 7 times cannot be told from 1 time needs a reason.
+  const rangeOf = ({ least, most }: Point): string =>
+    name === 'wrong' && least < most ? ` (${valueText(least)} to ${valueText(most)})` : '';
+  return equals
+    .map((point) => `${point.system} ${valueText(point.median)} ${unitOf(point.median)}${rangeOf(point)}`)
+    .join(' ~ ');
 }
 
 function ends(points: readonly Point[], name: MeasureName, low: string, high: string): string {

@@ -40,7 +40,7 @@ const MEASURES = {
   },
   wrong: {
     title: 'wrongly dead',
-    doc: 'how often a member declared another one dead that ran, and that it could reach',
+    doc: 'how often a member declared another one dead, although that one was running and could be reached',
     unit: '',
     valueOf: (figures) => figures[WRONG],
   },
@@ -69,7 +69,7 @@ const MEASURES = {
   },
   bytes: {
     title: 'sends',
-    doc: 'what a member sends, with its data if clients write',
+    doc: 'the network traffic of one member; where clients write, their data counts too',
     unit: 'kB/s',
     valueOf: ({ bytes_per_member_second: bytes }) => (bytes === undefined ? undefined : bytes / 1000),
   },

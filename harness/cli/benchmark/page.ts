@@ -17,17 +17,18 @@ export function benchmarkPage(answers: readonly Answer[], absent: readonly strin
     const chart = pointsChart(id, title, measureOf(name).unit, points);
     return points.length === 0 ? undefined : gallery.figure(chart, legend, '', title);
   };
+  const asked = answers.filter(({ scenario }) => scenario.shows.includes('wrong')).length;
   const first = firstAnswers(answers).map(
     ({ question, name, answer, points }) =>
-      html`<h2>${question}</h2><p>${answer}</p>${figure(`first-${name}`, question, name, points)}
-<p class="note">${capital(measureOf(name).doc)}${name === 'wrong' && ', in all questions together'}. Less is better.</p>`,
+      html`<h2>${question}</h2><p>With default settings. ${answer}</p>${figure(`first-${name}`, question, name, points)}
+<p class="note">${capital(measureOf(name).doc)}${name === 'wrong' && `, summed over ${plural(asked, 'question')}`}. Less is better.</p>`,
   );
   const runs = answers.flatMap(({ rows }) => rows.flatMap((row) => row.runs));
   const most = mostRuns(answers);
   const body = html`<main><p class="brand">hearsay benchmark</p>
 <h1>Gossip systems under the same faults</h1>
 <p class="why">The members of a cluster watch each other, to find those that have died. A dot is the median of up to ${plural(most, 'run')}, and a line
-reaches from the least to the most. ~ means that no difference can be told.</p>
+reaches from the least to the most. A ~ B means that their runs overlap: neither is clearly better.</p>
 ${first}
 <h2>Each question</h2>
 ${answers.map((answer, index) => section(answer, index, most, figure))}
