@@ -34,8 +34,8 @@ export interface BeliefLog {
   readonly earlier?: BeliefLog | undefined;
 }
 
-/** A list that grows by `push` takes room for 17 items. A large cluster has a million logs, and most have three. */
-const FEW = 8;
+/** A list that grows by `push` takes room for 17 items. A large cluster has a million logs, and most have three or four. */
+const FEW = 4;
 
 function withBelief(beliefs: readonly Belief[], belief: Belief): readonly Belief[] {
   if (beliefs.length >= FEW) {

@@ -36,6 +36,15 @@ export class Cuts {
     });
   }
 
+  /** Returns until when faults that were on at that time kept the two apart, ns; the same time if none did. */
+  apartUntil(a: string, b: string, time: number): number {
+    let last = time;
+    for (const { touches, from, until } of this.#cuts) {
+      if (from <= time && until > last && (touches(a, b) || touches(b, a))) last = until;
+    }
+    return last;
+  }
+
   /** Tells whether a fault was on that link at any time from then until then, in either direction. Times in ns. */
   areApart(a: string, b: string, since: number, until = since): boolean {
     return this.#cuts.some(

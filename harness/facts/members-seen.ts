@@ -73,7 +73,9 @@ function longestWrongDeath(channel: string, beliefs: Beliefs, timeline: Timeline
     const observerUntil = timeline.stays.get(log.observer)?.[log.stay]?.until ?? Number.POSITIVE_INFINITY;
     const until = Math.min(end?.time ?? observerUntil, timeline.lastTime);
     // Most of many accusations need no closer look.
-    if (until - dead.time <= Math.max(LEAST_NS, (longest?.forMs ?? 0) * MS)) continue;
+    const leastNs = Math.max(LEAST_NS, (longest?.forMs ?? 0) * MS);
+    if (until - dead.time <= leastNs) continue;
+    if (until - cuts.apartUntil(log.observer, log.subject, dead.time) < leastNs) continue;
     // News of a real death may spread for some time after the restart.
     if (!isAlarm(log.subject, dead)) continue;
     const forMs = connectedNs(accusation, dead.time, until, timeline, cuts) / MS;

@@ -4,14 +4,15 @@
  */
 
 interface Waiting<T> {
-  readonly subject: string;
   update: T;
   bytes: number;
-  /** How often it was taken. */
+  /** How often it was taken; `DONE`: often enough, so it is not in the list. */
   sent: number;
   before: Waiting<T> | undefined;
   next: Waiting<T> | undefined;
 }
+
+const DONE = -1;
 
 /** After a partition an update about each member waits, so no step passes more of them than it takes. */
 export class PiggybackQueue<T> {
@@ -30,16 +31,15 @@ export class PiggybackQueue<T> {
   put(subject: string, update: T, bytes: number): void {
     let waiting = this.#bySubject.get(subject);
     if (waiting === undefined) {
-      waiting = { subject, update, bytes, sent: 0, before: undefined, next: undefined };
+      waiting = { update, bytes, sent: DONE, before: undefined, next: undefined };
       this.#bySubject.set(subject, waiting);
-      this.#size++;
-    } else {
-      this.#unlink(waiting);
-      waiting.update = update;
-      waiting.bytes = bytes;
-      waiting.sent = 0;
     }
-    this.#link(waiting);
+    if (waiting.sent === DONE) this.#size++;
+    else this.#unlink(waiting);
+    waiting.update = update;
+    waiting.bytes = bytes;
+    waiting.sent = 0;
+    this.#link(waiting, waiting);
   }
 
   /**
@@ -48,27 +48,39 @@ export class PiggybackQueue<T> {
    */
   take(entries: number, bytes: number, limit: number): T[] {
     const updates: T[] = [];
-    let taken = this.#first;
-    let left = bytes;
-    // All of them leave the list before any comes back: it must stand behind those that were not taken.
-    for (let next = taken; next !== undefined && updates.length < entries && next.bytes <= left; next = next.next) {
-      left -= next.bytes;
-      updates.push(next.update);
-      this.#unlink(next);
+    const taken = this.#first;
+    let rest = taken;
+    for (let left = bytes; rest !== undefined && updates.length < entries && rest.bytes <= left; rest = rest.next) {
+      left -= rest.bytes;
+      updates.push(rest.update);
+      if (this.#last[rest.sent] === rest) this.#last[rest.sent] = undefined;
     }
-    for (let count = updates.length; count > 0; count--) {
-      const waiting = taken as Waiting<T>;
-      taken = waiting.next;
-      if (++waiting.sent < limit) this.#link(waiting);
-      else {
-        this.#bySubject.delete(waiting.subject);
-        this.#size--;
-      }
-    }
+    this.#first = rest;
+    if (rest !== undefined) rest.before = undefined;
+    this.#putBack(taken, updates.length, limit);
     return updates;
   }
 
-  /** Leaves its own links as they are. */
+  /** Counts so many as sent, from `first` on. Those that were sent equally often move together. */
+  #putBack(first: Waiting<T> | undefined, count: number, limit: number): void {
+    let group = first;
+    let waiting = first;
+    for (let left = count; waiting !== undefined && left > 0; left--) {
+      const { next, sent }: Waiting<T> = waiting;
+      if (sent + 1 >= limit) {
+        waiting.sent = DONE;
+        this.#size--;
+      } else {
+        waiting.sent++;
+        if (left === 1 || next?.sent !== sent) {
+          this.#link(group as Waiting<T>, waiting);
+          group = next;
+        }
+      }
+      waiting = next;
+    }
+  }
+
   #unlink(waiting: Waiting<T>): void {
     const { before, next, sent } = waiting;
     if (before === undefined) this.#first = next;
@@ -77,18 +89,18 @@ export class PiggybackQueue<T> {
     if (this.#last[sent] === waiting) this.#last[sent] = before?.sent === sent ? before : undefined;
   }
 
-  /** Places it behind all that were sent as often or less often. */
-  #link(waiting: Waiting<T>): void {
+  /** Places a chain of those that were sent equally often behind all that were sent as often or less often. */
+  #link(from: Waiting<T>, to: Waiting<T>): void {
     const last = this.#last;
-    if (waiting.sent === last.length) last.push(undefined);
+    if (to.sent === last.length) last.push(undefined);
     let before: Waiting<T> | undefined;
-    for (let sent = waiting.sent; before === undefined && sent >= 0; sent--) before = last[sent];
+    for (let sent = to.sent; before === undefined && sent >= 0; sent--) before = last[sent];
     const next = before === undefined ? this.#first : before.next;
-    waiting.before = before;
-    waiting.next = next;
-    if (before === undefined) this.#first = waiting;
-    else before.next = waiting;
-    if (next !== undefined) next.before = waiting;
-    last[waiting.sent] = waiting;
+    from.before = before;
+    to.next = next;
+    if (before === undefined) this.#first = from;
+    else before.next = from;
+    if (next !== undefined) next.before = to;
+    last[to.sent] = to;
   }
 }

@@ -3,9 +3,9 @@ import { Effects } from '../../model/effects.ts';
 import { HostCounts } from './host-counts.ts';
 import { SimDisk } from './sim-disk.ts';
 
-it('returns few records and many as they were written, in order', () => {
-  const disk = new SimDisk(new HostCounts([]), new Effects());
+it.each([7, 1000])('returns records as they were written, in order, among %i members', (members) => {
+  const disk = new SimDisk(new HostCounts([]), new Effects(), members);
   const record = { number: 0, gone: undefined };
-  for (; record.number < 300; record.number++) disk.persist('swim', record);
-  expect(disk.read().get('swim')).toStrictEqual(Array.from({ length: 300 }, (_, number) => ({ number })));
+  for (; record.number < 3; record.number++) disk.persist('swim', record);
+  expect(disk.read().get('swim')).toStrictEqual(Array.from({ length: 3 }, (_, number) => ({ number })));
 });

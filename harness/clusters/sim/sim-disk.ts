@@ -3,7 +3,6 @@
  * Messages of such steps are lost, because later they would all be sent at once.
  */
 import type { Records } from '../../../impl/member/member.ts';
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { Effects } from '../../model/effects.ts';
 import { durableCopy } from './durable.ts';
@@ -11,15 +10,8 @@ import type { HostCounts } from './host-counts.ts';
 
 type Action = () => void;
 
-/** A channel's records. The first ones are copies, which are made quickly. All later ones are JSON, which takes a quarter of the memory. */
-interface Stored {
-  readonly copies: Data[];
-  readonly texts: string[];
-}
-
-const MOST_COPIES = 100;
-
-const noRecords = (): Stored => ({ copies: [], texts: [] });
+/** Above so many members records are kept as JSON, which takes longer than a copy, and a quarter of its memory. */
+const MANY_MEMBERS = 300;
 
 const NOTHING: readonly Action[] = [];
 
@@ -27,7 +19,8 @@ export class SimDisk {
   readonly #counts: HostCounts;
   readonly #effects: Effects;
   /** Stored records of the current life, by channel; they are copies, so no other code can change them. */
-  #records = new Map<string, Stored>();
+  #records = new Map<string, Data[]>();
+  readonly #keepsJson: boolean;
   /** Ids of the faults that fill the disk. */
   #fullBy: readonly string[] = [];
   #isFull = false;
@@ -39,7 +32,8 @@ export class SimDisk {
   /** Messages of the current step; they are lost if the step leaves unstored records. */
   #departing: Action[] = [];
 
-  constructor(counts: HostCounts, effects: Effects) {
+  constructor(counts: HostCounts, effects: Effects, members: number) {
+    this.#keepsJson = members > MANY_MEMBERS;
     this.#counts = counts;
     this.#effects = effects;
   }
@@ -71,25 +65,23 @@ export class SimDisk {
   }
 
   persist(channel: string, record: Data): void {
+    const written = this.#keepsJson ? JSON.stringify(record) : durableCopy(record);
     if (this.isFull) {
       for (const fault of this.#fullBy) this.#effects.count(fault, true);
-      this.#unstored.push({ channel, written: durableCopy(record) });
-    } else this.#store(channel, record);
+      this.#unstored.push({ channel, written });
+    } else this.#store(channel, written);
   }
 
-  #store(channel: string, record: Data): void {
-    const { copies, texts } = entryOf(this.#records, channel, noRecords);
-    if (copies.length < MOST_COPIES) copies.push(durableCopy(record));
-    else texts.push(JSON.stringify(record));
+  #store(channel: string, written: Data): void {
+    const list = this.#records.get(channel);
+    if (list === undefined) this.#records.set(channel, [written]);
+    else list.push(written);
   }
 
   read(): Records {
     // Copies again, because a boot may change the records that it has read.
-    const all = ({ copies, texts }: Stored): Data[] => [
-      ...copies.map(durableCopy),
-      ...texts.map((text) => JSON.parse(text) as Data),
-    ];
-    return new Map([...this.#records].map(([channel, stored]) => [channel, all(stored)]));
+    const copy = this.#keepsJson ? (written: Data): Data => JSON.parse(written as string) : durableCopy;
+    return new Map([...this.#records].map(([channel, list]) => [channel, list.map(copy)]));
   }
 
   /** Runs a step's report: at once, or, if the disk is full, when the step's records are stored. */

@@ -152,7 +152,7 @@ export class SimMember {
     this.counts = new HostCounts(channels);
     this.lastLists = lastLists ?? Array.from(channels, () => new LastLists());
     this.#digests = Array.from(channels, () => new LastDigest());
-    this.#disk = new SimDisk(this.counts, world.tallies);
+    this.#disk = new SimDisk(this.counts, world.tallies, roster.length);
   }
 
   get life(): number {

@@ -422,7 +422,7 @@ export class SimCluster implements Cluster, SimWorld, RunWorld {
   /** Tells whether no stream can pass, because a fault cuts the link in either direction. */
   #isCut({ link }: SimPacket): boolean {
     const { from, to } = link.shaped;
-    link.back ??= newLink(to, from);
+    link.back ??= this.#noted === undefined ? this.shaper.link(to, from) : newLink(to, from);
     return this.shaper.isCut(link.shaped) || this.shaper.isCut(link.back);
   }
 
