@@ -55,7 +55,8 @@ export class TrafficMeter {
       kind.receivedBytes = 0;
     }
     // Most members drop nothing most of the time.
-    const dropped = this.#dropped.size === 0 ? {} : Object.fromEntries([...this.#dropped].sort(byName));
+    if (this.#dropped.size === 0) return { sent, received, dropped: {} };
+    const dropped = Object.fromEntries([...this.#dropped].sort(byName));
     this.#dropped.clear();
     return { sent, received, dropped };
   }

@@ -84,8 +84,11 @@ function mapBytes(map: Record<string, unknown>, depth: number, lastLists?: LastL
     const item = map[key];
     if (item === undefined) continue;
     count++;
-    const isLong = lastLists !== undefined && Array.isArray(item) && item.length >= LONG_LIST;
-    bytes += stringBytes(key) + (isLong ? lastLists.bytes(item, depth + 1) : itemBytes(item, depth));
+    // Most keys are one letter.
+    bytes += key.length === 1 && key.charCodeAt(0) < 0x80 ? 2 : stringBytes(key);
+    if (typeof item === 'number') bytes += numberBytes(item);
+    else if (lastLists === undefined || !Array.isArray(item)) bytes += itemBytes(item, depth);
+    else bytes += item.length >= LONG_LIST ? lastLists.bytes(item, depth + 1) : listBytes(item, depth + 1);
   }
   return bytes + containerBytes(count);
 }

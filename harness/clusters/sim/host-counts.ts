@@ -64,13 +64,16 @@ export class HostCounts {
   /** Returns a line with the counts since the last line. */
   line(now: number, member: string, life: number, clock: MemberClock): TrafficLine {
     const monotonicMs = clock.monotonicMs(now);
+    const { sent, received, dropped } = this.#traffic.take();
     const line: TrafficLine = {
       type: 'traffic',
       time: now,
       member,
       life,
       since: this.#since,
-      ...this.#traffic.take(),
+      sent,
+      received,
+      dropped,
       wallAheadMs: clock.wallErrorMs(now),
       monotonicMs: monotonicMs - this.#monotonicSinceMs,
     };
