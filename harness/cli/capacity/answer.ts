@@ -123,7 +123,7 @@ function totalText(
   const all = `${figure(members)} members together send ${rate(each * members)}`;
   if (regions === undefined) return all;
   const share = shareBetween(regions);
-  return `${all}; ${rate(each * members * share)} of it goes between regions, in both directions together (${percent(share)}: members choose each other at random)`;
+  return `${all}; ${rate(each * members * share)} of it goes between regions, in both directions together (${percent(share)}: all regions are one gossip pool, in which members choose each other at random)`;
 }
 
 const TIMES: Readonly<Record<string, string>> = {

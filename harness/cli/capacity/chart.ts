@@ -32,7 +32,7 @@ function sizeAxis(least: number, most: number, values: readonly number[]): Layer
 
 /** Returns an axis from 0 to a little above the largest value, for any of the fields. */
 function valueAxis(title: string, all: readonly number[]): (field: string) => Layer {
-  const top = Math.max(...all, 1e-9);
+  const top = Math.max(...all, 0) || 1;
   return (field) => ({
     field,
     type: 'quantitative',
