@@ -1,5 +1,5 @@
 /**
- * Whom a member contacts where all knew each other before it started: the list that all members share, and what has changed
+ * The peers of a member in a formed cluster: the list that all members share, and what has changed
  * since. So the memory for a large cluster grows with what happens in it, and not with the square of its size.
  */
 import type { PeerPool } from '../member/peers.ts';
