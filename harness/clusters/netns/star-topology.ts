@@ -60,6 +60,8 @@ export function memberBatch(index: number): string {
   const lines = [
     'link set lo up',
     `link set ${DEVICE} addrgenmode none`,
+    // One segment per packet, as on a physical link. With segmentation offload, counters and faults would see up to 64 kB as one packet.
+    `link set ${DEVICE} gso_max_segs 1`,
     `link set ${DEVICE} up`,
     `addr add ${addressOf(index)}/32 dev ${DEVICE}`,
     `addr add ${spareAddressOf(index)}/32 dev ${DEVICE}`,
