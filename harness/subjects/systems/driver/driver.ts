@@ -271,16 +271,23 @@ function reportReady(): void {
   }
 }
 
-/** Reports the traffic between members, from the start of the run until the driver exits. */
-async function countTraffic(): Promise<void> {
+/** Reports the traffic between members, from the start of the run (`originNs`) until the driver exits. */
+async function countTraffic(originNs: bigint): Promise<void> {
   const isCounted = mode !== 'remote' && !isAttached;
   const counter = isCounted ? new TrafficCounter(localShell(), 'hub', HUB) : { take: async () => () => NO_TRAFFIC };
   const stalls = new StallMonitor({ now: () => Number(process.hrtime.bigint()) });
+  let since: number | undefined;
   for (;;) {
     const trafficOf = await counter.take();
     if (trafficOf === undefined) return stalls.close();
     const cpuWaitMs = stalls.take();
-    for (const proxy of proxies.values()) proxy.reportTraffic(trafficOf, cpuWaitMs);
+    const time = Number(process.hrtime.bigint() - originNs);
+    for (const proxy of proxies.values()) {
+      if (!isCounted) proxy.reportTraffic(trafficOf, cpuWaitMs);
+      // The first reading installs the counters, so nothing is known about the time before it.
+      else if (since !== undefined) proxy.reportTraffic(trafficOf, cpuWaitMs, { since, time });
+    }
+    since = time;
     await new Promise((resolve) => setTimeout(resolve, COUNT_EVERY_MS));
   }
 }
@@ -320,7 +327,7 @@ function handleCommand({ boot, member, life = 0, command, probe }: DriverCommand
   if (isFirstStart) isRunning = true;
   proxies.get(boot)?.handleCommand(command);
   if (command.type === 'faults') operators.runNewSteps(command.active, (done) => proxies.get(boot)?.reportStep(done));
-  if (isFirstStart) void countTraffic();
+  if (isFirstStart) void countTraffic(BigInt(command.originNs));
   if (command.type === 'stop') {
     proxies.delete(boot);
     unready.delete(boot);

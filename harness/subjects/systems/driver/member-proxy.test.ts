@@ -182,6 +182,20 @@ describe('MemberProxy', () => {
     proxy.handleCommand({ type: 'stop' });
   });
 
+  it('reports the traffic of a member that is still starting, over the interval in which it was counted', () => {
+    const { reports, proxy, start } = setUp();
+    const trafficOf = (): MemberTraffic => ({ sent: { tcp: [30, 40_000] }, received: {} });
+    proxy.reportTraffic(trafficOf, 40, { since: 5e9, time: 6e9 });
+    start();
+    proxy.reportTraffic(trafficOf, 40, { since: 6e9, time: 7e9 });
+    const lines = reports.flatMap((report) => (report.type === 'traffic' ? [report.line] : []));
+    expect(lines.map(({ since, time, sent, lateMs }) => [since, time, sent['serf.tcp'], lateMs])).toEqual([
+      [5e9, 6e9, [30, 40_000], undefined],
+      [6e9, 7e9, [30, 40_000], 40],
+    ]);
+    proxy.handleCommand({ type: 'stop' });
+  });
+
   it.each([
     ['read', undefined, "{ type: 'ok', value: { value } }"],
     ['read', { type: 'ok', value: 'x' }, '{"type":"ok","value":"x"}'],

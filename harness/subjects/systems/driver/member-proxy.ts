@@ -5,6 +5,7 @@ import type { ControllerCommand, MemberReport } from '../../../clusters/common/c
 import { type MemberTraffic, toHistoryCounts } from '../../../clusters/common/member-traffic.ts';
 import { digestOf } from '../../../model/canonical-json.ts';
 import { excerpt } from '../../../model/errors.ts';
+import type { TrafficLine } from '../../../model/history.ts';
 import type { MemberClient, MemberView } from '../../../model/system.ts';
 import { names } from '../../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
@@ -160,14 +161,21 @@ export class MemberProxy {
   /**
    * Reports traffic since the last call; `trafficOf` returns it by address. `cpuWaitMs` is how long the driver waited for a CPU in that
    * time. It is attributed to the member, because all observations of the member pass through the driver.
+   *
+   * `counted` is the interval of the counts, if the driver takes them itself. A restarted member's traffic is then reported even before
+   * the member is up, because it contacts its peers before it responds. Such lines have no CPU wait.
    */
-  reportTraffic(trafficOf: (address: string) => MemberTraffic, cpuWaitMs: number): void {
-    const since = this.#countedUntil;
+  reportTraffic(
+    trafficOf: (address: string) => MemberTraffic,
+    cpuWaitMs: number,
+    counted?: Pick<TrafficLine, 'since' | 'time'>,
+  ): void {
+    const { since, time } = counted ?? { since: this.#countedUntil, time: this.#now() };
     if (since === undefined) return;
-    const time = this.#now();
-    this.#countedUntil = time;
+    const isUp = this.#countedUntil !== undefined;
+    if (isUp) this.#countedUntil = time;
     const { member, address, life, channel, report } = this.#options;
-    const clocks = { wallAheadMs: 0, monotonicMs: (time - since) / 1e6, lateMs: cpuWaitMs };
+    const clocks = { wallAheadMs: 0, monotonicMs: (time - since) / 1e6, ...(isUp && { lateMs: cpuWaitMs }) };
     const counts = { ...toHistoryCounts(trafficOf(address), channel), dropped: {} };
     report({ type: 'traffic', line: { type: 'traffic', time, member, life, since, ...counts, ...clocks } });
   }

@@ -166,7 +166,7 @@ export class SystemLauncher implements Launcher {
 export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor, 'take'>): MemberReport {
   // Discard the wait accumulated during startup.
   if (report.type === 'up') cpuWait.take(0);
-  if (report.type !== 'traffic') return report;
+  if (report.type !== 'traffic' || report.line.lateMs === undefined) return report;
   const { since, time } = report.line;
   const programLateMs = cpuWait.take((time - since) / 1e6);
   return programLateMs === undefined ? report : { ...report, line: { ...report.line, programLateMs } };
