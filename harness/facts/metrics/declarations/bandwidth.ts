@@ -21,9 +21,16 @@ const HEADERS =
   '28 bytes of IPv4 and UDP for each message, except that a message in `streamed` or of the kind `tcp` has 52 bytes of IPv4 and TCP ' +
   'for each of its segments (a `tcp` message is one segment)';
 const WIRE_LIMITS =
-  '. Headers are modelled, without Ethernet and IP fragments. Packets of real systems are counted by the kernel, TCP acknowledgements ' +
-  'included. Otherwise a stream has a segment for each 1,448 bytes and no handshake or acknowledgements, and the messages of Maelstrom ' +
+  '. Ethernet is left out. For a real system this is the IP length as the kernel counts it, with TCP options, handshakes, ' +
+  'acknowledgements and retransmissions; in containers, segmentation offload makes several segments count as one packet. ' +
+  'Otherwise headers are modelled, without IP fragments: a stream has a segment for each 1,448 bytes and no handshake or acknowledgements, and the messages of Maelstrom ' +
   'programs, and all those in a history without `streamed`, count as datagrams';
+const PAYLOAD_LIMITS =
+  ". A real system's payload is the IP length minus 28 bytes for each UDP packet and 52 for each TCP packet. That includes " +
+  'retransmissions, and is 8 bytes too much for a SYN and 12 too little for a reset from a closed port';
+const ALL_PORTS =
+  ". For a real system all TCP and UDP traffic between members counts, not only gossip: also Redis's replication, and Consul's Raft, " +
+  "RPC and WAN pool. hearsay's own requests and their responses do not, nor does a member while it is down";
 const INTERVAL = 'a traffic line covers one second, or one for each 1,000 members';
 const PROBES =
   ". Where a real system's probes cause traffic between members (`addsTraffic` in the plan), every rate is an estimate: lines that end " +
@@ -58,7 +65,7 @@ const WHOLE_LOAD =
 
 function variantsOf(count: ByteCount): MetricSpec[] {
   const { title, doc, sample } = COUNTS[count];
-  const limits = count.includes('wire') ? WIRE_LIMITS : '';
+  const limits = ALL_PORTS + (count.includes('wire') ? WIRE_LIMITS : PAYLOAD_LIMITS);
   const isReleased = count === 'bytes';
   return [
     number(meanKey(count), 'bytes/s', isReleased ? [...SCOPES, 'kind'] : SCOPES, {
@@ -86,7 +93,7 @@ function variantsOf(count: ByteCount): MetricSpec[] {
       ...(isReleased && { compared: [{ least: 100 }] }),
       resolution: {
         text:
-          `${INTERVAL}, so a burst may be split between two. For real systems in containers a line can hold the counts of two ` +
+          `${INTERVAL}, so a burst may be split between two, and a sliding second can hold up to twice as much. For real systems in containers a line can hold the counts of two ` +
           `seconds${limits}${SAME_PROBES}`,
         relative: 0.15,
       },
