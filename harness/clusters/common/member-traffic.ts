@@ -146,7 +146,8 @@ export function parseTotals(text: string): TrafficTotals {
       const protocol = PROTOCOL_NAMES[rawProtocol] ?? rawProtocol;
       const { packets, bytes } = elem.counter;
       const header = protocol === 'udp' || protocol === 'tcp' ? HEADER_BYTES[protocol] : 20;
-      const payload = Math.max(0, bytes - packets * header);
+      // Negative after many short packets. Only differences are used, so raising it to 0 would hide later payload.
+      const payload = bytes - packets * header;
       totals.set(`${set?.name} ${address} ${protocol}`, [packets, payload]);
     }
   }

@@ -63,11 +63,13 @@ it('parses nft counters into payload bytes, excluding headers', () => {
   ]);
 });
 
-it('an interval with only short TCP packets does not yield negative bytes', async () => {
+it('an interval with only short TCP packets yields no negative bytes, and takes none from later intervals', async () => {
   // TCP resets from a closed port have no timestamp option, so they are shorter than other empty segments.
   const totals = [
     { packets: 10, bytes: 1000 },
     { packets: 21, bytes: 1440 },
+    { packets: 121, bytes: 5440 },
+    { packets: 122, bytes: 5992 },
   ];
   const shell = {
     run: async () => '',
@@ -88,6 +90,8 @@ it('an interval with only short TCP packets does not yield negative bytes', asyn
   const counter = new TrafficCounter(shell, 'hub', '198.18.0.1');
   expect((await counter.take())?.('198.18.1.1').received).toEqual({ tcp: [10, 480] });
   expect((await counter.take())?.('198.18.1.1').received).toEqual({ tcp: [11, 0] });
+  expect((await counter.take())?.('198.18.1.1').received).toEqual({ tcp: [100, 0] });
+  expect((await counter.take())?.('198.18.1.1').received).toEqual({ tcp: [1, 500] });
 });
 
 /** A client whose view the test controls. While `current` is undefined, `view()` hangs until the connection is closed. */
