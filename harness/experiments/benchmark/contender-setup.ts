@@ -44,9 +44,11 @@ function protocolOf({ file, protocol = '' }: Contender, { catalog }: ProtocolSet
 
 function checkSettings(contender: Contender, { settings: spec }: AnyDeclaration): void {
   const known = Object.keys(spec);
-  for (const group of ['settings', 'tuned'] as const) {
+  const { settings, tuned, curve = [] } = contender;
+  const groups = { settings, tuned, ...Object.fromEntries(curve.map((point, index) => [`curve[${index}]`, point])) };
+  for (const [group, values = {}] of Object.entries(groups)) {
     const where = `${contender.file}: ${group}`;
-    for (const [key, value] of Object.entries(contender[group] ?? {})) {
+    for (const [key, value] of Object.entries(values)) {
       const setting = Object.hasOwn(spec, key) ? spec[key] : undefined;
       if (setting === undefined) {
         throw unknownName(

@@ -3,31 +3,52 @@ import { sanitize } from '../../../reports/html.ts';
 import { table } from '../../../reports/terminal/layout.ts';
 import { PLAIN_TERMINAL, wrapped } from '../terminal-text.ts';
 import { headlinesOf } from './headlines.ts';
-import { formatStats, measureOf, statsOf } from './measures.ts';
-import { maxRunCount, missingRunNotes, rowTitle, type ScenarioResult } from './results.ts';
+import { maxRunCount, type ScenarioResult } from './results.ts';
+import { type ScenarioTable, tableOf } from './scenario-table.ts';
+
+const WIDTH = 100;
+/** A longer title gets a line of its own. */
+const MAX_TITLE_WIDTH = 48;
 
 /** Titles, questions and reasons come from users' files and programs. */
 const oneLine = (text: string): string => sanitize(text).replaceAll('\n', ' ');
 
-/** Returns a table per scenario, with the median and range of each metric. */
+/** Returns a table per scenario. Columns that do not fit continue in a second table. */
 export function terminalTables(results: readonly ScenarioResult[]): string[][] {
   const maxRuns = maxRunCount(results);
   return results.map((result) => {
-    const { name, question, shows } = result.scenario;
-    const rows = result.rows.map(({ cell, runs }) => ({
-      title: oneLine(rowTitle(cell)),
-      cells: shows.map((measure) => {
-        const stats = statsOf(measure, runs);
-        return stats === undefined ? '-' : formatStats(measure, stats);
-      }),
-    }));
-    const heads = shows.map((measure) => measureOf(measure).title);
+    const { name, question } = result.scenario;
+    const content = tableOf(result, maxRuns);
+    const parts = columnGroups(content).flatMap((columns) => {
+      const rows = content.rows.map(({ title, cells }) => ({
+        title: oneLine(title),
+        cells: columns.map((column) => cells[column]?.text ?? ''),
+      }));
+      const heads = columns.map((column) => content.heads[column] ?? '');
+      return table(oneLine(name), heads, rows, PLAIN_TERMINAL);
+    });
     return [
       ...wrapped('', oneLine(question)),
-      ...table(oneLine(name), heads, rows, PLAIN_TERMINAL),
-      ...missingRunNotes(result, maxRuns).flatMap((note) => wrapped('  ', oneLine(note))),
+      ...parts,
+      ...content.notes.flatMap((note) => wrapped('  ', oneLine(note))),
     ];
   });
+}
+
+function columnGroups({ heads, rows }: ScenarioTable): number[][] {
+  const groups: number[][] = [];
+  const titleWidth = Math.min(MAX_TITLE_WIDTH, 2 + Math.max(...rows.map(({ title }) => title.length)));
+  let room = 0;
+  for (const [column, head] of heads.entries()) {
+    const width = 2 + Math.max(head.length, ...rows.map(({ cells }) => cells[column]?.text.length ?? 0));
+    if (width > room) {
+      groups.push([]);
+      room = WIDTH - titleWidth;
+    }
+    groups.at(-1)?.push(column);
+    room -= width;
+  }
+  return groups;
 }
 
 export const headlineLines = (results: readonly ScenarioResult[]): string[] =>

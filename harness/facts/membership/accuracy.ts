@@ -20,6 +20,8 @@ export interface Accuracy {
   /** Mistakes during the load. Those about one member that overlap in time are one. */
   readonly falseSuspicions: number;
   readonly falsePositives: number;
+  /** Like `falsePositives`, but also if a pause or a blocked link caused it. */
+  readonly markedDead: number;
   /** How often an observer took part in one of the false positives. */
   readonly mistakenObservers: number;
   /** How often an observer marked a running member dead because of a separation. */
@@ -37,15 +39,17 @@ export const healedPartitions = ({ timeline }: MembershipSource): FaultWindow[] 
 export function accuracyOf(source: MembershipSource, rejoins: Rejoins): Accuracy {
   const { timeline, separations } = source;
   const loadUntil = timeline.healedAt ?? Number.POSITIVE_INFINITY;
-  const counts = { falseSuspicions: 0, falsePositives: 0, mistakenObservers: 0, separatedObservers: 0 };
+  const counts = { falseSuspicions: 0, falsePositives: 0, markedDead: 0, mistakenObservers: 0, separatedObservers: 0 };
   const refutations = new DurationLog();
   const recoveries = new RecoveryLog(source);
   let longestMarkedDead: Accuracy['longestMarkedDead'];
   for (const marks of marksBySubject(source, rejoins)) {
-    const mistakes = marks.filter(({ entry, causes }) => causes.length === 0 && entry.time < loadUntil);
+    const duringLoad = marks.filter(({ entry }) => entry.time < loadUntil);
+    const mistakes = duringLoad.filter(({ causes }) => causes.length === 0);
     const deadMistakes = mistakes.filter(({ entry }) => entry.status === 'dead');
     counts.falseSuspicions += countOverlappingOnce(mistakes.filter(({ entry }) => entry.status === 'suspect'));
     counts.falsePositives += countOverlappingOnce(deadMistakes);
+    counts.markedDead += countOverlappingOnce(duringLoad.filter(({ entry }) => entry.status === 'dead'));
     counts.mistakenObservers += deadMistakes.length;
     for (const mark of marks) {
       const { period, entry, until, outcome, causes } = mark;

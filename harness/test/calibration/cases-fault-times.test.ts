@@ -7,7 +7,7 @@ import { partition } from '../../../nemesis/partition.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { planOf } from '../../experiments/benchmark/cells.ts';
+import { planOf } from '../../experiments/benchmark/cell-plan.ts';
 import type { BenchmarkScenario, Contender } from '../../experiments/benchmark/definitions.ts';
 import { readMetric } from '../../model/measurements.ts';
 import { nominalTimes, type Plan } from '../../model/plan.ts';

@@ -1,0 +1,92 @@
+/** The values of a run that only the benchmark shows. They are stored in its summary, beside the metrics. */
+import type { CheckContext } from '../../facts/checker.ts';
+import { finalViewsOf } from '../../facts/membership/final-views.ts';
+import { type Reading, readMetric } from '../../model/measurements.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { lostWithReplicas } from '../../model/verdict-display.ts';
+import { rankOf } from '../../slo/run-values.ts';
+import { type SummarizedRun, summarize } from '../../slo/summary.ts';
+import type { BenchmarkScenario } from './definitions.ts';
+
+const MS = 1e6;
+const SECOND = 1e9;
+
+export const FIGURES = {
+  falsePositives: 'false_positives',
+  markedDead: 'marked_dead',
+  viewEntries: 'view_entries',
+  aliveEntries: 'alive_view_entries',
+  lastAliveMs: 'last_alive_ms',
+  watchedMs: 'recovery_watched_ms',
+  checkedWrites: 'checked_writes',
+  lostWrites: 'lost_writes',
+  /** Every run has it, so it also tells whether a stored run has these values at all. */
+  probedMembers: 'probed_members',
+  outage: 'during/write_outage_ms',
+  idle: 'idle/wire_bytes_per_member_second',
+  load: 'load/wire_bytes_per_member_second',
+} as const;
+
+type Figures = Record<string, number | undefined>;
+
+export function summarizeForBenchmark(
+  verdict: RunVerdict,
+  context: CheckContext,
+  scenario: BenchmarkScenario,
+): SummarizedRun {
+  const run = summarize(verdict);
+  const outage = longestOutage(verdict, context);
+  const added = Object.entries({
+    [FIGURES.probedMembers]: verdict.clients?.probes?.members ?? 0,
+    ...membershipFigures(context),
+    ...writeFigures(verdict),
+    [FIGURES.outage]: outage?.value,
+    [FIGURES.idle]: idleBandwidth(verdict, context, scenario),
+    [FIGURES.load]: readMetric(verdict, FIGURES.load)?.value,
+  }).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
+  const isEndless = outage?.high === Number.POSITIVE_INFINITY;
+  const bounds = isEndless ? { ...run.bounds, [FIGURES.outage]: [outage.low, null] as const } : run.bounds;
+  return { ...run, figures: { ...run.figures, ...Object.fromEntries(added) }, bounds };
+}
+
+/** Only outages in a fault count: a cluster may need a moment after it has formed. Without probes, the load's gaps would decide. */
+function longestOutage(verdict: RunVerdict, { plan }: CheckContext): Reading | undefined {
+  if (verdict.clients?.probes === undefined) return undefined;
+  const outages = plan.faults.flatMap(({ type }) => readMetric(verdict, `during:${type}/write_outage_ms`) ?? []);
+  return outages.find((outage) => outages.every((other) => rankOf(other) <= rankOf(outage)));
+}
+
+/** If no member reported its view, false positives are unmeasured, not zero. */
+function membershipFigures({ facts }: CheckContext): Figures {
+  const detector = [...facts.detectors.values()].find(({ isObserved }) => isObserved);
+  if (detector === undefined) return {};
+  const { falsePositives, markedDead } = detector.accuracy;
+  const { entries, alive, lastAliveNs, watchedNs } = finalViewsOf(detector.source);
+  return {
+    [FIGURES.falsePositives]: falsePositives,
+    [FIGURES.markedDead]: markedDead,
+    [FIGURES.viewEntries]: entries,
+    [FIGURES.aliveEntries]: alive,
+    [FIGURES.lastAliveMs]: lastAliveNs / MS,
+    [FIGURES.watchedMs]: watchedNs / MS,
+  };
+}
+
+/** Counts losses whether or not the system's guarantees allow them. Keys that could not be read back leave the count unknown. */
+function writeFigures({ properties }: RunVerdict): Figures {
+  const results = properties.filter(({ name }) => name === 'lost-writes');
+  const checked = Math.max(0, ...results.map(({ judged }) => judged));
+  const lost = Math.max(0, ...results.map(({ violations, details }) => violations + lostWithReplicas(details)));
+  if (checked === 0 || (lost === 0 && results.some(({ verdict }) => verdict === 'unknown'))) return {};
+  return { [FIGURES.checkedWrites]: checked, [FIGURES.lostWrites]: lost };
+}
+
+function idleBandwidth(
+  verdict: RunVerdict,
+  { facts: { traffic } }: CheckContext,
+  { warmupSeconds, idleSeconds, seconds }: BenchmarkScenario,
+): number | undefined {
+  const whole = readMetric(verdict, FIGURES.idle)?.value;
+  if (whole === undefined || warmupSeconds === undefined) return whole;
+  return traffic.wireRate(traffic.bucketsWithin(warmupSeconds * SECOND, (idleSeconds ?? seconds) * SECOND));
+}
