@@ -470,6 +470,8 @@ export interface Declaration<Settings> {
    * to every setting in ms of up to 5 minutes.
    */
   readonly timers?: readonly (string | number)[];
+  /** The factor by which it lengthens the interval of its full-state sync at a cluster size, for `capacity`. Defaults to 1. */
+  readonly syncIntervalScale?: (n: number) => number;
   /** Returns a one-line error, with a fix, if settings contradict each other. */
   readonly checkSettings?: (settings: Settings, n: number) => string | undefined;
   readonly claims: readonly Claim<Settings>[];

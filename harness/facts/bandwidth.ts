@@ -110,7 +110,7 @@ export class BandwidthLog {
   /** By scope: empty for the whole load, a protocol, `during:FAULT`, `idle` or `load`. Only scopes that have lines. */
   readonly scopes = new Map<string, ScopeTraffic>();
   /** What was sent during the load, by `channel.kind`. */
-  readonly kinds = new Map<string, TrafficTotal>();
+  readonly kinds = new Map<string, TrafficTotal & { wireBytes: number }>();
   /** Bytes sent by all members before bootstrap ended: an estimate and its bounds. */
   readonly bootstrap = { bytes: 0, low: 0, high: 0 };
   readonly #timeline: Timeline;
@@ -195,6 +195,7 @@ export class BandwidthLog {
       const total = entryOf(this.kinds, kind, emptyTotal);
       total.messages += messages;
       total.bytes += bytes;
+      total.wireBytes += bytes + headers;
     }
   }
 
@@ -213,7 +214,7 @@ export class BandwidthLog {
   }
 }
 
-const emptyTotal = (): TrafficTotal => ({ messages: 0, bytes: 0 });
+const emptyTotal = () => ({ messages: 0, bytes: 0, wireBytes: 0 });
 
 function faultsByKind({ faults }: Timeline): Map<string, Intervals> {
   const windows = new Map<string, [from: number, until: number][]>();

@@ -14,6 +14,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   endsWithAll: true,
   tuning: true,
   timers: true,
+  syncIntervalScale: true,
   checkSettings: true,
   claims: true,
   bounds: true,

@@ -22,7 +22,7 @@ const MINUTE_MS = 60_000;
 const WINDOWS_MS = [1000, 5000, 10_000, 15_000, 30_000];
 /** An undeclared setting above this is taken for a retention time, not for a period. */
 const MAX_DERIVED_TIMER_MS = 5 * MINUTE_MS;
-const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
+export const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** Returns the window that covers the longest timer of these protocols, each with one set of its settings. */
 export function windowCovering(configured: readonly (readonly [AnyDeclaration, PlannedChannel['settings']])[]): number {

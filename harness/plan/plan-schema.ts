@@ -98,6 +98,7 @@ export function createPlanSchema(z: typeof Zod) {
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     probes: probes.optional(),
+    viewEveryMs: z.number().min(10).max(1000).optional(),
   });
 }
 

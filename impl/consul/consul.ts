@@ -26,6 +26,7 @@ import {
 } from '../primitives/membership-state.ts';
 import { updateBytes } from '../primitives/membership-updates.ts';
 import { probeTimeoutProblem } from '../primitives/probe-assumptions.ts';
+import { pushPullScale } from '../primitives/push-pull-scale.ts';
 import { handlerOf, type Restored } from '../primitives/steps.ts';
 import type { Data, Protocol, ProtocolEvent } from '../protocol.ts';
 import { consulBounds } from './bounds.ts';
@@ -174,6 +175,7 @@ export const consul: Protocol<ConsulState, ConsulMessage, MembershipView, Consul
   settings: consulSettings,
   converges: true,
   startsFormed: true,
+  syncIntervalScale: pushPullScale,
   checkSettings: probeTimeoutProblem,
   claims: consulClaims,
   bounds: consulBounds,

@@ -24,6 +24,7 @@ import {
   selfUpdate,
   upCount,
 } from '../primitives/membership-state.ts';
+import { pushPullScale } from '../primitives/push-pull-scale.ts';
 import { handlerOf, type Restored } from '../primitives/steps.ts';
 import { STATUS } from '../primitives/update-fields.ts';
 import type { Protocol, ProtocolEvent } from '../protocol.ts';
@@ -187,6 +188,7 @@ export const swim: Protocol<SwimState, SwimMessage, MembershipView, SwimSettings
   settings: swimSettings,
   converges: true,
   startsFormed: true,
+  syncIntervalScale: pushPullScale,
   checkSettings: checkSwimSettings,
   claims: swimClaims,
   bounds: swimBounds,

@@ -1,176 +1,199 @@
-/** What `capacity` shows, independent of any format: tables by cluster size, notes and a result line. */
-import type { Result } from '../../../reports/summary/model.ts';
-import { fitResult, wordOf } from '../../../reports/summary/result.ts';
-import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
+/** The tables of `capacity`: estimates by cluster size, the test of the fits, and the SLOs. */
+import { BYTE_COUNTS } from '../../facts/bandwidth.ts';
+import { busiestKey } from '../../facts/metrics/declarations/bandwidth.ts';
+import { formatReading } from '../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../model/measurements.ts';
-import { crossRegionFraction } from '../../plan/regions.ts';
-import { formatNumber } from '../../util/format.ts';
-import { capacityNotes } from './notes.ts';
-import { type CapacityRequest, describeCapacity } from './request.ts';
-import { type Capacity, exitCodeOf, isCensored, type RowStatistic } from './rows.ts';
-import { growthOf, HEADLINE_METRICS, MEAN_BANDWIDTH, PEAK_BANDWIDTH, rowsOf } from './summary.ts';
+import { formatChange, formatNumber } from '../../util/format.ts';
+import {
+  type CapacityTable,
+  type Caveat,
+  type Column,
+  cellOf,
+  compacted,
+  exact,
+  headingOf,
+  titleOf,
+  totalCell,
+} from './cells.ts';
+import { DETECTION, type Estimates, HEADLINE_LATENCIES, MEAN, PEAK, payloadOf } from './estimates.ts';
+import type { SloAnswer } from './largest-cluster.ts';
+import { type CapacityRequest, crossRegionMembers } from './request.ts';
+import { PEAK_EVENTS, PHASE_SCOPES, rowsOf } from './rows.ts';
+import { verdictOn } from './validation.ts';
 
-/** The first head is the table's title, and the first cell of a row is the number of members. */
-export interface CapacityTable {
-  readonly heads: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-}
-
-/** A main value at the largest requested size. */
-export interface CapacityHeadline {
-  readonly title: string;
-  readonly value: string;
-  readonly detail: string;
-}
-
-export interface CapacitySummary {
-  readonly setup: string;
-  readonly headlines: readonly CapacityHeadline[];
-  readonly tables: readonly CapacityTable[];
-  readonly notes: readonly string[];
-  /** `25 of 25 runs valid` */
-  readonly validity: string;
-  readonly result: Result;
-}
-
-/** A metric at one size. `text` starts with `~` if it is extrapolated, and with `>` if it is a lower bound. */
-interface Cell {
-  readonly value: number;
-  readonly text: string;
-  readonly range: string | undefined;
-}
-
-const NONE = '-';
-const LATENCIES = [...HEADLINE_METRICS.filter((metric) => metric !== MEAN_BANDWIDTH), 'forming_ms'];
 const MESSAGE_RATE = 'messages_per_member_second';
 
-const exact = (metric: string, value: number): string => formatReading(metric, { low: value, high: value });
-const titleOf = (metric: string): string => specOfName(metric)?.title ?? metric;
+/** Returns the protocols, or a real system's transports, into which the mean is split. */
+export function partsOf({ protocols, system }: CapacityRequest, { capacity }: Estimates): string[] {
+  const parts = system === undefined ? protocols : [...capacity.sentOnWire.keys()];
+  return parts.length > 1 ? [...parts] : [];
+}
 
-function cellOf(capacity: Capacity, metric: string, members: number, scope = ''): Cell | undefined {
-  const row = rowsOf(capacity, metric, scope).find((each) => each.members === members);
-  const between = (low: number, high: number) => formatReading(metric, { low, high });
-  if (row !== undefined) {
-    const text = (statistic: RowStatistic) =>
-      `${isCensored(row, statistic) ? '> ' : ''}${exact(metric, row[statistic])}`;
-    const censoredRange = isCensored(row, 'min') ? undefined : `${text('min')} to ${text('max')}`;
-    const range = isCensored(row, 'max') ? censoredRange : between(row.min, row.max);
-    return { value: row.median, text: text('median'), range: row.runs > 1 ? range : undefined };
+/** Builds tables that have a row for each size. */
+class SizeTables {
+  readonly #request: CapacityRequest;
+  readonly #estimates: Estimates;
+  readonly #sizes: readonly number[];
+
+  constructor(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]) {
+    this.#request = request;
+    this.#estimates = estimates;
+    this.#sizes = sizes;
   }
-  const growth = capacity.sizes.some((size) => size.members === members)
-    ? undefined
-    : growthOf(capacity, metric, scope);
-  if (growth === undefined) return undefined;
-  const [value, bySeed] = [growth.at(members), growth.bySeed?.(members)];
-  return {
-    value,
-    text: `~${exact(metric, value)}`,
-    range: bySeed && between(Math.min(...bySeed), Math.max(...bySeed)),
-  };
+
+  column(head: string, figure: string, { scope = '', isMain = false } = {}): Column {
+    return { head, isMain, cells: this.#sizes.map((members) => cellOf(this.#estimates.at(members, figure, scope))) };
+  }
+
+  /** Theory describes a single protocol, not a mix. */
+  theory(figure: string): Column {
+    const { rows, theory } = this.#estimates.capacity;
+    const isMixed = new Set(rows.filter((row) => row.figure === figure).map(({ scope }) => scope)).size > 2;
+    const cells = this.#sizes.map((members) => {
+      const expected = theory.find((each) => each.figure === figure && each.members === members);
+      return expected === undefined || isMixed ? undefined : { text: exact(figure, expected.value) };
+    });
+    return { head: 'theory', cells };
+  }
+
+  /** The caveats are those of `figure`: how its model was validated, and why it is not extrapolated. */
+  table(title: string, figure: string | undefined, columns: readonly Column[], isDetail?: true): CapacityTable[] {
+    const estimates = this.#estimates;
+    const runBasis = this.#request.system === undefined ? 'simulated' : 'measured';
+    const rows = this.#sizes.map((members) => ({
+      label: formatNumber(members),
+      note: estimates.isRun(members) ? runBasis : 'extrapolated',
+    }));
+    const caveats = figure === undefined ? [] : caveatsOf(this.#request, estimates, figure, this.#sizes);
+    return compacted({ title, rows, columns, caveats, ...(isDetail && { isDetail }) });
+  }
 }
 
-/** Formats the traffic of `members` members in Mbit/s. */
-function clusterRate(mean: Cell | undefined, members: number): string {
-  if (mean === undefined) return NONE;
-  return `${mean.text.startsWith('~') ? '~' : ''}${formatNumber((8 * mean.value * members) / 1e6)} Mbit/s`;
-}
-
-function withoutEmptyColumns({ heads, rows }: CapacityTable): CapacityTable {
-  const isShown = (_: string, column: number): boolean => rows.some((cells) => cells[column] !== NONE);
-  return { heads: heads.filter(isShown), rows: rows.map((cells) => cells.filter(isShown)) };
-}
-
-function tablesOf(request: CapacityRequest, capacity: Capacity): CapacityTable[] {
-  const sizes = [...new Set([...request.members, ...request.asked])].sort((a, b) => a - b);
-  const text = (metric: string, members: number, scope = '') => cellOf(capacity, metric, members, scope)?.text ?? NONE;
-  const theory = (metric: string, members: number): string => {
-    const expected = capacity.theory.find((each) => each.figure === metric && each.members === members);
-    const scopes = new Set(capacity.rows.filter((row) => row.figure === metric).map(({ scope }) => scope));
-    // Theory describes a single protocol, not a mix.
-    return expected === undefined || scopes.size > 2 ? NONE : exact(metric, expected.value);
-  };
-  const { regions, protocols } = request;
-  const bandwidth = sizes.map((members) => {
-    const mean = cellOf(capacity, MEAN_BANDWIDTH, members);
-    const crossRegion = regions === undefined ? NONE : clusterRate(mean, members * crossRegionFraction(regions));
-    const perMember = [mean?.text ?? NONE, mean?.range ?? NONE, text(PEAK_BANDWIDTH, members)];
-    return [formatNumber(members), ...perMember, clusterRate(mean, members), crossRegion];
+function caveatsOf(request: CapacityRequest, estimates: Estimates, figure: string, sizes: readonly number[]): Caveat[] {
+  const verdict = verdictOn(request, estimates.capacity, figure);
+  const reasons = sizes.flatMap((members) => {
+    const estimate = estimates.at(members, figure);
+    return estimate !== undefined && 'declined' in estimate ? [`not extrapolated: ${estimate.declined}`] : [];
   });
-  const byProtocol = (protocols.length > 1 ? sizes : []).map((members) => [
-    formatNumber(members),
-    ...protocols.map((protocol) => text(MEAN_BANDWIDTH, members, protocol)),
-  ]);
-  const timesOf = (metric: string, heading: string, head: string, tail?: string): CapacityTable => ({
-    heads: [heading, head, 'range', 'p99', 'theory'],
-    rows: (rowsOf(capacity, metric).some(({ max }) => max > 0) ? sizes : [])
-      .map((members) => {
-        const { text: median = NONE, range = NONE } = cellOf(capacity, metric, members) ?? {};
-        return [
-          formatNumber(members),
-          median,
-          range,
-          tail === undefined ? NONE : text(tail, members),
-          theory(metric, members),
-        ];
-      })
-      .filter((cells) => cells.slice(1).some((cell) => cell !== NONE)),
-  });
-  const latency = LATENCIES.map((metric) => {
-    const { key, statistic } = splitStatistic(metric);
-    return timesOf(metric, headingOf(metric), statistic ?? 'time', statistic === 'p50' ? `${key}.p99` : undefined);
-  });
-  const tables = [
-    { heads: ['Bandwidth sent per member', 'mean', 'range', 'peak', 'whole cluster', 'cross-region'], rows: bandwidth },
-    { heads: ['Mean by protocol', ...protocols], rows: byProtocol },
-    ...latency,
-    timesOf(MESSAGE_RATE, 'Messages sent per member', 'mean'),
+  return [
+    ...(verdict === undefined ? [] : [{ text: verdict.text, isWarning: verdict.status !== 'validated' }]),
+    ...[...new Set(reasons)].map((text) => ({ text, isWarning: true })),
   ];
-  return tables.filter(({ rows }) => rows.length > 0).map(withoutEmptyColumns);
 }
 
-export function headingOf(metric: string): string {
-  return titleOf(metric).replace(/^./, (letter) => letter.toUpperCase());
-}
-
-function headlinesOf(capacity: Capacity, members: number): CapacityHeadline[] {
-  const mean = cellOf(capacity, MEAN_BANDWIDTH, members);
-  const peakRow = rowsOf(capacity, PEAK_BANDWIDTH).findLast((row) => row.members <= members);
-  const peakSize = peakRow?.members === members ? '' : ` at ${peakRow?.members} members`;
-  const peak = peakRow === undefined ? '' : `; peak ${formatMetric(PEAK_BANDWIDTH, peakRow.median)}/s${peakSize}`;
-  const bandwidth = mean && [
-    { title: 'Bandwidth per member', value: mean.text, detail: `mean sent${peak}` },
-    { title: 'Whole cluster', value: clusterRate(mean, members), detail: 'sent by all members' },
+export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): CapacityTable[] {
+  const build = new SizeTables(request, estimates, sizes);
+  const directions = ({ sent, received }: { sent: string; received: string }, scope = ''): Column[] => [
+    build.column('wire sent', sent, { scope, isMain: true }),
+    build.column('received', received, { scope }),
+    build.column('payload sent', payloadOf(sent), { scope }),
+    build.column('received', payloadOf(received), { scope }),
   ];
-  const latency = HEADLINE_METRICS.filter((metric) => metric !== MEAN_BANDWIDTH).flatMap((metric) => {
-    const cell = cellOf(capacity, metric, members);
-    const detail = `${splitStatistic(metric).statistic}, to all members${cell?.range ? `; range ${cell.range}` : ''}`;
-    return cell === undefined ? [] : [{ title: headingOf(metric), value: cell.text, detail }];
+  const events = sizes.map((members) => estimates.peakEvent(members, PEAK.sent)).map((text) => text && { text });
+  const total = (head: string, sendersOf: (members: number) => number): Column => ({
+    head,
+    isMain: true,
+    cells: sizes.map((members) => totalCell(estimates.at(members, MEAN.sent), sendersOf(members))),
   });
-  return [...(bandwidth ?? []), ...latency];
+  const { regions } = request;
+  const totals = [
+    total('wire sent', (members) => members),
+    ...(regions ? [total('between regions', (members) => crossRegionMembers(regions, members))] : []),
+  ];
+  const parts = partsOf(request, estimates).map((scope) => build.column(scope, MEAN.sent, { scope }));
+  const latencies = HEADLINE_LATENCIES.filter((figure) =>
+    rowsOf(estimates.capacity, figure).some(({ max }) => max > 0),
+  ).flatMap((figure) => {
+    const statistics = figure === DETECTION ? ['p50', 'p90', 'max'] : ['p50', 'p99'];
+    const columns = statistics.map((name) =>
+      build.column(name, `${splitStatistic(figure).key}.${name}`, { isMain: name !== 'p90' }),
+    );
+    return build.table(headingOf(figure), figure, [...columns, build.theory(figure)]);
+  });
+  const scope = PHASE_SCOPES.bootstrap;
+  const bootstrap = [
+    build.column('time', 'forming_ms'),
+    build.column('wire peak sent', PEAK.sent, { scope, isMain: true }),
+    build.column('received', PEAK.received, { scope }),
+  ];
+  const [, sent = '', , received = ''] = BYTE_COUNTS.map(busiestKey);
+  const byEvent = PEAK_EVENTS.map((event) => build.column(event, PEAK.sent, { scope: PHASE_SCOPES[event] }));
+  return [
+    ...build.table('Mean per member', MEAN.sent, directions(MEAN)),
+    ...build.table('Peak of one member', PEAK.sent, [
+      ...directions(PEAK),
+      { head: 'event', isText: true, cells: events },
+    ]),
+    ...latencies,
+    ...build.table('Whole cluster', undefined, totals),
+    ...build.table('Wire mean by protocol', undefined, parts),
+    ...build.table('Bootstrap, all at once', undefined, bootstrap),
+    ...build.table('Wire peak sent, by event', undefined, byEvent, true),
+    ...build.table('Mean of the busiest member', undefined, directions({ sent, received }).slice(0, 2), true),
+    ...build.table(
+      'Messages sent per member',
+      undefined,
+      [build.column('mean', MESSAGE_RATE), build.theory(MESSAGE_RATE)],
+      true,
+    ),
+  ];
 }
 
-export function summarizeCapacity(request: CapacityRequest, capacity: Capacity): CapacitySummary {
-  const members = request.asked.at(-1) ?? 0;
-  const count = (field: 'runs' | 'valid' | 'invalid' | 'unknown'): number =>
-    capacity.sizes.reduce((total, size) => total + size[field], 0);
-  const others = (['invalid', 'unknown'] as const).flatMap((word) => (count(word) > 0 ? `${count(word)} ${word}` : []));
-  const validity = [`${count('valid')} of ${count('runs')} runs valid`, ...others].join(', ');
-  const values = HEADLINE_METRICS.flatMap((metric) => {
-    const text = cellOf(capacity, metric, members)?.text;
-    return text === undefined ? [] : [metric === MEAN_BANDWIDTH ? `${text} each` : `${titleOf(metric)} ${text}`];
+const TESTED = [
+  ['wire mean sent', MEAN.sent],
+  ['wire peak sent', PEAK.sent],
+  ['wire peak received', PEAK.received],
+  ...HEADLINE_LATENCIES.map((figure) => [`${titleOf(figure)} ${splitStatistic(figure).statistic}`, figure] as const),
+] as const;
+
+/** How well the smaller sizes predict the largest that was run. */
+export function holdOutTable(estimates: Estimates): CapacityTable[] {
+  const tests = TESTED.flatMap(([label, figure]) => {
+    const holdOut = estimates.growth(figure)?.holdOut;
+    return holdOut === undefined || holdOut.members !== estimates.largestRun ? [] : [{ label, figure, ...holdOut }];
   });
-  const exitCode = exitCodeOf(capacity);
-  const shown = { values: values.length, names: 2, name: 1, counts: 0 };
-  const result = fitResult(wordOf(exitCode), exitCode, (detail) => {
-    const measured = [`${formatNumber(members)} members`, ...values.slice(0, shown[detail])].join(', ');
-    return `${others.length === 0 ? '' : `${validity}; `}${measured}`;
+  const [first, ...others] = estimates.capacity.sizes.map(({ members }) => members);
+  const column = (head: string, text: (test: (typeof tests)[number]) => string): Column => ({
+    head,
+    cells: tests.map((test) => ({ text: text(test) })),
+  });
+  const predicted = tests.map((test) => ({
+    text: `~${exact(test.figure, test.value)}`,
+    interval: formatReading(test.figure, test),
+  }));
+  return compacted({
+    title: `Fit on ${first}-${others.at(-2)}, at ${others.at(-1)}`,
+    rows: tests.map(({ label }) => ({ label })),
+    columns: [
+      { head: 'predicted', isMain: true, cells: predicted },
+      column(estimates.capacity.rows[0]?.basis ?? '', ({ figure, actual }) => exact(figure, actual)),
+      column('error', ({ error }) => (Number.isFinite(error) ? formatChange(error) : '-')),
+      { ...column('inside', ({ isInside }) => (isInside ? 'yes' : 'no')), isText: true },
+      { ...column('fit', ({ isWithinTolerance }) => (isWithinTolerance ? 'used' : 'declined')), isText: true },
+    ],
+    caveats: [],
+  });
+}
+
+export function sloTable(request: CapacityRequest, { capacity }: Estimates, { limits }: SloAnswer): CapacityTable {
+  const largest = limits.map((limit) => ({
+    text: !limit.isEvaluated ? 'not evaluated' : limit.largest === null ? 'none' : formatNumber(limit.largest),
+  }));
+  const caveats = limits.map(({ metric, reason, isEvaluated }) => {
+    const status = isEvaluated ? verdictOn(request, capacity, metric.split('/').at(-1) ?? '')?.status : undefined;
+    const isDoubtful = status !== undefined && status !== 'validated';
+    return {
+      text: `${metric}: ${reason}${isDoubtful ? `; model ${status}` : ''}`,
+      isWarning: !isEvaluated || isDoubtful,
+    };
   });
   return {
-    setup: describeCapacity(request),
-    headlines: headlinesOf(capacity, members),
-    tables: tablesOf(request, capacity),
-    notes: capacityNotes(request, capacity),
-    validity,
-    result,
+    title: 'SLO',
+    rows: limits.map(({ metric }) => ({ label: metric })),
+    columns: [
+      { head: 'threshold', cells: limits.map(({ threshold }) => ({ text: threshold })) },
+      { head: 'largest cluster', cells: largest },
+    ],
+    caveats,
   };
 }

@@ -5,6 +5,7 @@
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
+import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, Data, Outcome, SettingsSpec } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
@@ -309,6 +310,7 @@ export const alertmanager: System<AlertmanagerSettings> = {
   probing: false,
   settings,
   timers: ['pushPullIntervalMs', 'reconnectIntervalMs', 'probeIntervalMs'],
+  syncIntervalScale: pushPullScale,
   tuning: { probeIntervalMs: [0.6], reconnectIntervalMs: [1 / 10] },
   checkSettings: probeTimeoutProblem,
   converges: true,

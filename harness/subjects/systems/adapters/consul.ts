@@ -2,6 +2,7 @@
  * HashiCorp Consul: a few servers replicate a key-value store with Raft, and all agents, servers and clients, discover each other with Serf
  * gossip. The `register` workload writes keys through any member.
  */
+import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
@@ -265,6 +266,7 @@ export const consul: System<ConsulSettings> = {
   probing: { shards: () => 1 },
   settings: consulSettings,
   timers: [RECONNECT_MS, 'retryIntervalMs', 'probeIntervalMs'],
+  syncIntervalScale: pushPullScale,
   tuning: { probeIntervalMs: [0.6], raftMultiplier: [1 / 5] },
   checkSettings: consulProblem,
   converges: true,

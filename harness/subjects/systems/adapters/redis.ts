@@ -34,7 +34,8 @@ async function form(members: readonly Member<RedisSettings>[]): Promise<void> {
       }
       if (index > 0) await client.send('CLUSTER', 'MEET', members[0]?.address ?? '', `${PORT}`);
     }
-    await pollUntil('not all members know each other', FORM_TIMEOUT_MS, () =>
+    // Gossip introduces the members to each other a few at a time, which can take 30 s with 48 of them.
+    await pollUntil('not all members know each other', 2 * FORM_TIMEOUT_MS, () =>
       holdsForAll(async (client) => Object.keys(await client.view()).length === members.length),
     );
     for (const [index, client] of clients.entries()) {

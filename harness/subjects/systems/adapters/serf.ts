@@ -4,6 +4,7 @@
  */
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
+import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberView, System } from '../../../model/system.ts';
@@ -171,6 +172,7 @@ export const serf: System<SerfSettings> = {
   workloads: ['membership'],
   settings,
   timers: ['reconnectIntervalMs', 'retryIntervalMs'],
+  syncIntervalScale: pushPullScale,
   tuning: { profile: ['local', 'wan'], reconnectIntervalMs: [1 / 10] },
   converges: true,
   claims,

@@ -56,11 +56,12 @@ export interface SettingsResponse {
   readonly settings: { readonly [name: string]: Data };
 }
 
-/** `boot` identifies one boot of one member. The first command for a boot carries `member` and `life`. */
+/** `boot` identifies one boot of one member. The first command for a boot carries `member`, `life` and `viewEveryMs`. */
 export interface DriverCommand {
   readonly boot: string;
   readonly member?: Member | undefined;
   readonly life?: number | undefined;
+  readonly viewEveryMs?: number | undefined;
   readonly command?: ControllerCommand | undefined;
   /** Requests a check whether the member has stopped responding. */
   readonly probe?: true;
@@ -292,7 +293,7 @@ async function countTraffic(originNs: bigint): Promise<void> {
   }
 }
 
-function handleCommand({ boot, member, life = 0, command, probe }: DriverCommand): void {
+function handleCommand({ boot, member, life = 0, viewEveryMs, command, probe }: DriverCommand): void {
   if (probe === true) void reportSilence(boot);
   if (member !== undefined) {
     unready.add(boot);
@@ -311,6 +312,7 @@ function handleCommand({ boot, member, life = 0, command, probe }: DriverCommand
       life,
       channel: system.name,
       client,
+      viewEveryMs,
       report: (report: MemberReport): void => send({ boot, report }),
       onAdapterProblem: (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem }),
       onView: reportReady,

@@ -78,6 +78,8 @@ export interface MemberProxyOptions {
   readonly life: number;
   readonly channel: string;
   readonly client: MemberClient;
+  /** Overrides the interval between reads of the view. A poll then waits for the next read, so that it does not wake all members at once. */
+  readonly viewEveryMs?: number | undefined;
   /** The message to show if the member refuses connections; see `Member.ifRefused`. */
   readonly ifRefused?: string | undefined;
   readonly report: (report: MemberReport) => void;
@@ -142,7 +144,7 @@ export class MemberProxy {
         if (command.type === 'operation' && command.f !== 'members') void this.#operate(command);
         else {
           this.#requests.push(command);
-          this.#wake();
+          if (command.type === 'operation' || this.#options.viewEveryMs === undefined) this.#wake();
         }
         break;
       case 'probes':
@@ -229,7 +231,7 @@ export class MemberProxy {
 
   #sleep(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, READ_EVERY_MS);
+      const timer = setTimeout(resolve, this.#options.viewEveryMs ?? READ_EVERY_MS);
       this.#wake = () => {
         clearTimeout(timer);
         resolve();

@@ -65,7 +65,8 @@ export class SystemLauncher implements Launcher {
   }
 
   launch(launch: Launch, events: MemberEvents): MemberHandle {
-    const { system, backend, directory } = this.#context;
+    const { plan, system, backend, directory } = this.#context;
+    const { viewEveryMs } = plan;
     const { member: name, life, boot, restore } = launch;
     if (restore && this.#channel?.settings.newAddressAtReturn === true) backend.replace?.(name, undefined);
     const member = this.#memberOf(name, restore);
@@ -116,7 +117,7 @@ export class SystemLauncher implements Launcher {
     });
     const register = (): void => {
       // The process may have exited before the backend located it.
-      if (this.#listeners.has(id)) sendToDriver({ member: this.#memberOf(name, restore), life });
+      if (this.#listeners.has(id)) sendToDriver({ member: this.#memberOf(name, restore), life, viewEveryMs });
     };
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);

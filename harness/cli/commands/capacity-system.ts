@@ -1,0 +1,106 @@
+/** `hearsay capacity --system`: measures real clusters of several sizes, resuming from the runs in `--out`. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../../app/execution/files.ts';
+import { publishDirectory } from '../../app/execution/latest-link.ts';
+import { defaultRunDirectory } from '../../app/execution/run-directory.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import { generateSeed } from '../../app/options/parse-options.ts';
+import { checkPlacement } from '../../app/options/plan-from-options.ts';
+import { readSlo } from '../../app/options/read-slo.ts';
+import { readSystemConfig } from '../../app/options/system-config.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { resolveSystem } from '../../app/subjects/real-system.ts';
+import { maxConcurrentClusters } from '../../app/subjects/subject.ts';
+import { Estimates } from '../../experiments/capacity/estimates.ts';
+import { figureOf } from '../../experiments/capacity/largest-cluster.ts';
+import { aggregateCapacity } from '../../experiments/capacity/rows.ts';
+import { lossFaults } from '../../experiments/capacity/simulated-runs.ts';
+import { phasesOf } from '../../experiments/capacity/system-plan.ts';
+import {
+  executeMissing,
+  isFinished,
+  measureStored,
+  type SystemRun,
+  systemRuns,
+} from '../../experiments/capacity/system-runs.ts';
+import { UnavailableError } from '../../model/errors.ts';
+import { OVERLOADED } from '../../model/overload.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { writeAllAtomically } from '../../run/store/store.ts';
+import type { CliIo } from '../common/io.ts';
+import { type CapacityOptions, DEFAULTS, requestOf } from './capacity-options.ts';
+import { OUT_HINT, reportCapacity } from './capacity-report.ts';
+
+/** Marks a directory that can be resumed, and holds the seed of its runs. */
+const SEED_FILE = 'capacity-seed.txt';
+
+function storedSeed(out: string | undefined): string | undefined {
+  const file = out === undefined ? undefined : join(out, SEED_FILE);
+  return file !== undefined && existsSync(file) ? readText(file, 'the seed of the stored runs').trim() : undefined;
+}
+
+/** Resolves to the exit code. Rejects with a UserError if the system cannot run. */
+export async function measureSystem(
+  name: string,
+  options: CapacityOptions,
+  io: CliIo,
+  protocols: ProtocolSet,
+): Promise<number> {
+  const log = (line: string): void => void io.stderr.write(`${line}\n`);
+  const subject = await resolveSystem(name, { binary: options.binary });
+  const config = options.config === undefined ? undefined : readSystemConfig(options.config, subject);
+  const earlierSeed = storedSeed(options.out);
+  const seed = options.seed ?? earlierSeed ?? generateSeed();
+  const request = requestOf(options, seed, subject);
+  checkPlacement({}, subject.defaults.cluster, Math.max(...request.members));
+  const { profile, set, workload, rate, time } = options;
+  const setup = { subject, config, options: { profile, set, workload, rate, time, faults: lossFaults(request.loss) } };
+  const out = options.out ?? defaultRunDirectory(seed, new Date());
+  const runs = systemRuns(setup, request.members, request.seeds, out);
+  const slos = (await readSlo(options.slo, (runs[0] as SystemRun).plan, (text) => io.stderr.write(text), protocols))
+    ?.slos;
+  const build = (await subject.version?.()) ?? subject.only.program;
+
+  const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
+  if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n` });
+  if (config !== undefined) log(config.summary);
+  const concurrency = options.parallel ?? maxConcurrentClusters(subject, DEFAULTS.parallel);
+  let isComplete = false;
+  try {
+    isComplete = (await executeMissing({ setup, runs, build, concurrency, log })) === 'all';
+  } finally {
+    if (!runs.some(isFinished)) created?.discard();
+    else if (!isComplete && created !== undefined) log(`to resume, repeat the command with --out ${shellQuote(out)}`);
+  }
+  if (!isComplete) return EXIT.interrupted;
+  const finished = runs.filter(isFinished);
+  if (finished.length === 0)
+    throw new UnavailableError(
+      `${OVERLOADED} in every run`,
+      undefined,
+      'choose smaller sizes with --fit, or add --parallel 1',
+    );
+
+  const capacity = aggregateCapacity(
+    finished.map((run) => measureStored(setup, run)),
+    [],
+    slos?.map(figureOf),
+  );
+  const system = {
+    build,
+    config: config?.planned.file,
+    phases: request.members.map((members) => phasesOf(setup, members)),
+  };
+  // A failure must not discard the directory, which holds the runs.
+  const write = (files: Readonly<Record<string, string>>): string => {
+    try {
+      writeAllAtomically(out, files);
+    } catch (error) {
+      throw fileError(error, out, 'the output directory', 'fix that, then repeat the command');
+    }
+    return publishDirectory(out, options.out);
+  };
+  const estimates = new Estimates(capacity, () => subject.only.syncIntervalScale);
+  return reportCapacity({ request: { ...request, system }, estimates, slos, protocols, write }, options, io);
+}

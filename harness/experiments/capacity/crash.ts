@@ -1,0 +1,9 @@
+/** The crash of a capacity run. */
+import type { Plan } from '../../model/plan.ts';
+
+/** Returns the plan with a crash of its last member, which restarts with its state at `untilMs`. */
+export function withCrash(plan: Plan, atMs: number, untilMs: number): Plan {
+  const targets = plan.members.slice(-1).map(({ name }) => name);
+  const crash = { id: 'kill-1', type: 'kill', restart: 'with-state', targets, atMs, untilMs } as const;
+  return { ...plan, faults: [...plan.faults, crash] };
+}

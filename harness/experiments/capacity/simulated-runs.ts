@@ -1,0 +1,125 @@
+/** The simulations of `capacity`. Each seed has a run without a crash, one with a crash and a restart, and runs for failure detection. */
+import { NEMESES } from '../../../nemesis/registry.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { createOpenSim } from '../../clusters/sim/sim.ts';
+import { readMetric } from '../../model/measurements.ts';
+import type { Plan } from '../../model/plan.ts';
+import { combineVerdicts } from '../../model/verdict.ts';
+import { makePlan, type RequestedFault } from '../../plan/make-plan.ts';
+import { scaledTo } from '../../plan/regions.ts';
+import { runPlanSync } from '../../run/run-plan.ts';
+import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
+import { formatDuration, plural } from '../../util/format.ts';
+import { withCrash } from './crash.ts';
+import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
+import { type CapacityRequest, loadMs, MAX_SIMULATED_SIZE } from './request.ts';
+import { aggregateCapacity, type Capacity, type CapacityRun } from './rows.ts';
+import { expectationsOf } from './theory.ts';
+
+/** One crash is a poor sample: it may happen just before or just after the victim's turn to be probed. */
+export const CRASH_SAMPLES = 3;
+/** Late enough for joins to have settled. */
+const CRASH_AT_MS = { quick: 30_000, default: 60_000 } as const;
+
+export function lossFaults(loss: number): RequestedFault[] {
+  const nemeses = NEMESES.filter(({ type }) => type === 'loss' && loss > 0);
+  return nemeses.map((nemesis) => ({ nemesis, argument: nemesis.parse(String(loss)) }));
+}
+
+/** Builds one plan. Plans are built on demand because all of them together may not fit in memory. Throws a UserError. */
+export function simulatedPlan(request: CapacityRequest, nodes: number, seed: string, protocols: ProtocolSet): Plan {
+  const regions = request.regions && scaledTo(request.regions, nodes);
+  const [faults, timeMs] = [lossFaults(request.loss), loadMs(request, nodes)];
+  return makePlan({ ...request, regions, faults, nodes, seed, timeMs }, protocols.catalog);
+}
+
+function simulate(plan: Plan, protocols: ProtocolSet, windows: ConstructorParameters<typeof PhaseTraffic>[0] = {}) {
+  return rerunIfStalled(() => {
+    const traffic = new PhaseTraffic(windows);
+    const [open, deps] = [createOpenSim(protocols.byName), protocols.analyzerDeps];
+    return { ...runPlanSync({ plan, cluster: 'sim', open, deps, watch: traffic.watch }), phases: traffic.phases() };
+  });
+}
+
+/** Only membership protocols take part. Returns undefined if there is none. */
+function detectionRuns(
+  request: CapacityRequest,
+  { members, seed }: Plan,
+  protocols: ProtocolSet,
+): CapacityRun['crashes'] {
+  const detectors = request.protocols.filter((name) => protocols.byName.get(name)?.role === 'membership');
+  if (detectors.length === 0) return undefined;
+  const atMs = CRASH_AT_MS[request.profile];
+  const overrides = request.overrides.filter(({ protocol }) => detectors.includes(protocol));
+  const adjusted = { ...request, protocols: detectors, workloads: undefined, overrides, timeMs: 2 * atMs };
+  return Array.from({ length: CRASH_SAMPLES }, (_, index) => {
+    const plan = simulatedPlan(adjusted, members.length, `${seed}-${index + 1}`, protocols);
+    const { metrics, metricBounds } = simulate(withCrash(plan, atMs, 2 * atMs), protocols);
+    return { metrics, metricBounds };
+  });
+}
+
+/** Returns the traffic of a crash and of the restart. All protocols take part, since a restarted member catches up on their data. */
+function restartTraffic(request: CapacityRequest, { members, seed }: Plan, protocols: ProtocolSet) {
+  const downMs = CRASH_AT_MS[request.profile] / 2;
+  const atMs = loadMs({ ...request, timeMs: undefined }, members.length) / 2;
+  const [backMs, timeMs] = [atMs + downMs, atMs + 1.5 * downMs];
+  const plan = withCrash(simulatedPlan({ ...request, timeMs }, members.length, seed, protocols), atMs, backMs);
+  return simulate(plan, protocols, { crash: [atMs, backMs], restart: [backMs, timeMs] }).phases;
+}
+
+export interface SimulationOptions {
+  readonly log?: (text: string) => void;
+  /** Further statistics to aggregate; see `aggregateCapacity`. */
+  readonly wanted?: readonly string[];
+  /** Leaves out the runs with a restart, for a caller that reads no peaks. */
+  readonly skipsRestart?: true;
+}
+
+function simulateSeed(request: CapacityRequest, plan: Plan, protocols: ProtocolSet, options: SimulationOptions) {
+  const { healAtMs } = plan.closing;
+  // The updates of the joins keep spreading after bootstrap, for longer in larger clusters.
+  const run = simulate(plan, protocols, { bootstrap: [0, healAtMs / 2], steady: [healAtMs / 2, healAtMs] });
+  const { bootstrap, ...steady } = run.phases;
+  const { metrics, metricBounds } = withTraffic(run, {
+    ...steady,
+    ...(bootstrap && readMetric(run, 'forming_ms') && { bootstrap }),
+    ...(options.skipsRestart !== true && restartTraffic(request, plan, protocols)),
+  });
+  return { properties: run.properties, metrics, metricBounds, crashes: detectionRuns(request, plan, protocols) };
+}
+
+export function simulateCapacity(
+  request: CapacityRequest,
+  protocols: ProtocolSet,
+  options: SimulationOptions,
+): Capacity {
+  const { log = () => undefined } = options;
+  const { seeds } = request;
+  const runs: CapacityRun[] = [];
+  for (const nodes of request.members) {
+    const isSlow = nodes > MAX_SIMULATED_SIZE;
+    const started = performance.now();
+    if (isSlow) log(`${nodes} members: simulating ${plural(seeds.length, 'run')}; each can take minutes\n`);
+    for (const [index, seed] of seeds.entries()) {
+      if (isSlow && index > 0) {
+        const leftMs = ((performance.now() - started) / index) * (seeds.length - index);
+        log(`${nodes} members: about ${formatDuration(leftMs)} left\n`);
+      }
+      const plan = simulatedPlan(request, nodes, seed, protocols);
+      const { properties, ...measured } = simulateSeed(request, plan, protocols, options);
+      const verdict = combineVerdicts(properties);
+      log(`${nodes} members, run ${index + 1} of ${seeds.length}: ${verdict}\n`);
+      for (const { name, channel, verdict, reason } of properties) {
+        if (verdict === 'invalid' || verdict === 'unknown')
+          log(`  ${verdict}: ${name} (${channel ?? 'all'}): ${reason}\n`);
+      }
+      const { members, channels, workloads } = plan;
+      runs.push({ seed, plan: { members, channels, workloads }, verdict, ...measured });
+    }
+  }
+  const plan = simulatedPlan(request, request.members[0] ?? 0, seeds[0] ?? '', protocols);
+  const sizes = new Set([...request.members, ...request.asked]);
+  const expectations = [...sizes].flatMap((nodes) => expectationsOf(plan, nodes, request.loss));
+  return aggregateCapacity(runs, expectations, options.wanted);
+}

@@ -1,0 +1,80 @@
+/** Every comparison of a model with a real system, and of a fit with a larger cluster. docs/capacity.md has the commands. */
+
+export type Aspect = 'mean bandwidth' | 'peak' | 'failure detection' | 'dissemination' | 'partition recovery';
+
+export interface Comparison {
+  readonly aspect: Aspect;
+  readonly reference: string;
+  /** Medians, in bytes per second or ms. */
+  readonly hearsay: number;
+  readonly actual: number;
+  /** The commit at which it was measured, if that was before the metrics were corrected. */
+  readonly release?: string;
+  /** The reference is a paper whose setup is only approximated, so it neither passes nor fails the model. */
+  readonly isPublished?: true;
+}
+
+export interface Validation {
+  /** The model against real systems. */
+  readonly model?: readonly Comparison[];
+  /** Extrapolations against clusters of that size. */
+  readonly fit?: readonly Comparison[];
+  /** What it leaves out, without a full stop. */
+  readonly limit?: string;
+}
+
+const OLD = { release: 'f7e92da' } as const;
+
+function against(
+  reference: string,
+  rows: readonly (readonly [Aspect, hearsay: number, actual: number])[],
+  more = {},
+): Comparison[] {
+  return rows.map(([aspect, hearsay, actual]) => ({ aspect, reference, hearsay, actual, ...more }));
+}
+
+/** By protocol. */
+export const MODELS: Readonly<Record<string, Validation>> = {
+  consul: {
+    model: [
+      ...against(
+        'Consul, 5 members',
+        [
+          ['mean bandwidth', 202, 243],
+          ['failure detection', 5800, 5900],
+        ],
+        OLD,
+      ),
+      ...against('memberlist, 1,000 members (Rapid paper)', [['mean bandwidth', 460, 640]], {
+        ...OLD,
+        isPublished: true,
+      }),
+    ],
+    limit: "the model is of Consul's gossip alone, without servers and Raft; --system consul includes them",
+  },
+  cassandra: {
+    model: against(
+      'Cassandra, 5 members',
+      [
+        ['mean bandwidth', 300, 1000],
+        ['failure detection', 22_000, 18_000],
+        ['partition recovery', 700, 2000],
+      ],
+      OLD,
+    ),
+  },
+  akka: {
+    model: against(
+      'Pekko, 5 members',
+      [
+        ['mean bandwidth', 500, 2800],
+        ['failure detection', 5700, 5300],
+        ['partition recovery', 3000, 8000],
+      ],
+      OLD,
+    ),
+  },
+};
+
+/** By built-in adapter. */
+export const SYSTEMS: Readonly<Record<string, Validation>> = {};
