@@ -72,6 +72,12 @@ describe('extrapolation', () => {
     }
   });
 
+  test('never puts the busiest member below the mean', () => {
+    const busiest = 'busiest_wire_bytes_per_second';
+    const estimates = estimatesOf((n) => run(n, { ...metricsOf(linear(n)), [busiest]: 600 }));
+    expect(estimates.valueAt(1000, busiest)?.value).toBeCloseTo(linear(1000), 3);
+  });
+
   test('names the event that overtakes the others in a larger cluster', () => {
     const estimates = estimatesOf((n) =>
       run(n, { [PEAK.sent]: 5000, [`during:kill/${PEAK.sent}`]: 5000, [`after:kill/${PEAK.sent}`]: 50 * n }),

@@ -119,6 +119,13 @@ export class Estimates {
     if (members > this.reach)
       return decline(`${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`);
     const { value, low, high } = growth.at(members);
+    if (figure.startsWith('busiest_')) {
+      // The mean is fitted by kind of message, so it shows growth that is still hidden in the busiest member's total.
+      const mean = this.at(members, figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second'), scope);
+      if (mean === undefined || 'declined' in mean) return decline('the mean is not extrapolated');
+      const between = [Math.max(low, mean.between[0]), Math.max(high, mean.between[1])] as const;
+      return { ...key, basis: 'extrapolated', value: Math.max(value, mean.value), between, law: growth.law };
+    }
     // Each percentile has its own fit, but none may overtake a higher one.
     const cap = this.#nextPercentile(members, figure, scope) ?? { value, between: [low, high] as const };
     const between = [Math.min(low, cap.between[0]), Math.min(high, cap.between[1])] as const;

@@ -1,11 +1,17 @@
 /** Every comparison of a model with a real system, and of a fit with a larger cluster. docs/capacity.md has the commands. */
 
-export type Aspect = 'mean bandwidth' | 'peak' | 'failure detection' | 'dissemination' | 'partition recovery';
+export type Aspect =
+  | 'mean bandwidth'
+  | 'peak'
+  | 'failure detection'
+  | 'dissemination'
+  | 'partition recovery'
+  | 'false positives';
 
 export interface Comparison {
   readonly aspect: Aspect;
   readonly reference: string;
-  /** Medians, in bytes per second or ms. */
+  /** Medians, in bytes per second, ms, or per member-hour. */
   readonly hearsay: number;
   readonly actual: number;
   /** The commit at which it was measured, if that was before the metrics were corrected. */
@@ -37,14 +43,17 @@ function against(
 export const MODELS: Readonly<Record<string, Validation>> = {
   consul: {
     model: [
-      ...against(
-        'Consul, 5 members',
-        [
-          ['mean bandwidth', 202, 243],
-          ['failure detection', 5800, 5900],
-        ],
-        OLD,
-      ),
+      ...against('Serf 0.11.0, 10 members', [
+        ['mean bandwidth', 235, 255],
+        ['failure detection', 6020, 7240],
+        ['partition recovery', 1140, 3610],
+      ]),
+      ...against('Consul 1.14.11, 5 members, UDP only', [['mean bandwidth', 202, 238]]),
+      ...against('Consul 1.14.11, 5 members', [
+        ['failure detection', 5660, 5280],
+        ['partition recovery', 1910, 1380],
+      ]),
+      ...against('Consul 1.14.11, 5 members, 30 % loss, busy host', [['false positives', 0, 9.6]]),
       ...against('memberlist, 1,000 members (Rapid paper)', [['mean bandwidth', 460, 640]], {
         ...OLD,
         isPublished: true,

@@ -1,7 +1,7 @@
 /** How far the subject of a capacity plan was validated, for each kind of result. */
 import { formatReading } from '../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../model/measurements.ts';
-import { formatChange, listed } from '../../util/format.ts';
+import { formatChange, formatNumber, listed } from '../../util/format.ts';
 import { kindOfMetric, TOLERANCES } from './growth.ts';
 import type { CapacityRequest } from './request.ts';
 import type { Capacity } from './rows.ts';
@@ -53,11 +53,13 @@ export const limitsOf = (request: Subject): string[] =>
   request.protocols.flatMap((name) => validationOf(request, name).limit ?? []);
 
 export function formatAspect(aspect: Aspect, value: number): string {
+  if (aspect === 'false positives') return `${formatNumber(value)}/h`;
   const metric = aspect === 'mean bandwidth' || aspect === 'peak' ? 'bytes_per_member_second' : 'detection_ms';
   return formatReading(metric, { low: value, high: value });
 }
 
 export function aspectOf(figure: string): Aspect | undefined {
+  if (figure === 'false_deaths_per_member_hour') return 'false positives';
   const kind = kindOfMetric(figure);
   if (kind === 'latency') return splitStatistic(figure).key === 'detection_ms' ? 'failure detection' : 'dissemination';
   return kind === 'mean' ? 'mean bandwidth' : figure.startsWith('peak_') ? 'peak' : undefined;
