@@ -8,7 +8,7 @@ import { DETECTION, type Estimates, MEAN, PEAK } from './estimates.ts';
 import { largestCluster } from './largest-cluster.ts';
 import type { CapacityRequest } from './request.ts';
 import { summarizeCapacity } from './summary.ts';
-import { modelVerdict } from './validation.ts';
+import { verdictOf } from './validation.ts';
 
 type Truth = (members: number) => number;
 const exactly = (truth: Truth): Estimates => estimatesOf((n) => run(n, metricsOf(truth(n))));
@@ -151,7 +151,7 @@ describe('the results', () => {
   test('give the basis, interval and validation of each line of the CSV file', () => {
     expect(csvLines(exactly(linear))).toEqual(
       expect.arrayContaining([
-        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,model,note',
+        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note',
         `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,`,
         `100,all,${MEAN.sent},bytes/s,0,1100,1065.61,1135.5,,computed,extrapolated,95% prediction,not validated,`,
       ]),
@@ -170,14 +170,15 @@ describe('the results', () => {
     );
   });
 
-  test('say which models failed validation, or never had one', () => {
-    expect(modelVerdict(['cassandra'], 'mean bandwidth').text).toMatch(
-      /^cassandra FAILED validation: -70 % against Cassandra/,
+  test('say which models and fits failed validation, or never had one', () => {
+    const [cassandra, consul] = [{ protocols: ['cassandra'] }, { protocols: ['consul'] }];
+    expect(verdictOf(cassandra, 'mean bandwidth')?.text).toMatch(
+      /^cassandra model FAILED validation: -70 % against Cassandra/,
     );
-    expect(modelVerdict(['cassandra'], 'peak').status).toBe('not validated');
-    expect(modelVerdict(['consul'], 'failure detection').status).toBe('validated');
-    expect(modelVerdict(['consul', 'rumor'], 'mean bandwidth').text).toMatch(
-      /^consul validated.*NOT validated.*: rumor$/,
-    );
+    expect(verdictOf(cassandra, 'peak')?.warning).toBe('model not validated');
+    expect(verdictOf(consul, 'failure detection')?.status).toBe('validated');
+    expect(verdictOf(consul, 'peak')?.text).not.toContain('consul fit');
+    expect(verdictOf(consul, 'peak', true)?.text).toContain('consul fit FAILED');
+    expect(verdictOf({ protocols: ['consul', 'rumor'] }, 'mean bandwidth')?.text).toMatch(/NOT validated.*: rumor$/);
   });
 });

@@ -29,6 +29,12 @@ export const HEADLINE_METRICS = [MEAN.sent, PEAK.sent, ...HEADLINE_LATENCIES];
 /** Returns the key of the same metric without headers. */
 export const payloadOf = (wireMetric: string): string => wireMetric.replace('wire_', '');
 
+/** Returns the metrics that a metric cannot be below: its payload, and for the busiest member the mean. */
+const floorsOf = (figure: string): string[] =>
+  [payloadOf(figure), figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second')].filter(
+    (name) => name !== figure,
+  );
+
 /** A real system is not extrapolated beyond this multiple of its largest measured size. */
 const MAX_REACH = 25;
 
@@ -86,6 +92,11 @@ export class Estimates {
     return series.growth.fitted;
   }
 
+  /** Whether any run measured the metric. */
+  has(figure: string, scope: string): boolean {
+    return this.#seriesOf(figure, scope).rows.length > 0;
+  }
+
   isRun(members: number): boolean {
     return this.capacity.sizes.some((size) => size.members === members);
   }
@@ -118,24 +129,20 @@ export class Estimates {
     }
     if (members > this.reach)
       return decline(`${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`);
+    // Each metric has its own fit, so their order must be enforced.
     const { value, low, high } = growth.at(members);
-    if (figure.startsWith('busiest_')) {
-      // The mean is fitted by kind of message, so it shows growth that is still hidden in the busiest member's total.
-      const mean = this.at(members, figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second'), scope);
-      if (mean === undefined || 'declined' in mean) return decline('the mean is not extrapolated');
-      const between = [Math.max(low, mean.between[0]), Math.max(high, mean.between[1])] as const;
-      return { ...key, basis: 'extrapolated', value: Math.max(value, mean.value), between, law: growth.law };
-    }
-    // Each percentile has its own fit, but none may overtake a higher one.
-    const cap = this.#nextPercentile(members, figure, scope) ?? { value, between: [low, high] as const };
-    const between = [Math.min(low, cap.between[0]), Math.min(high, cap.between[1])] as const;
-    return { ...key, basis: 'extrapolated', value: Math.min(value, cap.value), between, law: growth.law };
+    const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
+    const cap = this.#nextPercentile(members, figure, scope);
+    const ordered = (own: number, of: (other: CapacityEstimate) => number): number =>
+      Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));
+    const between = [ordered(low, (other) => other.between[0]), ordered(high, (other) => other.between[1])] as const;
+    return { ...key, basis: 'extrapolated', value: ordered(value, (other) => other.value), between, law: growth.law };
   }
 
   #nextPercentile(members: number, figure: string, scope: string): CapacityEstimate | undefined {
     const { key, statistic } = splitStatistic(figure);
     const higher = statistic === undefined ? [] : STATISTICS.slice(STATISTICS.indexOf(statistic) + 1);
-    const next = higher.find((name) => this.#seriesOf(`${key}.${name}`, scope).rows.length > 0);
+    const next = higher.find((name) => this.has(`${key}.${name}`, scope));
     return statistic?.startsWith('p') && next ? this.valueAt(members, `${key}.${next}`, scope) : undefined;
   }
 

@@ -40,7 +40,7 @@ export interface ExtrapolationLimits {
   /** The least and the greatest ratio of prediction to actual value that passes the test. */
   readonly tolerance: readonly [min: number, max: number];
   /** The relative error that the fitted shape is assumed to gain with each doubling of the size, even if the test shows less. */
-  readonly minDrift: number;
+  readonly minDrift: readonly [down: number, up: number];
 }
 
 export interface Extrapolation {
@@ -57,13 +57,13 @@ export function extrapolate(
   const largest = samples.at(-1);
   if (largest === undefined || samples.length < MIN_SIZES) return undefined;
   const { members, median: actual } = largest;
-  const predicted = predictorOf(samples.slice(0, -1), fitter, limits.minDrift)(members);
+  const predicted = predictorOf(samples.slice(0, -1), fitter, limits)(members);
   const ratio = predicted.value === actual ? 1 : predicted.value / actual;
   const isWithinTolerance = ratio >= limits.tolerance[0] && ratio <= limits.tolerance[1];
   const isInside = actual >= predicted.low && actual <= predicted.high;
   return {
     holdOut: { ...predicted, members, actual, error: ratio - 1, isInside, isWithinTolerance },
-    at: predictorOf(samples, fitter, limits.minDrift),
+    at: predictorOf(samples, fitter, limits),
   };
 }
 
@@ -78,7 +78,7 @@ const unchanged = (): number => 1;
 function predictorOf(
   samples: readonly SizeSample[],
   fitter: Fitter,
-  minDrift: number,
+  { minDrift }: ExtrapolationLimits,
 ): (members: number) => Prediction {
   const { members: largest = 0, median = 0, values: last = [] } = samples.at(-1) ?? {};
   const curve = fitter(largest, unchanged);
@@ -101,16 +101,17 @@ function predictorOf(
   const previous = samples.at(-2)?.members ?? 0;
   const miss = samples.length < MIN_SIZES ? 0 : logRatio(fitter(previous, unchanged).at(largest), median);
   const excess = Math.sqrt(Math.max(0, miss ** 2 - (2 * scatter ** 2) / last.length));
-  const drift = Math.max(minDrift, excess / Math.log2(largest / previous));
+  const drift = excess / Math.log2(largest / previous);
 
   return (members) => {
     const value = curve.at(members);
     const deviations = [...curve.rangeAt(members), ...tilted.map((other) => other.at(members))].map((other) =>
       logRatio(other, value),
     );
-    const width = (growth: number): number =>
-      Math.hypot(margin * Math.sqrt(1 + 1 / runs.length), growth) + drift * Math.max(0, Math.log2(members / largest));
-    const [down, up] = [width(Math.min(0, ...deviations)), width(Math.max(0, ...deviations))];
+    const width = (growth: number, least: number): number =>
+      Math.hypot(margin * Math.sqrt(1 + 1 / runs.length), growth) +
+      Math.max(least, drift) * Math.max(0, Math.log2(members / largest));
+    const [down, up] = [width(Math.min(0, ...deviations), minDrift[0]), width(Math.max(0, ...deviations), minDrift[1])];
     return { value, low: value * Math.exp(-down), high: value * Math.exp(up) };
   };
 }

@@ -13,6 +13,8 @@ type MetricKind = keyof typeof TOLERANCES;
 
 /** A real system has more that small clusters do not show. */
 const MIN_DRIFT = { simulated: 0.03, measured: 0.05 } as const;
+/** In a larger cluster more transfers fall into one second: a restart in the consul model has 5 syncs at 50 members, and 13 at 500. */
+const MIN_PEAK_DRIFT_UP = 0.2;
 const MEANS = BYTE_COUNTS.map(meanKey);
 const LATENCIES = ['detection_ms', 'delivery_ms', 'broadcast_all_ms', 'write_all_ms'];
 /** The kinds of message that carry full-state syncs. */
@@ -83,7 +85,11 @@ export function growthOf(capacity: Capacity, figure: string, scope: string, scal
   const kind = kindOfMetric(figure);
   const rows = rowsOf(capacity, figure, scope);
   if (kind === undefined || rows[0] === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
-  const limits = { tolerance: TOLERANCES[kind], minDrift: MIN_DRIFT[rows[0].basis] };
+  const drift = MIN_DRIFT[rows[0].basis];
+  const limits = {
+    tolerance: TOLERANCES[kind],
+    minDrift: [drift, kind === 'peak' ? MIN_PEAK_DRIFT_UP : drift],
+  } as const;
   const growthWith = (law: Growth['law'], fit: Fitter): Growth | undefined => {
     const extrapolation = extrapolate(rows, fit, limits);
     return extrapolation && { ...extrapolation, law };

@@ -14,7 +14,7 @@ export function capacityJson(request: CapacityRequest, estimates: Estimates, slo
     if ('declined' in estimate) return [];
     const { members, figure, scope } = estimate;
     const event = scope === '' && figure.startsWith('peak_') ? estimates.peakEvent(members, figure) : undefined;
-    return [{ ...estimate, event, model: verdictOn(request, capacity, figure, scope)?.status }];
+    return [{ ...estimate, event, validation: verdictOn(request, estimates, estimate)?.status }];
   });
   const tested = [...HEADLINE_METRICS, PEAK.received, payloadOf(MEAN.sent), payloadOf(PEAK.sent)];
   return {

@@ -6,7 +6,7 @@ import { type CapacityRequest, loadMs } from './request.ts';
 import { type Capacity, rowsOf } from './rows.ts';
 import { CRASH_SAMPLES } from './simulated-runs.ts';
 import { VIEW_EVERY_MS } from './system-plan.ts';
-import { limitsOf, verdictOn } from './validation.ts';
+import { limitsOf, verdictOf } from './validation.ts';
 
 export interface Note {
   readonly topic: string;
@@ -15,8 +15,6 @@ export interface Note {
   /** Only on the page. */
   readonly isDetail?: true;
 }
-
-const FALSE_POSITIVES = 'false_deaths_per_member_hour';
 
 type Draft = readonly [topic: string, text: string | false | undefined, isDetail?: true];
 
@@ -139,7 +137,7 @@ function bandwidthDropNote({ capacity, syncScaleAt }: Estimates): string | undef
 }
 
 function falsePositiveNote(request: CapacityRequest, capacity: Capacity): string | undefined {
-  const rows = rowsOf(capacity, FALSE_POSITIVES);
+  const rows = rowsOf(capacity, 'false_deaths_per_member_hour');
   if (rows.length === 0) return undefined;
   let [hours, count] = [0, 0];
   for (const { members, runs, mean } of rows) {
@@ -150,5 +148,5 @@ function falsePositiveNote(request: CapacityRequest, capacity: Capacity): string
   const largest = request.asked.at(-1) ?? 0;
   const day = `; one day of ${plural(largest, 'member')} is ${formatNumber(24 * largest)} member-hours, so this does not rule them out`;
   const isTooShort = Math.round(count) === 0 && hours < 24 * largest;
-  return `${formatNumber(Math.round(count))} in ${formatNumber(hours)} member-hours${isTooShort ? day : ''}; model ${verdictOn(request, capacity, FALSE_POSITIVES)?.status}`;
+  return `${formatNumber(Math.round(count))} in ${formatNumber(hours)} member-hours${isTooShort ? day : ''}; model ${verdictOf(request, 'false positives')?.status}`;
 }

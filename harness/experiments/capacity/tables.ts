@@ -70,7 +70,7 @@ class SizeTables {
 }
 
 function caveatsOf(request: CapacityRequest, estimates: Estimates, figure: string, sizes: readonly number[]): Caveat[] {
-  const verdict = verdictOn(request, estimates.capacity, figure);
+  const verdict = verdictOn(request, estimates, { members: sizes.at(-1) ?? 0, figure });
   const reasons = sizes.flatMap((members) => {
     const estimate = estimates.at(members, figure);
     return estimate !== undefined && 'declined' in estimate ? [`not extrapolated: ${estimate.declined}`] : [];
@@ -175,16 +175,16 @@ export function holdOutTable(estimates: Estimates): CapacityTable[] {
   });
 }
 
-export function sloTable(request: CapacityRequest, { capacity }: Estimates, { limits }: SloAnswer): CapacityTable {
+export function sloTable(request: CapacityRequest, estimates: Estimates, { limits }: SloAnswer): CapacityTable {
   const largest = limits.map((limit) => ({
     text: !limit.isEvaluated ? 'not evaluated' : limit.largest === null ? 'none' : formatNumber(limit.largest),
   }));
-  const caveats = limits.map(({ metric, reason, isEvaluated }) => {
-    const status = isEvaluated ? verdictOn(request, capacity, metric.split('/').at(-1) ?? '')?.status : undefined;
-    const isDoubtful = status !== undefined && status !== 'validated';
+  const caveats = limits.map(({ metric, reason, isEvaluated, largest }) => {
+    const at = { members: largest ?? estimates.largestRun, figure: metric.split('/').at(-1) ?? '' };
+    const warning = isEvaluated ? verdictOn(request, estimates, at)?.warning : undefined;
     return {
-      text: `${metric}: ${reason}${isDoubtful ? `; model ${status}` : ''}`,
-      isWarning: !isEvaluated || isDoubtful,
+      text: `${metric}: ${reason}${warning ? `; ${warning}` : ''}`,
+      isWarning: !isEvaluated || warning !== undefined,
     };
   });
   return {

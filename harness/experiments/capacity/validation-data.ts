@@ -59,6 +59,18 @@ export const MODELS: Readonly<Record<string, Validation>> = {
         isPublished: true,
       }),
     ],
+    fit: [
+      ...against('a simulation of 200 members', [
+        ['mean bandwidth', 581, 590],
+        ['peak', 88_000, 168_000],
+        ['failure detection', 11_300, 10_700],
+      ]),
+      ...against('a simulation of 500 members', [
+        ['mean bandwidth', 847, 860],
+        ['peak', 216_000, 537_000],
+        ['failure detection', 12_900, 15_300],
+      ]),
+    ],
     limit: "the model is of Consul's gossip alone, without servers and Raft; --system consul includes them",
   },
   cassandra: {

@@ -2,9 +2,9 @@
 import { formatReading } from '../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../model/measurements.ts';
 import { formatChange, formatNumber, listed } from '../../util/format.ts';
+import type { Estimates } from './estimates.ts';
 import { kindOfMetric, TOLERANCES } from './growth.ts';
 import type { CapacityRequest } from './request.ts';
-import type { Capacity } from './rows.ts';
 import { type Aspect, type Comparison, MODELS, SYSTEMS, type Validation } from './validation-data.ts';
 
 /** A model disagrees with its system if their medians differ by more than this fraction. */
@@ -65,51 +65,54 @@ export function aspectOf(figure: string): Aspect | undefined {
   return kind === 'mean' ? 'mean bandwidth' : figure.startsWith('peak_') ? 'peak' : undefined;
 }
 
-export interface ModelVerdict {
+export interface Verdict {
   /** That of the worst protocol. */
   readonly status: ValidationStatus;
-  /** Without a full stop. */
+  /** `model not validated`. Undefined if it is validated. */
+  readonly warning: string | undefined;
+  /** With the errors, and without a full stop. */
   readonly text: string;
 }
 
-/** Says whether the models of these protocols were compared with a real system in this aspect, and with what error. */
-export function modelVerdict(protocols: readonly string[], aspect: Aspect | undefined): ModelVerdict {
-  const rows = validationRows({ protocols }).filter(
-    (row) => row.of === 'model' && row.aspect === aspect && row.isPublished !== true,
+/** Describes the worst of some comparisons of `what`. */
+function describe(what: string, rows: readonly ValidationRow[]): string[] {
+  const [worst] = rows.toSorted(
+    (a, b) => Number(b.hasFailed) - Number(a.hasFailed) || Math.abs(b.error) - Math.abs(a.error),
   );
-  const untested = protocols.filter((name) => rows.every(({ subject }) => subject !== name));
-  const tested = protocols
-    .filter((name) => !untested.includes(name))
-    .map((name) => {
-      const own = rows.filter(({ subject }) => subject === name);
-      const failed = own.filter(({ hasFailed }) => hasFailed);
-      const [worst] = (failed.length > 0 ? failed : own).toSorted((a, b) => Math.abs(b.error) - Math.abs(a.error)) as [
-        ValidationRow,
-      ];
-      const error = `${formatChange(worst.error)} against ${worst.reference}`;
-      return failed.length > 0 ? `${name} FAILED validation: ${error}` : `${name} validated: at worst ${error}`;
-    });
-  const status = rows.some(({ hasFailed }) => hasFailed)
-    ? 'failed validation'
-    : untested.length > 0
-      ? 'not validated'
-      : 'validated';
-  const missing = untested.length === 0 ? [] : [`NOT validated against a real system: ${listed(untested)}`];
-  return { status, text: [...tested, ...missing].join('; ') };
+  if (worst === undefined) return [];
+  const error = `${formatChange(worst.error)} against ${worst.reference}`;
+  return [worst.hasFailed ? `${what} FAILED validation: ${error}` : `${what} validated: at worst ${error}`];
 }
 
-/** Returns the verdict on the protocols that contribute to a metric. Undefined for a real system, which needs no model. */
+/** Says whether the models were compared with a real system in this aspect, and the fit with a larger cluster. Undefined if neither applies. */
+export function verdictOf(subject: Subject, aspect: Aspect | undefined, isExtrapolated = false): Verdict | undefined {
+  const rows = validationRows(subject).filter(
+    (row) => row.aspect === aspect && row.isPublished !== true && (isExtrapolated || row.of === 'model'),
+  );
+  const rowsOf = (of: ValidationRow['of'], name: string) => rows.filter((row) => row.of === of && row.subject === name);
+  const untested =
+    subject.system === undefined ? subject.protocols.filter((name) => rowsOf('model', name).length === 0) : [];
+  const texts = [
+    ...subject.protocols.flatMap((name) => describe(`${name} model`, rowsOf('model', name))),
+    ...(untested.length === 0 ? [] : [`NOT validated against a real system: ${listed(untested)}`]),
+    ...subject.protocols.flatMap((name) => describe(`${name} fit`, rowsOf('fit', name))),
+  ];
+  if (texts.length === 0) return undefined;
+  const failed = rows.find(({ hasFailed }) => hasFailed);
+  const status = failed !== undefined ? 'failed validation' : untested.length > 0 ? 'not validated' : 'validated';
+  const warning = status === 'validated' ? undefined : `${failed?.of ?? 'model'} ${status}`;
+  return { status, warning, text: texts.join('; ') };
+}
+
+/** Returns the verdict on the protocols that contribute to a metric at a size. */
 export function verdictOn(
   request: Subject,
-  { rows }: Pick<Capacity, 'rows'>,
-  figure: string,
-  scope = '',
-): ModelVerdict | undefined {
-  if (request.system !== undefined) return undefined;
+  estimates: Estimates,
+  { members, figure, scope = '' }: { readonly members: number; readonly figure: string; readonly scope?: string },
+): Verdict | undefined {
   const contributing = request.protocols.filter((name) =>
-    request.protocols.includes(scope)
-      ? name === scope
-      : rows.some((row) => row.figure === figure && row.scope === name),
+    request.protocols.includes(scope) ? name === scope : estimates.has(figure, name),
   );
-  return modelVerdict(contributing.length > 0 ? contributing : request.protocols, aspectOf(figure));
+  const protocols = contributing.length > 0 ? contributing : request.protocols;
+  return verdictOf({ ...request, protocols }, aspectOf(figure), !estimates.isRun(members));
 }
