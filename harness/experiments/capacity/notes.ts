@@ -56,7 +56,7 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
     ],
     [
       'Mean and peak',
-      "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart",
+      "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart. A burst that straddles two seconds counts as two smaller ones",
     ],
     ...(system === undefined ? simulationNotes(request, capacity) : systemNotes(request, system, capacity)),
     [

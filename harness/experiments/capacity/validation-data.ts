@@ -48,6 +48,11 @@ export const MODELS: Readonly<Record<string, Validation>> = {
         ['failure detection', 6020, 7240],
         ['partition recovery', 1140, 3610],
       ]),
+      ...against('Serf 0.11.0, 48 members, on the wire', [
+        ['mean bandwidth', 297, 317],
+        ['peak', 6550, 8230],
+        ['failure detection', 9440, 9170],
+      ]),
       ...against('Consul 1.14.11, 5 members, UDP only', [['mean bandwidth', 202, 238]]),
       ...against('Consul 1.14.11, 5 members', [
         ['failure detection', 5660, 5280],
@@ -60,10 +65,15 @@ export const MODELS: Readonly<Record<string, Validation>> = {
       }),
     ],
     fit: [
-      ...against('a simulation of 200 members', [
-        ['mean bandwidth', 581, 590],
-        ['peak', 88_000, 168_000],
-        ['failure detection', 11_300, 10_700],
+      ...against('a simulation of 150 members', [
+        ['mean bandwidth', 514, 520],
+        ['peak', 66_700, 89_000],
+        ['failure detection', 10_800, 11_300],
+      ]),
+      ...against('a simulation of 300 members', [
+        ['mean bandwidth', 633, 642],
+        ['peak', 131_000, 249_000],
+        ['failure detection', 12_000, 12_200],
       ]),
       ...against('a simulation of 500 members', [
         ['mean bandwidth', 847, 860],
@@ -98,4 +108,28 @@ export const MODELS: Readonly<Record<string, Validation>> = {
 };
 
 /** By built-in adapter. */
-export const SYSTEMS: Readonly<Record<string, Validation>> = {};
+export const SYSTEMS: Readonly<Record<string, Validation>> = {
+  redis: {
+    fit: against('48 members of Redis 8.8.0, from 6-24', [
+      ['mean bandwidth', 23_165, 22_170],
+      ['peak', 272_900, 286_700],
+      ['failure detection', 22_770, 21_700],
+    ]),
+    limit:
+      'from 40 members on, each Redis message gossips about a tenth of all members. Small clusters hardly show this quadratic term, so the fit can be too low for hundreds of members',
+  },
+  serf: {
+    fit: against('48 members of Serf 0.11.0, from 6-24', [
+      ['mean bandwidth', 320, 317],
+      ['peak', 11_710, 8230],
+      ['failure detection', 8400, 9170],
+    ]),
+  },
+  consul: {
+    fit: against('24 members of Consul 1.14.11, from 4-12', [
+      ['mean bandwidth', 1388, 1200],
+      ['peak', 19_570, 18_750],
+      ['failure detection', 6390, 7640],
+    ]),
+  },
+};
