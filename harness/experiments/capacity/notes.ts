@@ -6,7 +6,7 @@ import { type CapacityRequest, loadMs } from './request.ts';
 import { type Capacity, rowsOf } from './rows.ts';
 import { CRASH_SAMPLES } from './simulated-runs.ts';
 import { VIEW_EVERY_MS } from './system-plan.ts';
-import { limitsOf, verdictOf } from './validation.ts';
+import { verdictOf } from './validation.ts';
 
 export interface Note {
   readonly topic: string;
@@ -65,7 +65,6 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
         `${percent(crossRegionFraction(regions))} of a large cluster's traffic crosses regions, both directions together. This is computed for one gossip pool whose members choose peers uniformly`,
     ],
     ['Sawtooth', bandwidthDropNote(estimates)],
-    ...limitsOf(request).map((text): Draft => ['Limit', text]),
   ];
   return drafts.flatMap(([topic, text, isDetail]) =>
     typeof text === 'string' ? [{ topic, text, ...(isDetail && { isDetail }) }] : [],

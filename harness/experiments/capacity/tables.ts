@@ -19,7 +19,7 @@ import { DETECTION, type Estimates, HEADLINE_LATENCIES, MEAN, PEAK, payloadOf } 
 import type { SloAnswer } from './largest-cluster.ts';
 import { type CapacityRequest, crossRegionMembers } from './request.ts';
 import { PEAK_EVENTS, PHASE_SCOPES, rowsOf } from './rows.ts';
-import { verdictOn } from './validation.ts';
+import { limitsOf, verdictOn } from './validation.ts';
 
 const MESSAGE_RATE = 'messages_per_member_second';
 
@@ -77,7 +77,10 @@ function caveatsOf(request: CapacityRequest, estimates: Estimates, figure: strin
   });
   return [
     ...(verdict === undefined ? [] : [{ text: verdict.text, isWarning: verdict.status !== 'validated' }]),
-    ...[...new Set(reasons)].map((text) => ({ text, isWarning: true })),
+    ...[...new Set([...reasons, ...(figure === MEAN.sent ? limitsOf(request) : [])])].map((text) => ({
+      text,
+      isWarning: true,
+    })),
   ];
 }
 
