@@ -27,6 +27,8 @@ export function tradeoffChart({ rows }: ScenarioResult, idle: ScenarioResult | u
     return {
       series,
       colour: seriesColour(series),
+      // From the most eager settings to the most patient. An eager setting is not always a faster one.
+      order: -count.value + secondsOf(time.value) / 1e6,
       isDefault: column === 'default',
       isCensored: !Number.isFinite(time.value),
       time: secondsOf(time.value),
@@ -62,7 +64,7 @@ export function tradeoffChart({ rows }: ScenarioResult, idle: ScenarioResult | u
     {
       data: { values },
       mark: { type: 'line', strokeWidth: 2 },
-      encoding: { x: x('time'), y: y('count'), color, detail: { field: 'series' } },
+      encoding: { x: x('time'), y: y('count'), color, detail: { field: 'series' }, order: { field: 'order' } },
     },
     {
       data: { values },
