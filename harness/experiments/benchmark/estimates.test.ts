@@ -46,6 +46,8 @@ it('tells how many view entries recovered, and when, if not all did', () => {
       [FIGURES.watchedMs]: 200_000,
     });
   expect(format('agree', [views(30, 1100)])).toBe('1.1 s');
+  const listedAsLeft = runWith({ ...views(30, 47_600).figures, 'merge_ms.max': 3200 });
+  expect(format('agree', [listedAsLeft])).toBe('47.6 s');
   expect(format('agree', [views(29, 1100)])).toBe('> 200 s');
   expect(format('recovered', [views(30, 1100), views(29, 12_000)])).toBe('59 of 60, by 12 s');
 });

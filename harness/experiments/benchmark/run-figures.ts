@@ -1,10 +1,9 @@
 /** The values of a run that only the benchmark shows. They are stored in its summary, beside the metrics. */
 import type { CheckContext } from '../../facts/checker.ts';
 import { finalViewsOf } from '../../facts/membership/final-views.ts';
-import { type Reading, readMetric } from '../../model/measurements.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
+import { readMetric } from '../../model/measurements.ts';
+import type { Outage, RunVerdict } from '../../model/verdict.ts';
 import { lostWithReplicas } from '../../model/verdict-display.ts';
-import { rankOf } from '../../slo/run-values.ts';
 import { type SummarizedRun, summarize } from '../../slo/summary.ts';
 import type { BenchmarkScenario } from './definitions.ts';
 
@@ -35,25 +34,24 @@ export function summarizeForBenchmark(
   scenario: BenchmarkScenario,
 ): SummarizedRun {
   const run = summarize(verdict);
-  const outage = longestOutage(verdict, context);
+  const outage = longestOutage(verdict);
   const added = Object.entries({
     [FIGURES.probedMembers]: verdict.clients?.probes?.members ?? 0,
     ...membershipFigures(context),
     ...writeFigures(verdict),
-    [FIGURES.outage]: outage?.value,
+    [FIGURES.outage]: outage?.outageMs,
     [FIGURES.idle]: idleBandwidth(verdict, context, scenario),
     [FIGURES.load]: readMetric(verdict, FIGURES.load)?.value,
   }).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
-  const isEndless = outage?.high === Number.POSITIVE_INFINITY;
-  const bounds = isEndless ? { ...run.bounds, [FIGURES.outage]: [outage.low, null] as const } : run.bounds;
+  const bounds = outage?.lasts ? { ...run.bounds, [FIGURES.outage]: [outage.outageMs, null] as const } : run.bounds;
   return { ...run, figures: { ...run.figures, ...Object.fromEntries(added) }, bounds };
 }
 
 /** Only outages in a fault count: a cluster may need a moment after it has formed. Without probes, the load's gaps would decide. */
-function longestOutage(verdict: RunVerdict, { plan }: CheckContext): Reading | undefined {
-  if (verdict.clients?.probes === undefined) return undefined;
-  const outages = plan.faults.flatMap(({ type }) => readMetric(verdict, `during:${type}/write_outage_ms`) ?? []);
-  return outages.find((outage) => outages.every((other) => rankOf(other) <= rankOf(outage)));
+function longestOutage({ clients }: RunVerdict): Outage | undefined {
+  if (clients?.probes === undefined) return undefined;
+  const outages = clients.faults.flatMap(({ writes }) => writes ?? []);
+  return outages.find(({ lasts }) => lasts) ?? outages.toSorted((a, b) => b.outageMs - a.outageMs)[0];
 }
 
 /** If no member reported its view, false positives are unmeasured, not zero. */

@@ -45,7 +45,8 @@ function ranksOf({ scenario, rows }: ScenarioResult): Map<BenchmarkRow, string> 
   const [name] = scenario.shows;
   if (name === undefined || !RANKED.includes(name) || scenario.curve === true) return new Map();
   const ranked = rows.flatMap((row) => {
-    const estimate = row.cell.column === 'default' ? estimateIn(row, name) : undefined;
+    const isRanked = row.cell.column === 'default' && !(name === 'agree' && markedNobodyDead(row));
+    const estimate = isRanked ? estimateIn(row, name) : undefined;
     return estimate === undefined ? [] : [{ row, estimate }];
   });
   const ranking = new Ranking(ranked.map(({ estimate }) => estimate));
@@ -56,6 +57,8 @@ function ranksOf({ scenario, rows }: ScenarioResult): Map<BenchmarkRow, string> 
     }),
   );
 }
+
+const markedNobodyDead = (row: BenchmarkRow): boolean => estimateIn(row, 'dead')?.value === 0;
 
 function cellOf(row: BenchmarkRow, name: MeasureName): TableCell {
   const estimate = estimateIn(row, name);
@@ -92,13 +95,16 @@ function notesOf({ scenario, rows }: ScenarioResult, maxRuns: number): string[] 
   const titles = new Map<string, Set<string>>();
   const note = (template: string, title: string): void =>
     void titles.set(template, (titles.get(template) ?? new Set<string>()).add(title));
-  for (const { cell, runs, discardReason } of rows) {
+  for (const row of rows) {
+    const { cell, runs, discardReason } = row;
     const count = runs.length === 0 ? 'No run' : `Only ${plural(runs.length, 'run')}`;
     if (runs.length < maxRuns && discardReason !== undefined) note(`${count} of %: ${discardReason}.`, rowTitle(cell));
     const outdated = runs.filter((run) => !isCurrent(run)).length;
     if (outdated > 0) note(`Not comparable: %. ${OUTDATED}`, `${plural(outdated, 'run')} of ${rowTitle(cell)}`);
     if (scenario.shows.includes('writes') && runs.some(hasUnprobedWrites))
       note('No write outage for %: writes were not probed.', titleOf(cell));
+    if (scenario.shows[0] === 'agree' && markedNobodyDead(row))
+      note('Not ranked: % marked no running member dead, and had nothing to recover from.', rowTitle(cell));
     const { omits = {} } = cell.contender;
     for (const reason of scenario.shows.flatMap((name) => omits[name] ?? []))
       note(`Left out for %: ${sentence(reason)}`, titleOf(cell));
