@@ -67,6 +67,12 @@ it('writes each key once where lost writes are counted, and probes only where ou
   expect(new Set(tradeoff?.operations.map(({ f }) => f))).toEqual(new Set(['members']));
 });
 
+it('reads views slowly where only bandwidth is shown, yet within each round of polls', async () => {
+  const [plan] = await plansOf('serf', 'idle');
+  expect(plan?.viewEveryMs).toBe(1000);
+  expect(plan?.closing.pollEveryMs).toBeGreaterThan(1000);
+});
+
 it('orders the runs so that the first few already span the fault times', () => {
   expect(spreadOrder(10)).toEqual([1, 9, 5, 3, 7, 2, 10, 6, 4, 8]);
 });

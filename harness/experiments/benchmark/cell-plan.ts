@@ -12,9 +12,12 @@ import { parsePlan } from '../../plan/read-plan.ts';
 import { split } from '../../util/rng.ts';
 import { type BenchmarkCell, type Column, columnsOf, settingsOf, systemRoleOf } from './cells.ts';
 import { ORDINARY } from './definitions.ts';
+import { measureOf } from './measures.ts';
 
 /** Operations per second if lost writes are counted. About half are writes, and each is read back at every member. */
 const COUNTED_RATE = 2;
+/** Views need no fine resolution where only bandwidth is shown, and polling them is most of an idle run's CPU time. */
+const SLOW_VIEW_EVERY_MS = 1000;
 
 export async function planOf(cell: BenchmarkCell, subject: Subject, stratum: Stratum): Promise<Plan> {
   const { contender, column, scenario } = cell;
@@ -52,7 +55,11 @@ export async function planOf(cell: BenchmarkCell, subject: Subject, stratum: Str
   const operations = countsLostWrites ? due.flatMap(withOwnKey) : due;
   // Probes load the system and the host, and only outages need them.
   const probed = scenario.shows.includes('writes') && probes !== undefined ? { probes } : {};
-  return parsePlan(planText({ ...plan, ...probed, operations }), scenario.name, subject.registry.catalog);
+  const isBandwidthOnly = system !== undefined && scenario.shows.every((name) => measureOf(name).unit === 'kB/s');
+  // A round of polls is complete only if each member's view is read before the next round.
+  const closing = { ...plan.closing, pollEveryMs: 2 * SLOW_VIEW_EVERY_MS };
+  const polled = isBandwidthOnly ? { viewEveryMs: SLOW_VIEW_EVERY_MS, closing } : {};
+  return parsePlan(planText({ ...plan, ...probed, ...polled, operations }), scenario.name, subject.registry.catalog);
 }
 
 /** A later write of the same key would hide a lost one. So each write gets a key of its own, and nothing is deleted. */

@@ -1,6 +1,6 @@
 /** A scenario's results as a table with notes, which the terminal, Markdown and the page lay out. */
 import { rankOf } from '../../slo/run-values.ts';
-import { listed, plural, sentence } from '../../util/format.ts';
+import { listed, plural } from '../../util/format.ts';
 import { type BenchmarkCell, type BenchmarkRun, settingsOf, systemRoleOf } from './cells.ts';
 import { type Estimate, formatEstimate } from './estimates.ts';
 import { type MeasureName, measureOf, readMeasure } from './measures.ts';
@@ -107,7 +107,7 @@ function notesOf({ scenario, rows }: ScenarioResult, maxRuns: number): string[] 
       note('Not ranked: % marked no running member dead, and had nothing to recover from.', rowTitle(cell));
     const { omits = {} } = cell.contender;
     for (const reason of scenario.shows.flatMap((name) => omits[name] ?? []))
-      note(`Left out for %: ${sentence(reason)}`, titleOf(cell));
+      note(`Left out for %: ${reason.replace(/\.$/, '')}.`, titleOf(cell));
   }
   return [...titles].map(([template, rowTitles]) => template.replace('%', () => listed([...rowTitles])));
 }
