@@ -5,7 +5,6 @@ import { readMetric } from '../../model/measurements.ts';
 import type { Outage, RunVerdict } from '../../model/verdict.ts';
 import { lostWithReplicas } from '../../model/verdict-display.ts';
 import { type SummarizedRun, summarize } from '../../slo/summary.ts';
-import type { BenchmarkScenario } from './definitions.ts';
 
 const MS = 1e6;
 const SECOND = 1e9;
@@ -26,13 +25,16 @@ export const FIGURES = {
   load: 'load/wire_bytes_per_member_second',
 } as const;
 
+/** The times of a scenario that bound its idle period. */
+interface IdleTimes {
+  readonly seconds: number;
+  readonly idleSeconds?: number | undefined;
+  readonly warmupSeconds?: number | undefined;
+}
+
 type Figures = Record<string, number | undefined>;
 
-export function summarizeForBenchmark(
-  verdict: RunVerdict,
-  context: CheckContext,
-  scenario: BenchmarkScenario,
-): SummarizedRun {
+export function summarizeForBenchmark(verdict: RunVerdict, context: CheckContext, scenario: IdleTimes): SummarizedRun {
   const run = summarize(verdict);
   const outage = longestOutage(verdict);
   const added = Object.entries({
@@ -82,7 +84,7 @@ function writeFigures({ properties }: RunVerdict): Figures {
 function idleBandwidth(
   verdict: RunVerdict,
   { facts: { traffic } }: CheckContext,
-  { warmupSeconds, idleSeconds, seconds }: BenchmarkScenario,
+  { warmupSeconds, idleSeconds, seconds }: IdleTimes,
 ): number | undefined {
   const whole = readMetric(verdict, FIGURES.idle)?.value;
   if (whole === undefined || warmupSeconds === undefined) return whole;

@@ -202,7 +202,7 @@ function tokenOf(index: number, members: number): bigint {
   return -(2n ** 63n) + (2n ** 64n / BigInt(members)) * BigInt(index);
 }
 
-/** These flags speed up startup without affecting gossip. */
+/** These flags speed up startup. The ring delay also shortens the quarantine of a removed endpoint. */
 const FAST_STARTUP_FLAGS = ['-Dcassandra.skip_wait_for_gossip_to_settle=0', '-Dcassandra.ring_delay_ms=5000'];
 
 function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, string> {
