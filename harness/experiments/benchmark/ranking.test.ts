@@ -21,6 +21,10 @@ it('lets systems share the ranks that no test tells apart', () => {
   expect(ranksOf(from(20), from(5), from(5.3), system(Array(10).fill(null)))).toEqual(['3', '1-2', '1-2', '4']);
 });
 
+it('leaves out a system with few runs', () => {
+  expect(ranksOf(from(20), system([1, 1]), from(5))).toEqual(['2', undefined, '1']);
+});
+
 it('does not rank on a difference that is significant but small, or on three runs', () => {
   expect(ranksOf(from(5, 0.001), from(5.2, 0.001))).toEqual([undefined, undefined]);
   expect(ranksOf(system([1, 1, 1]), system([20, 20, 20]))).toEqual([undefined, undefined]);
