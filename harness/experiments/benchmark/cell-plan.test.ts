@@ -57,7 +57,7 @@ it('spreads the length of a partition over a minute, alike for all systems', asy
 it('writes each key once where lost writes are counted, and probes only where outages are shown', async () => {
   const [[halves], [death], [tradeoff]] = await Promise.all([
     plansOf('redis', 'halves'),
-    plansOf('redis', 'death'),
+    plansOf('redis', 'leader-death'),
     plansOf('redis', 'tradeoff'),
   ]);
   const keys = halves?.operations.flatMap(({ value }) => (value as DataFields | null)?.key ?? []) ?? [];

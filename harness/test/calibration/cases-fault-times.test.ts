@@ -59,7 +59,13 @@ test("case 27: a benchmark's partitions end all over Serf's reconnect interval, 
   const contender = { name: 'serf', system: 'serf', tuned: { reconnectIntervalMs: 45_000 } } as unknown as Contender;
   const cuts = [{ from: ['n1'], to: ['n2'] }];
   const faults = [{ type: 'partition', id: 'partition-1', shape: 'halves', cuts, atMs: 10_000, untilMs: 70_000 }];
-  const scenario = { name: 'halves', members: 2, seconds: 85, faults } as unknown as BenchmarkScenario;
+  const scenario = {
+    name: 'halves',
+    members: 2,
+    seconds: 85,
+    shows: ['agree'],
+    faults,
+  } as unknown as BenchmarkScenario;
   const plansOf = (of: Contender, column: 'default' | 'tuned') =>
     Promise.all([1, 2, 3, 4, 5].map((run) => planOf({ contender: of, column, scenario }, subject, { run, runs: 5 })));
 
