@@ -60,7 +60,7 @@ export async function measureSystem(
   const runs = systemRuns(setup, request.members, request.seeds, out);
   const slos = (await readSlo(options.slo, (runs[0] as SystemRun).plan, (text) => io.stderr.write(text), protocols))
     ?.slos;
-  const build = (await subject.version?.()) ?? subject.only.program;
+  const build = (await subject.version?.()) ?? subject.only.name;
 
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
   if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n` });

@@ -53,7 +53,7 @@ function checkStored({ plan, directory }: SystemRun, build: string): void {
 export interface SystemExecution {
   readonly setup: SystemSetup;
   readonly runs: readonly SystemRun[];
-  /** The system's version, or its program if it prints none. */
+  /** The system's version, or its name if it prints none. */
   readonly build: string;
   readonly concurrency: number;
   log(line: string): void;

@@ -44,7 +44,8 @@ it('case 24: the mean covers the whole load, and each fault has its own', async 
 it('case 31: capacity says that its values are simulated', async () => {
   const out = join(root, 'capacity');
   await callCli('capacity', '--protocol', 'swim', '--profile', 'quick', '--members', '4', '--seeds', '1', '--out', out);
-  const rows = readFileSync(join(out, 'capacity.csv'), 'utf8').trim().split('\n').slice(1);
-  const origins = rows.filter((row) => !row.includes('_of_all')).map((row) => row.split(',').at(-1));
+  const [head = '', ...rows] = readFileSync(join(out, 'capacity.csv'), 'utf8').trim().split('\n');
+  const column = head.split(',').indexOf('origin');
+  const origins = rows.filter((row) => !row.includes('_of_all')).map((row) => row.split(',')[column]);
   expect(new Set(origins)).toEqual(new Set(['simulated']));
 });
