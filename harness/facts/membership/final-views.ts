@@ -7,7 +7,7 @@ export interface FinalViews {
   readonly entries: number;
   /** The entries that list the member as alive. */
   readonly alive: number;
-  /** Time from the end of the last fault until the last of those became alive for good; 0 if all were by then. */
+  /** Time from the end of the last fault until the last of those became alive and stayed so; 0 if all were by then. */
   readonly lastAliveNs: number;
   /** Time from the end of the last fault until the end of the run. */
   readonly watchedNs: number;
