@@ -266,6 +266,8 @@ export interface Absence {
   readonly restarts: boolean;
   /** The outage is permanent: the members never return. */
   readonly isForGood?: true | undefined;
+  /** The members get SIGTERM and time to shut down. */
+  readonly isGraceful?: true | undefined;
   /** The role that the fault targeted, if any. */
   readonly role?: string | undefined;
 }
@@ -488,6 +490,8 @@ export interface Declaration<Settings> {
   readonly memberRoles?: { readonly [role: string]: string };
   /** Operator actions on a running cluster, by name, such as `promote`. Only real systems have them. */
   readonly operatorSteps?: { readonly [step: string]: OperatorStep };
+  /** How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a rollout. */
+  readonly restartMs?: number | undefined;
   /** The protocol has no graceful leave. */
   readonly cannotLeave?: true;
   /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */

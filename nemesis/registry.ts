@@ -1,6 +1,6 @@
 /** Registry of all fault kinds and of the flags that plan them. To add a fault, add a file in this directory and list it here. */
 import { type FaultBase, targetsOf } from '../harness/model/fault.ts';
-import type { FaultKind, Nemesis, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
+import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
 import { bandwidth } from './bandwidth.ts';
 import { byzantine } from './byzantine.ts';
 import { churn, leave } from './churn.ts';
@@ -20,6 +20,9 @@ import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { reorder } from './reorder.ts';
 import { replace } from './replace.ts';
+import { restart } from './restart.ts';
+import { rollout } from './rollout.ts';
+import { add, remove, scale } from './scale.ts';
 import { slow } from './slow.ts';
 
 const LINK_KINDS = [partition, loss, delay, duplicate, reorder, corrupt, bandwidth, mtu] as const;
@@ -27,15 +30,16 @@ const MEMBER_KINDS = [clockSkew, clockDrift, clockStrobe, timerDrift, pause, slo
 
 /** Fault kinds that apply to members running hearsay's protocols. */
 export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byzantine] as const;
+const DEPLOYMENT_KINDS = [restart, add, remove] as const;
 
 /** All fault kinds that a plan can contain. `replace` and `operator` apply only to real systems. */
-export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, replace, operator] as const;
+export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, replace, operator] as const;
 
 /** The nemeses from which simulator searches generate plans. */
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];
 
 /** All nemeses that have a flag, in the order of `--help` and of the plan. */
-export const CLI_NEMESES: readonly RequestedNemesis[] = [...NEMESES, replace, operator];
+export const CLI_NEMESES: readonly RequestedNemesis[] = [...NEMESES, replace, operator, rollout, scale];
 
 type FaultOf<Kind> = Kind extends FaultKind<infer Fault> ? Fault : never;
 export type PlannedFault = FaultOf<(typeof FAULT_KINDS)[number]>;
@@ -54,28 +58,41 @@ export function processOf(fault: FaultBase): ProcessFault | undefined {
   return kindOf(fault).process?.(fault);
 }
 
+/** Returns how the fault ends its targets' processes, or undefined if it does not. */
+export function processEndOf(fault: FaultBase): ProcessEnd | undefined {
+  const effect = processOf(fault);
+  return effect !== undefined && 'back' in effect ? effect : undefined;
+}
+
 /** Returns whether the fault terminates its targets' processes, temporarily or permanently. */
 export function endsProcesses(fault: FaultBase): boolean {
-  const effect = processOf(fault);
-  return effect !== undefined && effect.action !== 'pause';
+  return processEndOf(fault) !== undefined;
 }
 
 /** Returns whether the fault terminates its targets without ever restarting them (`back` is the restart mode). */
 export function isPermanent(fault: FaultBase): boolean {
-  const effect = processOf(fault);
-  return effect !== undefined && effect.action !== 'pause' && effect.back === 'never';
+  return processEndOf(fault)?.back === 'never';
 }
 
 /** Returns whether the fault's targets lose their state: they restart without it, or never (`back` is the restart mode). */
 export function losesState(fault: FaultBase): boolean {
-  const effect = processOf(fault);
-  return effect !== undefined && effect.action !== 'pause' && effect.back !== 'with-state';
+  return (processEndOf(fault)?.back ?? 'with-state') !== 'with-state';
 }
 
 /** Returns whether the fault's targets restart at new addresses. */
 export function changesAddress(fault: FaultBase): boolean {
-  const effect = processOf(fault);
-  return effect !== undefined && effect.action !== 'pause' && effect.moves === true;
+  return processEndOf(fault)?.moves === true;
+}
+
+/** Returns whether the fault ends its targets' processes with SIGTERM and a grace period. */
+export function isGraceful(fault: FaultBase): boolean {
+  return processEndOf(fault)?.graceMs !== undefined;
+}
+
+/** Returns the members that these faults add, each with the planned time in ms. */
+export function addedBy(faults: readonly FaultBase[]): Map<string, number> {
+  const additions = faults.filter((fault) => processOf(fault)?.action === 'add');
+  return new Map(additions.flatMap((fault) => targetsOf(fault).map((name) => [name, fault.atMs] as const)));
 }
 
 /** Returns how long after the fault ends the messages that it delayed may still arrive. */

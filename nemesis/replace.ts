@@ -1,17 +1,20 @@
 /**
- * Kills members and replaces each with a new instance that has the same name but a new address, as Kubernetes does with a pod and `docker
+ * Stops members and replaces each with a new instance that has the same name but a new address, as Kubernetes does with a pod and `docker
  * compose up --force-recreate` with a container.
  */
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, RequestedNemesis } from '../harness/model/nemesis.ts';
 import { perWindow } from './arguments.ts';
+import { DEFAULT_GRACE_MS, graceField } from './restart.ts';
 import { parseTargets, resolveTargets, type TargetSpec } from './targets.ts';
 
 export interface ReplaceFault extends MemberFault {
   readonly type: 'replace';
   /** Whether the replacement, started at `untilMs`, keeps the disk, as with a StatefulSet's volume. */
   readonly restart: 'with-state' | 'without-state';
+  /** The time from SIGTERM to SIGKILL. If undefined, the members are killed at once. */
+  readonly graceMs?: number | undefined;
 }
 
 export const WITHOUT_ADDRESSES = 'only members of a real system can change their address';
@@ -21,24 +24,30 @@ export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, T
   summary: 'with --system: restart at new addresses (default: one)',
   flag: '--replace [targets]',
   doc:
-    'with --system: restarts members at new addresses, as Kubernetes does with pods. They keep their state ' +
-    '(see --restart-without-state). Targets as for --kill (default: one)',
+    'with --system: sends members SIGTERM (see --grace) and restarts them at new addresses, as Kubernetes does with pods. ' +
+    'They keep their state (see --restart-without-state). Targets as for --kill (default: one)',
   colour: '#455a64',
   family: 'process',
   // About as long as it takes to recreate a pod or a container.
   defaultWindow: [0.2, 0.3],
   heal: 'the members are started at new addresses',
   counts: 'members',
-  fields: ({ z, targets }) => ({ targets, restart: z.enum(['with-state', 'without-state']) }),
-  strength: ({ restart }) => `at new addresses, ${restart}`,
+  fields: (schemas) => ({
+    targets: schemas.targets,
+    restart: schemas.z.enum(['with-state', 'without-state']),
+    graceMs: graceField(schemas).optional(),
+  }),
+  strength: ({ restart, graceMs }) => `${graceMs === undefined ? '' : 'SIGTERM, '}at new addresses, ${restart}`,
   weaker: (fault) => (fault.restart === 'with-state' ? [] : [{ ...fault, restart: 'with-state' }]),
-  process: ({ restart }) => ({ action: 'kill', back: restart, moves: true }),
+  process: ({ restart, graceMs }) => ({ action: 'kill', back: restart, moves: true, graceMs }),
   parse: (text) => (text === true ? { type: 'one' } : parseTargets(text, '--replace')),
   plan(targets, context) {
     if (!context.haveAddresses) {
       throw new UserError(WITHOUT_ADDRESSES, '--replace', 'use --kill, or test a real system: --system redis');
     }
     const restart = context.withoutState || context.isVolatile === true ? 'without-state' : 'with-state';
-    return perWindow(context, () => ({ type: 'replace', ...resolveTargets(targets, context, '--replace'), restart }));
+    const { graceMs = DEFAULT_GRACE_MS } = context;
+    const stop = { restart, ...(graceMs > 0 && { graceMs }) } as const;
+    return perWindow(context, () => ({ type: 'replace', ...resolveTargets(targets, context, '--replace'), ...stop }));
   },
 };

@@ -23,6 +23,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   words: true,
   memberRoles: true,
   operatorSteps: true,
+  restartMs: true,
   cannotLeave: true,
   probing: true,
   program: true,

@@ -77,17 +77,20 @@ export interface FaultLine {
 /**
  * A member's lifecycle event. `up`: its process has started its protocols. `crash`: killed, or died by itself. `stop`: shut down after a
  * leave or at the end of the run. `pause`, `resume`: the process was paused or resumed. `leave`: was told to leave.
+ * `terminate`: was sent SIGTERM; `stop` follows, or `crash` after the grace period. `ready`: a process that a deployment started is ready.
  */
 export interface MemberLine {
   readonly type: 'member';
   readonly time: number;
   readonly member: string;
   readonly life: number;
-  readonly event: 'up' | 'crash' | 'stop' | 'pause' | 'resume' | 'leave';
+  readonly event: 'up' | 'crash' | 'stop' | 'pause' | 'resume' | 'leave' | 'terminate' | 'ready';
   /** On `up`: how many times the process has started with this state, from 1. */
   readonly boot?: number | undefined;
   /** On `up` after a fault that moves the member: its new address. */
   readonly address?: string | undefined;
+  /** On `up`: set if the process runs the version of an upgrade. */
+  readonly version?: 'new' | undefined;
   readonly reason?: string | undefined;
 }
 

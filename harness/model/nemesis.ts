@@ -34,18 +34,26 @@ export interface FilterRule {
   readonly share: number;
 }
 
+/** Which side of an upgrade a member runs. All begin with `old`. */
+export type Version = 'old' | 'new';
+
 /**
- * How a member's process ends or pauses. `back`: how the member restarts after the fault. `runsOn`: the member has left, but its process
- * keeps running. `moves`: the member returns at another address.
+ * How a member's process starts, ends or pauses. `back`: how the member restarts after the fault. `runsOn`: the member has left, but its process
+ * keeps running. `moves`: the member returns at another address. `graceMs`: a kill begins with SIGTERM, and SIGKILL follows after this long.
  */
 export type ProcessFault =
   | { readonly action: 'pause' }
-  | {
-      readonly action: 'kill' | 'leave';
-      readonly back: 'with-state' | 'without-state' | 'never';
-      readonly runsOn?: true | undefined;
-      readonly moves?: true | undefined;
-    };
+  | { readonly action: 'add'; readonly version?: Version | undefined }
+  | ProcessEnd;
+
+export interface ProcessEnd {
+  readonly action: 'kill' | 'leave';
+  readonly back: 'with-state' | 'without-state' | 'never';
+  readonly runsOn?: true | undefined;
+  readonly moves?: true | undefined;
+  readonly graceMs?: number | undefined;
+  readonly version?: Version | undefined;
+}
 
 /** Building blocks for the schema of a plan file. */
 export interface FieldSchemas {
@@ -152,6 +160,12 @@ export interface NemesisContext {
   readonly cannotLeave?: boolean | undefined;
   /** Members identify each other by address, which can change. */
   readonly haveAddresses?: boolean | undefined;
+  /** The time from SIGTERM to SIGKILL, if --grace was given. */
+  readonly graceMs?: number | undefined;
+  /** A rollout changes the members' version. */
+  readonly isUpgrade?: boolean | undefined;
+  /** `members`, and those that other nemeses add. */
+  readonly takenNames?: readonly string[] | undefined;
 }
 
 /** A fault without its id, which is assigned when all faults are merged. */
@@ -172,6 +186,14 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly defaultWindow?: readonly [number, number];
   /** Describes how the fault is healed. */
   readonly heal: string;
+  /** The flag does not take `at TARGETS`. */
+  readonly hasOwnTargets?: true;
+  /** It may add members, so it is planned before the others. */
+  readonly addsMembers?: true;
+  /** For a deployment: how many steps follow one another. The default length of the run leaves time for them. */
+  steps?(argument: Argument, members: number): number;
+  /** Returns how long each step waits on purpose. */
+  waitMs?(argument: Argument): number;
   /** Parses the flag's value, which is `true` if none was given. Throws UserError. */
   parse(text: string | true): Argument;
   plan(argument: Argument, context: NemesisContext): readonly FaultWithoutId<Fault>[];

@@ -29,7 +29,15 @@ export function createPlanSchema(z: typeof Zod) {
   const howMany = z
     .string()
     .regex(/^(\d+|\d+(\.\d+)?%|one|minority|majority)$/, { error: 'one, minority, majority, 2 or 30%' });
-  const window = { id: name, atMs: timeMs, untilMs: timeMs, role: name.optional(), howMany: howMany.optional() };
+  const gate = { after: name.optional(), gate: z.literal('started').optional(), minReadyMs: timeMs.optional() };
+  const window = {
+    id: name,
+    atMs: timeMs,
+    untilMs: timeMs,
+    ...gate,
+    role: name.optional(),
+    howMany: howMany.optional(),
+  };
   const shapes = { z, probability: fraction, name, channel: protocol, links, blocks, targets: names };
   const [first, ...others] = FAULT_KINDS.map((kind) =>
     z.strictObject({ type: z.literal(kind.type), ...window, ...kind.fields(shapes) }),

@@ -24,3 +24,14 @@ function areConsecutive(a: string | undefined, b: string | undefined): boolean {
 export function regionOf(member: string): string | undefined {
   return /^(.+)-\d+$/.exec(member)?.[1];
 }
+
+/** Returns unused names that continue the numbering of the last one: n8 and n9 after n7, redis-6 after redis-5. */
+export function nextNames(names: readonly string[], count: number): string[] {
+  const [, prefix = 'n', last = '0'] = /^(.*?)(\d{1,9})$/.exec(names.at(-1) ?? '') ?? [];
+  const taken = new Set(names);
+  const fresh: string[] = [];
+  for (let number = Number(last) + 1; fresh.length < count; number++) {
+    if (!taken.has(`${prefix}${number}`)) fresh.push(`${prefix}${number}`);
+  }
+  return fresh;
+}

@@ -1,8 +1,8 @@
 /** Builds a recording from a stored run of any system under test. Histories contain no messages, so none are drawn. */
 
+import { executedPlan } from '../../harness/model/executed-plan.ts';
 import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../harness/model/history.ts';
 import type { Plan } from '../../harness/model/plan.ts';
-import { withResolvedRoles } from '../../harness/model/role-targets.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { plural } from '../../harness/util/format.ts';
 import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
@@ -53,7 +53,7 @@ const isViewChange = (line: HistoryLine): boolean =>
   line.type === 'observe' && ['status', 'recall'].includes(line.kind);
 
 export function recordingOf({ lines, plan: planned, verdict }: StoredPlayback): Recording {
-  const plan = planned && withResolvedRoles(planned, lines);
+  const plan = planned && executedPlan(planned, lines);
   const faults = (plan?.faults ?? []) as readonly PlannedFault[];
   const members = orderBySide(plan?.members.map(({ name }) => name) ?? namesIn(lines), faults);
   const timed = lines.filter((line) => line.type !== 'environment');

@@ -5,6 +5,7 @@ import {
   parseFaultEvery,
   parseFaultFor,
   parseFaultShift,
+  parseGrace,
   parsePort,
   parseRuns,
   parseScenario,
@@ -57,7 +58,8 @@ export function addNemesisFlags(command: Command): () => RequestedFault[] {
   const faults = addFaultFlags(command);
   command
     .optionsGroup(PROCESS_FAULTS)
-    .option('--restart-without-state', 'with --kill or --replace: restart with empty state');
+    .option('--restart-without-state', 'with --kill, --replace or --rollout: restart with empty state')
+    .option('--grace <duration>', 'from SIGTERM to SIGKILL (default: 30s)', once('--grace', parseGrace));
   addRunFlags(command);
   addEnvironmentFlags(command);
   return faults;

@@ -235,6 +235,10 @@ class SystemMember implements MemberHandle {
     setTimeout(() => this.signal('SIGKILL'), leaveMs).unref();
   }
 
+  terminate(): void {
+    this.#process.signal('SIGTERM');
+  }
+
   signal(signal: Signal): void {
     this.#process.signal(signal);
   }

@@ -1,0 +1,42 @@
+/** Validates how the faults of a plan depend on each other: gates, and members that are added. */
+import { processOf } from '../../nemesis/registry.ts';
+import { targetsOf } from '../model/fault.ts';
+import type { FaultProblem } from '../model/nemesis.ts';
+import type { Plan } from '../model/plan.ts';
+
+export function deploymentProblem({ faults, members, hasFormed }: Plan): FaultProblem | undefined {
+  const earlier = new Set<string>();
+  const added = new Set<string>();
+  for (const [index, fault] of faults.entries()) {
+    const { id, after, gate, minReadyMs } = fault;
+    const at = `faults[${index}]`;
+    if (after !== undefined && !earlier.has(after)) {
+      return {
+        at: `${at}.after`,
+        what: 'is not an earlier fault',
+        given: after,
+        hint: 'use the id of a fault above it',
+      };
+    }
+    if (after === undefined && (gate ?? minReadyMs) !== undefined) {
+      const field = gate === undefined ? 'minReadyMs' : 'gate';
+      return {
+        at: `${at}.${field}`,
+        what: 'has no effect without after',
+        given: undefined,
+        hint: 'add after, or remove it',
+      };
+    }
+    earlier.add(id);
+    if (processOf(fault)?.action !== 'add') continue;
+    if (hasFormed === true || fault.role !== undefined) {
+      const [what, field] = hasFormed === true ? ['to a cluster that starts formed', 'hasFormed'] : ['by role', 'role'];
+      return { at, what: `cannot add members ${what}`, given: undefined, hint: `remove ${field}` };
+    }
+    const twice = targetsOf(fault).find((name) => added.has(name));
+    if (twice !== undefined) return { at, what: 'adds a member twice', given: twice, hint: 'add it once' };
+    for (const name of targetsOf(fault)) added.add(name);
+  }
+  if (members.some(({ name }) => !added.has(name))) return undefined;
+  return { at: 'faults', what: 'add every member', given: undefined, hint: 'let at least one run from the start' };
+}

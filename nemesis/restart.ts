@@ -1,0 +1,55 @@
+/** A graceful restart, as one step of a rollout: SIGTERM, SIGKILL after the grace period, and then a new process. */
+import type { MemberFault } from '../harness/model/fault.ts';
+import type { FaultKind, FieldSchemas, Version } from '../harness/model/nemesis.ts';
+
+/** Kubernetes' default `terminationGracePeriodSeconds`. */
+export const DEFAULT_GRACE_MS = 30_000;
+export const MAX_GRACE_MS = 3_600_000;
+
+export const graceField = ({ z }: FieldSchemas) => z.number().min(0).max(MAX_GRACE_MS);
+export const versionField = ({ z }: FieldSchemas) => z.enum(['old', 'new']).optional();
+
+/** The new process starts at `untilMs`, or once the old one has exited if that is later. */
+export interface RestartFault extends MemberFault {
+  readonly type: 'restart';
+  readonly restart: 'with-state' | 'without-state';
+  readonly graceMs: number;
+  readonly newAddress?: true | undefined;
+  /** The version that the members run from then on. By default they keep theirs. */
+  readonly version?: Version | undefined;
+}
+
+export const restart: FaultKind<RestartFault> = {
+  type: 'restart',
+  colour: '#00838f',
+  counts: 'members',
+  fields: (schemas) => ({
+    targets: schemas.targets,
+    restart: schemas.z.enum(['with-state', 'without-state']),
+    graceMs: graceField(schemas),
+    newAddress: schemas.z.literal(true).optional(),
+    version: versionField(schemas),
+  }),
+  strength: ({ restart: mode, newAddress, version }) =>
+    [
+      'SIGTERM',
+      mode === 'without-state' && 'without state',
+      newAddress && 'new address',
+      version && `${version} version`,
+    ]
+      .filter(Boolean)
+      .join(', '),
+  weaker: ({ newAddress, ...fault }) => [
+    ...(newAddress === undefined ? [] : [fault]),
+    ...(fault.restart === 'with-state'
+      ? []
+      : [{ ...fault, ...(newAddress && { newAddress }), restart: 'with-state' as const }]),
+  ],
+  process: ({ restart: back, graceMs, newAddress, version }) => ({
+    action: 'kill',
+    back,
+    graceMs,
+    moves: newAddress,
+    version,
+  }),
+};

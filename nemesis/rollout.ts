@@ -1,0 +1,115 @@
+/** A rolling restart or upgrade. It is planned as a chain of `restart` faults or, with new names, of `remove` and `add` faults. */
+import { UserError, unknownName } from '../harness/model/errors.ts';
+import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
+import { parseDuration } from '../harness/model/units.ts';
+import { faultId, namer } from './arguments.ts';
+import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
+import { type AddFault, checkFits, type RemoveFault, STEP_MS } from './scale.ts';
+
+const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names'] as const;
+
+export interface RolloutArgument {
+  /** How many members restart at a time. */
+  readonly batch: number;
+  /** The members, in order. If empty: all, from the last to the first. */
+  readonly names: readonly string[];
+  readonly switches: readonly (typeof SWITCHES)[number][];
+  readonly minReadyMs: number;
+}
+
+type RolloutFault = RestartFault | AddFault | RemoveFault;
+
+const USAGE = `write a batch size, member names, min-ready=10s, or ${SWITCHES.join(', ')}, separated by commas`;
+
+export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
+  type: 'rollout',
+  summary: 'rolling restart with SIGTERM; see hearsay list rollout',
+  flag: '--rollout [options]',
+  doc:
+    'restarts members gracefully as a StatefulSet does: from the last to the first, at new addresses, each when the ' +
+    'one before is ready. Options, separated by commas: a batch size (2); members, in order (n1,n2); min-ready=10s, ' +
+    'to wait longer; ungated, to wait only until the process has started; hold, to stop halfway; rollback, to undo ' +
+    'it afterwards; same-address; new-names, as in a Deployment',
+  family: 'process',
+  defaultWindow: [0.1, 0.8],
+  heal: 'members that are down are restarted; steps that have not begun are dropped',
+  hasOwnTargets: true,
+  addsMembers: true,
+  parse: parseRollout,
+  steps({ batch, names, switches }, members) {
+    const passes = switches.includes('rollback') ? 2 : 1;
+    return passes * Math.ceil(reached(names.length || members, switches) / batch);
+  },
+  waitMs: ({ minReadyMs }) => minReadyMs,
+  plan: planRollout,
+};
+
+function parseRollout(text: string | true): RolloutArgument {
+  const parts = text === true ? [] : text.split(',').map((part) => part.trim());
+  const names: string[] = [];
+  let [batch, minReadyMs] = [1, 0];
+  const duplicate = parts.find((part, index) => parts.indexOf(part) !== index);
+  if (duplicate !== undefined) throw new UserError(`--rollout has ${duplicate} twice`, String(text), 'write it once');
+  for (const part of parts) {
+    if (/^[1-9]\d{0,3}$/.test(part)) batch = Number(part);
+    else if (part.startsWith('min-ready=')) {
+      minReadyMs = parseDuration(part.slice('min-ready='.length), 'min-ready', { suggestedUnit: 's', max: 3_600_000 });
+    } else if (!/^[a-z][a-z0-9-]{0,31}$/.test(part)) throw new UserError('--rollout is malformed', String(text), USAGE);
+    else if (!SWITCHES.some((known) => known === part)) names.push(part);
+  }
+  const switches = SWITCHES.filter((known) => parts.includes(known));
+  if (switches.includes('same-address') && switches.includes('new-names')) {
+    throw new UserError('--rollout cannot combine same-address and new-names', String(text), 'leave one of them out');
+  }
+  return { batch, names, switches, minReadyMs };
+}
+
+/** Returns how many of the members a rollout reaches. */
+const reached = (members: number, switches: RolloutArgument['switches']): number =>
+  switches.includes('hold') ? Math.ceil(members / 2) : members;
+
+function planRollout({ batch, names, switches, minReadyMs }: RolloutArgument, context: NemesisContext) {
+  const { members, graceMs = DEFAULT_GRACE_MS, isUpgrade = false } = context;
+  const unknown = names.find((name) => !members.includes(name));
+  if (unknown !== undefined)
+    throw unknownName('--rollout has an unknown option or member', unknown, [...SWITCHES, ...members], USAGE);
+  const order = names.length > 0 ? names : members.toReversed();
+  /** The member that currently has each place in the order. */
+  const places = order.slice(0, reached(order.length, switches));
+  const restart = context.withoutState || context.isVolatile === true ? 'without-state' : 'with-state';
+  const address =
+    context.haveAddresses === true && !switches.includes('same-address') ? { newAddress: true as const } : {};
+  const wait = {
+    ...(switches.includes('ungated') && { gate: 'started' as const }),
+    ...(minReadyMs > 0 && { minReadyMs }),
+  };
+  const versions: readonly Version[] = switches.includes('rollback') ? ['new', 'old'] : ['new'];
+  const newNames = namer(context);
+  const faults: FaultWithoutId<RolloutFault>[] = [];
+  for (const window of context.windows) {
+    const first = faults.length;
+    /** Returns the times and the gate of the next step. */
+    const next = (gate: Partial<typeof wait>) => {
+      const previous = faults.length === first ? undefined : faults.at(-1);
+      if (previous === undefined) return { atMs: window.atMs, untilMs: window.atMs + STEP_MS };
+      const atMs = previous.untilMs + (gate.minReadyMs ?? 0);
+      return { atMs, untilMs: atMs + STEP_MS, after: faultId('rollout', faults.length - 1), ...gate };
+    };
+    for (const passVersion of versions) {
+      const version = isUpgrade ? { version: passVersion } : {};
+      for (let place = 0; place < places.length; place += batch) {
+        const targets = places.slice(place, place + batch);
+        if (!switches.includes('new-names')) {
+          faults.push({ type: 'restart', targets, restart, graceMs, ...address, ...version, ...next(wait) });
+          continue;
+        }
+        // A Deployment starts the new pod first (`maxSurge`), and stops an old one when that is ready.
+        const added = newNames(targets.length);
+        places.splice(place, targets.length, ...added);
+        faults.push({ type: 'add', targets: added, ...version, ...next({}) });
+        faults.push({ type: 'remove', targets, graceMs, ...next(wait) });
+      }
+    }
+  }
+  return checkFits(faults, context, '--rollout');
+}

@@ -1,0 +1,123 @@
+/** Scaling: `add` starts members for the first time, and `remove` stops members gracefully and permanently. */
+import { UserError } from '../harness/model/errors.ts';
+import type { MemberFault } from '../harness/model/fault.ts';
+import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
+import { faultId, namer } from './arguments.ts';
+import { DEFAULT_GRACE_MS, graceField, versionField } from './restart.ts';
+
+/** The targets are planned members, which do not run before this fault starts. */
+export interface AddFault extends MemberFault {
+  readonly type: 'add';
+  readonly version?: Version | undefined;
+}
+
+export interface RemoveFault extends MemberFault {
+  readonly type: 'remove';
+  readonly graceMs: number;
+}
+
+export const add: FaultKind<AddFault> = {
+  type: 'add',
+  colour: '#2e7d32',
+  counts: 'members',
+  fields: (schemas) => ({ targets: schemas.targets, version: versionField(schemas) }),
+  strength: ({ version }) => (version === undefined ? '' : `${version} version`),
+  process: ({ version }) => ({ action: 'add', version }),
+};
+
+export const remove: FaultKind<RemoveFault> = {
+  type: 'remove',
+  colour: '#6d4c41',
+  counts: 'members',
+  fields: (schemas) => ({ targets: schemas.targets, graceMs: graceField(schemas) }),
+  strength: () => 'SIGTERM, permanently',
+  process: ({ graceMs }) => ({ action: 'kill', back: 'never', graceMs }),
+};
+
+/** The planned duration of one step of a deployment. It lasts longer if a process takes longer to exit. */
+export const STEP_MS = 1000;
+
+export interface ScaleArgument {
+  /** How many members each change adds or, if negative, removes. */
+  readonly changes: readonly number[];
+  /** The members of a change start or stop together, as with `podManagementPolicy: Parallel`. */
+  readonly isParallel: boolean;
+  /** Each step follows at once, so a member that is still starting can be removed. */
+  readonly isUngated: boolean;
+}
+
+const USAGE = 'write changes such as +3,-2, optionally followed by parallel or ungated';
+const MAX_CHANGE = 1000;
+/** The delay between ungated steps, in which a process has been launched but has not joined. */
+const UNGATED_MS = 2;
+
+export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
+  type: 'scale',
+  summary: 'add and remove members: +3,-2',
+  flag: '--scale <changes>',
+  doc:
+    'adds and removes members, such as +3,-2, as a StatefulSet does: one at a time, each when the last is ready, and ' +
+    'removing the newest first. With "parallel", the members of a change go together. With "ungated", all steps follow ' +
+    'at once, so members are stopped while they start',
+  family: 'process',
+  defaultWindow: [0.1, 0.8],
+  heal: 'removed members do not return',
+  hasOwnTargets: true,
+  addsMembers: true,
+  parse(text) {
+    const parts = text === true ? [] : text.split(',').map((part) => part.trim());
+    const changes = parts.filter((part) => part !== 'parallel' && part !== 'ungated');
+    const isValid = (change: string): boolean =>
+      /^[+-][1-9]\d*$/.test(change) && Math.abs(Number(change)) <= MAX_CHANGE;
+    if (changes.length === 0 || !changes.every(isValid))
+      throw new UserError('--scale is malformed', String(text), USAGE);
+    return {
+      changes: changes.map(Number),
+      isParallel: parts.includes('parallel'),
+      isUngated: parts.includes('ungated'),
+    };
+  },
+  steps: ({ changes, isParallel }) => changes.reduce((sum, change) => sum + (isParallel ? 1 : Math.abs(change)), 0),
+  plan: planScaling,
+};
+
+function planScaling({ changes, isParallel, isUngated }: ScaleArgument, context: NemesisContext) {
+  const { graceMs = DEFAULT_GRACE_MS } = context;
+  const present = [...context.members];
+  const newNames = namer(context);
+  const faults: FaultWithoutId<AddFault | RemoveFault>[] = [];
+  for (const window of context.windows) {
+    const first = faults.length;
+    for (const [index, change] of changes.entries()) {
+      if (-change >= present.length) {
+        const hint = `remove at most ${present.length - 1}, or write a larger --members`;
+        throw new UserError('--scale would remove every member', String(change), hint);
+      }
+      const names = change > 0 ? newNames(change) : present.splice(change).reverse();
+      if (change > 0) present.push(...names);
+      // The changes are spread over the window, so that the cluster runs at each size.
+      const startMs =
+        window.atMs + (isUngated ? 0 : Math.floor(((window.untilMs - window.atMs) * index) / changes.length));
+      for (const targets of isParallel ? [names] : names.map((name) => [name])) {
+        const earliestMs =
+          faults.length === first ? 0 : (faults.at(-1)?.atMs ?? 0) + (isUngated ? UNGATED_MS : STEP_MS);
+        const atMs = Math.max(startMs, earliestMs);
+        const gate = isUngated || faults.length === first ? {} : { after: faultId('scale', faults.length - 1) };
+        const step = { targets, atMs, untilMs: atMs + STEP_MS, ...gate };
+        faults.push(change > 0 ? { type: 'add', ...step } : { type: 'remove', ...step, graceMs });
+      }
+    }
+  }
+  return checkFits(faults, context, '--scale');
+}
+
+/** Returns the steps of a deployment. Throws a UserError if they would outlast the load even without any wait. */
+export function checkFits<Step extends { readonly untilMs: number }>(
+  steps: readonly Step[],
+  { timeMs }: NemesisContext,
+  flag: string,
+): readonly Step[] {
+  if (steps.every(({ untilMs }) => untilMs <= timeMs)) return steps;
+  const hint = 'write a longer --time, or leave it out';
+  throw new UserError(`the ${steps.length} steps of ${flag} do not fit into the run`, `--time ${timeMs / 1000}s`, hint);
+}
