@@ -91,6 +91,8 @@ export type Observation =
       readonly subject: string;
       readonly refused?: string | undefined;
     }
+  /** A real system or its adapter rejected the member's planned leave, or its join after a start without state. */
+  | { readonly kind: 'refusal'; readonly action: 'leave' | 'join'; readonly error: string }
   /** A broadcast was accepted at its origin, as instance `sequence` of this origin's life. */
   | { readonly kind: 'broadcast'; readonly operation: number; readonly sequence: number }
   /** A broadcast was delivered to the member's application. */

@@ -13,6 +13,7 @@ import { createDeliveryChecker } from './checkers/delivery.ts';
 import { createDetectionChecker } from './checkers/detection.ts';
 import { createFailoverChecker } from './checkers/failover.ts';
 import { createFaultEffectChecker } from './checkers/fault-effect.ts';
+import { createFinalAvailabilityChecker } from './checkers/final-availability.ts';
 import { createLinearizabilityChecker } from './checkers/linearizability.ts';
 import { createLogChecker } from './checkers/log.ts';
 import { createMembershipLegalityChecker } from './checkers/membership-legality.ts';
@@ -102,6 +103,9 @@ export const checkers: readonly RegisteredChecker[] = [
   }),
   checker('service', createServiceChecker, {
     service: 'within a bound after a fault, every running member accepts writes',
+  }),
+  checker('final-availability', createFinalAvailabilityChecker, {
+    'final-availability': 'after the heal, members serve clients and every key can be read, whatever the faults were',
   }),
   checker('survival', createSurvivalChecker, {
     survival: 'a system that shuts down its own members spares those that can reach a majority',

@@ -55,6 +55,15 @@ export class ServingLog {
     state.time = time;
   }
 
+  hasReported(member: string): boolean {
+    return this.#members.has(member);
+  }
+
+  /** Returns since when the member has reported that it cannot serve clients, ns. Undefined if its last report says that it can. */
+  unavailableSince(member: string): number | undefined {
+    return this.#members.get(member)?.unavailableSince;
+  }
+
   /** Returns the availability summary, or undefined if the system does not report availability. */
   end(timeline: Timeline): Serving | undefined {
     if (this.#responseCount === 0) return undefined;

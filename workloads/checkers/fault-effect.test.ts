@@ -121,3 +121,27 @@ test('is unknown if the run ended before the effects were counted', () => {
 test('is not applicable without a planned fault', () => {
   expect(check([], {})).toMatchObject({ verdict: 'not-applicable', judged: 0 });
 });
+
+test('is unknown if a fault missed one of its members, unless that member was down', () => {
+  const pause: PlannedFault = { id: 'pause-1', type: 'pause', targets: ['n1', 'n2'], ...window };
+  const checkPause = (isDown: boolean) => {
+    const history = new TestHistory({ channels: [], faults: [pause] });
+    history.fault(1000, 'pause-1', 'pause', 'start');
+    if (isDown) history.member('n2', 1001, 'crash');
+    history.fault(2000, 'pause-1', 'pause', 'end').add({ type: 'effects', time: 14e9, counts: { 'pause-1': [2, 1] } });
+    return history.end(15_000).property(createFaultEffectChecker, 'fault-effect');
+  };
+  expect(checkPause(false)).toMatchObject({
+    verdict: 'unknown',
+    reason: '1 of 1 fault missed targets: pause-1 (affected 1 of 2 members)',
+  });
+  expect(checkPause(true).verdict).toBe('valid');
+});
+
+test.each(['leave', 'join'] as const)('is unknown if a %s was refused, although the process was stopped', (action) => {
+  const history = new TestHistory({ channels: [], faults: [KILL] });
+  history.observe(1100, 'n1', 'redis', { kind: 'refusal', action, error: 'denied' });
+  history.add({ type: 'effects', time: 14e9, counts: { 'kill-1': [1, 1] } });
+  const result = history.end(15_000).property(createFaultEffectChecker, 'fault-effect');
+  expect(result).toMatchObject({ verdict: 'unknown', reason: `n1 could not ${action} (denied)` });
+});

@@ -239,6 +239,7 @@ const TESTED_ELSEWHERE = [
   'failover',
   'needless-failover',
   'service',
+  'final-availability',
   'survival',
   'fault-effect',
 ];

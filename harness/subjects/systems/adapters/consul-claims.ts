@@ -211,6 +211,12 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
     source: `${CONSENSUS}; the timeouts of hashicorp/raft`,
     beyond: whyQuorumMayBeLost,
   }),
+  guaranteed('final-availability', {
+    statement: 'After the heal, the servers have a leader, unless a majority of them stays down or loses its state.',
+    source: CONSENSUS,
+    beyond: (settings, conditions) =>
+      whyLeaderlessAfterHeal(settings, conditions) ?? whyWritesMayBeLost(settings, conditions),
+  }),
   guaranteed('lost-writes', {
     statement: 'No acknowledged write is lost while a majority of servers keeps its state.',
     source: `${CONSENSUS} (an entry is committed when a quorum of servers has stored it)`,

@@ -167,7 +167,9 @@ class ConsulClient implements MemberClient {
   async leave(): Promise<void> {
     // The response arrives only after the member has left, so `close` must not abort this request.
     const signal = AbortSignal.timeout(LEAVE_MS);
-    await this.#send(`${this.#url}agent/leave`, { method: 'PUT', headers: this.#authHeaders, signal });
+    const request = { method: 'PUT', headers: this.#authHeaders, signal };
+    const { status, text } = await this.#send(`${this.#url}agent/leave`, request);
+    if (status >= 300) throw new ConsulRejection(`consul answered ${status}: ${text.trim().slice(0, 200)}`);
   }
 
   async forceLeave(name: string): Promise<void> {

@@ -201,6 +201,12 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
     source: `${SPECIFICATION} (availability)`,
     beyond: (settings, conditions) => whyIdentityIsLost(conditions) ?? whyNoMaster(settings, conditions),
   }),
+  guaranteed('final-availability', {
+    statement: 'After the heal, all slots are served, unless a shard or a majority of masters is permanently lost.',
+    source: `${SPECIFICATION} (availability)`,
+    beyond: (settings, conditions) =>
+      conditions.livesLost.length === 0 ? undefined : whyNoMaster(settings, conditions),
+  }),
   guaranteed('needless-failover', {
     statement: 'No replica takes over from a running master that a majority of the masters with slots can reach.',
     source: `${SPECIFICATION} (failure detection: a majority of masters has to agree)`,

@@ -197,3 +197,25 @@ it.skipIf(process.platform !== 'linux')(
     second.close();
   },
 );
+
+it.skipIf(process.platform !== 'linux')(
+  'a master without an address is not dead, and its slots are not served',
+  async () => {
+    const bulk = (text: string): string => `$${text.length}\r\n${text}`;
+    const self = `id-a ${ADDRESS}:6379@16379 myself,master - 0 0 1 connected 0-8000`;
+    const replies = {
+      NODES: bulk(`id-b ${OTHER_ADDRESS}:6379@16379 myself,master - 0 0 2 connected 8001-16383`),
+      INFO: bulk('cluster_state:ok'),
+    };
+    await serve(OTHER_ADDRESS, replies);
+    await serve(ADDRESS, {
+      ...replies,
+      NODES: bulk(`${self}\nid-b :0@0 master,noaddr - 0 0 2 disconnected 8001-16383`),
+    });
+    const [client, other] = [redis.connect(member), redis.connect({ ...member, name: 'n2', address: OTHER_ADDRESS })];
+    await other.view();
+    expect(await client.view()).toEqual({ n1: 'alive', n2: 'alive' });
+    expect([other.serves, client.serves]).toEqual([true, false]);
+    for (const each of [client, other]) each.close();
+  },
+);

@@ -10,6 +10,8 @@ export const SLOTS = 16_384;
 /** Far longer than members need to discover each other. */
 export const FORM_TIMEOUT_MS = 30_000;
 const FORGET_TIMEOUT_MS = 5000;
+/** Shorter than the time after which a leaving member is killed, so that a stalled failover is reported as a refused leave. */
+const HANDOVER_TIMEOUT_MS = 4500;
 
 export interface RedisNode {
   readonly id: string;
@@ -24,6 +26,8 @@ export interface RedisNode {
 }
 
 export const isSelf = ({ flags }: RedisNode): boolean => flags.includes('myself');
+
+const hasNoAddress = ({ flags }: RedisNode): boolean => flags.includes('noaddr');
 
 /** Formats a member's client address. The default port is omitted. */
 function clientAddressOf({ address, port }: Pick<Member, 'address' | 'port'>): string {
@@ -74,8 +78,8 @@ export function isLiveMember(node: RedisNode): boolean {
 }
 
 /**
- * Builds the view, skipping nodes in handshake or without an address. A member that restarted without its state is a new node to Redis, so
- * it is briefly listed twice; the live entry wins.
+ * Builds the view, skipping nodes in handshake. A member that restarted without its state is a new node to Redis, so it may be listed
+ * twice; the live entry wins. Its old entry loses its address but is not marked failed, so it stands for the member until there is a new one.
  */
 function viewOf(nodes: readonly RedisNode[]): MemberView {
   const established = nodes.filter(({ flags }) => !flags.includes('handshake') && !flags.includes('noaddr'));
@@ -84,6 +88,7 @@ function viewOf(nodes: readonly RedisNode[]): MemberView {
     const name = node.name ?? node.socket;
     if (view[name] !== 'alive') view[name] = statusOf(node);
   }
+  for (const node of nodes.filter(hasNoAddress)) if (node.name !== undefined) view[node.name] ??= statusOf(node);
   return view;
 }
 
@@ -133,7 +138,9 @@ export class RedisClient implements MemberClient {
 
   async view(): Promise<MemberView> {
     const nodes = await this.nodes();
-    this.serves = await this.#fetchAvailability();
+    // CLUSTER INFO counts the slots of a master without an address as served, although no client can reach it.
+    const hasOrphanedSlots = nodes.some((node) => hasNoAddress(node) && node.slots.length > 0);
+    this.serves = hasOrphanedSlots ? false : await this.#fetchAvailability();
     this.owners = Object.fromEntries(
       nodes.flatMap(({ name, slots }) => (name === undefined ? [] : slots.map((range) => [`slots ${range}`, name]))),
     );
@@ -201,7 +208,7 @@ export class RedisClient implements MemberClient {
 
   /**
    * Leaves like `redis-cli --cluster del-node`: all reachable members forget this one. A master with slots first fails over to a replica. A
-   * master without a replica is not removed, so its exit counts as a crash.
+   * master without a replica cannot leave.
    */
   async leave(): Promise<void> {
     const nodes = await this.nodes();
@@ -213,7 +220,7 @@ export class RedisClient implements MemberClient {
       const successor = others.find(({ master }) => master === id);
       if (successor === undefined) throw new Error('a master with slots and without a replica cannot be removed');
       await sendTo(successor, 'CLUSTER', 'FAILOVER');
-      await pollUntil('the replica has not taken over', FORM_TIMEOUT_MS, async () =>
+      await pollUntil('the replica has not taken over', HANDOVER_TIMEOUT_MS, async () =>
         (await this.nodes()).every((node) => node.id !== id || node.slots.length === 0),
       );
     }

@@ -267,8 +267,7 @@ function reportReady(): void {
     send({ boot, report: { type: 'ready', port: 0 } });
     const joiner = pendingJoins.get(boot);
     pendingJoins.delete(boot);
-    // A failed join shows up in the views.
-    if (joiner !== undefined) system.join?.(joiner).catch(() => undefined);
+    if (joiner !== undefined) system.join?.(joiner).catch((error) => proxies.get(boot)?.reportRefusal('join', error));
   }
 }
 

@@ -162,6 +162,21 @@ describe('MemberProxy', () => {
     proxy.handleCommand({ type: 'stop' });
   });
 
+  it('reports a failed leave only if the member still responds', async () => {
+    const [running, exited] = [setUp(), setUp()];
+    exited.client.current = undefined;
+    for (const { proxy, start } of [exited, running]) {
+      start();
+      proxy.handleCommand({ type: 'leave' });
+    }
+    const refusalsOf = ({ reports }: typeof running) =>
+      reports.flatMap((report) => (report.type === 'observe' && report.observation.kind === 'refusal' ? [report] : []));
+    await until(() => refusalsOf(running).length > 0, 'the refusal was reported');
+    expect(refusalsOf(running)).toMatchObject([{ observation: { action: 'leave', error: 'it is gone already' } }]);
+    expect(refusalsOf(exited)).toEqual([]);
+    for (const { proxy } of [exited, running]) proxy.handleCommand({ type: 'stop' });
+  });
+
   it('rejects a view with an unknown status', async () => {
     const { client, proxy } = setUp();
     client.current = { n1: 'alive', n2: 'upright' as 'alive' };

@@ -21,6 +21,7 @@ const READ_TIMEOUT_MS = 2000;
 const AVAILABILITY_REPEAT_NS = 1e9;
 /** A probed member counts as unresponsive if it returns no view within this time. */
 const PROBE_TIMEOUT_MS = 300;
+const MAX_ERROR_LENGTH = 200;
 const STATUSES: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left'];
 
 export interface StatusChange {
@@ -196,11 +197,19 @@ export class MemberProxy {
     this.#options.report({ type: 'effects', counts: { [result.fault]: [1, result.refused === undefined ? 1 : 0] } });
   }
 
+  /** Reports a failed leave or join, unless the member no longer responds: a request also fails when its member exits or is killed. */
+  async reportRefusal(action: 'leave' | 'join', error: unknown): Promise<void> {
+    const time = this.#now();
+    if ((await this.isSilent()) || this.#isClosed) return;
+    const text = error instanceof Error ? error.message : String(error);
+    this.#observe(time, { kind: 'refusal', action, error: text.slice(0, MAX_ERROR_LENGTH) });
+  }
+
   /** Asks the member to leave, and stops reporting its view: only the other members' views show whether it left. */
   #leave(): void {
     this.#reportedView = undefined;
     const { client, report } = this.#options;
-    if (client.leave !== undefined) client.leave().catch(() => undefined);
+    if (client.leave !== undefined) client.leave().catch((error) => this.reportRefusal('leave', error));
     else report({ type: 'failed', reason: 'its adapter has neither leaveSignal nor leave(), so it cannot leave' });
   }
 

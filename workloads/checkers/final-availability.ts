@@ -1,0 +1,162 @@
+/**
+ * Checks `final-availability`: the cluster serves clients at the end of the run. No claim exempts it. An outage that outlasts the recovery
+ * bound is a violation; it is `unknown` if the run ended sooner, or if the plan permanently removed what the system needs to recover.
+ */
+import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
+import { fieldsOf, isRecord } from '../../harness/facts/data-fields.ts';
+import { upAtEnd } from '../../harness/facts/timeline.ts';
+import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import type { HistoryLine } from '../../harness/model/history.ts';
+import { formatDuration, formatTimestamp, listed, names, plural } from '../../harness/util/format.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
+import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from './claims.ts';
+import { recoveryMs } from './exempt-intervals.ts';
+import { FaultEpisodes } from './time-bounds.ts';
+
+const PROPERTY = 'final-availability';
+const MS = 1e6;
+/** A shorter outage at the end may be a single failed request, so it is not a violation. */
+const MIN_OUTAGE_NS = 1e9;
+
+/** The keys with an acknowledged write, and those that some member returned in the last final read. */
+interface FinalReads {
+  readonly written: Set<string>;
+  readonly read: Set<string>;
+  /** -1 if no view contained values. */
+  round: number;
+}
+
+/** One sign that the cluster does not serve clients at the end. */
+interface Outage {
+  readonly text: string;
+  /** When it began, ns. Undefined if it was observed only once. */
+  readonly since?: number;
+}
+
+export function createFinalAvailabilityChecker(context: CheckContext): Checker {
+  // Only members that expose their data through the membership view are read back key by key.
+  const channels = context.channels.filter(({ role }) => role === 'membership');
+  const reads = new Map<string, FinalReads>();
+  /** Unfinished writes, by operation id. */
+  const writes = new Map<number, { readonly channel: string; readonly key: string }>();
+  const readsOf = (channel: string): FinalReads =>
+    entryOf(reads, channel, () => ({ written: new Set(), read: new Set(), round: -1 }));
+  return {
+    lineKinds: channels.length === 0 ? [] : ['invoke', 'ok', 'fail', 'info', 'view'],
+    line(line: HistoryLine) {
+      if (line.type === 'invoke' && line.f === 'write' && channels.some(({ name }) => name === line.channel)) {
+        const { key } = fieldsOf(line.value);
+        if (typeof key === 'string') writes.set(line.op, { channel: line.channel, key });
+      } else if (line.type === 'ok' || line.type === 'fail' || line.type === 'info') {
+        const write = writes.get(line.op);
+        if (write !== undefined && line.type === 'ok') readsOf(write.channel).written.add(write.key);
+        writes.delete(line.op);
+      } else if (line.type === 'view' && line.view !== undefined) {
+        const { values } = fieldsOf(line.view);
+        if (!isRecord(values)) return;
+        const final = readsOf(line.channel);
+        if (line.round > final.round) final.read.clear();
+        final.round = line.round;
+        for (const key of Object.keys(values)) final.read.add(key);
+      }
+    },
+    end: () => channels.flatMap((channel) => checkChannel(context, channel, readsOf(channel.name)) ?? []),
+  };
+}
+
+function checkChannel(context: CheckContext, channel: CheckedChannel, reads: FinalReads): MaybeResult {
+  const claimed = claimOf(context, channel, PROPERTY);
+  // The verdict below covers a plan outside the fault model, which must not make the property inapplicable.
+  const binding: ResolvedClaim = {
+    property: PROPERTY,
+    channel: channel.name,
+    strength: 'guaranteed',
+    rate: 0,
+    outOfModelReason: undefined,
+    exemptions: [],
+  };
+  const { timeline, facts } = context;
+  const { finalAt = 0 } = timeline;
+  const running = [...upAtEnd(timeline).keys()];
+  const reporting = running.filter((member) => facts.serving.hasReported(member));
+  const incomplete = whyIncomplete(context);
+  const { boundMs, quietMs } = recoveryTimes(context, channel);
+  const isOverdue = quietMs > boundMs;
+  // The run does not wait for probes to succeed, so they are evidence only after the bound.
+  const probes = isOverdue && reporting.length > 0 ? failingProbes(context, channel, running) : undefined;
+  const outages =
+    incomplete === undefined
+      ? [refusals(context, reporting) ?? probes, unreadableKeys(channel, reads)].filter((one) => one !== undefined)
+      : [];
+  const findings = { checked: reporting.length, violations: 0, validReason: '', invalidReason: '' };
+  if (outages.length === 0) {
+    if (claimed === undefined) return undefined;
+    const validReason = `${plural(reporting.length, 'member')} reported at the end that they could serve clients`;
+    const inapplicable =
+      incomplete === undefined && reporting.length === 0 ? 'no running member reports its availability' : undefined;
+    return conclude(binding, { ...findings, validReason, inapplicable, missing: incomplete });
+  }
+  const found = `${formatDuration(quietMs)} after the last fault, ${listed(outages.map(({ text }) => text))}`;
+  const bound = `bound: ${formatDuration(boundMs)}`;
+  const whyLost = claimed === undefined ? whyMembersAreLost(context) : claimed.outOfModelReason;
+  const failed = { ...findings, checked: Math.max(1, reporting.length) };
+  if (whyLost !== undefined)
+    return conclude(binding, { ...failed, missing: `${found}; the plan may rule out a recovery: ${whyLost}` });
+  const hasLasted = outages.some(({ since }) => since === undefined || finalAt - since >= MIN_OUTAGE_NS);
+  if (!isOverdue || !hasLasted)
+    return conclude(binding, { ...failed, missing: `${found}, but the run ended too soon to tell; ${bound}` });
+  const since = Math.min(...outages.map((outage) => outage.since ?? finalAt));
+  const summary = `The outage began by ${formatTimestamp(since)} and lasted until the final reads at ${formatTimestamp(finalAt)}.`;
+  return conclude(binding, {
+    ...failed,
+    violations: 1,
+    isLate: true,
+    invalidReason: `${found}; ${bound}`,
+    witness: { summary, lines: [{ type: 'phase', time: finalAt, phase: 'final' }] },
+  });
+}
+
+/** Returns how long the system may take to recover, and how long it had before the final reads. */
+function recoveryTimes(context: CheckContext, channel: CheckedChannel): { boundMs: number; quietMs: number } {
+  const { finalAt = 0 } = context.timeline;
+  const lastEpisode = new FaultEpisodes(context, channel).boundsAt(finalAt);
+  return {
+    boundMs: Math.max(recoveryMs(channel), recoveryMs({ ...channel, bounds: lastEpisode })),
+    quietMs: Math.max(0, finalAt - faultFreeSince(context)) / MS,
+  };
+}
+
+/** The fault model of a system that declares none: it must recover if all members are back with their state. */
+function whyMembersAreLost({ conditions: { livesLost } }: CheckContext): string | undefined {
+  return livesLost.length === 0 ? undefined : `${names(livesLost)} stayed down or restarted without state`;
+}
+
+function refusals({ facts, timeline }: CheckContext, members: readonly string[]): Outage | undefined {
+  const sinceOf = (member: string): number => facts.serving.unavailableSince(member) ?? Number.POSITIVE_INFINITY;
+  // Members may refuse clients while the cluster shuts down.
+  const refusing = members.filter((member) => sinceOf(member) <= (timeline.finalAt ?? 0));
+  if (refusing.length === 0) return undefined;
+  return { text: `${names(refusing)} could not serve clients`, since: Math.min(...refusing.map(sinceOf)) };
+}
+
+function failingProbes(
+  { facts, timeline }: CheckContext,
+  channel: CheckedChannel,
+  members: readonly string[],
+): Outage | undefined {
+  const { finalAt = 0 } = timeline;
+  const last = new Map(facts.probes.map((line) => [`${line.channel} ${line.member} ${line.f} ${line.key}`, line]));
+  const failing = [...last.values()].filter(
+    (line) =>
+      line.channel === channel.name && !line.served && line.from <= finalAt - MIN_OUTAGE_NS && line.until >= finalAt,
+  );
+  const affected = members.filter((member) => failing.some((line) => line.member === member));
+  if (affected.length === 0) return undefined;
+  return { text: `probes through ${names(affected)} failed`, since: Math.min(...failing.map(({ from }) => from)) };
+}
+
+function unreadableKeys({ words }: CheckedChannel, { written, read, round }: FinalReads): Outage | undefined {
+  const keys = round < 0 ? [] : [...written].filter((key) => !read.has(key));
+  if (keys.length === 0) return undefined;
+  return { text: `${plural(keys.length, words?.data?.item ?? 'key')} could not be read (${names(keys)})` };
+}
