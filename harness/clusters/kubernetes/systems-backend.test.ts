@@ -12,6 +12,7 @@ const window = { id: 'f', atMs: 0, untilMs: 1000, targets: ['n1'] };
 it.each([
   ['clock faults', { type: 'clock-skew', ...window, skewMs: 1000 }, {}, serf, '--clock-skew'],
   ['new addresses', { type: 'replace', ...window, restart: 'with-state' }, {}, serf, '--replace'],
+  ['a rollout to new addresses', { type: 'restart', ...window, newAddress: true }, {}, serf, 'same-address'],
   ['new addresses after a restart', undefined, { newAddressAtReturn: true }, serf, 'newAddressAtReturn'],
   ['an image that starts the system itself', undefined, {}, { ...pekko, ...pekko.inImage }, 'with --binary'],
 ])('refuses %s', async (_, fault, settings, system: AnySystem, message) => {

@@ -10,6 +10,7 @@ import { enterNetwork, type InjectionTarget, probeHost, QUEUE_COMMAND } from '..
 import { InjectorPool } from '../attached/injector-pool.ts';
 import type { Driver } from '../attached/platform.ts';
 import type { Backend, OpenBackend, SystemPackage } from '../common/backend.ts';
+import { checkContainerSupport, flagOf } from '../common/container-support.ts';
 import { KernelFaults } from '../common/kernel-faults.ts';
 import { SystemTrafficMeter } from '../common/traffic-meter.ts';
 import { checkNoLocalFiles } from '../docker/image/system-image.ts';
@@ -23,6 +24,7 @@ import { SystemPod } from './system-pod.ts';
 const DEVICE = 'eth0';
 /** Unused: the driver knows the system's port. */
 const PORT = 0;
+const KEEPS_ADDRESSES = 'pods keep their addresses with --cluster kubernetes';
 
 export interface PodImages {
   /** The image of the system under test. */
@@ -47,7 +49,11 @@ function checkPlan(plan: Plan, system: SystemPackage, image: string): void {
       hint,
     );
   }
+  checkContainerSupport(plan, '--cluster kubernetes');
   checkNoLocalFiles(system, plan, image);
+  const movingStep = faults.find((fault) => fault.type === 'restart' && changesAddress(fault));
+  if (movingStep !== undefined)
+    throw new UserError(KEEPS_ADDRESSES, flagOf(movingStep), 'write --rollout same-address, or use --attach');
   const unsupportedFault = faults.find((fault) => !isSupportedInPods(fault));
   const hint = 'remove it, or use --cluster docker';
   if (unsupportedFault !== undefined)
@@ -57,8 +63,7 @@ function checkPlan(plan: Plan, system: SystemPackage, image: string): void {
       hint,
     );
   const getsNewAddresses = channels.some(({ settings }) => settings.newAddressAtReturn === true);
-  if (getsNewAddresses)
-    throw new UserError('pods keep their addresses with --cluster kubernetes', 'newAddressAtReturn', hint);
+  if (getsNewAddresses) throw new UserError(KEEPS_ADDRESSES, 'newAddressAtReturn', hint);
 }
 
 interface PodSlot extends InjectionTarget {

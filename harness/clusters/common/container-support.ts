@@ -1,0 +1,75 @@
+/**
+ * What the backends that run containers (Docker, Kubernetes and `--attach`) can do. They refuse everything that is not listed here, so that
+ * a new fault or plan field is never silently ignored, nor applied to a user's cluster unreviewed.
+ */
+import { endsProcesses, type PlannedFault, PROTOCOL_FAULT_KINDS, processOf } from '../../../nemesis/registry.ts';
+import { UserError } from '../../model/errors.ts';
+import type { Plan } from '../../model/plan.ts';
+
+export type ContainerBackend = '--cluster docker' | '--cluster kubernetes' | '--attach';
+
+interface Support {
+  readonly faults: readonly string[];
+  /** The fields of a plan, of its members, and of its faults that start or end processes. */
+  readonly planFields: readonly string[];
+  readonly memberFields: readonly string[];
+  readonly faultFields: readonly string[];
+}
+
+const EVERYWHERE: Support = {
+  faults: [...PROTOCOL_FAULT_KINDS.map(({ type }) => type), 'replace', 'operator', 'restart'],
+  planFields: [
+    ...['format', 'version', 'seed', 'members', 'channels', 'workloads', 'operations', 'faults', 'operationTimeoutMs'],
+    ...['closing', 'network', 'hasFormed', 'overlay', 'probes', 'viewEveryMs', 'shift'],
+  ],
+  memberFields: ['name', 'startAtMs', 'publicKey'],
+  faultFields: [
+    ...['type', 'id', 'atMs', 'untilMs', 'targets', 'role', 'howMany', 'found', 'after', 'gate', 'minReadyMs'],
+    ...['restart', 'rejoin', 'runsOn', 'graceMs', 'newAddress'],
+  ],
+};
+
+/** What is possible only if hearsay creates the containers. */
+const OWN_CONTAINERS: Support = { ...EVERYWHERE, faults: [...EVERYWHERE.faults, 'add', 'remove'] };
+
+const SUPPORT: Readonly<Record<ContainerBackend, Support>> = {
+  '--cluster docker': OWN_CONTAINERS,
+  '--cluster kubernetes': OWN_CONTAINERS,
+  '--attach': EVERYWHERE,
+};
+
+/** Descriptions of fault types and fields, for those whose names would not tell a user what to leave out. */
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  add: 'adding members',
+  remove: 'removing members',
+  version: 'upgrades',
+};
+
+const unknownField = (value: object, known: readonly string[]): string | undefined =>
+  Object.entries(value).find(([field, given]) => given !== undefined && !known.includes(field))?.[0];
+
+/** Returns the flag that planned a fault, from an id such as `rollout-2`. For an id of the user's own, that of its type. */
+export function flagOf({ id, type }: Pick<PlannedFault, 'id' | 'type'>): string {
+  return `--${/^(rollout|scale)-\d+$/.exec(id)?.[1] ?? type}`;
+}
+
+/** Throws a UserError for the first part of the plan that the backend does not support. */
+export function checkContainerSupport(plan: Plan, backend: ContainerBackend): void {
+  const { faults, planFields, memberFields, faultFields } = SUPPORT[backend];
+  const refuse = (name: string, given?: string): never => {
+    const hint = `leave it out, or ${backend === '--attach' ? 'run without --attach' : 'use --cluster netns'}`;
+    throw new UserError(`${backend} does not support ${DESCRIPTIONS[name] ?? `"${name}"`}`, given, hint);
+  };
+  const planField = unknownField(plan, planFields);
+  if (planField !== undefined) refuse(planField);
+  for (const fault of plan.faults) {
+    if (!faults.includes(fault.type)) refuse(fault.type, flagOf(fault));
+    const startsOrEnds = endsProcesses(fault) || processOf(fault)?.action === 'add';
+    const field = startsOrEnds ? unknownField(fault, faultFields) : undefined;
+    if (field !== undefined) refuse(field, flagOf(fault));
+  }
+  for (const member of plan.members) {
+    const field = unknownField(member, memberFields);
+    if (field !== undefined) refuse(field, member.name);
+  }
+}
