@@ -82,17 +82,21 @@ export type Observation =
    */
   | { readonly kind: 'serves'; readonly serves: boolean; readonly answers: number }
   /**
-   * An operator action was performed on `subject`, for the planned fault with the id `fault`. `refused`: the system's error, if it rejected
-   * the action.
+   * An operator action was performed on `subject`, for the planned fault with the id `fault`. `refused`: why it did not take effect.
+   * `response`: how the system responded to such an action, if it did. `aborted`: it was stopped after the planned number of commands.
    */
   | {
       readonly kind: 'operator';
       readonly fault: string;
       readonly subject: string;
       readonly refused?: string | undefined;
+      readonly response?: 'accepted' | 'rejected' | undefined;
+      readonly aborted?: true | undefined;
     }
   /** A real system or its adapter rejected the member's planned leave, or its join after a start without state. */
   | { readonly kind: 'refusal'; readonly action: 'leave' | 'join'; readonly error: string }
+  /** The shared state was filled with `stored` of the plan's preloaded keys. `refused`: why there are not more. */
+  | { readonly kind: 'preload'; readonly stored: number; readonly refused?: string | undefined }
   /** A broadcast was accepted at its origin, as instance `sequence` of this origin's life. */
   | { readonly kind: 'broadcast'; readonly operation: number; readonly sequence: number }
   /** A broadcast was delivered to the member's application. */
@@ -490,10 +494,19 @@ export interface Declaration<Settings> {
    * leader`. Members report their roles with the `roles` observation; an adapter returns them as `roles` from its reader.
    */
   readonly memberRoles?: { readonly [role: string]: string };
-  /** Operator actions on a running cluster, by name, such as `promote`. Only real systems have them. */
+  /**
+   * Operator actions on a running cluster, by name, such as `promote`. A protocol receives one as an operation: `f` is the step's name,
+   * and `value` is `{ member }`, its target. It replies `ok` once the step has taken effect, and `fail` to refuse it.
+   */
   readonly operatorSteps?: { readonly [step: string]: OperatorStep };
   /** How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a rollout. */
   readonly restartMs?: number | undefined;
+  /**
+   * The members share state that `--preload` can fill, with up to `maxBytes` of values. Each member of a protocol receives the operation
+   * `preload` with `{ keys, valueBytes }`, stores the same keys without reporting them, and replies with their number. A real system with
+   * the workload `register` is filled by writes, and needs this only for the limit.
+   */
+  readonly sharedState?: { readonly maxBytes?: number };
   /** The protocol has no graceful leave. */
   readonly cannotLeave?: true;
   /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */
@@ -523,6 +536,17 @@ export interface OperatorStep {
   readonly role?: string;
   /** The step applies to members that are down. Generated plans restart them in this mode. */
   readonly whileDown?: 'with-state' | 'without-state';
+  /** Set to keep the step out of generated plans, for example because it needs a certain setting. */
+  readonly isGenerated?: false;
+  /**
+   * Real systems only. `when-up`: the step waits until its target responds. `at-start`: it is part of each start of its target while the
+   * fault is active, so `command` gets `member.step`, and `run` is called at the first such start. By default it runs immediately.
+   */
+  readonly timing?: 'when-up' | 'at-start';
+  /** Protocols only: who receives the step. `peer` is the first other running member, `peers` each of them in turn. Defaults to the target. */
+  readonly sentTo?: 'peer' | 'peers';
+  /** Protocols only: the step counts only if its receiver also reports this status for the target. */
+  readonly marks?: MemberStatus;
 }
 
 export interface Protocol<State, Message, View extends Data, Settings> extends Declaration<Settings> {

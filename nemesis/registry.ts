@@ -32,7 +32,7 @@ const MEMBER_KINDS = [clockSkew, clockDrift, clockStrobe, timerDrift, pause, slo
 export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byzantine] as const;
 const DEPLOYMENT_KINDS = [restart, add, remove] as const;
 
-/** All fault kinds that a plan can contain. `replace` and `operator` apply only to real systems. */
+/** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
 export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, replace, operator] as const;
 
 /** The nemeses from which simulator searches generate plans. */

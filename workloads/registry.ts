@@ -20,6 +20,7 @@ import { createMembershipLegalityChecker } from './checkers/membership-legality.
 import { createNoCrashChecker } from './checkers/no-crash.ts';
 import { createNoResponseChecker } from './checkers/no-response.ts';
 import { createNodesChecker } from './checkers/nodes.ts';
+import { createPreloadChecker } from './checkers/preload.ts';
 import { createRefutationChecker } from './checkers/refutation.ts';
 import { createRegisterChecker } from './checkers/register.ts';
 import { createReinstatementChecker } from './checkers/reinstatement.ts';
@@ -138,6 +139,9 @@ export const checkers: readonly RegisteredChecker[] = [
   }),
   checker('no-crash', createNoCrashChecker, {
     'no-crash': 'no member crashes, apart from planned kills',
+  }),
+  checker('preload', createPreloadChecker, {
+    preload: 'the shared state was filled before the first fault',
   }),
   checker('fault-effect', createFaultEffectChecker, {
     'fault-effect': 'every planned fault had a measured effect',

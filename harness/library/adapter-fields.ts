@@ -24,6 +24,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   memberRoles: true,
   operatorSteps: true,
   restartMs: true,
+  sharedState: true,
   cannotLeave: true,
   probing: true,
   program: true,

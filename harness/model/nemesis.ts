@@ -127,6 +127,8 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
   cpuFraction?(fault: Fault): number;
   /** Returns the operator action to run on the targets, by its name in the adapter's `operatorSteps`. */
   operatorStep?(fault: Fault): string;
+  /** Returns the fault's group, if it has one. In faults of one group, a role stands for the same members. */
+  group?(fault: Fault): string | undefined;
   /** The targets have no disk space left for their state. */
   readonly isDiskFull?: true;
   /** Returns the targets' Byzantine behaviour and the protocol that it applies to. */
@@ -186,7 +188,7 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly defaultWindow?: readonly [number, number];
   /** Describes how the fault is healed. */
   readonly heal: string;
-  /** The flag does not take `at TARGETS`. */
+  /** The flag does not take `at TARGETS`, or `parse` reads that itself. */
   readonly hasOwnTargets?: true;
   /** It may add members, so it is planned before the others. */
   readonly addsMembers?: true;

@@ -47,6 +47,17 @@ export interface Member<Settings = unknown> extends Access {
   readonly config?: readonly string[] | undefined;
   /** True if the member is back after a restart and its working directory still has its files. */
   readonly isBack: boolean;
+  /** Set if this start is part of an operator step with `timing: 'at-start'`. */
+  readonly step?: StartStep | undefined;
+}
+
+export interface StartStep {
+  /** The step's name in `operatorSteps`. */
+  readonly name: string;
+  /** The id of the step's fault in the plan. */
+  readonly fault: string;
+  /** The member whose place this one takes, and the address that it had. It is this member, unless the fault has `replaces`. */
+  readonly replaces: { readonly name: string; readonly address: string };
 }
 
 /**
@@ -131,13 +142,24 @@ export interface ConfigTaken {
   readonly left?: { readonly [name: string]: string };
 }
 
+export interface StepContext {
+  /**
+   * Runs one of the step's commands; `send` should resolve once the command has taken effect. In a step that the plan aborts after N
+   * commands, it rejects from then on, without calling `send`. A step that does not use it cannot be aborted.
+   */
+  command<T>(send: () => Promise<T>): Promise<T>;
+  /** The plan repeats or races an attempt that has already begun, so the step's work may be partly or fully done. */
+  readonly isRepeat: boolean;
+}
+
 /** An administrative action that operators perform on a running cluster. */
 export interface SystemStep<Settings = unknown> extends OperatorStep {
   /**
    * Performs the step on `member`; it or any other member may be down. Resolve only once the step has taken effect: many systems
-   * acknowledge before they act, so poll for the result. Reject if the system refuses the step or it times out.
+   * acknowledge before they act, so poll for the result. Reject if the system refuses the step or it times out. If the error is the
+   * system's own response, set `isRejection: true` on it: a planned repeat then counts as delivered.
    */
-  run(member: Member<Settings>): Promise<void>;
+  run(member: Member<Settings>, context: StepContext): Promise<void>;
 }
 
 export interface System<Settings = unknown> extends Declaration<Settings> {

@@ -6,6 +6,7 @@ import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
 import { NAME_PATTERN, PLAN_LIMITS, PROTOCOL_PATTERN, SEED_PATTERN } from '../model/plan-limits.ts';
+import { MAX_PRELOAD_KEYS } from '../model/preload.ts';
 
 /** The schema is strict: an unknown key is an error. */
 export function createPlanSchema(z: typeof Zod) {
@@ -105,6 +106,12 @@ export function createPlanSchema(z: typeof Zod) {
     hasFormed: z.literal(true).optional(),
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
+    preload: z
+      .strictObject({
+        keys: z.int().min(1).max(MAX_PRELOAD_KEYS),
+        channels: z.array(protocol).min(1).max(PLAN_LIMITS.channels),
+      })
+      .optional(),
     probes: probes.optional(),
     viewEveryMs: z.number().min(10).max(1000).optional(),
   });

@@ -4,6 +4,7 @@ import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
 import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
+import { describePreload } from '../model/preload.ts';
 import { describeRoleTargets } from '../model/role-targets.ts';
 import { plural } from '../util/format.ts';
 import { describeConditions, hasChurn, type Summary } from './summary.ts';
@@ -24,6 +25,7 @@ export function loadAndFaultsOf(plan: PlanWithoutOps): Record<string, string> {
   return {
     load: load.sort().join(' + ') || 'none',
     ...Object.fromEntries(faults),
+    ...(plan.preload && { preload: describePreload(plan.preload.keys) }),
     ...(latencies.size > 0 && { 'link latency': `${[...latencies].sort((a, b) => a - b).join(', ')} ms` }),
   };
 }

@@ -26,6 +26,7 @@ import { akkaClaims, akkaTolerates } from './claims.ts';
 import {
   applyDowning,
   beginIncarnation,
+  down,
   handleJoin,
   installGossip,
   leaderActions,
@@ -202,8 +203,10 @@ const handle = handlerOf<AkkaState, AkkaMessage, AkkaTimer, AkkaSettings>({
   start,
   message: onMessage,
   timer: onTimer,
-  operation: (state, event, ctx) =>
-    handleMembersOperation('akka', event, () => ({ ...view(state), states: lifecycleStatuses(state) }), ctx),
+  operation(state, event, ctx) {
+    if (event.f === 'down') ctx.reply(event.id, down(state, String(fieldsOf(event.value).member), ctx));
+    else handleMembersOperation('akka', event, () => ({ ...view(state), states: lifecycleStatuses(state) }), ctx);
+  },
   leave,
 });
 
@@ -236,6 +239,9 @@ export const akka: AkkaProtocol = {
   bounds: akkaBounds,
   init: initAkka,
   memberRoles: { leader: 'admits and removes members' },
+  operatorSteps: {
+    down: { summary: 'another member marks it down', whileDown: 'with-state', sentTo: 'peer', marks: 'dead' },
+  },
   handle,
   view,
   decode,

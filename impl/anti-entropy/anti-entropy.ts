@@ -37,6 +37,7 @@ export const antiEntropy: Protocol<MapReplica, AntiEntropyMessage, Data, AntiEnt
   source: 'Demers et al. 1987, sections 1.3 and 2',
   role: 'map',
   workloads: ['register'],
+  sharedState: {},
   probing: { answersLocally: true },
   settings: antiEntropySettings,
   converges: true,

@@ -5,6 +5,8 @@
 import type { Context, Data } from '../protocol.ts';
 import { encodeVersion, HybridClock, type HybridTime, parseVersion } from './hybrid-clock.ts';
 import { applyObservation, isEntry, parseMapOperation } from './map-entry.ts';
+import { fieldsOf } from './message-shape.ts';
+import { isPreloaded, PRELOAD, PRELOADED } from './preload.ts';
 import type { OperationEvent } from './steps.ts';
 import { type MapEntry, type StoredValue, VersionedMap } from './versioned-map.ts';
 
@@ -36,7 +38,7 @@ export function mergeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaCon
 function storeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaContext, operation: number | undefined): void {
   replica.map.put(entry);
   ctx.persist([entry.key, entry.version, entry.value]);
-  ctx.emit(applyObservation(entry.key, entry.version, entry.value, operation));
+  if (!isPreloaded(entry.key)) ctx.emit(applyObservation(entry.key, entry.version, entry.value, operation));
 }
 
 /** Restores the replica from the records that `storeEntry` persisted in this life. */
@@ -51,8 +53,12 @@ export function restoreReplica(replica: MapReplica, records: readonly Data[]): v
   }
 }
 
-/** Serves `write`, `read` and `delete` immediately from the local replica. Returns whether the map changed. */
+/** Serves `write`, `read` and `delete` immediately from the local replica. Returns whether a client changed the map. */
 export function operateReplica(replica: MapReplica, { id, f, value }: OperationEvent, ctx: ReplicaContext): boolean {
+  if (f === PRELOAD) {
+    ctx.reply(id, { type: 'ok', value: preloadReplica(replica, value, ctx) });
+    return false;
+  }
   const operation = parseMapOperation(f, value);
   if (typeof operation === 'string') {
     ctx.reply(id, { type: 'fail', error: operation });
@@ -65,6 +71,17 @@ export function operateReplica(replica: MapReplica, { id, f, value }: OperationE
   const entry = replica.map.get(key);
   ctx.reply(id, { type: 'ok', value: { value: entry?.value ?? null, version: entry?.version ?? null } });
   return false;
+}
+
+/** Stores the preloaded keys, with one version that is the same at all members. Returns how many of them the map has. */
+function preloadReplica(replica: MapReplica, request: Data, ctx: ReplicaContext): number {
+  const { keys, valueBytes } = fieldsOf(request);
+  const [writer = ctx.self] = replica.writers;
+  const version = encodeVersion({ wallMs: 0, counter: 0 }, writer, 1);
+  const value = 'x'.repeat(Number(valueBytes));
+  for (let index = 0; index < Number(keys); index++)
+    mergeEntry(replica, { key: PRELOADED + index, version, value }, ctx);
+  return replica.map.sorted().filter(({ key }) => isPreloaded(key)).length;
 }
 
 function writeEntry(replica: MapReplica, id: number, write: Omit<MapEntry, 'version'>, ctx: ReplicaContext): boolean {
@@ -84,12 +101,15 @@ export function nextTime(replica: MapReplica, operation: number, ctx: ReplicaCon
   return time;
 }
 
-/** Returns key to [version, value], sorted by key. A deleted key has the value null. */
+/** Returns key to [version, value], sorted by key. A deleted key has the value null. Preloaded keys are only counted. */
 export function viewReplica(replica: MapReplica): Data {
   const entries = replica.map.sorted();
   if (replica.cachedView?.entries === entries) return replica.cachedView.view;
   const out: Record<string, Data> = {};
-  for (const entry of entries) out[entry.key] = [entry.version, entry.value];
+  for (const { key, version, value } of entries) {
+    if (isPreloaded(key)) out[PRELOADED] = Number(out[PRELOADED] ?? 0) + 1;
+    else out[key] = [version, value];
+  }
   replica.cachedView = { entries, view: Object.freeze(out) };
   return out;
 }

@@ -32,6 +32,8 @@ export const push: Protocol<MapReplica, PushMessage, Data, PushSettings> = {
   source: 'Demers et al. 1987, section 1.3',
   role: 'map',
   workloads: ['register'],
+  // Every round sends the whole map in one burst of datagrams, which must fit into the receiver's socket buffer.
+  sharedState: { maxBytes: 64 * 1024 },
   probing: { answersLocally: true },
   settings: pushSettings,
   converges: true,

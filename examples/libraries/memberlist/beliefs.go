@@ -57,6 +57,7 @@ type watch struct {
 	dirty chan struct{}
 	lock  sync.Mutex
 	known map[string]belief
+	state userState
 }
 
 func newWatch(self string) *watch {
@@ -133,6 +134,9 @@ func (w *watch) view() map[string][]string {
 	}
 	for _, names := range view {
 		slices.SortFunc(names, strings.Compare)
+	}
+	if size := len(w.state.LocalState(false)); size > 0 {
+		view["state"] = []string{strconv.Itoa(size) + " bytes"}
 	}
 	return view
 }

@@ -95,19 +95,22 @@ type node struct {
 	beliefs func() []belief
 	join    func(address string) error
 	leave   func() error
+	// Only Serf has this.
+	forceLeave func(name string, prune bool) error
 }
 
-// life announces a member's current life to its peers.
-type life string
+// delegate announces a member's current life to its peers, and exchanges the user state.
+type delegate struct {
+	*userState
+	life string
+}
 
-func (l life) NodeMeta(int) []byte           { return []byte(l) }
-func (life) NotifyMsg([]byte)                {}
-func (life) GetBroadcasts(_, _ int) [][]byte { return nil }
-func (life) LocalState(bool) []byte          { return nil }
-func (life) MergeRemoteState([]byte, bool)   {}
+func (d delegate) NodeMeta(int) []byte           { return []byte(d.life) }
+func (delegate) NotifyMsg([]byte)                {}
+func (delegate) GetBroadcasts(_, _ int) [][]byte { return nil }
 
-func startMemberlist(made *memberlist.Config, member sim.Member) (*node, error) {
-	made.Delegate = life(fmt.Sprint(member.Life))
+func startMemberlist(made *memberlist.Config, member sim.Member, state *userState) (*node, error) {
+	made.Delegate = delegate{state, fmt.Sprint(member.Life)}
 	list, err := memberlist.Create(made)
 	if err != nil {
 		return nil, err
@@ -131,6 +134,7 @@ func main() {
 	made := s.config(member.Name)
 	made.Transport = newTransport(network, slices.Index(member.Members, member.Name))
 	watch := newWatch(member.Name)
+	watch.state.onChange = func() { sim.View(watch.view()) }
 	made.LogOutput = watch
 	metrics.NewGlobal(&metrics.Config{FilterDefault: true, TimerGranularity: time.Millisecond}, watch)
 	var node *node
@@ -138,7 +142,7 @@ func main() {
 	if s.Library == "serf" {
 		node, err = startSerf(made, member, ms(s.ReconnectIntervalMs), watch)
 	} else {
-		node, err = startMemberlist(made, member)
+		node, err = startMemberlist(made, member, &watch.state)
 	}
 	if err != nil {
 		panic(err)
@@ -148,7 +152,7 @@ func main() {
 			fmt.Fprintln(stderr, err)
 		}
 	}
-	network.OnOperation = func(operation sim.Operation) { sim.Reply(operation.Id, watch.view()) }
+	network.OnOperation = func(operation sim.Operation) { operate(operation, node, watch) }
 	go watch.run(node)
 	go join(node, member, ms(s.JoinRetryMs))
 	if s.Library != "serf" {

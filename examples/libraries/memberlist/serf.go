@@ -51,5 +51,13 @@ func startSerf(made *memberlist.Config, member sim.Member, reconnect time.Durati
 			return err
 		},
 		leave: agent.Leave,
+		forceLeave: func(name string, prune bool) error {
+			// A running member refutes this within moments, so report the view as soon as it changes.
+			go watch.look()
+			if prune {
+				return agent.RemoveFailedNodePrune(name)
+			}
+			return agent.RemoveFailedNode(name)
+		},
 	}, nil
 }

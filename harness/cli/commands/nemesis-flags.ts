@@ -10,6 +10,7 @@ import {
   parseRuns,
   parseScenario,
 } from '../../app/options/parse-options.ts';
+import { parsePreload } from '../../model/preload.ts';
 import type { RequestedFault } from '../../plan/make-plan.ts';
 import { systems } from '../../subjects/systems/registry.ts';
 import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../common/attach-flags.ts';
@@ -82,6 +83,11 @@ function addSubjectFlags(command: Command): void {
     );
   addSizeFlags(command, { members: '7; systems and scenarios differ', time: '20s; systems differ' });
   addLoadFlags(command);
+  command.option(
+    '--preload <size>',
+    'fill the shared state first: 10000 (keys) or 20MB',
+    once('--preload', parsePreload),
+  );
   addRegionFlags(command);
   command.option('--preformed', 'skip the join phase (swim, consul)');
 }

@@ -185,7 +185,9 @@ const GENERATORS: readonly FaultGenerator[] = [
     type: 'operator',
     weight: 3,
     sample: (random, context) => {
-      const steps = Object.entries(context.steps);
+      const steps = Object.entries(context.steps).filter(
+        ([, { isGenerated, timing }]) => isGenerated !== false && timing === undefined,
+      );
       if (steps.length === 0) return [];
       const [step, { role, whileDown }] = pickOne(random, steps);
       if (role === undefined) return removal(random, context, step, whileDown);

@@ -7,7 +7,14 @@ import { consulProfiles } from '../../../impl/consul/profiles.ts';
 import { type ConsulGossipSettings, consulSettings } from '../../../impl/consul/settings.ts';
 import { guaranteed, PARTITIONS_MERGE } from '../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem, probingOutOfModelReason } from '../../../impl/primitives/probe-assumptions.ts';
-import { type Bounds, type Claim, type Conditions, type SettingsSpec, settingsOf } from '../../../impl/protocol.ts';
+import {
+  type Bounds,
+  type Claim,
+  type Conditions,
+  type OperatorStep,
+  type SettingsSpec,
+  settingsOf,
+} from '../../../impl/protocol.ts';
 import type { Library } from './library.ts';
 
 const MESSAGE_TYPES = [
@@ -127,6 +134,11 @@ function kindOf(datagram: Uint8Array): string {
   return MESSAGE_TYPES[first === CHECKSUM_TYPE ? (datagram[CHECKSUM_BYTES] ?? first) : first] ?? 'other';
 }
 
+const SERF_STEPS: Readonly<Record<string, OperatorStep>> = {
+  'force-leave': { summary: 'another member removes it, as if it had left', sentTo: 'peer', marks: 'left' },
+  prune: { summary: 'force-leave -prune: another member erases its entry', sentTo: 'peer' },
+};
+
 function libraryOf(library: 'memberlist' | 'serf', version: string): Library<LibrarySettings> {
   return {
     name: library === 'serf' ? 'serf-library' : library,
@@ -139,6 +151,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     checkSettings: (given) => probeTimeoutProblem(effectiveSettings(given)),
     claims,
     bounds: boundsOf,
+    ...(library === 'serf' ? { operatorSteps: SERF_STEPS } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), library }),
     kindOf,
   };

@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import type { AnySystem, Member, MemberClient, MemberView } from '../../model/system.ts';
 import { LineSplitter } from '../../util/line-splitter.ts';
 import { listenTcpProxy } from './driver/tcp-proxy.ts';
+import type { RemoteStep } from './step-attempt.ts';
 
 /** `part` names the method to call. `client` selects one of the adapter's clients; if undefined, the adapter itself is called. */
 export interface AdapterRequest {
@@ -22,7 +23,7 @@ export interface AdapterResponse {
 export interface AdapterDescription {
   readonly facts: Pick<AnySystem, 'name' | 'startMs' | 'unlistedBecause'>;
   readonly functions: readonly string[];
-  readonly steps: readonly string[];
+  readonly steps: { readonly [step: string]: Pick<RemoteStep, 'summary' | 'timing'> };
   /** Path of the proxy socket that the driver must open, through which the adapter reaches the members. */
   readonly proxySocket: string;
 }
@@ -48,12 +49,15 @@ export async function connectRemoteAdapter(path: string): Promise<AnySystem> {
   const rpc = createRpcCaller(path);
   const { facts: metadata, functions, steps, proxySocket } = (await rpc('describe')) as AdapterDescription;
   listenTcpProxy(proxySocket);
-  const run = (step: string) => ({ summary: step, run: (member: Member) => rpc('step', [step, member]) });
+  const remoteSteps = Object.entries(steps).map(([name, step]) => [
+    name,
+    { ...step, attempt: (member: Member, options: object) => rpc('step', [name, member, options]) },
+  ]);
   let clients = 0;
   return {
     ...metadata,
     ...Object.fromEntries(functions.map((method) => [method, (...args: unknown[]) => rpc(method, args)])),
-    operatorSteps: Object.fromEntries(steps.map((step) => [step, run(step)])),
+    operatorSteps: Object.fromEntries(remoteSteps),
     connect: (member: Member) => clientOf(member, ++clients, rpc),
   } as unknown as AnySystem;
 }

@@ -305,6 +305,8 @@ export const alertmanager: System<AlertmanagerSettings> = {
   summary: 'Prometheus Alertmanager in high-availability mode',
   source: 'alertmanager, as installed',
   role: 'membership',
+  // Each operation and each poll reads all silences.
+  sharedState: { maxBytes: 512 * 1024 },
   workloads: ['membership', 'register'],
   // Every write is gossiped and leaves a silence that cannot be deleted, and every read lists all silences.
   probing: false,

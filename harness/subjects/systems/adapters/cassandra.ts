@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
-import type { Member, MemberClient, MemberCommand, MemberView, System } from '../../../model/system.ts';
+import type { Member, MemberClient, MemberCommand, MemberView, StepContext, System } from '../../../model/system.ts';
 import {
   type CassandraSystemSettings,
   cassandraBounds,
@@ -16,7 +16,7 @@ import {
 import { CqlConnection, CqlRejection, type Rows } from './cql.ts';
 import { javaAgentPath, jvmProgramOf } from './jars.ts';
 import { namesByAddress } from './names-by-address.ts';
-import { pollUntil } from './poll-until.ts';
+import { pollUntil, waitForEffect, withClient } from './poll-until.ts';
 
 const VIEW_PORT = 8778;
 const DETECTOR = 'org.apache.cassandra.net:type=FailureDetector';
@@ -26,6 +26,8 @@ const FINAL_READ_RETRY_MS = 2000;
 /** Needed because a paused or partitioned member never responds. */
 const RESPONSE_TIMEOUT_MS = 8000;
 const LEAVE_MS = 30_000;
+/** Time allowed for an operator step. A replacement includes at least one start, and waits for the ring delay several times. */
+const STEP_MS = 180_000;
 
 interface CassandraEndpointStates {
   readonly view: MemberView;
@@ -151,6 +153,19 @@ class CassandraClient implements MemberClient {
     await this.#jolokia([{ type: 'exec', mbean: SERVICE, operation: 'stopDaemon' }]);
   }
 
+  /** `nodetool removenode`, which returns when the member's ranges have their replicas again. */
+  async removeNode(address: string): Promise<void> {
+    const hostId = (await this.hostIds())[address];
+    if (hostId === undefined) throw Object.assign(new Error(`${address} is not in the ring`), { isRejection: true });
+    await this.#jolokia([{ type: 'exec', mbean: SERVICE, operation: 'removeNode', arguments: [hostId] }], STEP_MS);
+  }
+
+  /** Returns the host id of each address in the ring. */
+  async hostIds(): Promise<{ readonly [address: string]: string }> {
+    const [ids] = await this.#jolokia([{ type: 'read', mbean: SERVICE, attribute: 'EndpointToHostId' }]);
+    return ids as { readonly [address: string]: string };
+  }
+
   async #jolokia(requests: readonly object[], timeoutMs = RESPONSE_TIMEOUT_MS): Promise<readonly unknown[]> {
     const response = await fetch(`http://${this.#member.address}:${VIEW_PORT}/jolokia/`, {
       method: 'POST',
@@ -159,7 +174,8 @@ class CassandraClient implements MemberClient {
     });
     const results = (await response.json()) as readonly { readonly value: unknown; readonly error?: string }[];
     return results.map(({ value, error }) => {
-      if (error !== undefined) throw new Error(`cassandra answered ${error.slice(0, 200)}`);
+      if (error !== undefined)
+        throw Object.assign(new Error(`cassandra answered ${error.slice(0, 200)}`), { isRejection: true });
       return value;
     });
   }
@@ -197,6 +213,31 @@ async function form(members: readonly Member<CassandraSystemSettings>[]): Promis
   }
 }
 
+/** Runs `nodetool removenode` on the first other member that is up. Cassandra refuses it for a member that it does not mark down. */
+async function removeNode(member: Member<CassandraSystemSettings>, { command }: StepContext): Promise<void> {
+  const peers = member.others.map((other) => new CassandraClient({ ...member, ...other, others: [] }));
+  try {
+    const firstUp = Promise.any(peers.map((client) => client.view().then(() => client)));
+    const peer = await firstUp.catch(() => Promise.reject(new Error('no other member responds')));
+    await command(() => peer.removeNode(member.address));
+    await waitForEffect(RESPONSE_TIMEOUT_MS, async () => (await peer.hostIds())[member.address] === undefined);
+  } finally {
+    for (const client of peers) client.close();
+  }
+}
+
+/** Waits until a replacement accepts clients, which it does only after it has taken over the dead member's place in the ring. */
+async function awaitReplacement(member: Member<CassandraSystemSettings>): Promise<void> {
+  const { address, step } = member;
+  await withClient(new CassandraClient(member), (client) =>
+    waitForEffect(STEP_MS, async () => {
+      await client.view();
+      const ring = Object.keys(await client.hostIds());
+      return ring.includes(address) && ring.every((one) => one === address || one !== step?.replaces.address);
+    }),
+  );
+}
+
 /** Returns a member's token, spaced so that all members own equal parts of the hash ring. */
 function tokenOf(index: number, members: number): bigint {
   return -(2n ** 63n) + (2n ** 64n / BigInt(members)) * BigInt(index);
@@ -205,14 +246,23 @@ function tokenOf(index: number, members: number): bigint {
 /** These flags speed up startup. The ring delay also shortens the quarantine of a removed endpoint. */
 const FAST_STARTUP_FLAGS = ['-Dcassandra.skip_wait_for_gossip_to_settle=0', '-Dcassandra.ring_delay_ms=5000'];
 
+/** The `first_boot` variant is ignored once the member has bootstrapped, so it is safe for a later start. */
+const startFlagsOf = ({ step }: Member<CassandraSystemSettings>): string[] => [
+  ...FAST_STARTUP_FLAGS,
+  ...(step === undefined ? [] : [`-Dcassandra.replace_address_first_boot=${step.replaces.address}`]),
+];
+
 function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, string> {
-  const { address, others, place: index, settings } = member;
+  const { address, others, place: index, settings, step } = member;
   const addresses = others.map((other) => other.address);
   addresses.splice(index, 0, address);
+  // A replacement gets its token and data from the ring, and a seed never bootstraps.
+  const isReplacement = step !== undefined;
+  const seeds = addresses.slice(0, SEEDS).filter((seed) => !isReplacement || seed !== address);
   const config = {
     cluster_name: 'hearsay',
     num_tokens: 1,
-    initial_token: `"${tokenOf(index, addresses.length)}"`,
+    ...(isReplacement ? {} : { initial_token: `"${tokenOf(index, addresses.length)}"` }),
     partitioner: 'org.apache.cassandra.dht.Murmur3Partitioner',
     commitlog_sync: 'periodic',
     // The name in 4.0. Later versions call it commitlog_sync_period, but still accept this one.
@@ -222,9 +272,9 @@ function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, 
     start_native_transport: true,
     endpoint_snitch: 'SimpleSnitch',
     // The initial members have no data to stream.
-    auto_bootstrap: false,
+    auto_bootstrap: isReplacement,
     phi_convict_threshold: settings.phiThreshold,
-    seed_provider: `[{class_name: org.apache.cassandra.locator.SimpleSeedProvider, parameters: [{seeds: "${addresses.slice(0, SEEDS).join(',')}"}]}]`,
+    seed_provider: `[{class_name: org.apache.cassandra.locator.SimpleSeedProvider, parameters: [{seeds: "${seeds.join(',')}"}]}]`,
   };
   const jolokia = { host: address, port: VIEW_PORT, discoveryEnabled: false };
   return { 'cassandra.yaml': formatEntries(config, ': '), 'jolokia.properties': formatEntries(jolokia, '=') };
@@ -235,7 +285,13 @@ function commandInImage(member: Member<CassandraSystemSettings>): MemberCommand 
   const why = 'Cassandra exposes membership only over JMX, and the Jolokia agent that serves it over HTTP is missing';
   return {
     // -R allows root: images start as root and switch user in their entrypoint.
-    args: ['-f', '-R', '-Dcassandra.config=file:cassandra.yaml', '-Dcassandra.storagedir=data', ...FAST_STARTUP_FLAGS],
+    args: [
+      '-f',
+      '-R',
+      '-Dcassandra.config=file:cassandra.yaml',
+      '-Dcassandra.storagedir=data',
+      ...startFlagsOf(member),
+    ],
     environment: {
       MAX_HEAP_SIZE: '256M',
       HEAP_NEWSIZE: '64M',
@@ -254,8 +310,14 @@ export const cassandra: System<CassandraSystemSettings> = {
   workloads: ['membership', 'register'],
   // Concurrent reads share one query of all token ranges, so probes would change what the clients' reads see.
   probing: false,
+  // Each poll reads all rows.
+  sharedState: { maxBytes: 512 * 1024 },
   settings: cassandraSettings,
   memberRoles: { seed: 'other members join through it' },
+  operatorSteps: {
+    removenode: { summary: 'another member removes a dead one from the ring', isGenerated: false, run: removeNode },
+    replace: { summary: 'it starts empty and replaces a dead member', timing: 'at-start', run: awaitReplacement },
+  },
   converges: true,
   claims: cassandraClaims,
   bounds: cassandraBounds,
@@ -270,7 +332,7 @@ export const cassandra: System<CassandraSystemSettings> = {
   leaveMs: LEAVE_MS,
   // A member that lost its files can only rejoin as a replacement, which an operator must start.
   endsOnPurpose: /A node with address \S+ already exists, cancelling join/,
-  command: (member) => ({ args: FAST_STARTUP_FLAGS, files: configFilesOf(member) }),
+  command: (member) => ({ args: startFlagsOf(member), files: configFilesOf(member) }),
   inImage: { program: 'cassandra', versionFlag: '-v', command: commandInImage },
   form,
   connect: (member) => new CassandraClient(member),

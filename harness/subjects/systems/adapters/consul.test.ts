@@ -178,9 +178,11 @@ describe.skipIf(process.platform !== 'linux')('the Consul client', () => {
     const requests = await serve(responses);
     const failed = { ...member, name: 'n2', address: OTHER_ADDRESS, others: [{ name: 'n1', address: ADDRESS }] };
     let isDone = false;
-    const left = consul.operatorSteps?.['force-leave']?.run(failed).then(() => {
-      isDone = true;
-    });
+    const left = consul.operatorSteps?.['force-leave']
+      ?.run(failed, { command: (send) => send(), isRepeat: false })
+      .then(() => {
+        isDone = true;
+      });
     while (requests.length < 3) await new Promise((resolve) => setTimeout(resolve, 5));
     expect([isDone, requests.includes('PUT agent/force-leave/n2')]).toEqual([false, true]);
     responses['GET agent/members'] = [200, JSON.stringify([listed('n1', 1, ADDRESS), listed('n2', 3, OTHER_ADDRESS)])];

@@ -18,7 +18,8 @@ import {
 import { mergeConfig, readConsulConfig } from './consul-config.ts';
 import { requestWith } from './member-tls.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
-import { pollUntil, tryInTurn, waitForEffect, withClient } from './poll-until.ts';
+import { pollUntil, withClient } from './poll-until.ts';
+import { serfSteps } from './serf-steps.ts';
 
 const PORT = 8500;
 const RAFT_PORT = 8300;
@@ -172,8 +173,8 @@ class ConsulClient implements MemberClient {
     if (status >= 300) throw new ConsulRejection(`consul answered ${status}: ${text.trim().slice(0, 200)}`);
   }
 
-  async forceLeave(name: string): Promise<void> {
-    await this.#request('PUT', `agent/force-leave/${name}`);
+  async put(path: string): Promise<void> {
+    await this.#request('PUT', path);
   }
 
   async json(path: string): Promise<unknown> {
@@ -198,7 +199,8 @@ class ConsulClient implements MemberClient {
     if (response.status < 300) return text;
     if (response.status === 404) return undefined;
     const message = `consul answered ${response.status}: ${text.trim().slice(0, 200)}`;
-    throw response.status < 500 || DEFINITE_FAILURE.test(text) ? new ConsulRejection(message) : new Error(message);
+    const isDefinite = response.status < 500 || DEFINITE_FAILURE.test(text);
+    throw Object.assign(isDefinite ? new ConsulRejection(message) : new Error(message), { isRejection: true });
   }
 
   close(): void {
@@ -237,24 +239,15 @@ async function form(members: readonly Member<ConsulSettings>[]): Promise<void> {
   }
 }
 
-const FORCE_LEAVE_TIMEOUT_MS = 5000;
-
-/** Runs force-leave. A member that is still alive rejoins almost immediately (documented), so polling starts along with the request. */
-async function forceLeave(member: Member<ConsulSettings>): Promise<void> {
-  const { name, others, settings } = member;
-  const names = namesByAddress(member);
-  const clients = others.map((other) => new ConsulClient({ ...other, place: 0, others: [], settings, isBack: false }));
-  const hasLeft = async (client: ConsulClient): Promise<true> =>
-    readMembers(await client.json('agent/members'), names)[name] === 'left' || Promise.reject();
-  try {
-    await Promise.all([
-      tryInTurn(clients, (client) => client.forceLeave(name)),
-      waitForEffect(FORCE_LEAVE_TIMEOUT_MS, () => Promise.any(clients.map(hasLeft))),
-    ]);
-  } finally {
-    for (const client of clients) client.close();
-  }
-}
+const operatorSteps = serfSteps<ConsulSettings>(({ name, address, port }, member) => {
+  const client = new ConsulClient({ ...member, name, address, port, others: [] });
+  return {
+    members: async () => readMembers(await client.json('agent/members'), namesByAddress(member)),
+    forceLeave: (target, prune) => client.put(`agent/force-leave/${target}${prune ? '?prune' : ''}`),
+    join: (peer) => client.put(`agent/join/${peer}`),
+    close: () => client.close(),
+  };
+});
 
 /** An agent's default client address. */
 const LOOPBACK = '127.0.0.1';
@@ -279,7 +272,7 @@ export const consul: System<ConsulSettings> = {
     leader: 'the server that handles all writes',
     client: 'forwards requests to a server',
   },
-  operatorSteps: { 'force-leave': { summary: 'another member removes it, as if it had left', run: forceLeave } },
+  operatorSteps,
   program: 'consul',
   install: 'download it from developer.hashicorp.com/consul/install (Debian has no package)',
   versionFlag: 'version',

@@ -9,6 +9,8 @@ export type RedisSettings = {
   readonly appendOnly: boolean;
   readonly mixedRoles?: boolean;
   readonly newAddressAtReturn?: boolean;
+  readonly autoJoin?: boolean;
+  readonly failoverOnShutdown?: boolean;
 };
 
 export const redisSettings: SettingsSpec<RedisSettings> = {
@@ -58,6 +60,20 @@ export const redisSettings: SettingsSpec<RedisSettings> = {
     doc: 'A member that restarts with its state gets a new IP address, as a container may.',
     isLater: true,
     source: 'hearsay',
+  },
+  autoJoin: {
+    default: true,
+    unit: 'flag',
+    doc: 'hearsay makes a member that starts empty a replica. Otherwise it stays alone until the step meet.',
+    isLater: true,
+    source: 'hearsay, after redis-cli --cluster add-node --cluster-slave',
+  },
+  failoverOnShutdown: {
+    default: false,
+    unit: 'flag',
+    doc: 'On SIGTERM, a master hands its slots to a replica. Needs Valkey 9.0 or later.',
+    isLater: true,
+    source: 'valkey.conf, shutdown-on-sigterm failover',
   },
 };
 

@@ -128,6 +128,7 @@ it.skipIf(process.platform !== 'linux')(
   },
 );
 
+const FIRST_ATTEMPT = { command: <T>(send: () => Promise<T>) => send(), isRepeat: false };
 const listOf = (...nodes: readonly string[]): string => `$${nodes.join('\n').length}\r\n${nodes.join('\n')}`;
 /** Waits until a member has received CLUSTER NODES after `command`. */
 async function waitForPollAfter(received: readonly string[], command: string): Promise<void> {
@@ -146,7 +147,7 @@ it.skipIf(process.platform !== 'linux')(
     };
     const received = await serve(ADDRESS, replies);
     let isDone = false;
-    const promoted = redis.operatorSteps?.promote?.run(member).then(() => {
+    const promoted = redis.operatorSteps?.promote?.run(member, FIRST_ATTEMPT).then(() => {
       isDone = true;
     });
     await waitForPollAfter(received, 'CLUSTER FAILOVER');
@@ -162,7 +163,7 @@ it.skipIf(process.platform !== 'linux')('completes forget only once no other mem
   const replies = { FORGET: '+OK', NODES: listOf(self, `aaa ${ADDRESS}:6379@16379 slave,fail bbb 0 0 1 disconnected`) };
   const received = await serve(OTHER_ADDRESS, replies);
   let isDone = false;
-  const forgotten = redis.operatorSteps?.forget?.run(member).then(() => {
+  const forgotten = redis.operatorSteps?.forget?.run(member, FIRST_ATTEMPT).then(() => {
     isDone = true;
   });
   await waitForPollAfter(received, 'CLUSTER FORGET');

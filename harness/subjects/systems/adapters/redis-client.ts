@@ -2,14 +2,13 @@
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import type { Member, MemberClient, MemberView } from '../../../model/system.ts';
 import { memberByAlias, registerAlias } from './names-by-address.ts';
-import { pollUntil, waitForEffect } from './poll-until.ts';
+import { pollUntil } from './poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { RedisConnections, RedisRejection } from './redis-connections.ts';
 
 export const SLOTS = 16_384;
 /** Far longer than members need to discover each other. */
 export const FORM_TIMEOUT_MS = 30_000;
-const FORGET_TIMEOUT_MS = 5000;
 /** Shorter than the time after which a leaving member is killed, so that a stalled failover is reported as a refused leave. */
 const HANDOVER_TIMEOUT_MS = 4500;
 
@@ -122,7 +121,11 @@ export class RedisClient implements MemberClient {
   }
 
   send(...command: readonly string[]): Promise<unknown> {
-    return this.#connections.send(clientAddressOf(this.#member), command);
+    return this.sendTo(this.#member, ...command);
+  }
+
+  sendTo(member: Pick<Member, 'address' | 'port'>, ...command: readonly string[]): Promise<unknown> {
+    return this.#connections.send(clientAddressOf(member), command);
   }
 
   /** Returns the node list of `member`, which defaults to this client's member. */
@@ -234,32 +237,6 @@ export class RedisClient implements MemberClient {
       others.map((node) => pollUntil('a replica still follows it', FORM_TIMEOUT_MS, () => isForgotten(node))),
     );
     await this.send('CLUSTER', 'RESET', 'SOFT');
-  }
-
-  /** Returns the node list of each other member; the list is empty if that member does not respond. */
-  #peerNodeLists(): Promise<readonly (readonly RedisNode[])[]> {
-    return Promise.all(this.#member.others.map((other) => this.nodes(other).catch(() => [])));
-  }
-
-  /** Makes all other members forget this one. Like `redis-cli --cluster del-node`, it refuses a member that still has slots. */
-  async forget(): Promise<void> {
-    const failedNodes = (await this.#peerNodeLists()).map((nodes) =>
-      nodes.filter(({ name, flags }) => name === this.#member.name && flags.includes('fail')),
-    );
-    if (failedNodes.every((nodes) => nodes.length === 0)) throw new RedisRejection('nobody lists the member as failed');
-    if (failedNodes.flat().some(({ slots }) => slots.length > 0))
-      throw new RedisRejection('no other member serves its slots yet');
-    const sendForget = (nodes: readonly RedisNode[], index: number): readonly Promise<unknown>[] =>
-      nodes.map(({ id }) =>
-        this.#connections.send(clientAddressOf(this.#member.others[index] as Member), ['CLUSTER', 'FORGET', id]),
-      );
-    await Promise.all(failedNodes.flatMap(sendForget));
-    const forgotten = new Set(failedNodes.flat().map(({ id }) => id));
-    // Verify on all members: one that missed the FORGET would gossip the node back in.
-    await waitForEffect(FORGET_TIMEOUT_MS, async () => {
-      const listed = (await this.#peerNodeLists()).flat();
-      return listed.length > 0 && listed.every(({ id }) => !forgotten.has(id));
-    });
   }
 
   close(): void {

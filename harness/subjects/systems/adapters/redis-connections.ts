@@ -58,7 +58,8 @@ export class RedisConnections {
     try {
       return await connection.sendCommand([...command]);
     } catch (error) {
-      if (error instanceof (await importRedisClient()).ErrorReply) throw new RedisRejection(error.message);
+      if (error instanceof (await importRedisClient()).ErrorReply)
+        throw Object.assign(new RedisRejection(error.message), { isRejection: true });
       this.#evict(address, opening);
       destroyIfOpen(connection);
       throw error;

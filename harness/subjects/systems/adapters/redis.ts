@@ -4,7 +4,7 @@
  */
 import type { Endpoint, Member, System } from '../../../model/system.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
-import { pollUntil, succeeds, waitForEffect, withClient } from './poll-until.ts';
+import { pollUntil, succeeds, withClient } from './poll-until.ts';
 import {
   MIN_MASTERS,
   masterCount,
@@ -13,10 +13,11 @@ import {
   redisClaims,
   redisSettings,
 } from './redis-claims.ts';
-import { FORM_TIMEOUT_MS, isLiveMember, isSelf, RedisClient, type RedisNode, rolesOf, SLOTS } from './redis-client.ts';
+import { FORM_TIMEOUT_MS, isLiveMember, RedisClient, type RedisNode, SLOTS } from './redis-client.ts';
 import { readRedisConfig } from './redis-config.ts';
-import { PORT, RedisRejection } from './redis-connections.ts';
+import { PORT } from './redis-connections.ts';
 import { rejoinRedis } from './redis-rejoin.ts';
+import { redisSteps } from './redis-steps.ts';
 
 async function form(members: readonly Member<RedisSettings>[]): Promise<void> {
   const clients = members.map((member) => new RedisClient(member));
@@ -56,6 +57,7 @@ async function form(members: readonly Member<RedisSettings>[]): Promise<void> {
 
 /** Joins like `redis-cli --cluster add-node --cluster-slave`: the new member replicates the master with the fewest replicas. */
 async function join(client: RedisClient, member: Member<RedisSettings>): Promise<void> {
+  if (member.settings.autoJoin === false) return;
   const attempt = (...command: readonly string[]): Promise<boolean> => succeeds(client.send(...command));
   await pollUntil('no master has accepted it', FORM_TIMEOUT_MS, async () => {
     // Meet all peers, because some may be new members themselves.
@@ -69,21 +71,6 @@ async function join(client: RedisClient, member: Member<RedisSettings>): Promise
     const master = await Promise.any(views).catch(() => undefined);
     return master !== undefined && attempt('CLUSTER', 'REPLICATE', master.id);
   });
-}
-
-/** Redis aborts a manual failover after 5 s (CLUSTER_MF_TIMEOUT), and its result is visible slightly later. */
-const PROMOTE_TIMEOUT_MS = 6000;
-
-/** Runs a manual failover, which waits for the replica to catch up and is documented to lose no writes. Redis replies OK up front. */
-async function promote(client: RedisClient): Promise<void> {
-  await client.send('CLUSTER', 'FAILOVER');
-  await waitForEffect(PROMOTE_TIMEOUT_MS, async () => rolesOf((await client.nodes()).find(isSelf)).includes('master'));
-}
-
-/** Makes all other members forget one that is permanently down. It can then only return as a new node. */
-async function forget(client: RedisClient): Promise<void> {
-  if (await succeeds(client.send('PING'))) throw new RedisRejection('an operator forgets only members that are down');
-  await client.forget();
 }
 
 /** Parses the process title, `redis-server *:7001 [cluster]`. During startup, or if titles are disabled, parses the flags instead. */
@@ -135,10 +122,7 @@ export const redis: System<RedisSettings> = {
   bounds: redisBounds,
   words: { owner: 'master' },
   memberRoles: { master: 'serves a shard of the keys', replica: 'replicates a master, and takes over when it fails' },
-  operatorSteps: {
-    promote: { summary: 'a replica takes over from its master', role: 'replica', run: connected(promote) },
-    forget: { summary: 'all others forget a member that is down', whileDown: 'without-state', run: connected(forget) },
-  },
+  operatorSteps: redisSteps,
   program: 'redis-server',
   otherPrograms: ['valkey-server', 'keydb-server'],
   install: 'apt-get install redis-server',
@@ -158,6 +142,7 @@ export const redis: System<RedisSettings> = {
       'cluster-config-file': 'nodes.conf',
       'cluster-node-timeout': settings.nodeTimeoutMs,
       appendonly: settings.appendOnly ? 'yes' : 'no',
+      ...(settings.failoverOnShutdown === true && { 'shutdown-on-sigterm': 'failover' }),
     };
     const lines = [...imported, ...Object.entries(config).map(([key, value]) => `${key} ${value}`)];
     return { args: ['redis.conf'], files: { 'redis.conf': `${lines.join('\n')}\n` } };

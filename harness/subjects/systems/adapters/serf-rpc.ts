@@ -54,7 +54,8 @@ export class SerfRpc {
     if (values !== undefined) socket.write(encode(values));
     const header = (await readNext(responses)) as { readonly Seq?: unknown; readonly Error?: unknown } | null;
     if (header?.Seq !== sequence || !('Error' in header)) throw new Error(`cannot parse serf's response to ${command}`);
-    if (header.Error !== '') throw new Error(`serf refused ${command}: ${header.Error}`);
+    if (header.Error !== '')
+      throw Object.assign(new Error(`serf refused ${command}: ${header.Error}`), { isRejection: true });
     return hasBody ? await readNext(responses) : undefined;
   }
 }

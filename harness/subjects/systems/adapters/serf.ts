@@ -7,13 +7,14 @@ import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
-import type { Member, MemberView, System } from '../../../model/system.ts';
+import type { MemberView, System } from '../../../model/system.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
-import { tryInTurn, waitForEffect, withClient } from './poll-until.ts';
+import { withClient } from './poll-until.ts';
 import { parseJsonProperties, readSerfConfig } from './serf-config.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
+import { serfSteps } from './serf-steps.ts';
 
 export type SerfSettings = {
   readonly profile: 'lan' | 'wan' | 'local';
@@ -140,26 +141,15 @@ export function readMembers(body: unknown, names: ReadonlyMap<string, string> = 
   );
 }
 
-const FORCE_LEAVE_TIMEOUT_MS = 5000;
-
-/** Runs force-leave. A member that is still alive rejoins almost immediately (documented), so polling starts along with the request. */
-async function forceLeave(member: Member<SerfSettings>): Promise<void> {
-  const { name, others } = member;
-  const names = namesByAddress(member);
-  const peerRpcs = others.map(({ address, port }) => new SerfRpc(address, port));
-  const hasLeft = async (rpc: SerfRpc): Promise<true> =>
-    readMembers(await rpc.call('members', true), names)[name] === 'left' || Promise.reject();
-  try {
-    await Promise.all([
-      tryInTurn(others, ({ address, port }) =>
-        withClient(new SerfRpc(address, port), (rpc) => rpc.call('force-leave', false, { Node: name })),
-      ),
-      waitForEffect(FORCE_LEAVE_TIMEOUT_MS, () => Promise.any(peerRpcs.map(hasLeft))),
-    ]);
-  } finally {
-    for (const rpc of peerRpcs) rpc.close();
-  }
-}
+const operatorSteps = serfSteps<SerfSettings>(({ address, port }, member) => {
+  const rpc = new SerfRpc(address, port, member.password);
+  return {
+    members: async () => readMembers(await rpc.call('members', true), namesByAddress(member)),
+    forceLeave: (name, prune) => rpc.call('force-leave', false, { Node: name, Prune: prune }),
+    join: (peer) => rpc.call('join', true, { Existing: [peer], Replay: false }),
+    close: () => rpc.close(),
+  };
+});
 
 /** An agent's default RPC address. */
 const DEFAULT_RPC_ADDRESS = '127.0.0.1:7373';
@@ -177,7 +167,7 @@ export const serf: System<SerfSettings> = {
   converges: true,
   claims,
   bounds: serfBounds,
-  operatorSteps: { 'force-leave': { summary: 'another member removes it, as if it had left', run: forceLeave } },
+  operatorSteps,
   program: 'serf',
   install: 'apt-get install serf',
   versionFlag: '--version',

@@ -24,7 +24,8 @@ import { connectRemoteAdapter } from '../adapter-rpc-client.ts';
 import { updateAddress } from '../adapters/names-by-address.ts';
 import { loadSystem, systems } from '../registry.ts';
 import { keyPrefixOf, MemberProxy, nameProblem, type WrittenData } from './member-proxy.ts';
-import { OperatorStepRunner } from './operators.ts';
+import { createStepRunner } from './operators.ts';
+import { type PreloadCommand, type PreloadResponse, type PreloadResult, preloadKeys } from './preload.ts';
 import { ProbeKeys } from './probe-keys.ts';
 import { type RejoinCommand, type RejoinResponse, rejoinMembers } from './rejoin.ts';
 import { listenTcpProxy } from './tcp-proxy.ts';
@@ -73,7 +74,13 @@ export type DriverReport =
   /** The adapter itself is wrong, so the run proves nothing about its system. */
   | { readonly boot: string; readonly adapterProblem: AdapterProblem };
 
-type ClusterCommand = WatchCommand | SettingsCommand | DataDirectoriesCommand | ProxyCommand | RejoinCommand;
+type ClusterCommand =
+  | WatchCommand
+  | SettingsCommand
+  | DataDirectoriesCommand
+  | ProxyCommand
+  | RejoinCommand
+  | PreloadCommand;
 
 /** Console output of an adapter. */
 export interface AdapterOutput {
@@ -114,7 +121,15 @@ const pendingJoins = new Map<string, Member>();
 const initialMembers: Member[] = [];
 /** The latest boot of each member, by name. */
 const members = new Map<string, Member>();
-const operators = new OperatorStepRunner(system, (name) => members.get(name));
+const operators = createStepRunner(
+  system,
+  {
+    memberOf: (name) => members.get(name),
+    isUp: (name) => [...proxies.values()].some(({ member, isUp }) => member === name && isUp),
+  },
+  // Any member may have gone down during the step.
+  (result) => [...proxies.values()].find(({ isUp }) => isUp)?.reportStep(result),
+);
 /** When each member's view first contained an unknown name, in ms. */
 const misnamedSince = new Map<string, number>();
 /** Progress of the adapter's `form` hook, which bootstraps the cluster. A system without it bootstraps by itself. */
@@ -123,6 +138,8 @@ let formation: 'pending' | 'running' | 'done' = system.form === undefined || has
 let hasMoved = false;
 /** Whether the run has started. From then on, a restarted member is ready without waiting for the others. */
 let isRunning = false;
+/** Reported when the run starts. */
+let preloaded: PreloadResult | undefined;
 const agreementTimeoutMs = hasFormed ? AGREEMENT_TIMEOUT_MS : formTimeoutMs(system);
 
 /** Returns a 32-bit base for the g-set's elements that no earlier run has reached. A run adds fewer than 1,000 elements per second. */
@@ -130,7 +147,9 @@ function firstUnusedNumber(): number {
   return (Math.floor(Date.now() / 1000) % 1_000_000) * 1000;
 }
 
-function send(line: DriverReport | AdapterOutput | SettingsResponse | DataDirectoriesResponse | RejoinResponse): void {
+function send(
+  line: DriverReport | AdapterOutput | SettingsResponse | DataDirectoriesResponse | RejoinResponse | PreloadResponse,
+): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
 
@@ -190,6 +209,15 @@ async function reportSettings(member: Member): Promise<void> {
 async function reportDataDirectories(all: readonly Member[]): Promise<void> {
   const read = async (member: Member) => [member.name, await system.readDataDirectory?.(member).catch(() => undefined)];
   send({ dataDirectories: Object.fromEntries(await Promise.all(all.map(read))) });
+}
+
+async function preload(keys: number): Promise<void> {
+  const client = system.connect(initialMembers[0] as Member);
+  // A client of an adapter in another process has its methods only after its first response.
+  await client.view().catch(() => undefined);
+  preloaded = await preloadKeys(client, keys);
+  client.close();
+  send({ isPreloaded: true });
 }
 
 async function reportSilence(boot: string): Promise<void> {
@@ -327,7 +355,8 @@ function handleCommand({ boot, member, life = 0, viewEveryMs, command, probe }: 
   const isFirstStart = command.type === 'start' && !isRunning;
   if (isFirstStart) isRunning = true;
   proxies.get(boot)?.handleCommand(command);
-  if (command.type === 'faults') operators.runNewSteps(command.active, (done) => proxies.get(boot)?.reportStep(done));
+  if (command.type === 'faults') operators.add(command.active);
+  if (isFirstStart && preloaded !== undefined) proxies.get(boot)?.reportPreload(preloaded);
   if (isFirstStart) void countTraffic(BigInt(command.originNs));
   if (command.type === 'stop') {
     proxies.delete(boot);
@@ -345,6 +374,7 @@ process.stdin.on('data', (chunk: string) => {
     else if ('settingsOf' in command) void reportSettings(command.settingsOf);
     else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);
     else if ('rejoin' in command) void rejoinAndReport(command.rejoin);
+    else if ('preload' in command) void preload(command.preload);
     else if ('watch' in command) watchMembers(system, command.watch);
     else handleCommand(command);
   }

@@ -6,11 +6,12 @@ import { type MemberTraffic, toHistoryCounts } from '../../../clusters/common/me
 import { digestOf } from '../../../model/canonical-json.ts';
 import { excerpt } from '../../../model/errors.ts';
 import type { TrafficLine } from '../../../model/history.ts';
+import type { StepResult } from '../../../model/operator-steps.ts';
 import type { MemberClient, MemberView } from '../../../model/system.ts';
 import { names } from '../../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { describeMemberError } from './describe-error.ts';
-import type { OperatorStepResult } from './operators.ts';
+import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
@@ -131,6 +132,11 @@ export class MemberProxy {
     void this.#pollLoop();
   }
 
+  /** Whether the member has been started and has responded. */
+  get isUp(): boolean {
+    return this.#countedUntil !== undefined && this.view !== undefined;
+  }
+
   handleCommand(command: ControllerCommand): void {
     switch (command.type) {
       case 'start':
@@ -192,7 +198,7 @@ export class MemberProxy {
   }
 
   /** Reports the result of an operator action, such as force-leave, on any member. The counts are [attempted, succeeded]. */
-  reportStep(result: OperatorStepResult): void {
+  reportStep(result: StepResult): void {
     this.#observe(this.#now(), { kind: 'operator', ...result });
     this.#options.report({ type: 'effects', counts: { [result.fault]: [1, result.refused === undefined ? 1 : 0] } });
   }
@@ -203,6 +209,10 @@ export class MemberProxy {
     if ((await this.isSilent()) || this.#isClosed) return;
     const text = error instanceof Error ? error.message : String(error);
     this.#observe(time, { kind: 'refusal', action, error: text.slice(0, MAX_ERROR_LENGTH) });
+  }
+
+  reportPreload(result: PreloadResult): void {
+    this.#observe(this.#now(), result);
   }
 
   /** Asks the member to leave, and stops reporting its view: only the other members' views show whether it left. */

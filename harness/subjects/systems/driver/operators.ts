@@ -1,39 +1,32 @@
 /** Runs a plan's operator steps (administrative actions, such as force-leave) through the system's adapter. */
-import { kindOf, type PlannedFault } from '../../../../nemesis/registry.ts';
-import { targetsOf } from '../../../model/fault.ts';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { OperatorFault } from '../../../../nemesis/operator.ts';
+import { type StepOutcome, type StepResult, StepScheduler } from '../../../model/operator-steps.ts';
 import type { AnySystem, Member } from '../../../model/system.ts';
+import { attemptStep } from '../step-attempt.ts';
 
-export interface OperatorStepResult {
-  readonly fault: string;
-  readonly subject: string;
-  readonly refused?: string;
+const POLL_EVERY_MS = 50;
+
+export interface StepTargets {
+  /** Returns the member's latest boot, or undefined if it has never started. */
+  memberOf(name: string): Member | undefined;
+  isUp(name: string): boolean;
 }
 
-export class OperatorStepRunner {
-  readonly #steps: NonNullable<AnySystem['operatorSteps']>;
-  readonly #memberOf: (name: string) => Member | undefined;
-  /** Ids of faults whose step has started. Active faults are announced once per member and again after a restart, but must run once. */
-  readonly #started = new Set<string>();
-
-  constructor(system: Pick<AnySystem, 'operatorSteps'>, memberOf: (name: string) => Member | undefined) {
-    this.#steps = system.operatorSteps ?? {};
-    this.#memberOf = memberOf;
-  }
-
-  /** Starts the steps of newly active faults. `onResult` is called for each target once the step has succeeded or failed. */
-  runNewSteps(active: readonly PlannedFault[], onResult: (done: OperatorStepResult) => void): void {
-    for (const fault of active) {
-      const step = this.#steps[kindOf(fault).operatorStep?.(fault) ?? ''];
-      if (step === undefined || this.#started.has(fault.id)) continue;
-      this.#started.add(fault.id);
-      for (const member of targetsOf(fault).map(this.#memberOf)) {
-        if (member === undefined) continue;
-        const done = { fault: fault.id, subject: member.name };
-        step.run(member).then(
-          () => onResult(done),
-          (error) => onResult({ ...done, refused: error instanceof Error ? error.message : String(error) }),
-        );
-      }
-    }
-  }
+export function createStepRunner(
+  { operatorSteps = {} }: Pick<AnySystem, 'operatorSteps'>,
+  { memberOf, isUp }: StepTargets,
+  onResult: (result: StepResult) => void,
+): StepScheduler {
+  const attempt = async (fault: OperatorFault, name: string, isRepeat: boolean): Promise<StepOutcome> => {
+    const step = operatorSteps[fault.step];
+    if (step === undefined) return { refused: `the adapter has no step ${fault.step}` };
+    const isWaiting = (): boolean =>
+      step.timing === 'at-start' ? memberOf(name)?.step?.fault !== fault.id : step.timing === 'when-up' && !isUp(name);
+    while (isWaiting()) await delay(POLL_EVERY_MS, undefined, { ref: false });
+    const member = memberOf(name);
+    if (member === undefined) return { refused: `${name} has not started yet` };
+    return attemptStep(step, member, { abortAfter: fault.abortAfter, isRepeat });
+  };
+  return new StepScheduler((fault, name, isRepeat, done) => void attempt(fault, name, isRepeat).then(done), onResult);
 }

@@ -15,7 +15,9 @@ import { toUserError } from '../adapter-errors.ts';
 import { commandOf } from '../member-command.ts';
 import type { DriverCommand, DriverReport } from './driver.ts';
 import { onReport } from './driver-lines.ts';
+import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
+import { StartSteps } from './start-steps.ts';
 import { toAdapterMember } from './watch-members.ts';
 
 /** Default time for a leaving member to exit by itself before it is killed. */
@@ -44,12 +46,16 @@ export class SystemLauncher implements Launcher {
   readonly #driver: RunningProgram;
   /** Listeners for the driver's reports, by boot. */
   readonly #listeners = new Map<string, BootListener>();
+  readonly #startSteps: StartSteps;
+  #onPreloaded: () => void = () => undefined;
   #isClosing = false;
 
   constructor(context: SystemLauncherContext) {
     this.#context = context;
     this.#driver = context.driver;
-    onReport(this.#driver, (message: DriverReport) => {
+    this.#startSteps = new StartSteps(context.system);
+    onReport(this.#driver, (message: DriverReport | PreloadResponse) => {
+      if ('isPreloaded' in message) return this.#onPreloaded();
       const listener = this.#listeners.get(message.boot);
       if ('adapterProblem' in message)
         listener?.adapterFailed(toUserError(context.system.name, message.adapterProblem));
@@ -69,7 +75,9 @@ export class SystemLauncher implements Launcher {
     const { viewEveryMs } = plan;
     const { member: name, life, boot, restore } = launch;
     if (restore && this.#channel?.settings.newAddressAtReturn === true) backend.replace?.(name, undefined);
-    const member = this.#memberOf(name, restore);
+    const plain = this.#memberOf(name, restore);
+    const step = this.#startSteps.of(plain, launch.activeFaults);
+    const member = { ...plain, step };
     const log = join(directory, 'members', `${name}.log`);
     // A restarted member appends to the same log.
     const offset = existsSync(log) ? statSync(log).size : 0;
@@ -117,12 +125,21 @@ export class SystemLauncher implements Launcher {
     });
     const register = (): void => {
       // The process may have exited before the backend located it.
-      if (this.#listeners.has(id)) sendToDriver({ member: this.#memberOf(name, restore), life, viewEveryMs });
+      if (this.#listeners.has(id))
+        sendToDriver({ member: { ...this.#memberOf(name, restore), step }, life, viewEveryMs });
     };
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
     const sendCommand = (command: ControllerCommand): void => sendToDriver({ command });
     return new SystemMember(started, sendCommand, system, started.needsPauseProbe && isSilent);
+  }
+
+  async beforeRun(): Promise<void> {
+    const { preload } = this.#context.plan;
+    if (preload === undefined) return;
+    const response = new Promise<void>((resolve) => (this.#onPreloaded = resolve));
+    this.#driver.write(JSON.stringify({ preload: preload.keys } satisfies PreloadCommand));
+    await Promise.race([response, this.#driver.ended]);
   }
 
   /** Call only after all members have exited. */
