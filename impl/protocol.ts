@@ -274,14 +274,30 @@ export interface Absence {
   readonly isForGood?: true | undefined;
   /** The members get SIGTERM and time to shut down. */
   readonly isGraceful?: true | undefined;
+  /** With `isGraceful`: the time until SIGKILL. */
+  readonly graceMs?: number | undefined;
+  /** It began only when the members of the step before were ready. */
+  readonly isGated?: true | undefined;
   /** The role that the fault targeted, if any. */
   readonly role?: string | undefined;
+}
+
+/** A member that a fault adds. `place` is its roster index. */
+export interface AddedMember {
+  readonly name: string;
+  readonly place: number;
+  /** The member that is removed in its favour. `place` is that of the first member in this line of succession. */
+  readonly replaces?: { readonly name: string; readonly place: number } | undefined;
 }
 
 /** The facts about a plan's faults and load that claims and bounds depend on. Derived from the plan alone. */
 export interface Conditions {
   /** Number of members. */
   readonly n: number;
+  /** The members' names, by roster index. */
+  readonly roster?: readonly string[] | undefined;
+  /** Those of the `n` members that a fault adds. */
+  readonly added?: readonly AddedMember[] | undefined;
   /** Members that are Byzantine at any time. */
   readonly byzantine: readonly string[];
   /** The planned Byzantine behaviours, sorted, by protocol. */

@@ -42,6 +42,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   endsOnPurpose: true,
   hasClientTls: true,
   leaveSignal: true,
+  stopSignal: true,
   readConfig: true,
   configFile: true,
   command: true,

@@ -2,7 +2,7 @@
  * The adapter API: how to run an existing system, unmodified, as the cluster under test. hearsay starts each member's process in its own
  * network, injects faults, polls the members' views and checks them. An adapter supplies the system-specific parts. serf.ts is an example.
  */
-import type { Data, Declaration, MemberStatus, OperatorStep, Outcome } from '../../impl/protocol.ts';
+import type { AddedMember, Data, Declaration, MemberStatus, OperatorStep, Outcome } from '../../impl/protocol.ts';
 
 /** TLS settings for client connections. All values are PEM. */
 export interface ClientTls {
@@ -40,13 +40,20 @@ export interface Member<Settings = unknown> extends Access {
   readonly prefix?: string | undefined;
   /** The message to show the user if the member refuses connections. Defaults to the connection error. */
   readonly ifRefused?: string | undefined;
-  /** All other members in plan order, at their current addresses. Use some of them as seeds; any of them may be down. */
+  /**
+   * The other members in plan order, at their current addresses. Use some of them as seeds; any of them may be down. Members that were
+   * removed or are yet to be added are left out, except in `connect`, so that a view can name them.
+   */
   readonly others: readonly { readonly name: string; readonly address: string; readonly port?: number | undefined }[];
   readonly settings: Settings;
   /** The `lines` that `readConfig` imported, for use in `command`. Undefined if the run has no configuration file. */
   readonly config?: readonly string[] | undefined;
   /** True if the member is back after a restart and its working directory still has its files. */
   readonly isBack: boolean;
+  /** True if the member is added to a running cluster, by scaling or by a rollout with new names. */
+  readonly isAdded?: true | undefined;
+  /** The member that an added one is to replace, and the `place` whose role it inherits. */
+  readonly replaces?: AddedMember['replaces'];
   /** Set if this start is part of an operator step with `timing: 'at-start'`. */
   readonly step?: StartStep | undefined;
 }
@@ -106,6 +113,11 @@ export interface MemberReader {
   roles?: readonly string[];
   /** Whether the member reports that it can serve clients. Update it in every `view()` call. Omit if the system does not report this. */
   serves?: boolean | undefined;
+  /**
+   * The member's readiness probe, for which a rollout waits. Update it in every `view()` call. If omitted, a member is ready when it lists
+   * another one as alive and `serves` is not false.
+   */
+  isReady?: boolean | undefined;
   /** Closes the connection, even while a call is pending. A later call must reconnect. */
   close(): void;
 }
@@ -198,6 +210,8 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
   readonly hasClientTls?: true | undefined;
   /** The signal that makes a member leave gracefully. If omitted, the client's `leave()` is used. */
   readonly leaveSignal?: 'SIGTERM' | 'SIGINT' | undefined;
+  /** The signal that begins a graceful stop, as `STOPSIGNAL` in an image. Defaults to SIGTERM. */
+  readonly stopSignal?: 'SIGTERM' | 'SIGINT' | undefined;
   /** Parses the system's native configuration file (`--config`). Throws if `text` is not one. Omit if no file is supported. */
   readConfig?(text: string): ConfigTaken;
   /** Describes the expected file in error messages, such as `a redis.conf`. Defaults to `the file with the settings of NAME`. */
@@ -208,7 +222,7 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
    * in plan order. Omit if members discover each other by themselves.
    */
   form?(members: readonly Member<Settings>[]): Promise<void>;
-  /** Adds a member that restarted without its state to the cluster. Called once it responds. Omit if it joins by itself. */
+  /** Joins a member that is added, or restarted without its state. Called once it responds. Omit if it joins by itself. */
   join?(member: Member<Settings>): Promise<void>;
   /**
    * Rejoins members that lost each other when they were replaced, as an operator would have to. Resolves once clients are served, to the

@@ -1,6 +1,7 @@
 /** Adds availability probes to a plan. Searches and capacity estimates do without them. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { keyCountOf } from '../../workloads/register.ts';
+import { initialSize } from '../model/added-members.ts';
 import { declarationOf } from '../model/declarations.ts';
 import type { Plan, PlannedProbes } from '../model/plan.ts';
 
@@ -27,7 +28,7 @@ export function withProbes(plan: Plan, protocols: readonly AnyDeclaration[]): Pl
     // A run without faults is the one that measures bandwidth, so it must carry no traffic of probes.
     if (addsTraffic && plan.faults.length === 0) return [];
     const traffic = addsTraffic ? { addsTraffic } : {};
-    const shards = probing.shards?.(settings, plan.members.length);
+    const shards = probing.shards?.(settings, initialSize(plan));
     if (shards !== undefined) return [{ channel, keys: shards, coversShards: true, ...traffic }];
     const keys = probing.answersLocally === true ? 1 : system === true ? SYSTEM_KEYS : dryRunKeys;
     return [{ channel, keys, ...traffic }];

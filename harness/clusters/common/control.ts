@@ -86,6 +86,8 @@ export type StepReport =
 export type MemberReport =
   | { readonly type: 'ready'; readonly port: number }
   | { readonly type: 'up'; readonly time: number }
+  /** The result of a real system's readiness probe: once after `up`, and on each change. */
+  | { readonly type: 'readiness'; readonly time: number; readonly isReady: boolean }
   | StepReport
   /**
    * The reports of event handlers that persisted something. `batch` counts from 1 within a life. If a process may have died before sending

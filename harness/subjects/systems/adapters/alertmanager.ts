@@ -11,6 +11,7 @@ import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
+import { mayStopUncleanly } from './deployments.ts';
 import { fetchWith } from './member-tls.ts';
 import { hasStatelessRestarts, memberlistBounds } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
@@ -30,6 +31,8 @@ export type AlertmanagerSettings = {
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
 const TCP_TIMEOUT_MS = 10_000;
+/** On SIGTERM a member waits up to this long for its leave message to be sent. */
+const SHUTDOWN_MS = 10_000;
 
 const settings: SettingsSpec<AlertmanagerSettings> = {
   probeIntervalMs: {
@@ -124,14 +127,16 @@ const DOCUMENTATION = "Alertmanager's README, High Availability";
 const SILENCES = "Alertmanager's documentation, High Availability (silence management, persistence)";
 
 /** Returns why an acknowledged silence update may be lost by design, or undefined if none may be lost. */
-function whyUpdatesMayBeLost({ retentionMs }: AlertmanagerSettings, { kinds }: Conditions): string | undefined {
+function whyUpdatesMayBeLost({ retentionMs }: AlertmanagerSettings, conditions: Conditions): string | undefined {
+  const { kinds, livesLost } = conditions;
   if (retentionMs < 120 * HOUR_MS) {
     return `expired silences are retained for only ${retentionMs} ms (default: 120 h)`;
   }
   if (kinds.some((kind) => kind.startsWith('clock-'))) {
     return 'documented: last write wins, by the wall clock of the member that accepted it';
   }
-  return kinds.some((kind) => kind === 'kill' || kind === 'leave')
+  // A clean shutdown writes a snapshot of the silences.
+  return mayStopUncleanly(conditions, SHUTDOWN_MS) || livesLost.length > 0
     ? 'by design: silences are persisted periodically, so a member that goes down may lose changes that it has not gossiped yet'
     : undefined;
 }
@@ -200,6 +205,8 @@ const SILENCE_DURATION_MS = 30 * 24 * HOUR_MS;
 
 class AlertmanagerClient implements MemberClient {
   readonly holdsAllData = true;
+  /** The probe of the usual Helm chart and of the operator, /-/ready, passes as soon as the web server responds. */
+  readonly isReady = true;
   readonly #url: string;
   readonly #fetch: ReturnType<typeof fetchWith>;
   readonly #name: string;
@@ -330,6 +337,7 @@ export const alertmanager: System<AlertmanagerSettings> = {
   clientPort: WEB_PORT,
   usualTimeMs: 70_000,
   leaveSignal: 'SIGTERM',
+  restartMs: 6000,
   readConfig: readAlertmanagerFlags,
   configFile:
     'the file with its startup flags, such as /etc/default/prometheus-alertmanager; alertmanager.yml has no cluster settings',

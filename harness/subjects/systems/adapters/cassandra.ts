@@ -253,16 +253,17 @@ const startFlagsOf = ({ step }: Member<CassandraSystemSettings>): string[] => [
 ];
 
 function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, string> {
-  const { address, others, place: index, settings, step } = member;
+  const { address, others, place: index, settings, step, isAdded } = member;
   const addresses = others.map((other) => other.address);
   addresses.splice(index, 0, address);
-  // A replacement gets its token and data from the ring, and a seed never bootstraps.
-  const isReplacement = step !== undefined;
-  const seeds = addresses.slice(0, SEEDS).filter((seed) => !isReplacement || seed !== address);
+  // A replacement or an added member gets its token and data from the ring, and a seed never bootstraps.
+  const bootstraps = step !== undefined || isAdded === true;
+  const seeds = addresses.slice(0, SEEDS).filter((seed) => !bootstraps || seed !== address);
   const config = {
     cluster_name: 'hearsay',
     num_tokens: 1,
-    ...(isReplacement ? {} : { initial_token: `"${tokenOf(index, addresses.length)}"` }),
+    // A member that has a token ignores this one, so it only has to stay in range after others were removed.
+    ...(bootstraps ? {} : { initial_token: `"${tokenOf(index, Math.max(index + 1, addresses.length))}"` }),
     partitioner: 'org.apache.cassandra.dht.Murmur3Partitioner',
     commitlog_sync: 'periodic',
     // The name in 4.0. Later versions call it commitlog_sync_period, but still accept this one.
@@ -272,7 +273,7 @@ function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, 
     start_native_transport: true,
     endpoint_snitch: 'SimpleSnitch',
     // The initial members have no data to stream.
-    auto_bootstrap: isReplacement,
+    auto_bootstrap: bootstraps,
     phi_convict_threshold: settings.phiThreshold,
     seed_provider: `[{class_name: org.apache.cassandra.locator.SimpleSeedProvider, parameters: [{seeds: "${seeds.join(',')}"}]}]`,
   };
@@ -329,6 +330,7 @@ export const cassandra: System<CassandraSystemSettings> = {
   usualTimeMs: 90_000,
   usualMembers: 5,
   startMs: 15_000,
+  restartMs: 40_000,
   leaveMs: LEAVE_MS,
   // A member that lost its files can only rejoin as a replacement, which an operator must start.
   endsOnPurpose: /A node with address \S+ already exists, cancelling join/,

@@ -3,6 +3,7 @@ import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import type { Bounds, Claim, Conditions, SettingsSpec } from '../../../../impl/protocol.ts';
+import { rolePlace, withoutRemovals } from './deployments.ts';
 import { maxUnavailable } from './max-unavailable.ts';
 import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
 
@@ -18,6 +19,7 @@ export type ConsulSettings = {
   readonly stabilizationMs: number;
   readonly mixedRoles?: boolean;
   readonly cleanupDeadServers: boolean;
+  readonly leaveOnTerminate?: 'clients' | 'all' | 'none';
 };
 
 export const consulSettings: SettingsSpec<ConsulSettings> = {
@@ -98,6 +100,14 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     doc: 'Autopilot removes a failed server from the voters, and the others mark it left.',
     source: 'consul agent, autopilot.cleanup_dead_servers',
   },
+  leaveOnTerminate: {
+    default: 'clients',
+    unit: 'name',
+    doc: 'The members that leave the cluster on SIGTERM. The others exit as if they had crashed.',
+    source: 'consul agent, leave_on_terminate',
+    values: ['clients', 'all', 'none'],
+    isLater: true,
+  },
   mixedRoles: {
     default: false,
     unit: 'flag',
@@ -145,11 +155,19 @@ export function consulBounds(settings: ConsulSettings, conditions: Conditions): 
 const GOSSIP = "Consul's documentation: gossip protocol";
 const CONSENSUS = "Consul's documentation: consensus protocol";
 
+const mayBeServer = ({ servers, mixedRoles }: ConsulSettings, conditions: Conditions, place: number): boolean =>
+  mixedRoles === true || rolePlace(conditions, place) < servers;
+
+/** Client agents have no vote and no data, so removing them costs nothing. */
+const withoutRemovedClients = (settings: ConsulSettings, conditions: Conditions): Conditions =>
+  withoutRemovals(conditions, (_, place) => !mayBeServer(settings, conditions, place));
+
 /** Returns why there may be no leader after the heal, or undefined if there must be one. */
-function whyLeaderlessAfterHeal({ servers, mixedRoles }: ConsulSettings, conditions: Conditions): string | undefined {
-  const { stayDown = [], away: downSets = [], kinds } = conditions;
+function whyLeaderlessAfterHeal(settings: ConsulSettings, conditions: Conditions): string | undefined {
+  const { servers } = settings;
+  const { stayDown = [], away: downSets = [], kinds } = withoutRemovedClients(settings, conditions);
   const tolerated = (servers - 1) >> 1;
-  const isServer = (index: number): boolean => mixedRoles === true || index < servers;
+  const isServer = (index: number): boolean => mayBeServer(settings, conditions, index);
   const isMajorityDown = downSets.some((down) => down.filter(isServer).length > tolerated);
   return stayDown.length > tolerated && (isMajorityDown || kinds.includes('partition'))
     ? `a majority of the ${servers} servers may stay down, which leaves no quorum`
@@ -157,9 +175,11 @@ function whyLeaderlessAfterHeal({ servers, mixedRoles }: ConsulSettings, conditi
 }
 
 /** Returns why the servers may temporarily have no leader, or undefined if they keep a quorum. */
-function whyQuorumMayBeLost({ servers, mixedRoles }: ConsulSettings, conditions: Conditions): string | undefined {
+function whyQuorumMayBeLost(settings: ConsulSettings, planned: Conditions): string | undefined {
+  const { servers } = settings;
+  const conditions = withoutRemovedClients(settings, planned);
   const tolerated = (servers - 1) >> 1;
-  const maxDown = maxUnavailable(conditions, (index) => mixedRoles === true || index < servers);
+  const maxDown = maxUnavailable(conditions, (index) => mayBeServer(settings, conditions, index));
   // A server that restarts without its files cannot vote for a while.
   return Math.max(maxDown, conditions.livesLost.length) > tolerated
     ? `a majority of the ${servers} servers may be unavailable simultaneously, which leaves no quorum`
@@ -167,7 +187,7 @@ function whyQuorumMayBeLost({ servers, mixedRoles }: ConsulSettings, conditions:
 }
 
 /** Faults that never cause a leader change, at any intensity. */
-const BENIGN_FAULTS = ['duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
+const BENIGN_FAULTS = ['add', 'duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
 
 function whyReadsMayBeStale({ reads }: ConsulSettings, { kinds, newRoles }: Conditions): string | undefined {
   if (reads === 'consistent') return undefined;
@@ -180,7 +200,9 @@ function whyReadsMayBeStale({ reads }: ConsulSettings, { kinds, newRoles }: Cond
     : `documented: an old leader may briefly serve default reads after an election, which ${disruptiveKind} may cause`;
 }
 
-function whyWritesMayBeLost({ servers }: ConsulSettings, { livesLost }: Conditions): string | undefined {
+function whyWritesMayBeLost(settings: ConsulSettings, conditions: Conditions): string | undefined {
+  const { servers } = settings;
+  const { livesLost } = withoutRemovedClients(settings, conditions);
   return livesLost.length > (servers - 1) >> 1
     ? `${livesLost.length} members may lose their state, but a majority of the ${servers} servers must keep it`
     : undefined;

@@ -83,7 +83,8 @@ export function readConsulConfig(text: string): Required<ConfigTaken> {
   for (const [key, value] of flatten(JSON.parse(pairs) as object)) {
     const setting = SETTINGS[key];
     const reason = whyExcluded(EXCLUDED, key) ?? (ALLOWED.includes(key.split('.')[0] ?? '') ? undefined : UNUSED);
-    if (setting !== undefined) settings[setting] = goDurationMs(value);
+    if (key === 'leave_on_terminate' && typeof value === 'boolean') settings.leaveOnTerminate = value ? 'all' : 'none';
+    else if (setting !== undefined) settings[setting] = goDurationMs(value);
     else if (reason !== undefined) excluded[key] = reason;
     else lines.push(`${JSON.stringify(key)}: ${JSON.stringify(value)}`);
   }

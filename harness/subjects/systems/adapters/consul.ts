@@ -83,6 +83,9 @@ class ConsulClient implements MemberClient {
    * server.
    */
   serves: boolean | undefined;
+  /** Whether the member knows a leader, which the Helm chart's readiness probes ask of servers and clients. */
+  isReady = false;
+  #isAskingForLeader = false;
 
   constructor(member: Member<ConsulSettings>) {
     const { name, address, port = PORT, password, tls, settings } = member;
@@ -107,12 +110,21 @@ class ConsulClient implements MemberClient {
       const leader = await this.json('status/leader');
       this.roles = leader === `${this.#address}:${RAFT_PORT}` ? ['server', 'leader'] : ['server'];
       this.serves = leader !== '';
+      this.isReady = this.serves;
       if (leader === '') return { ...this.#view, [this.#name]: 'suspect' };
     } else {
       this.roles = ['client'];
       this.serves = undefined;
+      if (!this.isReady && !this.#isAskingForLeader) void this.#askForLeader();
     }
     return this.#view;
+  }
+
+  /** A client agent forwards this request, so its view must not wait for the response. */
+  async #askForLeader(): Promise<void> {
+    this.#isAskingForLeader = true;
+    this.isReady = Boolean(await this.json('status/leader').catch(() => ''));
+    this.#isAskingForLeader = false;
   }
 
   /** Learns the member's name and advertised address, which on a shared network differs from the address that hearsay connects to. */
@@ -284,9 +296,14 @@ export const consul: System<ConsulSettings> = {
   // Three servers and four clients.
   usualMembers: 7,
   leaveMs: LEAVE_MS,
+  // A client takes about 4 s to leave, and the loss of the leader costs an election of up to 15 s.
+  restartMs: 12_000,
   readConfig: readConsulConfig,
   configFile: 'a consul agent JSON file, or a directory of them',
-  command({ name, place: index, address, others, settings, config: imported = [] }) {
+  command({ name, place, replaces, address, others, settings, config: imported = [] }) {
+    const { leaveOnTerminate = 'clients' } = settings;
+    // Scaling adds clients. A member that replaces a server is one too.
+    const isServer = (replaces?.place ?? place) < settings.servers;
     const autopilot = {
       cleanup_dead_servers: settings.cleanupDeadServers,
       server_stabilization_time: `${settings.stabilizationMs}ms`,
@@ -306,7 +323,8 @@ export const consul: System<ConsulSettings> = {
         ...(settings.suspicionMult === undefined ? {} : { suspicion_mult: settings.suspicionMult }),
       },
       performance: { raft_multiplier: settings.raftMultiplier },
-      ...(index < settings.servers ? { server: true, bootstrap_expect: settings.servers, autopilot } : {}),
+      ...(leaveOnTerminate === 'clients' ? {} : { leave_on_terminate: leaveOnTerminate === 'all' }),
+      ...(isServer ? { server: true, bootstrap_expect: settings.servers, autopilot } : {}),
     };
     const files = { 'consul.json': JSON.stringify(mergeConfig(imported, config)) };
     return { args: ['agent', '-config-file=consul.json'], files };

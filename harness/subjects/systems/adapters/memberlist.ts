@@ -31,8 +31,8 @@ export function memberlistBounds(
   reconnectMs: (downCount: number) => number,
   { n, kinds, livesLost, stayDown = livesLost, schedulingMs }: Conditions,
 ): Bounds {
-  // Lifeguard: faults other than kill and leave can degrade a member's local health, which slows its probes.
-  const healthMultiplier = kinds.every((kind) => kind === 'kill' || kind === 'leave') ? 1 : memberlist.awarenessMax;
+  // Lifeguard: faults other than starts and stops can degrade a member's local health, which slows its probes.
+  const healthMultiplier = kinds.every((kind) => ['kill', 'leave', 'add'].includes(kind)) ? 1 : memberlist.awarenessMax;
   const probeMs = healthMultiplier * memberlist.probeIntervalMs + schedulingMs;
   // Worst case: each member detects the crash alone, by round-robin probing that is reshuffled each pass, with no confirmations.
   const detectionMs = (2 * (n - 1) + 1) * probeMs + longestSuspicionMs(memberlist, n) + schedulingMs;

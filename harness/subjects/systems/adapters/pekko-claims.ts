@@ -1,8 +1,16 @@
 /** Pekko Cluster's guarantees, their time bounds, and the settings that both depend on. */
 import { akkaSettings, longestSilenceMs } from '../../../../impl/akka/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
-import { type Bounds, type Claim, type Conditions, type SettingsSpec, settingsOf } from '../../../../impl/protocol.ts';
+import {
+  type Absence,
+  type Bounds,
+  type Claim,
+  type Conditions,
+  type SettingsSpec,
+  settingsOf,
+} from '../../../../impl/protocol.ts';
 import { concurrentAbsences, SEEDS } from '../../../model/conditions.ts';
+import { stopsCleanly } from './deployments.ts';
 import { maxUnavailable } from './max-unavailable.ts';
 
 export type PekkoSettings = {
@@ -86,8 +94,13 @@ const DOCUMENTATION = "Pekko's documentation";
 const DOWNING = `${DOCUMENTATION}: cluster membership service (unreachable members, downing)`;
 
 /** Returns why the cluster may be stuck until an operator intervenes, or undefined if it recovers by itself. */
-function whyOperatorNeeded({ downing }: PekkoSettings, { livesLost }: Conditions): string | undefined {
-  return downing === 'off' && livesLost.length > 0
+function whyOperatorNeeded({ downing }: PekkoSettings, conditions: Conditions): string | undefined {
+  const { absences = [] } = conditions;
+  // On SIGTERM a member leaves (coordinated shutdown), unless an unreachable member keeps the leader from acting.
+  const leaves = (absence: Absence): boolean => stopsCleanly(absence, LEADER_MS);
+  const areAllLeaves = absences.length > 0 && absences.every(leaves) && conditions.longestLinkFaultMs === 0;
+  const { livesLost } = conditions;
+  return downing === 'off' && livesLost.length > 0 && !areAllLeaves
     ? 'documented: without downing, a permanently failed member stays in the cluster and blocks joins until an operator removes it'
     : undefined;
 }

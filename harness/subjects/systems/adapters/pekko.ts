@@ -68,6 +68,8 @@ class PekkoClient implements MemberClient {
   readonly #member: Member<PekkoSettings>;
   readonly #names: ReadonlyMap<string, string>;
   roles: readonly string[] = [];
+  /** Whether the member has been admitted, as in pekko-management's readiness check. */
+  isReady = false;
   #abort = new AbortController();
 
   constructor(member: Member<PekkoSettings>) {
@@ -84,6 +86,8 @@ class PekkoClient implements MemberClient {
       throw new Error(`its actor system is called ${actorSystem}: add --set pekko.actorSystem=${actorSystem}`);
     }
     this.roles = ROLES.filter((role) => response[role] !== undefined && response[role] === response.selfNode);
+    const status = response.members?.find(({ node }) => node === response.selfNode)?.status;
+    this.isReady = status === 'Up' || status === 'WeaklyUp';
     return readPekkoMembers(response, this.#member.name, this.#names);
   }
 
@@ -181,6 +185,7 @@ export const pekko: System<PekkoSettings> = {
   usualTimeMs: 90_000,
   usualMembers: 5,
   startMs: 5000,
+  restartMs: 25_000,
   endsOnPurpose:
     /SBR detected instability.*|SBR took decision Down(All|Reachable|SelfQ|Ind).*|Node has been marked as DOWN.*|Other node \[.*quarantined this node/,
   leaveSignal: 'SIGTERM',

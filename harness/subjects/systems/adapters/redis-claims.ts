@@ -1,6 +1,7 @@
 /** Redis Cluster's guarantees, their time bounds, and the settings that both depend on. */
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, SettingsSpec } from '../../../../impl/protocol.ts';
+import { initialMembers, mayStopUncleanly, rolePlace, withoutRemovals } from './deployments.ts';
 
 export type RedisSettings = {
   readonly nodeTimeoutMs: number;
@@ -92,14 +93,14 @@ export function masterCount(n: number, { replicas, spareMasters }: Omit<RedisTop
 
 /** Returns the maximum number of masters that may be unavailable at the same time. */
 function maxMastersDown(settings: RedisTopology, conditions: Conditions): number {
-  const masters = masterCount(conditions.n, settings);
+  const masters = masterCount(initialMembers(conditions), settings);
   const { absences = [] } = conditions;
   const wasReplica = (member: number): boolean => {
     const memberAbsences = absences.filter(({ places: indexes }) => indexes.includes(member));
     return memberAbsences.length > 0 && memberAbsences.every(({ role }) => role === 'replica');
   };
   const isMaster = (member: number): boolean =>
-    !wasReplica(member) && (member < masters || !areMastersKnown(settings, conditions));
+    !wasReplica(member) && (rolePlace(conditions, member) < masters || !areMastersKnown(settings, conditions));
   // If any member may be a master, the count can exceed the number of masters, so cap it.
   return Math.max(0, ...(conditions.away ?? []).map((down) => Math.min(masters, down.filter(isMaster).length)));
 }
@@ -130,7 +131,7 @@ export function redisBounds(settings: RedisSettings, conditions: Conditions): Bo
 const SPECIFICATION = "Redis' documentation: cluster specification";
 
 /** Faults that never cause a failover, at any intensity. */
-const BENIGN_FAULTS = ['duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
+const BENIGN_FAULTS = ['add', 'duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
 
 /** Whether the faults may have caused a false positive, and with it a replica election. */
 const mayHaveElection = ({ kinds }: Conditions): boolean =>
@@ -142,9 +143,17 @@ function areMastersKnown({ mixedRoles }: RedisTopology, conditions: Conditions):
   return mixedRoles !== true && followsFaults !== true && downSets.length < 2 && !mayHaveElection(conditions);
 }
 
+/** Scaling adds replicas. Removing them again costs no shard anything, unless a failover may have promoted one. */
+function withoutAddedReplicas(conditions: Conditions): Conditions {
+  const isAdded = (place: number): boolean => rolePlace(conditions, place) >= initialMembers(conditions);
+  const rest = withoutRemovals(conditions, (_, place) => isAdded(place));
+  const mayBePromoted = rest.absences?.length !== 0 || conditions.isLater === true || mayHaveElection(conditions);
+  return mayBePromoted ? conditions : rest;
+}
+
 /** Returns why there may be no majority of masters to agree on a failure, or undefined if there always is one. */
 function whyNoMajority(settings: RedisSettings, conditions: Conditions): string | undefined {
-  const masters = masterCount(conditions.n, settings);
+  const masters = masterCount(initialMembers(conditions), settings);
   const maxDown = maxMastersDown(settings, conditions);
   const tolerated = Math.ceil(masters / 2) - 1;
   return maxDown > tolerated
@@ -154,7 +163,8 @@ function whyNoMajority(settings: RedisSettings, conditions: Conditions): string 
 
 /** Returns why a master may have no replica that can take over, or undefined if each has one. */
 function whyNoReplica(settings: RedisSettings, conditions: Conditions): string | undefined {
-  const { n, away: downSets = [] } = conditions;
+  const { away: downSets = [] } = conditions;
+  const n = initialMembers(conditions);
   const masters = masterCount(n, settings);
   const indexes = Array.from({ length: n - settings.spareMasters }, (_, index) => index);
   const areKnown = areMastersKnown(settings, conditions);
@@ -171,7 +181,8 @@ function whyNoReplica(settings: RedisSettings, conditions: Conditions): string |
 }
 
 /** Returns why slots may permanently have no master, or undefined if they always get one. */
-function whyNoMaster(settings: RedisSettings, conditions: Conditions): string | undefined {
+function whyNoMaster(settings: RedisSettings, planned: Conditions): string | undefined {
+  const conditions = withoutAddedReplicas(planned);
   const { stayDown = [], away: downSets = [] } = conditions;
   const reason = whyNoReplica(settings, conditions);
   return reason === undefined && stayDown.length > 0 && downSets.length > 1
@@ -184,11 +195,21 @@ const whyIdentityIsLost = ({ livesLost, stayDown = [] }: Conditions): string | u
     ? 'members restart without state, and Redis treats them as new members'
     : undefined;
 
+/** The default of `shutdown-timeout`: how long a master waits for lagging replicas. */
+const SHUTDOWN_TIMEOUT_MS = 10_000;
+
 /** Returns why acknowledged writes may be lost, or undefined if none may be lost. */
-function whyWritesMayBeLost(_: RedisSettings, { kinds, newRoles }: Conditions): string | undefined {
-  // Only a failover or a restart loses writes; a pause or partition without a failover does not.
-  if (newRoles?.includes('master') === false && !kinds.some((kind) => kind === 'kill' || kind === 'leave'))
-    return undefined;
+function whyWritesMayBeLost(_: RedisSettings, conditions: Conditions): string | undefined {
+  const { kinds, newRoles, away = [], isLater: followsFaults } = conditions;
+  // On SIGTERM Redis waits for its replicas to catch up, and then saves.
+  const mayLoseData =
+    mayStopUncleanly(conditions, SHUTDOWN_TIMEOUT_MS) ||
+    (kinds.includes('kill') && whyIdentityIsLost(conditions) !== undefined);
+  // Only a failover or such a restart loses writes; a pause or partition without a failover does not.
+  if (!mayLoseData && newRoles?.includes('master') === false) return undefined;
+  const isOnlyStop = away.flat().length === 1 && kinds.every((kind) => kind === 'kill' || BENIGN_FAULTS.includes(kind));
+  // The replica that takes over from a master that shut down has all its writes.
+  if (!mayLoseData && isOnlyStop && followsFaults !== true) return undefined;
   const disruptiveKinds = kinds.filter((kind) => !BENIGN_FAULTS.includes(kind));
   return disruptiveKinds.length === 0
     ? undefined
@@ -232,12 +253,12 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
     source: `hearsay; ${SPECIFICATION} gives no loss rate`,
   }),
   guaranteed('lost-writes', {
-    statement: 'Without a failover or restart, no acknowledged write is lost.',
+    statement: 'Without a failover or crash, no acknowledged write is lost.',
     source: `${SPECIFICATION} (write safety)`,
     beyond: whyWritesMayBeLost,
   }),
   guaranteed('stale-reads', {
-    statement: 'Without a failover or restart, reads return the last acknowledged value or a newer one.',
+    statement: 'Without a failover or crash, reads return the last acknowledged value or a newer one.',
     source: `${SPECIFICATION} (write safety)`,
     beyond: whyWritesMayBeLost,
   }),

@@ -113,6 +113,8 @@ export class RedisClient implements MemberClient {
   owners: { readonly [range: string]: string } = {};
   roles: readonly string[] = [];
   serves: boolean | undefined;
+  isReady = false;
+  #hasSynced = false;
 
   constructor(member: Member<RedisSettings>) {
     this.#member = member;
@@ -148,7 +150,19 @@ export class RedisClient implements MemberClient {
       nodes.flatMap(({ name, slots }) => (name === undefined ? [] : slots.map((range) => [`slots ${range}`, name]))),
     );
     this.roles = rolesOf(nodes.find(isSelf));
+    this.isReady = this.serves !== false && (!this.roles.includes('replica') || (await this.#isInSync()));
     return viewOf(nodes);
+  }
+
+  /** Whether a replica has caught up with its master since it started. It is not asked again once it has. */
+  async #isInSync(): Promise<boolean> {
+    if (this.#hasSynced) return true;
+    // The ACL user may not be allowed to run INFO.
+    const info = await this.send('INFO', 'replication').catch((error) =>
+      error instanceof RedisRejection ? '' : Promise.reject(error),
+    );
+    this.#hasSynced = !String(info).includes('master_link_status:down');
+    return this.#hasSynced;
   }
 
   async #fetchAvailability(): Promise<boolean | undefined> {

@@ -55,7 +55,10 @@ async function form(members: readonly Member<RedisSettings>[]): Promise<void> {
   }
 }
 
-/** Joins like `redis-cli --cluster add-node --cluster-slave`: the new member replicates the master with the fewest replicas. */
+/**
+ * Joins like `redis-cli --cluster add-node --cluster-slave`: the new member replicates the master with the fewest replicas, or
+ * that of the member that it replaces.
+ */
 async function join(client: RedisClient, member: Member<RedisSettings>): Promise<void> {
   if (member.settings.autoJoin === false) return;
   const attempt = (...command: readonly string[]): Promise<boolean> => succeeds(client.send(...command));
@@ -66,7 +69,9 @@ async function join(client: RedisClient, member: Member<RedisSettings>): Promise
       const nodes = (await client.nodes(other)).filter((node) => isLiveMember(node) && node.name !== member.name);
       const replicasOf = ({ id }: RedisNode): number => nodes.filter(({ master }) => master === id).length;
       const masters = nodes.filter(({ slots }) => slots.length > 0).sort((a, b) => replicasOf(a) - replicasOf(b));
-      return masters[0] ?? Promise.reject();
+      const replaced = nodes.find(({ name }) => name === member.replaces?.name);
+      const ofReplaced = masters.find(({ id }) => id === replaced?.id || id === replaced?.master);
+      return ofReplaced ?? masters[0] ?? Promise.reject();
     });
     const master = await Promise.any(views).catch(() => undefined);
     return master !== undefined && attempt('CLUSTER', 'REPLICATE', master.id);
@@ -130,6 +135,8 @@ export const redis: System<RedisSettings> = {
   hasClientTls: true,
   clientPort: PORT,
   usualTimeMs: 70_000,
+  // A replica's first full sync begins after 5 s (repl-diskless-sync-delay).
+  restartMs: 9000,
   readConfig: readRedisConfig,
   configFile: 'a redis.conf',
   command({ address, settings, config: imported = [] }) {

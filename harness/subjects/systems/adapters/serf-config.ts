@@ -30,6 +30,7 @@ const SETTINGS: Readonly<Record<string, (value: unknown) => readonly [name: stri
   retry_interval: (value) => ['retryIntervalMs', goDurationMs(value)],
   reconnect_interval: (value) => ['reconnectIntervalMs', goDurationMs(value)],
   reconnect_timeout: (value) => ['reconnectTimeoutMs', goDurationMs(value)],
+  leave_on_terminate: (value) => ['leaveOnTerminate', value as Data],
   snapshot_path: (value) => ['snapshot', value !== ''],
 };
 
@@ -54,7 +55,9 @@ export function readSerfConfig(text: string): Required<ConfigTaken> {
     const setting = SETTINGS[key]?.(value);
     if (reason !== undefined) excluded[key] = reason;
     else if (setting !== undefined) settings[setting[0]] = setting[1];
-    else lines.push(`${JSON.stringify(key)}: ${JSON.stringify(value)}`);
+    // Stored plans may have this key among their lines, which must stay allowed.
+    if (reason === undefined && (setting === undefined || key === 'leave_on_terminate'))
+      lines.push(`${JSON.stringify(key)}: ${JSON.stringify(value)}`);
   }
   return { settings, lines, left: excluded };
 }

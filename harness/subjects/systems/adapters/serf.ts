@@ -24,6 +24,7 @@ export type SerfSettings = {
   readonly snapshot: boolean;
   readonly seedsAtReturn: boolean;
   readonly newAddressAtReturn: boolean;
+  readonly leaveOnTerminate?: boolean;
 };
 
 const settings: SettingsSpec<SerfSettings> = {
@@ -66,6 +67,13 @@ const settings: SettingsSpec<SerfSettings> = {
     unit: 'flag',
     doc: 'Members persist their peer list, and rejoin those peers after a restart.',
     source: 'serf agent -snapshot',
+  },
+  leaveOnTerminate: {
+    default: false,
+    unit: 'flag',
+    doc: 'Members leave the cluster on SIGTERM. Otherwise they exit as if they had crashed.',
+    source: 'serf agent, leave_on_terminate',
+    isLater: true,
   },
   seedsAtReturn: {
     default: true,
@@ -186,6 +194,7 @@ export const serf: System<SerfSettings> = {
       retry_interval: `${chosen.retryIntervalMs}ms`,
       reconnect_interval: `${chosen.reconnectIntervalMs}ms`,
       reconnect_timeout: `${chosen.reconnectTimeoutMs}ms`,
+      ...(chosen.leaveOnTerminate === undefined ? {} : { leave_on_terminate: chosen.leaveOnTerminate }),
       ...(chosen.snapshot ? { snapshot_path: 'snapshot' } : {}),
     };
     return { args: ['agent', '-config-file=serf.json'], files: { 'serf.json': JSON.stringify(config) } };

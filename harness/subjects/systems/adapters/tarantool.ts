@@ -62,7 +62,7 @@ export function tarantoolBounds({ heartbeatMs, ackTimeoutMs }: TarantoolSettings
 /** Whether faults may last long enough for running members to be marked dead. No ping counts as lost within one ack timeout. */
 function mayEvictRunningMembers(ackTimeoutMs: number, conditions: Conditions): boolean {
   const { kinds, absences = [], longestLinkFaultMs = Number.POSITIVE_INFINITY, isLater: followsFaults } = conditions;
-  if (!kinds.some((kind) => kind !== 'kill' && kind !== 'leave')) return false;
+  if (kinds.every((kind) => ['kill', 'leave', 'add'].includes(kind))) return false;
   const longestMs = Math.max(longestLinkFaultMs, ...absences.map(({ atMs, untilMs }) => untilMs - atMs));
   // Earlier faults may already have caused lost pings.
   return followsFaults === true || longestMs >= ackTimeoutMs;

@@ -21,8 +21,8 @@ import { LineSplitter } from '../../../util/line-splitter.ts';
 import { sendConsoleToStderr } from '../../protocols/console-to-stderr.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { connectRemoteAdapter } from '../adapter-rpc-client.ts';
-import { updateAddress } from '../adapters/names-by-address.ts';
 import { loadSystem, systems } from '../registry.ts';
+import { MemberLists } from './member-lists.ts';
 import { keyPrefixOf, MemberProxy, nameProblem, type WrittenData } from './member-proxy.ts';
 import { createStepRunner } from './operators.ts';
 import { type PreloadCommand, type PreloadResponse, type PreloadResult, preloadKeys } from './preload.ts';
@@ -61,6 +61,8 @@ export interface SettingsResponse {
 export interface DriverCommand {
   readonly boot: string;
   readonly member?: Member | undefined;
+  /** With `member`: the members that were removed, or have not been added yet. */
+  readonly absent?: Member['others'] | undefined;
   readonly life?: number | undefined;
   readonly viewEveryMs?: number | undefined;
   readonly command?: ControllerCommand | undefined;
@@ -115,12 +117,12 @@ const probeKeys = new ProbeKeys(keyPrefix);
 const proxies = new Map<string, MemberProxy>();
 const written: WrittenData = { keys: new Set(), hasNumbers: false, firstNumber: isShared ? firstUnusedNumber() : 0 };
 const unready = new Set<string>();
-/** Members that restarted without their state and have not responded yet, by boot. */
-const pendingJoins = new Map<string, Member>();
+/** The names of members that were added, or restarted without their state, and that no `join` has completed. */
+const pendingJoins = new Set<string>();
 /** The initial members, in plan order. */
 const initialMembers: Member[] = [];
-/** The latest boot of each member, by name. */
-const members = new Map<string, Member>();
+const lists = new MemberLists();
+const { members } = lists;
 const operators = createStepRunner(
   system,
   {
@@ -293,10 +295,21 @@ function reportReady(): void {
     if (!(isRunning || isWaiting || mode === 'anyway' ? hasResponded : isFormed)) continue;
     unready.delete(boot);
     send({ boot, report: { type: 'ready', port: 0 } });
-    const joiner = pendingJoins.get(boot);
-    pendingJoins.delete(boot);
-    if (joiner !== undefined) system.join?.(joiner).catch((error) => proxies.get(boot)?.reportRefusal('join', error));
+    void joinIfNew(proxies.get(boot));
   }
+}
+
+async function joinIfNew(proxy: MemberProxy | undefined): Promise<void> {
+  const member = members.get(proxy?.member ?? '');
+  if (proxy === undefined || member === undefined || !pendingJoins.has(member.name)) return;
+  proxy.isJoining = system.join !== undefined;
+  try {
+    await system.join?.(member);
+    if ([...proxies.values()].includes(proxy)) pendingJoins.delete(member.name);
+  } catch (error) {
+    await proxy.reportRefusal('join', error);
+  }
+  proxy.isJoining = false;
 }
 
 /** Reports the traffic between members, from the start of the run (`originNs`) until the driver exits. */
@@ -320,16 +333,14 @@ async function countTraffic(originNs: bigint): Promise<void> {
   }
 }
 
-function handleCommand({ boot, member, life = 0, viewEveryMs, command, probe }: DriverCommand): void {
+function handleCommand({ boot, member, absent, life = 0, viewEveryMs, command, probe }: DriverCommand): void {
   if (probe === true) void reportSilence(boot);
   if (member !== undefined) {
     unready.add(boot);
     hasMoved ||= (members.get(member.name) ?? member).address !== member.address;
-    members.set(member.name, member);
-    updateAddress(member, members.values());
-    if (!isRunning) initialMembers.push(member);
-    else if (!member.isBack) pendingJoins.set(boot, member);
-    const client = tryConnect(boot, member);
+    if (!isRunning && member.isAdded !== true) initialMembers.push(member);
+    else if (!member.isBack) pendingJoins.add(member.name);
+    const client = tryConnect(boot, lists.launched(member, absent));
     if (client === undefined) return;
     const { name, address, ifRefused } = member;
     const options = {
@@ -361,7 +372,6 @@ function handleCommand({ boot, member, life = 0, viewEveryMs, command, probe }: 
   if (command.type === 'stop') {
     proxies.delete(boot);
     unready.delete(boot);
-    pendingJoins.delete(boot);
   }
 }
 

@@ -127,7 +127,9 @@ describe('MemberProxy', () => {
     const client = new FakeClient();
     const reports: MemberReport[] = [];
     const adapterProblems: string[] = [];
-    const report = (line: MemberReport) => void reports.push(line);
+    const readiness: boolean[] = [];
+    const report = (line: MemberReport) =>
+      void (line.type === 'readiness' ? readiness.push(line.isReady) : reports.push(line));
     const proxy = new MemberProxy({
       member: 'n1',
       address: '198.18.1.1',
@@ -142,13 +144,30 @@ describe('MemberProxy', () => {
       probeKeys: new ProbeKeys(''),
     });
     const start = () => proxy.handleCommand({ type: 'start', originNs: '0', originWallMs: 0, seeds: [] });
-    return { client, reports, adapterProblems, proxy, start };
+    return { client, reports, readiness, adapterProblems, proxy, start };
   };
   const reported = (reports: readonly MemberReport[]) =>
     reports.map((report) => {
       if (report.type !== 'observe' || report.observation.kind !== 'status') return report.type;
       return `${report.observation.subject} ${report.observation.status}`;
     });
+
+  it("is ready with a live peer, unless it is still joining or the adapter's probe fails", async () => {
+    const { client, readiness, proxy, start } = setUp();
+    client.current = { n1: 'alive' };
+    await until(() => proxy.view !== undefined, 'a view was read');
+    start();
+    client.current = { n1: 'alive', n2: 'alive' };
+    await until(() => readiness.length === 2, 'it is ready');
+    proxy.isJoining = true;
+    await until(() => readiness.length === 3, 'it is joining');
+    proxy.isJoining = false;
+    await until(() => readiness.length === 4, 'it has joined');
+    Object.assign(client, { isReady: false });
+    await until(() => readiness.length === 5, 'the probe fails');
+    proxy.handleCommand({ type: 'stop' });
+    expect(readiness).toEqual([false, true, false, true, false]);
+  });
 
   it('reports nothing before the start, then the full view, then changes, but never the member itself', async () => {
     const { client, reports, proxy, start } = setUp();

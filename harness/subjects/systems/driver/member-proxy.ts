@@ -114,6 +114,10 @@ export class MemberProxy {
   /** The last reported availability with its time, and the number of responses since. */
   #availability: { readonly serves: boolean; readonly time: number } | undefined;
   #responseCount = 0;
+  /** The last reported result of the readiness probe. */
+  #wasReady: boolean | undefined;
+  /** The adapter's `join` is not done with this member, which is therefore not ready. */
+  isJoining = false;
   #originNs = 0n;
   /** End of the last reported traffic interval, in ns. Undefined until this member has been started. */
   #countedUntil: number | undefined;
@@ -144,6 +148,7 @@ export class MemberProxy {
         this.#reportedView = {};
         this.#countedUntil = this.#now();
         this.#options.report({ type: 'up', time: this.#countedUntil });
+        this.#reportReadiness();
         this.#reportChanges();
         break;
       case 'operation':
@@ -239,6 +244,7 @@ export class MemberProxy {
         this.#lastSuccessfulRead = read;
         this.#reportChanges();
         this.#reportAvailability();
+        this.#reportReadiness();
         for (const request of requests) void this.#respond(request, comparableView(view));
         this.#options.onView();
       }
@@ -304,6 +310,17 @@ export class MemberProxy {
     if (roles.join() === this.#roles) return;
     this.#roles = roles.join();
     this.#observe(time, { kind: 'roles', roles });
+  }
+
+  #reportReadiness(): void {
+    if (this.#reportedView === undefined) return;
+    const { client, report } = this.#options;
+    const hasPeer = Object.entries(this.view ?? {}).some(
+      ([name, status]) => name !== this.member && status === 'alive',
+    );
+    const isReady = !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));
+    if (isReady !== this.#wasReady) report({ type: 'readiness', time: this.#now(), isReady });
+    this.#wasReady = isReady;
   }
 
   #reportAvailability(): void {

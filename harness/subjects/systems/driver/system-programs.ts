@@ -1,12 +1,14 @@
 /** The launcher for a real system: starts its processes, and routes commands and reports through the driver. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { AddedMember } from '../../../../impl/protocol.ts';
 import type { RunningProgram } from '../../../../nemesis/linux/shell.ts';
 import type { Backend, Launcher } from '../../../clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
 import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../clusters/common/deployment.ts';
 import { errorLineOfLog } from '../../../clusters/common/member-process.ts';
 import { RunQueueMonitor } from '../../../clusters/common/run-queue-monitor.ts';
+import { addedMembers } from '../../../model/added-members.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../model/errors.ts';
 import { formatExitReason } from '../../../model/exit-reason.ts';
 import type { Plan, PlannedChannel } from '../../../model/plan.ts';
@@ -48,11 +50,16 @@ export class SystemLauncher implements Launcher {
   readonly #listeners = new Map<string, BootListener>();
   readonly #startSteps: StartSteps;
   #onPreloaded: () => void = () => undefined;
+  readonly #added: readonly AddedMember[];
+  /** The members that did not exist at the latest launch. */
+  #absent: ReadonlySet<string>;
   #isClosing = false;
 
   constructor(context: SystemLauncherContext) {
     this.#context = context;
     this.#driver = context.driver;
+    this.#added = addedMembers(context.plan);
+    this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(context.system);
     onReport(this.#driver, (message: DriverReport | PreloadResponse) => {
       if ('isPreloaded' in message) return this.#onPreloaded();
@@ -74,6 +81,7 @@ export class SystemLauncher implements Launcher {
     const { plan, system, backend, directory } = this.#context;
     const { viewEveryMs } = plan;
     const { member: name, life, boot, restore } = launch;
+    this.#absent = new Set(launch.options?.absent ?? this.#absent);
     if (restore && this.#channel?.settings.newAddressAtReturn === true) backend.replace?.(name, undefined);
     const plain = this.#memberOf(name, restore);
     const step = this.#startSteps.of(plain, launch.activeFaults);
@@ -126,7 +134,12 @@ export class SystemLauncher implements Launcher {
     const register = (): void => {
       // The process may have exited before the backend located it.
       if (this.#listeners.has(id))
-        sendToDriver({ member: { ...this.#memberOf(name, restore), step }, life, viewEveryMs });
+        sendToDriver({
+          member: { ...this.#memberOf(name, restore), step },
+          absent: this.#absentMembers(),
+          life,
+          viewEveryMs,
+        });
     };
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
@@ -168,7 +181,11 @@ export class SystemLauncher implements Launcher {
     return plan.channels.find(({ protocol }) => protocol === system.name);
   }
 
-  /** Builds the adapter's `Member`, with the current addresses of all members. */
+  #absentMembers(): Member['others'] {
+    return [...this.#absent].map((name) => ({ name, address: this.#context.backend.addressOf(name).host }));
+  }
+
+  /** Builds the adapter's `Member`, with the current addresses of the members that exist. */
   #memberOf(name: string, isRestart: boolean): Member {
     const { plan, backend, access } = this.#context;
     const members = plan.members.map((member) => {
@@ -176,7 +193,15 @@ export class SystemLauncher implements Launcher {
       return { name: member.name, address, ...remote };
     });
     const { settings, config } = this.#channel ?? {};
-    return { ...toAdapterMember({ members }, name, settings, access), config: config?.lines, isBack: isRestart };
+    const member = toAdapterMember({ members }, name, settings, access);
+    const added = this.#added.find((candidate) => candidate.name === name);
+    return {
+      ...member,
+      others: member.others.filter((other) => !this.#absent.has(other.name)),
+      config: config?.lines,
+      isBack: isRestart,
+      ...(added && { isAdded: true, replaces: added.replaces }),
+    };
   }
 }
 
@@ -211,13 +236,13 @@ class SystemMember implements MemberHandle {
   readonly #sendToDriver: (command: ControllerCommand) => void;
   readonly ended: Promise<void>;
   readonly isSilent: MemberHandle['isSilent'];
-  readonly #leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs'>;
+  readonly #leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs' | 'stopSignal'>;
   #isLeaving = false;
 
   constructor(
     started: MemberHandle,
     sendToDriver: (command: ControllerCommand) => void,
-    leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs'>,
+    leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs' | 'stopSignal'>,
     isSilent: MemberHandle['isSilent'],
   ) {
     this.isSilent = isSilent;
@@ -253,7 +278,7 @@ class SystemMember implements MemberHandle {
   }
 
   terminate(): void {
-    this.#process.signal('SIGTERM');
+    this.#process.signal(this.#leaveOptions.stopSignal ?? 'SIGTERM');
   }
 
   signal(signal: Signal): void {
