@@ -23,6 +23,7 @@ export const restart: FaultKind<RestartFault> = {
   type: 'restart',
   colour: '#00838f',
   counts: 'members',
+  isMaintenance: true,
   fields: (schemas) => ({
     targets: schemas.targets,
     restart: schemas.z.enum(['with-state', 'without-state']),

@@ -23,22 +23,28 @@ export function arrivals(context: WorkloadContext, options: ArrivalOptions = {})
 }
 
 /** Cached per member list, because a plan may sample millions of times from thousands of members. */
-const rosters = new WeakMap<WorkloadContext['members'], { names: readonly string[]; lastStartMs: number }>();
+const rosters = new WeakMap<
+  WorkloadContext['members'],
+  { names: readonly string[]; lastStartMs: number; hasRemovals: boolean }
+>();
 
 function rosterOf(members: WorkloadContext['members']) {
   const roster = rosters.get(members) ?? {
     names: members.map(({ name }) => name),
     lastStartMs: Math.max(...members.map(({ startAtMs }) => startAtMs)),
+    hasRemovals: members.some(({ removedAtMs }) => removedAtMs !== undefined),
   };
   rosters.set(members, roster);
   return roster;
 }
 
-/** Returns the members that have started by `atMs`, or all members if none has. */
+/** Returns the members that have started by `atMs` and not been removed, or all members if there are none. */
 export function startedBy(context: WorkloadContext, atMs: number): readonly string[] {
-  const { names, lastStartMs } = rosterOf(context.members);
-  if (atMs >= lastStartMs) return names;
-  const started = context.members.filter((member) => member.startAtMs <= atMs);
+  const { names, lastStartMs, hasRemovals } = rosterOf(context.members);
+  if (atMs >= lastStartMs && !hasRemovals) return names;
+  const started = context.members.filter(
+    ({ startAtMs, removedAtMs = Infinity }) => startAtMs <= atMs && atMs < removedAtMs,
+  );
   return started.length > 0 ? started.map((member) => member.name) : names;
 }
 

@@ -21,6 +21,7 @@ import { createNoCrashChecker } from './checkers/no-crash.ts';
 import { createNoResponseChecker } from './checkers/no-response.ts';
 import { createNodesChecker } from './checkers/nodes.ts';
 import { createPreloadChecker } from './checkers/preload.ts';
+import { createReadinessChecker } from './checkers/readiness.ts';
 import { createRefutationChecker } from './checkers/refutation.ts';
 import { createRegisterChecker } from './checkers/register.ts';
 import { createReinstatementChecker } from './checkers/reinstatement.ts';
@@ -67,6 +68,9 @@ export const checkers: readonly RegisteredChecker[] = [
   checker('convergence', createConvergenceChecker, {
     convergence:
       'after the heal, the views of all correct members converge within a bound; membership views must also be accurate',
+  }),
+  checker('readiness', createReadinessChecker, {
+    readiness: 'every member that a deployment starts becomes ready within the convergence bound',
   }),
   checker('register', createRegisterChecker, {
     'lost-writes': 'at the end, every correct member has every acknowledged write, or a newer version of its key',

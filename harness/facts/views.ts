@@ -184,7 +184,7 @@ export class ViewHistory {
    * see just before the member counts as up.
    */
   crashes(): Crash[] {
-    const all = crashesOf(this.#timeline);
+    const all = crashesOf(this.#timeline).filter(({ isMaintenance }) => isMaintenance !== true);
     if (this.#reportsLives) return all;
     return all.map((crash) => {
       const next = this.#timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at);

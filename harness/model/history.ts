@@ -89,6 +89,8 @@ export interface MemberLine {
   readonly boot?: number | undefined;
   /** On `up` after a fault that moves the member: its new address. */
   readonly address?: string | undefined;
+  /** On `up`: a deployment started the process, so `ready` should follow. */
+  readonly isDeployed?: true | undefined;
   /** On `up`: set if the process runs the version of an upgrade. */
   readonly version?: 'new' | undefined;
   readonly reason?: string | undefined;

@@ -129,6 +129,8 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
   operatorStep?(fault: Fault): string;
   /** Returns the fault's group, if it has one. In faults of one group, a role stands for the same members. */
   group?(fault: Fault): string | undefined;
+  /** The fault is a planned restart, which no member has to detect. */
+  readonly isMaintenance?: true;
   /** The targets have no disk space left for their state. */
   readonly isDiskFull?: true;
   /** Returns the targets' Byzantine behaviour and the protocol that it applies to. */

@@ -3,7 +3,8 @@ import type { Random } from '../../impl/protocol.ts';
 import type { PlannedMember, PlannedOperation } from './plan.ts';
 
 export interface WorkloadContext {
-  readonly members: readonly PlannedMember[];
+  /** `removedAtMs`: when a deployment removes the member at the earliest. Clients avoid it from then on. */
+  readonly members: readonly (PlannedMember & { readonly removedAtMs?: number | undefined })[];
   readonly channel: string;
   readonly ratePerSecond: number;
   /** The load lasts from 0 to this time. */

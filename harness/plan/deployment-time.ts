@@ -1,6 +1,5 @@
 /** The length of a run that leaves a rollout or scaling enough time to finish. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { hasAddresses } from '../model/declarations.ts';
 import { defaultWindowOf } from './fault-windows.ts';
 import type { RequestedFault } from './make-plan.ts';
 
@@ -11,10 +10,10 @@ const STEP_MS = { protocol: 3000, system: 8000 } as const;
 export function deploymentTimeMs(
   faults: readonly RequestedFault[],
   members: number,
-  only: AnyDeclaration | undefined,
+  only: Pick<AnyDeclaration, 'restartMs'> | undefined,
   startMs = 0,
 ): number {
-  const stepMs = only?.restartMs ?? STEP_MS[only !== undefined && hasAddresses(only) ? 'system' : 'protocol'] + startMs;
+  const stepMs = only?.restartMs ?? STEP_MS[only !== undefined && 'connect' in only ? 'system' : 'protocol'] + startMs;
   const times = faults.map(({ nemesis, argument }) => {
     const [from, until] = defaultWindowOf(nemesis);
     const steps = nemesis.steps?.(argument, members) ?? 0;

@@ -3,7 +3,12 @@
  * should reach).
  */
 import type { AnyProtocol } from '../../impl/protocol.ts';
-import { isByzantineBehaviour, type PlannedFault, PROTOCOL_FAULT_KINDS } from '../../nemesis/registry.ts';
+import {
+  DEPLOYMENT_KINDS,
+  isByzantineBehaviour,
+  type PlannedFault,
+  PROTOCOL_FAULT_KINDS,
+} from '../../nemesis/registry.ts';
 import type { Plan } from '../model/plan.ts';
 
 /** The number of trials that covered each key. Keys are in order of first occurrence. */
@@ -75,11 +80,14 @@ export class SometimesTracker {
 }
 
 /** Returns everything that a search over these protocols could cover. */
-export function coverable(protocols: readonly AnyProtocol[]): Readonly<Record<keyof Coverage, readonly string[]>> {
+export function coverable(
+  protocols: readonly AnyProtocol[],
+  deploys = false,
+): Readonly<Record<keyof Coverage, readonly string[]>> {
   const canBeByzantine = protocols.some((protocol) => protocol.byzantineBehaviours !== undefined);
-  const kinds = PROTOCOL_FAULT_KINDS.map(({ type }) => type).filter(
-    (kind) => canBeByzantine || !isByzantineBehaviour(kind),
-  );
+  const kinds = [...PROTOCOL_FAULT_KINDS, ...(deploys ? DEPLOYMENT_KINDS : [])]
+    .map(({ type }) => type)
+    .filter((kind) => canBeByzantine || !isByzantineBehaviour(kind));
   return {
     kinds,
     overlaps: kinds.flatMap((kind, index) => kinds.slice(index + 1).map((other) => pairOf(kind, other))),

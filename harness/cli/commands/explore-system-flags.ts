@@ -7,6 +7,7 @@ import { parseList } from '../../app/options/parse-options.ts';
 import type { PlanOptions } from '../../app/options/plan-from-options.ts';
 import { SYSTEMS_CLUSTER, type SystemFlags } from '../../app/subjects/real-system.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
+import { DEPLOYMENT_FLAGS } from '../../search/generate/deployment.ts';
 import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
 import { choiceFlag, durationFlag, once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
@@ -28,6 +29,7 @@ export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
 }
 
 const MAX_CLUSTERS = 32;
+const SIMULATED_KINDS = [...NEMESES.map(({ type }) => type), ...DEPLOYMENT_FLAGS];
 
 export function addSystemSearchFlags(command: Command): void {
   command
@@ -41,19 +43,20 @@ export function addSystemSearchFlags(command: Command): void {
       choiceFlag('--cluster', [...clustersFor('system', SYSTEMS_CLUSTER), 'kubernetes']),
     )
     .option('--for <duration>', 'how long to search (default: 30m)', durationFlag('--for'))
-    .optionsGroup('With --system or --program:')
+    .optionsGroup('Plans:')
     .option(
       '--faults <kinds>',
       `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all)`,
       once('--faults', parseKinds),
     )
+    .optionsGroup('With --system or --program:')
     .option(...setOption('override a setting; repeatable'));
 }
 
 function parseKinds(text: string): readonly string[] {
   if (text.trim() === 'none') return [];
   const kinds = parseList(text, '--faults');
-  return checkKinds(kinds, [...new Set([...SAMPLED_KINDS, ...NEMESES.map(({ type }) => type)])]);
+  return checkKinds(kinds, [...new Set([...SAMPLED_KINDS, ...SIMULATED_KINDS])]);
 }
 
 function checkKinds(kinds: readonly string[], known: readonly string[]): readonly string[] {
@@ -62,8 +65,8 @@ function checkKinds(kinds: readonly string[], known: readonly string[]): readonl
   throw unknownName('unknown fault in --faults', unknown, known, `use none, or any of ${known.join(', ')}`);
 }
 
-const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster', 'for', 'faults', 'set'];
-const PROGRAM_FLAGS = ['faults', 'set'];
+const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster', 'for', 'set'];
+const PROGRAM_FLAGS = ['set'];
 const PROTOCOL_ONLY_FLAGS = ['runs', 'protocol', 'program', 'workload', 'shard', 'job'];
 /** Flags that a Kubernetes Job determines itself. */
 const NON_JOB_FLAGS = ['program', 'parallel', 'shard', 'out', 'json'];
@@ -86,7 +89,8 @@ export function rejectIncompatibleFlags(options: object): void {
   const jobConflict = isJob ? NON_JOB_FLAGS.find((flag) => given[flag] !== undefined) : undefined;
   if (jobConflict !== undefined)
     throw new UserError('--job cannot be combined with this flag', `--${jobConflict}`, 'leave it out');
-  if (isSystem && given.faults !== undefined) checkKinds(given.faults as readonly string[], SAMPLED_KINDS);
+  const kinds = given.faults as readonly string[] | undefined;
+  if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? SAMPLED_KINDS : SIMULATED_KINDS);
   if (isSystem && Number(given.parallel) > MAX_CLUSTERS) {
     throw new UserError('--parallel is too high for --system', String(given.parallel), `use at most ${MAX_CLUSTERS}`);
   }

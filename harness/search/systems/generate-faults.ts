@@ -14,6 +14,7 @@ import { resolveTargets } from '../../../nemesis/targets.ts';
 import type { FaultBase } from '../../model/fault.ts';
 import type { FaultKind, FaultWithoutId, Nemesis, RequestedNemesis } from '../../model/nemesis.ts';
 import type { PlannedWindow } from '../../plan/fault-windows.ts';
+import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 
 export interface FaultSamplingContext {
   readonly members: readonly string[];
@@ -267,4 +268,8 @@ export function sampleReplacement(
 }
 
 /** All fault kinds that a search can generate. */
-export const SAMPLED_KINDS: readonly string[] = [...new Set(GENERATORS.map(({ type }) => type)), replace.type];
+export const SAMPLED_KINDS: readonly string[] = [
+  ...new Set(GENERATORS.map(({ type }) => type)),
+  replace.type,
+  ...DEPLOYMENT_FLAGS,
+];

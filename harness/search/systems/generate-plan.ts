@@ -4,16 +4,19 @@
  */
 import type { AnyDeclaration, Bounds, Random } from '../../../impl/protocol.ts';
 import { kill } from '../../../nemesis/kill.ts';
-import { endsProcesses, type PlannedFault } from '../../../nemesis/registry.ts';
+import { addedBy, endsProcesses, type PlannedFault } from '../../../nemesis/registry.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import { conditionsOf } from '../../model/conditions.ts';
 import { rolesOf } from '../../model/declarations.ts';
+import { UserError } from '../../model/errors.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
-import { deadlineOf, makePlan, type Profile, type SettingOverride } from '../../plan/make-plan.ts';
+import { deploymentTimeMs } from '../../plan/deployment-time.ts';
+import { deadlineOf, makePlan, type PlanRequest, type Profile, type SettingOverride } from '../../plan/make-plan.ts';
 import { split } from '../../util/rng.ts';
+import { sampleDeployments } from '../generate/deployment.ts';
 import { type FaultChoice, type SampledFault, sampleFaults, sampleReplacement } from './generate-faults.ts';
 
 export interface SystemSpace extends FaultChoice {
@@ -63,8 +66,8 @@ const withSingleKills = (plan: Plan): Plan => ({
 /** Returns helpers that build everything in a plan except its faults. */
 function planner({ system, profile, overrides, ratePerSecond }: SystemSpace, catalog: PlanCatalog) {
   const request = { profile, overrides, ratePerSecond, protocols: [system.name], faults: [] };
-  const planOf = (seed: string, nodes: number, timeMs: number): Plan =>
-    makePlan({ ...request, seed, nodes, timeMs }, catalog);
+  const planOf = (seed: string, nodes: number, timeMs: number, more?: Partial<PlanRequest>): Plan =>
+    makePlan({ ...request, seed, nodes, timeMs, ...more }, catalog);
   const boundsOf = (plan: Plan): Bounds =>
     system.bounds(plan.channels[0]?.settings, conditionsOf(withSingleKills(plan), 'local'));
   return {
@@ -78,8 +81,8 @@ function planner({ system, profile, overrides, ratePerSecond }: SystemSpace, cat
       const boundsMs = [detectionMs, failoverMs, serviceMs <= MAX_PHASE_MS ? serviceMs : 0];
       const tailMs = hasFinalCrash ? Math.max(...boundsMs) + MARGIN_MS : 0;
       const endMs = Math.ceil(crashMs + tailMs);
-      const plan = planOf(faultFree.seed, faultFree.members.length, endMs);
       const extended = faults.map((fault) => (fault.untilMs >= crashMs ? { ...fault, untilMs: endMs } : fault));
+      const plan = planOf(faultFree.seed, faultFree.members.length, endMs, { plannedFaults: extended });
       const deadlineMs = deadlineOf(withSingleKills({ ...plan, faults: extended }), catalog.protocols);
       return { ...plan, faults: extended, closing: { ...plan.closing, deadlineMs } };
     },
@@ -95,9 +98,11 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
   const faultFree = planOf(seed, nodes, MIN_PHASE_MS);
   const { detectionMs = 0 } = boundsOf(faultFree);
   const defaultMs = Math.round(Math.min(MAX_PHASE_MS, Math.max(MIN_PHASE_MS, detectionMs)));
-  const faultPhaseMs = sampleRange(space.timeMs ?? [defaultMs, defaultMs], random);
-  const crashMs = faultPhaseMs + GAP_MS;
   const members = faultFree.members.map(({ name }) => name);
+  const deployments = sampleDeployments(seed, { members, haveAddresses: true }, space.kinds);
+  const sampledMs = sampleRange(space.timeMs ?? [defaultMs, defaultMs], random);
+  const faultPhaseMs = Math.max(sampledMs, deploymentTimeMs(deployments, nodes, system));
+  const crashMs = faultPhaseMs + GAP_MS;
   const roles = rolesOf([system]);
   const { operatorSteps: steps = {} } = system;
   const context = { members, roles, steps, fromMs: BEGIN_MS, untilMs: faultPhaseMs, endMs: crashMs, detectionMs };
@@ -116,7 +121,19 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
     const before = sampled.slice(0, index).filter((other) => labelOf(other) === labelOf(fault)).length;
     return { id: `${labelOf(fault)}-${before + 1}`, ...fault } as PlannedFault;
   });
-  return planWith(faultFree, faults, crashMs);
+  const deployed = plannedDeployments(() => planOf(seed, nodes, faultPhaseMs, { faults: deployments }), space);
+  return planWith(faultFree, [...deployed, ...faults], crashMs);
+}
+
+/** Returns the faults of a plan with only deployments, or none if the cluster is too small for them or does not support them. */
+function plannedDeployments(plan: () => Plan, { supports }: SystemSpace): readonly PlannedFault[] {
+  try {
+    const { faults } = plan();
+    return faults.every(supports) ? faults : [];
+  } catch (error) {
+    if (error instanceof UserError) return [];
+    throw error;
+  }
 }
 
 /** Faults up to this long, such as quick restarts, do not depend on the system's timeouts and are not stretched. */
@@ -129,7 +146,7 @@ const MAX_UNSCALED_MS = 1000;
 export function rescalePlan(space: SystemSpace, plan: Plan, catalog: PlanCatalog): Plan | undefined {
   const { planOf, boundsOf, planWith } = planner(space, catalog);
   const { healAtMs } = plan.closing;
-  const faultFree = planOf(plan.seed, plan.members.length, MIN_PHASE_MS);
+  const faultFree = planOf(plan.seed, plan.members.length - addedBy(plan.faults).size, MIN_PHASE_MS);
   if (canonicalJson(faultFree.channels[0]?.settings ?? null) === canonicalJson(plan.channels[0]?.settings ?? null))
     return undefined;
   const { detectionMs: targetBoundMs = 1 } = boundsOf(faultFree);

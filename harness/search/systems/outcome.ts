@@ -1,6 +1,8 @@
 /** The part of a real system's run result that a search uses. */
+
 import type { Plan } from '../../model/plan.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../model/verdict.ts';
+import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 
 export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {
   /** The run's directory; null if it was not kept. */
@@ -67,4 +69,4 @@ export const isOverload = (run: SystemRun | 'not started' | undefined): boolean 
   run === 'not started' || run?.isOverloaded === true;
 
 export const kindsOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] =>
-  [...new Set(faults.map(({ type }) => type))].sort();
+  [...new Set(faults.map(({ id, type }) => DEPLOYMENT_FLAGS.find((flag) => id.startsWith(`${flag}-`)) ?? type))].sort();

@@ -2,6 +2,7 @@
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AdaptiveLimiter } from '../../run/adaptive-limiter.ts';
+import { withFaults } from '../shrink/smaller-plan.ts';
 import { isOverload, occurrenceIn, outcomeOf, type SystemRun } from './outcome.ts';
 import { addRates, binomialTestFor, failureRateOf, type Rate, runsToExclude } from './rates.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
@@ -99,7 +100,10 @@ export async function retryAtDefaults(finding: SearchFinding, context: TriageCon
 const idsOf = ({ faults }: Plan): string => faults.map(({ id }) => id).join();
 
 function withoutFault(plan: Plan, id: string | undefined): Plan {
-  return { ...plan, faults: plan.faults.filter((fault) => fault.id !== id) };
+  return withFaults(
+    plan,
+    plan.faults.filter((fault) => fault.id !== id),
+  );
 }
 
 /** Picks the fault that the control omits. All are needed, so it avoids the last: the ordinary crash that a healthy cluster survives. */

@@ -31,7 +31,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     title: 'failure detection',
     doc: 'Time from a crash until an observer marks the member dead.',
     sample:
-      'one crash (or stop after a leave) and one observer that was up and listed the member as alive or suspect. Left out are Byzantine ' +
+      'one crash (or stop, except for a restart in a rollout) and one observer that was up and listed the member as alive or suspect. Left out are Byzantine ' +
       'observers, and those that before the clock stopped were paused, went down, or had their link to the member affected in either ' +
       'direction by a partition or by packet loss above 50%',
     clock: {
