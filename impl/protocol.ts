@@ -192,6 +192,9 @@ export interface Peers {
   has(name: string): boolean;
 }
 
+/** The result of a lookup of seeds, which may be empty or outdated. `pending`: there is no response yet, so ask again later. */
+export type SeedAnswer = readonly string[] | 'failed' | 'pending';
+
 /** A protocol's interface to its host. All effects of one event are applied together, in call order. */
 export interface Context<Message, Settings = unknown> {
   readonly self: string;
@@ -224,6 +227,8 @@ export interface Context<Message, Settings = unknown> {
   emit(observation: Observation): void;
   /** Membership protocols only: notifies this member's other protocols whether `member` may be contacted. */
   announce(member: string, life: number, up: boolean): void;
+  /** Looks up the seeds again, without blocking. The answer can differ from the start event's. Every cluster provides this. */
+  lookUpSeeds?(): SeedAnswer;
   /** Reports that one of the protocol's `sometimes` conditions was reached. Only searches count this; it is not in the history. */
   reach(condition: string): void;
 }
@@ -310,6 +315,8 @@ export interface Conditions {
   readonly away?: readonly (readonly number[])[] | undefined;
   /** The intervals in which members are down or paused. */
   readonly absences?: readonly Absence[] | undefined;
+  /** Members that never have seeds (`--discovery founder`), so that only others can find them. */
+  readonly seedless?: readonly string[] | undefined;
   /** Kinds of faults in the plan, sorted. */
   readonly kinds: readonly string[];
   /** These conditions describe an interval that follows other faults, whose effects may persist, such as which member has which role. */

@@ -10,6 +10,7 @@ import { clockStrobe } from './clock-strobe.ts';
 import { corrupt } from './corrupt.ts';
 import { cpu } from './cpu.ts';
 import { delay } from './delay.ts';
+import { discovery, isDiscovery } from './discovery.ts';
 import { diskFull } from './disk-full.ts';
 import { duplicate } from './duplicate.ts';
 import { kill } from './kill.ts';
@@ -34,13 +35,13 @@ export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byza
 export const DEPLOYMENT_KINDS = [restart, add, remove] as const;
 
 /** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
-export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, replace, operator] as const;
+export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, discovery, replace, operator] as const;
 
 /** The nemeses from which simulator searches generate plans. */
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];
 
 /** All nemeses that have a flag, in the order of `--help` and of the plan. */
-export const CLI_NEMESES: readonly RequestedNemesis[] = [...NEMESES, replace, operator, rollout, scale];
+export const CLI_NEMESES: readonly RequestedNemesis[] = [...NEMESES, replace, operator, rollout, scale, discovery];
 
 type FaultOf<Kind> = Kind extends FaultKind<infer Fault> ? Fault : never;
 export type PlannedFault = FaultOf<(typeof FAULT_KINDS)[number]>;
@@ -94,6 +95,11 @@ export function isGraceful(fault: FaultBase): boolean {
 export function addedBy(faults: readonly FaultBase[]): Map<string, number> {
   const additions = faults.filter((fault) => processOf(fault)?.action === 'add');
   return new Map(additions.flatMap((fault) => targetsOf(fault).map((name) => [name, fault.atMs] as const)));
+}
+
+/** Returns whether the fault can change what a lookup of seeds returns. */
+export function changesSeeds(fault: FaultBase): boolean {
+  return isDiscovery(fault) || processOf(fault)?.action === 'add' || (isPermanent(fault) && isGraceful(fault));
 }
 
 /** Returns how long after the fault ends the messages that it delayed may still arrive. */

@@ -168,6 +168,10 @@ export interface NemesisContext {
   readonly graceMs?: number | undefined;
   /** A rollout changes the members' version. */
   readonly isUpgrade?: boolean | undefined;
+  /** No protocol of the run joins through seeds. */
+  readonly ignoreSeeds?: boolean | undefined;
+  /** For a nemesis with `followsStarts`: the windows of the other faults that start members. */
+  readonly starts?: readonly TimeWindow[] | undefined;
   /** `members`, and those that other nemeses add. */
   readonly takenNames?: readonly string[] | undefined;
 }
@@ -194,6 +198,8 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly hasOwnTargets?: true;
   /** It may add members, so it is planned before the others. */
   readonly addsMembers?: true;
+  /** It acts on members as they start, so it is planned after the others. */
+  readonly followsStarts?: true;
   /** For a deployment: how many steps follow one another. The default length of the run leaves time for them. */
   steps?(argument: Argument, members: number): number;
   /** Returns how long each step waits on purpose. */

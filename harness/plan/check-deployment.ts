@@ -1,4 +1,5 @@
 /** Validates how the faults of a plan depend on each other: gates, and members that are added. */
+import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { processOf } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { FaultProblem } from '../model/nemesis.ts';
@@ -28,6 +29,23 @@ export function deploymentProblem({ faults, members, hasFormed }: Plan): FaultPr
       };
     }
     earlier.add(id);
+    if (hasFormed === true && hitsColdStart(fault)) {
+      return {
+        at,
+        what: 'hits the cold start of a cluster that starts formed',
+        given: undefined,
+        hint: 'remove hasFormed',
+      };
+    }
+    if (isFounding(fault) && targetsOf(fault).some((name) => name !== members[0]?.name)) {
+      const hint = `use only ${members[0]?.name}, which is a seed of all others`;
+      return {
+        at: `${at}.targets`,
+        what: 'has a founder that is not the first member',
+        given: targetsOf(fault).join(),
+        hint,
+      };
+    }
     if (processOf(fault)?.action !== 'add') continue;
     if (hasFormed === true || fault.role !== undefined) {
       const [what, field] = hasFormed === true ? ['to a cluster that starts formed', 'hasFormed'] : ['by role', 'role'];

@@ -4,6 +4,7 @@
  * equal parts of a window that covers the subject's longest timer.
  */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { hitsColdStart } from '../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import type { FaultShift, PlannedChannel } from '../model/plan.ts';
@@ -61,7 +62,7 @@ export const lastsWholeLoad = ({ atMs, untilMs }: PlannedFault, healAtMs: number
 export function shiftFaults(faults: readonly PlannedFault[], healAtMs: number, byMs: number): PlannedFault[] {
   return faults.map((fault) => ({
     ...fault,
-    atMs: lastsWholeLoad(fault, healAtMs) ? 0 : fault.atMs + byMs,
+    atMs: lastsWholeLoad(fault, healAtMs) || hitsColdStart(fault) ? 0 : fault.atMs + byMs,
     untilMs: fault.untilMs + byMs,
   }));
 }

@@ -19,6 +19,7 @@ const SEPARATING_FAULTS = [
   'cpu',
   'disk-full',
   'timer-drift',
+  'discovery',
 ];
 
 function timingOutOfModelReason(settings: AkkaSettings, conditions: Conditions): string | undefined {

@@ -3,6 +3,7 @@
  * admits another and crashes before gossiping that, the cluster stays split permanently. Here the parts merge by the normal rules for two
  * states, and every member keeps its incarnation.
  */
+import { refreshSeeds } from '../primitives/membership-protocol.ts';
 import { admit, receiveGossip, sendGossip } from './cluster.ts';
 import { DOWN, type Gossip, hasLaterIncarnation, idsOf, leaderOf, parseId, statusOf, unreachableIn } from './gossip.ts';
 import type { AkkaContext, AkkaState } from './state.ts';
@@ -46,6 +47,11 @@ export function searchForMembers(state: AkkaState, ctx: AkkaContext): void {
   state.searchedAt = now;
   const unreachable = unreachableIn(gossip);
   if (leaderOf(gossip, state.id, unreachable) !== state.id) return;
+  // A member that has never found another learns of the rest through discovery.
+  if (gossip.m.length === 1 && gossip.t.length === 0) {
+    refreshSeeds(state, ctx);
+    if (state.seeds.length === 0) return;
+  }
   const reachableNames = new Set([state.self]);
   for (const [id, status] of gossip.m)
     if (status !== DOWN && !unreachable.has(id)) reachableNames.add(parseId(id).name);

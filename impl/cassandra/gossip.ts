@@ -1,5 +1,6 @@
 /** Gossip rounds and their three messages: SYN, ACK, ACK2 (Gossiper.GossipTask, GossipDigest*VerbHandler). */
 
+import { refreshSeeds } from '../primitives/membership-protocol.ts';
 import { compareGenerations, deltaAbove, digestOf, isPlaceholder, LOAD } from './endpoint.ts';
 import { applyDelta, checkStatus, onEchoReply } from './liveness.ts';
 import {
@@ -47,6 +48,7 @@ export function gossipRound(state: CassandraState, ctx: CassandraContext): void 
     state.loadDue = now + loadIntervalMs;
     setLocalState(state, LOAD, String(state.handled));
   }
+  refreshSeeds(state, ctx);
   const targets = chooseTargets(state, ctx);
   if (targets.length > 0) transmit(targets, { k: 'syn', d: allDigests(state) }, ctx);
   checkStatus(state, ctx);

@@ -15,7 +15,12 @@
  */
 
 import { byKey } from '../primitives/entries.ts';
-import { handleMembersOperation, knownSeeds, type MembershipView } from '../primitives/membership-protocol.ts';
+import {
+  handleMembersOperation,
+  knownSeeds,
+  type MembershipView,
+  refreshSeeds,
+} from '../primitives/membership-protocol.ts';
 import {
   acceptsSender,
   contactSeeds,
@@ -65,7 +70,7 @@ function start(state: ConsulState, restored: Restored, seeds: readonly string[],
 }
 
 function join(state: ConsulState, ctx: ConsulContext): void {
-  if (!contactSeeds(state, (peer) => sendSync(state, peer, true, ctx))) return;
+  if (!contactSeeds(state, ctx, (peer) => sendSync(state, peer, true, ctx))) return;
   ctx.setTimer(ctx.settings.joinRetryMs, { t: 'join' } satisfies ConsulTimer);
 }
 
@@ -86,6 +91,8 @@ function pushPullTick(state: ConsulState, ctx: ConsulContext): void {
   if (state.left) return;
   ctx.setTimer(pushPullPeriodMs(ctx.settings, upCount(state)), { t: 'push-pull' } satisfies ConsulTimer);
   for (const peer of state.up.sample(1)) sendSync(state, peer, true, ctx);
+  // Members that joined through outdated seeds may be a cluster of their own.
+  if (refreshSeeds(state, ctx)) join(state, ctx);
 }
 
 /** Leaves gracefully: notifies enough members directly that normal gossip reaches the rest. */

@@ -51,6 +51,7 @@ export function dryRun(
     emit: discard,
     announce: discard,
     reach: discard,
+    lookUpSeeds: () => 'pending',
     reply(id, outcome) {
       if (unanswered.delete(id)) answers.set(id, { id, outcome, afterMs: elapsedMs });
     },

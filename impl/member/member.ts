@@ -14,6 +14,7 @@ import type {
   Probe,
   ProtocolEvent,
   Random,
+  SeedAnswer,
   Signer,
 } from '../protocol.ts';
 import { dryRun } from './dry-run.ts';
@@ -37,6 +38,8 @@ export interface MemberPorts {
   reach?(channel: number, condition: string): void;
   /** Reports a Byzantine member's send; `isChanged` is true if its behaviour altered, dropped or added a message. */
   onByzantineSend?(channel: number, isChanged: boolean): void;
+  /** Undefined if the seeds never change. */
+  lookUpSeeds?(): SeedAnswer;
   wallMs(): number;
   monotonicMs(): number;
   /** Returns the random stream of this name, derived from (seed, member, life, boot). */
@@ -97,6 +100,7 @@ export class ProtocolHost {
   #announced: { from: number; member: string; life: number; up: boolean }[] = [];
   /** The random stream of dry runs, which must not advance those of the protocols. */
   #probeRandom: Random | undefined;
+  #startSeeds: readonly string[] = [];
 
   constructor(identity: MemberIdentity, channels: readonly MemberChannel[], ports: MemberPorts) {
     this.#identity = identity;
@@ -146,6 +150,10 @@ export class ProtocolHost {
       emit: (observation) => ports.observe(index, observation),
       announce: (member, life, up) => {
         this.#announced.push({ from: index, member, life, up });
+      },
+      lookUpSeeds: () => {
+        const answer = ports.lookUpSeeds?.() ?? this.#startSeeds;
+        return typeof answer === 'string' ? answer : usableSeeds(slot, answer);
       },
       reach: (condition) => ports.reach?.(index, condition),
     };
@@ -197,11 +205,10 @@ export class ProtocolHost {
 
   /** Starts the member; must be the first call of each boot. */
   start(restored: RecordsByChannel | undefined, seeds: readonly string[]): void {
+    this.#startSeeds = seeds;
     this.#slots.forEach((slot, index) => {
       const records = restored === undefined ? undefined : (restored.get(slot.channel.name) ?? []);
-      // On an overlay, a member can join only through its neighbours.
-      const usableSeeds = slot.neighbours === undefined ? seeds : [...slot.neighbours].slice(0, seeds.length);
-      this.#step(index, { type: 'start', restored: records, seeds: usableSeeds });
+      this.#step(index, { type: 'start', restored: records, seeds: usableSeeds(slot, seeds) });
     });
   }
 
@@ -308,6 +315,11 @@ export class ProtocolHost {
   channelIndex(name: string): number {
     return this.#slots.findIndex((slot) => slot.channel.name === name);
   }
+}
+
+/** On an overlay, a member can join only through its neighbours. */
+function usableSeeds({ neighbours }: ChannelSlot, seeds: readonly string[]): readonly string[] {
+  return neighbours === undefined ? seeds : [...neighbours].slice(0, seeds.length);
 }
 
 /** Returns whether a protocol samples random peers, which come from the membership protocol or the overlay if there is one. */

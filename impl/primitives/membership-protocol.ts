@@ -1,5 +1,5 @@
 /** Seed handling and client operations, shared by all membership protocols. */
-import type { Context, Data, Setting } from '../protocol.ts';
+import type { Conditions, Context, Data, Setting } from '../protocol.ts';
 import type { OperationEvent } from './steps.ts';
 
 /** The members considered up, as sorted `name/life`. `alive` includes self. Members that are dead or have left are omitted. */
@@ -19,6 +19,30 @@ export const joinRetry: Setting<number> = {
 /** Returns the seeds that are in the roster, excluding self. */
 export function knownSeeds(seeds: readonly string[], self: string, roster: Pick<ReadonlySet<string>, 'has'>): string[] {
   return seeds.filter((seed) => seed !== self && roster.has(seed));
+}
+
+interface SeedState {
+  readonly self: string;
+  readonly roster: Pick<ReadonlySet<string>, 'has'>;
+  seeds: readonly string[];
+}
+
+export type SeedSource = Pick<Context<never>, 'lookUpSeeds'>;
+
+/** Looks up the seeds again, and returns whether they have changed. A failed or empty lookup keeps the previous ones. */
+export function refreshSeeds(state: SeedState, ctx: SeedSource): boolean {
+  const answer = ctx.lookUpSeeds?.() ?? 'failed';
+  if (typeof answer === 'string') return false;
+  const seeds = knownSeeds(answer, state.self, state.roster);
+  if (seeds.length === 0 || seeds.join() === state.seeds.join()) return false;
+  state.seeds = seeds;
+  return true;
+}
+
+/** Returns why a member may be unable to rejoin: it has no seeds, and can neither recall its peers nor count on their looking for it. */
+export function whySeedlessIsLost({ seedless = [], livesLost }: Conditions): string | undefined {
+  const lost = seedless.find((name) => livesLost.includes(name));
+  return lost && `${lost} has no seeds, so it cannot find the cluster once it has lost its state`;
 }
 
 /** Replies to the `members` operation with `value()`, and fails any other operation. */

@@ -14,7 +14,7 @@ import {
   type Table,
 } from './member-table.ts';
 import { ALIVE, DEAD, isUp, LEFT, STATUS_NAMES, SUSPECT, type Update } from './membership-order.ts';
-import type { MembershipView } from './membership-protocol.ts';
+import { type MembershipView, refreshSeeds, type SeedSource } from './membership-protocol.ts';
 import { MAX_NUMBER, mergeRecords } from './membership-updates.ts';
 import { PiggybackQueue } from './piggyback-queue.ts';
 import { initialMembershipOf, PreformedPeers, PreformedRoundRobin } from './preformed-cluster.ts';
@@ -201,10 +201,12 @@ export function fullState(state: MembershipState): readonly Update[] {
  * Requests the full state from all seeds until one responds, and then from seeds never heard of, so that groups that started apart merge.
  * Returns whether to retry later.
  */
-export function contactSeeds(state: MembershipState, requestSync: (peer: string) => void): boolean {
+export function contactSeeds(state: MembershipState, ctx: SeedSource, requestSync: (peer: string) => void): boolean {
   if (state.left) return false;
+  if (!state.joined || state.seeds.length === 0) refreshSeeds(state, ctx);
   const wanted = state.seeds.filter((seed) => !state.joined || state.table.get(seed) === undefined);
-  if (wanted.length === 0) return false;
+  const hasNoSeeds = state.seeds.length === 0 && state.roster.size > 1;
+  if (wanted.length === 0 && !hasNoSeeds) return false;
   for (const seed of wanted) requestSync(seed);
   if (!state.joined) {
     // Also try a peer known from an earlier boot, in case no seed is up.

@@ -1,5 +1,6 @@
 /** Every guarantee of a probing membership protocol assumes that a healthy round trip fits in one probe interval. */
 import type { Conditions } from '../protocol.ts';
+import { whySeedlessIsLost } from './membership-protocol.ts';
 import { driftOutOfModelReason } from './timer-drift.ts';
 
 interface ProbeTiming {
@@ -17,6 +18,11 @@ export function probingOutOfModelReason(settings: ProbeTiming, conditions: Condi
     `a healthy round trip may take ${roundTripMs} ms, and a probe has ${settings.probeIntervalMs} ms: ` +
     'live members would be suspected repeatedly'
   );
+}
+
+/** Like `probingOutOfModelReason`, for the claims that need every member to find the cluster. */
+export function joiningOutOfModelReason(settings: ProbeTiming, conditions: Conditions): string | undefined {
+  return probingOutOfModelReason(settings, conditions) ?? whySeedlessIsLost(conditions);
 }
 
 /** Returns an error if the probe timeout leaves no time for indirect probes. */

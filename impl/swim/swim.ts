@@ -15,7 +15,12 @@
  */
 
 import { isUp, SUSPECT } from '../primitives/membership-order.ts';
-import { handleMembersOperation, knownSeeds, type MembershipView } from '../primitives/membership-protocol.ts';
+import {
+  handleMembersOperation,
+  knownSeeds,
+  type MembershipView,
+  refreshSeeds,
+} from '../primitives/membership-protocol.ts';
 import {
   acceptsSender,
   contactSeeds,
@@ -65,7 +70,7 @@ function start(state: SwimState, restored: Restored, seeds: readonly string[], c
 }
 
 function join(state: SwimState, ctx: SwimContext): void {
-  if (!contactSeeds(state, (peer) => sendSync(state, peer, true, ctx))) return;
+  if (!contactSeeds(state, ctx, (peer) => sendSync(state, peer, true, ctx))) return;
   ctx.setTimer(ctx.settings.joinRetryMs, { t: 'join' } satisfies SwimTimer);
 }
 
@@ -73,6 +78,8 @@ function syncPeriod(state: SwimState, ctx: SwimContext): void {
   if (state.left) return;
   ctx.setTimer(syncPeriodMs(ctx.settings, upCount(state)), { t: 'sync' } satisfies SwimTimer);
   for (const peer of state.up.sample(1)) sendSync(state, peer, true, ctx);
+  // Members that joined through outdated seeds may be a cluster of their own.
+  if (refreshSeeds(state, ctx)) join(state, ctx);
 }
 
 /** Leaves gracefully: notifies enough members directly that normal gossip reaches the rest. */

@@ -37,6 +37,7 @@ type settings struct {
 	TcpTimeoutMs           float64 `json:"tcpTimeoutMs"`
 	ReconnectIntervalMs    float64 `json:"reconnectIntervalMs"`
 	JoinRetryMs            float64 `json:"joinRetryMs"`
+	Rejoin                 bool    `json:"rejoin"`
 }
 
 func ms(value float64) time.Duration { return time.Duration(value * float64(time.Millisecond)) }
@@ -154,21 +155,40 @@ func main() {
 	}
 	network.OnOperation = func(operation sim.Operation) { operate(operation, node, watch) }
 	go watch.run(node)
-	go join(node, member, ms(s.JoinRetryMs))
-	if s.Library != "serf" {
+	if s.Rejoin {
+		go join(node, network, member, ms(s.JoinRetryMs))
+	} else {
+		go joinOnce(node, network, ms(s.JoinRetryMs))
+	}
+	if s.Rejoin && s.Library != "serf" {
 		go reconnect(node, watch, member, ms(s.ReconnectIntervalMs))
 	}
 	select {}
 }
 
-// join contacts the seeds that this member does not know yet, as applications do.
-func join(node *node, member sim.Member, every time.Duration) {
+// joinOnce looks up the seeds once, and tries them until one responds. The rest is left to the library.
+func joinOnce(node *node, network *sim.Network, every time.Duration) {
+	seeds, _ := network.LookUpSeeds()
+	for ; len(seeds) > 0; time.Sleep(every) {
+		hasJoined := false
+		for _, seed := range seeds {
+			hasJoined = node.join(sim.Address(seed)) == nil || hasJoined
+		}
+		if hasJoined {
+			return
+		}
+	}
+}
+
+// join keeps looking up the seeds, and contacts those that this member does not know yet.
+func join(node *node, network *sim.Network, member sim.Member, every time.Duration) {
 	for ; ; time.Sleep(every) {
+		seeds, _ := network.LookUpSeeds()
 		known := map[string]bool{}
 		for _, belief := range node.beliefs() {
 			known[belief.Subject] = true
 		}
-		for _, seed := range member.Seeds {
+		for _, seed := range seeds {
 			if !known[member.Members[seed]] {
 				node.join(sim.Address(seed))
 			}

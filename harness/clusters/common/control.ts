@@ -8,6 +8,7 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { EffectCounts } from '../../model/effects.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import type { BaseLink, PlannedChannel } from '../../model/plan.ts';
+import type { Discovery } from '../../model/seeds.ts';
 
 /** The first command: the member's identity and initial configuration. The member responds with `ready`. */
 export interface InitCommand {
@@ -73,6 +74,8 @@ export type ControllerCommand =
   | { readonly type: 'probes'; readonly channel: string; readonly probes: readonly Probe[] }
   /** The active faults from now on. `elsewhere` has the ids of those that are injected outside the member's process, as by the kernel. */
   | { readonly type: 'faults'; readonly active: readonly PlannedFault[]; readonly elsewhere: readonly string[] }
+  /** What lookups of seeds return from now on. */
+  | { readonly type: 'discovery'; readonly discovery: Discovery }
   | { readonly type: 'leave' }
   | { readonly type: 'poll'; readonly round: number; readonly full: boolean }
   /** Flush and exit. The member also exits when stdin closes, but without a flush. */

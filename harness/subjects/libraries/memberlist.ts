@@ -6,6 +6,7 @@ import { consulBounds } from '../../../impl/consul/bounds.ts';
 import { consulProfiles } from '../../../impl/consul/profiles.ts';
 import { type ConsulGossipSettings, consulSettings } from '../../../impl/consul/settings.ts';
 import { guaranteed, PARTITIONS_MERGE } from '../../../impl/primitives/common-claims.ts';
+import { whySeedlessIsLost } from '../../../impl/primitives/membership-protocol.ts';
 import { probeTimeoutProblem, probingOutOfModelReason } from '../../../impl/primitives/probe-assumptions.ts';
 import {
   type Bounds,
@@ -52,6 +53,8 @@ const shared = Object.fromEntries(
 export type LibrarySettings = SharedSettings & {
   readonly configuration: 'lan' | 'wan' | 'local';
   readonly tcpTimeoutMs: number;
+  /** Stored plans may omit it. */
+  readonly rejoin?: boolean | undefined;
 };
 
 const settings: SettingsSpec<LibrarySettings> = {
@@ -73,6 +76,13 @@ const settings: SettingsSpec<LibrarySettings> = {
     source: 'memberlist DefaultLANConfig TCPTimeout',
     min: 10,
     max: 600_000,
+  },
+  rejoin: {
+    default: true,
+    unit: 'flag',
+    doc: "hearsay's wrapper keeps joining unknown seeds and, for memberlist, dead members. If false, it looks up the seeds and joins once.",
+    source: 'hearsay; memberlist leaves rejoining to the application',
+    isLater: true,
   },
 };
 
@@ -110,8 +120,13 @@ function boundsOf(given: LibrarySettings, conditions: Conditions): Bounds {
 const outOfModelReason = (given: LibrarySettings, conditions: Conditions): string | undefined =>
   probingOutOfModelReason(effectiveSettings(given), conditions);
 
+const rejoins = ({ rejoin = true }: LibrarySettings): boolean => rejoin;
+
+const whyCannotRejoin = (given: LibrarySettings, conditions: Conditions): string | undefined =>
+  outOfModelReason(given, conditions) ?? (rejoins(given) ? whySeedlessIsLost(conditions) : undefined);
+
 const claims: readonly Claim<LibrarySettings>[] = [
-  { ...PARTITIONS_MERGE, source: 'memberlist push-pull; Serf reconnect', beyond: outOfModelReason },
+  { ...PARTITIONS_MERGE, source: 'memberlist push-pull; Serf reconnect', beyond: whyCannotRejoin },
   guaranteed('detection', {
     statement: 'Every running member marks a crashed member dead in bounded time.',
     source: 'SWIM sections 3.1 and 4.3; Lifeguard sections IV-A and IV-B',
@@ -125,7 +140,7 @@ const claims: readonly Claim<LibrarySettings>[] = [
   guaranteed('reinstatement', {
     statement: 'A running, reachable member that was suspected or marked dead is marked alive again in bounded time.',
     source: 'memberlist refute; Serf reconnect',
-    beyond: outOfModelReason,
+    beyond: whyCannotRejoin,
   }),
 ];
 
@@ -152,7 +167,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     claims,
     bounds: boundsOf,
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS } : { sharedState: {} }),
-    settingsFor: (given) => ({ ...effectiveSettings(given), library }),
+    settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
     kindOf,
   };
 }
