@@ -107,6 +107,13 @@ export type Observation =
       readonly sequence: number;
       readonly value: Data;
     }
+  /** In the final read of the workload `kafka`, a poll of the log `key` from the offset `from` returned these messages. */
+  | {
+      readonly kind: 'poll';
+      readonly key: string;
+      readonly from: number;
+      readonly messages: readonly (readonly [offset: number, message: Data])[];
+    }
   /** Consensus: a client's proposal was accepted for this instance, durably. */
   | { readonly kind: 'propose'; readonly operation: number; readonly instance: number }
   /** Consensus: the member irrevocably decided an instance. This happens once per life, restarts with state included. */

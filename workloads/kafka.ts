@@ -38,6 +38,7 @@ export const kafka: Workload = {
     { f: 'list-committed', doc: 'keys -> { offsets }' },
   ],
   properties: ['log'],
+  hasFinalRead: true,
   defaultRate: () => 40,
   plan,
 };

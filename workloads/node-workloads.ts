@@ -14,6 +14,9 @@ function plannerOf(f: string, valueAt: (index: number, random: WorkloadContext['
     }));
 }
 
+/** The error of an operation that was not sent, such as a commit before any poll. */
+export const NOTHING_TO_REQUEST = 'there was nothing to ask for yet';
+
 /** Few keys, so that each gets many operations. */
 const KEYS = 5;
 
@@ -22,7 +25,7 @@ function planLinKv(context: WorkloadContext): WorkloadOperation[] {
   const { random } = context;
   const last = new Map<string, number>();
   let serial = 0;
-  return arrivals(context).flatMap((atMs): WorkloadOperation[] => {
+  const operations = arrivals(context).flatMap((atMs): WorkloadOperation[] => {
     const member = sampleMember(context, atMs);
     const key = `k${random.int(KEYS)}`;
     const roll = random.next();
@@ -35,6 +38,9 @@ function planLinKv(context: WorkloadContext): WorkloadOperation[] {
     if (random.next() < 0.5) return [cas];
     return [cas, { ...cas, member: sampleMember(context, atMs, member), value: { key, from, to: serial++ } }];
   });
+  // A compare-and-set must not create its key.
+  const onMissingKey = { f: 'cas', value: { key: `k${KEYS}`, from: serial, to: serial + 1 } };
+  return [...operations, ...operations.slice(-1).map((last) => ({ ...last, ...onMissingKey }))];
 }
 
 const READ_PROPERTIES = ['convergence', 'lost-writes', 'phantom-values'];

@@ -22,6 +22,8 @@ export interface Workload {
   readonly operations: readonly { readonly f: string; readonly doc: string }[];
   /** The properties that are checked for this workload. */
   readonly properties: readonly string[];
+  /** Its final read needs client requests, because members have no view to poll. */
+  readonly hasFinalRead?: true;
   /** Returns the operations per second across all `n` members, unless `--rate` is given. */
   defaultRate(n: number): number;
   /** Plans operations in time order. Deterministic for a given context. */

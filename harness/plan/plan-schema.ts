@@ -69,7 +69,12 @@ export function createPlanSchema(z: typeof Zod) {
     settings: z.record(z.string(), data),
     config: config.optional(),
   });
-  const workload = z.strictObject({ name, channel: protocol, ratePerSecond: z.number().min(0).max(1e6) });
+  const workload = z.strictObject({
+    name,
+    channel: protocol,
+    ratePerSecond: z.number().min(0).max(1e6),
+    hasFinalRead: z.literal(true).optional(),
+  });
   const baseLink = z.strictObject({ from: names, to: names, latencyMs: linkMs, jitterMs: linkMs });
   const flag = z.literal(true).optional();
   const probed = z.strictObject({

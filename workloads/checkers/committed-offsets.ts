@@ -3,7 +3,7 @@ import type { Violations } from '../../harness/facts/violations.ts';
 import { formatTimestamp } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Data } from '../../impl/protocol.ts';
-import type { ClientOperation } from './node-responses.ts';
+import type { ClientOperation } from './client-operation.ts';
 
 /** An offset that a node is known to have committed: from a commit, or from a `list-committed` response. */
 interface OffsetObservation {

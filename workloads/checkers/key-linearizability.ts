@@ -4,6 +4,7 @@
  */
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../impl/protocol.ts';
+import { findNonAtomicCas } from './cas-chains.ts';
 
 export interface KeyOperation {
   readonly f: 'read' | 'write' | 'delete';
@@ -14,12 +15,15 @@ export interface KeyOperation {
   readonly end: number;
   /** Marks the read half of a compare-and-set. The new value is a separate write operation. */
   readonly isCas?: true | undefined;
+  /** On the write half of a compare-and-set: the value that it expected. */
+  readonly replaces?: Data | undefined;
 }
 
 /**
  * - `unwritten`: a read returned a value that was never written. `early`: a value was read before its write began.
  * - `double-cas`: two compare-and-sets replaced the same value. `reappeared`: a value reappeared after another update.
  * - `alternation`: two values alternated. `empty`: a read missed a value. `empty-again`: too few deletes explain the empty reads.
+ * - `non-atomic-cas`: a compare-and-set took effect while the key did not have the expected value.
  */
 export type OrderViolationKind =
   | 'unwritten'
@@ -28,7 +32,8 @@ export type OrderViolationKind =
   | 'reappeared'
   | 'alternation'
   | 'empty'
-  | 'empty-again';
+  | 'empty-again'
+  | 'non-atomic-cas';
 
 export interface OrderViolation<Operation extends KeyOperation> {
   readonly kind: OrderViolationKind;
@@ -84,8 +89,15 @@ export function findOrderViolation<Operation extends KeyOperation>(
     findUnexplainedEmptyRead(fullSpans, deletions, emptyReads) ??
     findConflict('alternation', fullSpans, oneReadSpans) ??
     findConflict('alternation', fullSpans, fullSpans) ??
-    findTooFewDeletions([...writes.values(), ...valueReads], deletions, emptyReads)
+    findTooFewDeletions([...writes.values(), ...valueReads], deletions, emptyReads) ??
+    casViolationOf(findNonAtomicCas(writes, valueReads))
   );
+}
+
+function casViolationOf<Operation extends KeyOperation>(
+  witness: readonly Operation[] | undefined,
+): OrderViolation<Operation> | undefined {
+  return witness && { kind: 'non-atomic-cas', witness: sortedByStart(witness) };
 }
 
 const sortedByStart = <Operation extends KeyOperation>(operations: readonly Operation[]): readonly Operation[] =>

@@ -34,7 +34,7 @@ it('accepts a log with gaps in its offsets, read in several polls', () => {
 });
 
 const VIOLATIONS: readonly (readonly [name: string, witnessOperations: readonly number[], steps: readonly Step[]])[] = [
-  ['a message that a poll left out', [0, 1], [send('n1', 7, 3), poll('n2', 0, [5, 8]), send('n2', 8, 5)]],
+  ['a message that a poll left out', [0, 2], [send('n1', 7, 3), send('n2', 8, 5), poll('n2', 0, [5, 8])]],
   ['two messages at one offset', [0, 1], [send('n1', 7, 3), send('n2', 8, 3)]],
   ['a message that was refused', [1], [['n1', 'send', { key: 'a', msg: 7 }, 'fail'], poll('n1', 0, [0, 7])]],
   ['messages out of order', [2], [send('n1', 7, 3), send('n1', 8, 4), poll('n1', 0, [4, 8], [3, 7])]],
@@ -56,7 +56,7 @@ it('describes each violation', () => {
   ).toMatchInlineSnapshot(`
     {
       "a commit that went back": "n1 reported at 0.015 s that 2 is the committed offset of log a, but 5 was committed by 0.005 s.",
-      "a message that a poll left out": "n2 polled log a from offset 0 to 5 at 0.015 s, but skipped message 7 at offset 3, which n1 acknowledged at 0.005 s.",
+      "a message that a poll left out": "n2 polled log a from offset 0 to 5 at 0.025 s, but skipped message 7 at offset 3, which n1 acknowledged at 0.005 s.",
       "a message that was refused": "n1 read 7 from log a at 0.015 s, which no client sent, or which was rejected.",
       "messages out of order": "n1 polled log a from offset 0 at 0.025 s, and got 3 after 4.",
       "no offset": "n1 returned no offset for message 7 at 0.005 s.",

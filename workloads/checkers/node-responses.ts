@@ -2,26 +2,26 @@
 import type { CheckContext, MaybeResult } from '../../harness/facts/checker.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
 import { Violations } from '../../harness/facts/violations.ts';
+import { canonicalJson } from '../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
-import { type CompletionLine, type InvokeLine, TIMEOUT_ERROR } from '../../harness/model/history.ts';
+import { formatClientError } from '../../harness/model/client-error.ts';
+import { MEMBER_DOWN, TIMEOUT_ERROR } from '../../harness/model/history.ts';
 import { formatTimestamp, names, plural, truncate } from '../../harness/util/format.ts';
+import { addTo } from '../../impl/primitives/entries.ts';
 import type { Data } from '../../impl/protocol.ts';
+import { NOTHING_TO_REQUEST } from '../node-workloads.ts';
+import { findUnexecuted } from './availability.ts';
 import { claimOf, conclude, faultFreeSince, whyIncomplete } from './claims.ts';
-
-export interface ClientOperation {
-  readonly invoked: InvokeLine;
-  ended?: CompletionLine | undefined;
-}
-
-/** Returns an operation's history lines, for a witness. */
-export const linesOf = ({ invoked, ended }: ClientOperation): Data[] => [invoked, ended] as unknown as Data[];
+import { type ClientOperation, linesOf } from './client-operation.ts';
 
 /** A node is unresponsive once this many consecutive requests have timed out. */
 const MIN_TIMEOUTS = 5;
+/** With fewer requests of one type than this, chance could explain why none succeeded. */
+const MIN_REQUESTS = 5;
 
 /**
  * Finds nodes that stopped responding permanently: their last requests timed out, and at least one was sent after all faults had ended.
- * Before that, a correct node may be blocked waiting for others.
+ * Before that, a correct node may be blocked waiting for others. Also finds types of request that never succeeded.
  */
 export function checkResponsiveness(
   context: CheckContext,
@@ -54,6 +54,23 @@ export function checkResponsiveness(
       () => timedOut.slice(0, 10).map(({ invoked }) => invoked as unknown as Data),
     );
   }
+  const silent = unresponsive.count;
+  const neverSucceeded = findNeverSucceeded(operations);
+  const unserved: string[] = [];
+  for (const [f, requests] of neverSucceeded) {
+    const errors = requests.filter(
+      ({ invoked, ended }) =>
+        invoked.time >= faultFreeAt && ended !== undefined && !context.facts.operations.wasNoOp(invoked.op),
+    );
+    if (errors.length < MIN_REQUESTS || silent > 0) continue;
+    unserved.push(f);
+    const last = errors.at(-1) as ClientOperation;
+    unresponsive.add(
+      () =>
+        `None of ${requests.length} ${f} requests succeeded. The last, to ${last.invoked.member}: ${formatClientError(last.ended?.error ?? '')}.`,
+      () => linesOf(last),
+    );
+  }
   return conclude(claimed, {
     checked: up.size,
     ...unresponsive.findings,
@@ -62,10 +79,24 @@ export function checkResponsiveness(
       whyIncomplete(context) ??
       (inconclusive.length > 0
         ? `${names(inconclusive)} never responded, but got too few requests to be sure: increase --rate`
-        : undefined),
+        : undefined) ??
+      (neverSucceeded.size > 0 ? `no ${[...neverSucceeded.keys()].join(' or ')} request succeeded` : undefined),
     validReason: 'every member kept responding',
-    invalidReason: `${plural(unresponsive.count, 'member')} stopped responding`,
+    invalidReason:
+      silent > 0 ? `${plural(silent, 'member')} stopped responding` : `no ${unserved.join(' or ')} request succeeded`,
   });
+}
+
+/** Returns the requests of each type (`f`) of which enough were sent, and none succeeded. */
+function findNeverSucceeded(operations: readonly ClientOperation[]): ReadonlyMap<string, readonly ClientOperation[]> {
+  const byType = new Map<string, ClientOperation[]>();
+  for (const operation of operations) {
+    const error = operation.ended?.error;
+    if (error !== MEMBER_DOWN && error !== NOTHING_TO_REQUEST) addTo(byType, operation.invoked.f, operation);
+  }
+  return new Map(
+    [...byType].filter(([, all]) => all.length >= MIN_REQUESTS && all.every(({ ended }) => ended?.type !== 'ok')),
+  );
 }
 
 export function checkResponses(
@@ -91,7 +122,7 @@ export function checkResponses(
       );
       continue;
     }
-    const text = JSON.stringify(id);
+    const text = canonicalJson(id ?? null);
     const earlier = operationById.get(text);
     if (id !== undefined && earlier === undefined) operationById.set(text, operation);
     else if (id === undefined)
@@ -104,11 +135,18 @@ export function checkResponses(
       );
     }
   }
+  const wrong = violations.count;
+  const echoes = operations.filter(({ invoked }) => invoked.f === 'echo');
+  findUnexecuted(context, echoes, 'an echo', violations);
   return conclude(claimed, {
     checked: succeeded.length,
     ...violations.findings,
+    isLate: wrong === 0,
     missing: succeeded.length === 0 ? 'no member responded' : undefined,
     validReason: `all ${plural(succeeded.length, 'response')} were correct`,
-    invalidReason: `${violations.count} of ${plural(succeeded.length, 'response')} were wrong`,
+    invalidReason:
+      wrong > 0
+        ? `${wrong} of ${plural(succeeded.length, 'response')} were wrong`
+        : `${violations.count} of ${plural(echoes.length, 'request')} failed on running members`,
   });
 }

@@ -12,7 +12,7 @@ export type NodeSettings = {
   readonly patienceMs: number;
   readonly byzantineMembers: number;
   readonly durable: boolean;
-  readonly isolation: 'read-committed' | 'read-uncommitted';
+  readonly isolation: 'read-committed' | 'read-uncommitted' | 'serializable' | 'strict-serializable';
 };
 
 const settings: SettingsSpec<NodeSettings> = {
@@ -68,7 +68,7 @@ const settings: SettingsSpec<NodeSettings> = {
     unit: 'name',
     doc: 'Transaction isolation level. With read-uncommitted, only dirty writes are anomalies',
     source: 'Maelstrom --consistency-models',
-    values: ['read-committed', 'read-uncommitted'],
+    values: ['read-committed', 'read-uncommitted', 'serializable', 'strict-serializable'],
     isLater: true,
   },
 };
@@ -76,6 +76,9 @@ const settings: SettingsSpec<NodeSettings> = {
 /** Whether the plan restarts members of a non-durable program, which may then have lost all their state. */
 const mayLoseState = ({ durable }: NodeSettings, { absences = [] }: Conditions): boolean =>
   !durable && absences.some(({ restarts, isForGood: isPermanent }) => restarts && isPermanent !== true);
+
+const isSerializable = ({ isolation }: NodeSettings): boolean =>
+  isolation === 'serializable' || isolation === 'strict-serializable';
 
 const WORKLOADS = "Maelstrom's documentation: workloads";
 
@@ -106,8 +109,22 @@ const claims: readonly Claim<NodeSettings>[] = [
         : undefined,
     staysBeyond: true,
   }),
-  required('isolation', 'Transactions read only committed data, and there are no dirty writes.'),
-  required('availability', 'Every running node executes transactions, even while partitioned.'),
+  guaranteed('isolation', {
+    statement: 'Transactions read only committed data, and there are no dirty writes.',
+    source: WORKLOADS,
+    beyond: (settings, conditions) =>
+      isSerializable(settings) && mayLoseState(settings, conditions)
+        ? 'a node restarts, and without the setting durable it may lose acknowledged state'
+        : undefined,
+    staysBeyond: true,
+  }),
+  guaranteed('availability', {
+    statement: 'Every running node executes transactions, even while partitioned.',
+    source: WORKLOADS,
+    beyond: (settings) =>
+      isSerializable(settings) ? 'serializable transactions may have to wait or abort' : undefined,
+    staysBeyond: true,
+  }),
   guaranteed('answered', {
     statement: 'Every node responds to its clients, at the latest after all faults are healed.',
     source: 'hearsay',

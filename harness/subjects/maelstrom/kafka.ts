@@ -4,6 +4,11 @@ import type { Request } from './clients.ts';
 import type { MaelstromBody } from './messages.ts';
 import type { NodeRequestContext, NodeWorkload, Positions } from './node-workload.ts';
 
+/** The `msgs` of a poll's response, by log. Go encodes an empty map or list as null. */
+export type PolledMessages = {
+  readonly [key: string]: readonly (readonly [offset: number, message: Data])[] | null;
+} | null;
+
 function request(_: number | undefined, value: Data, { f, positions }: NodeRequestContext): Request | undefined {
   const keys = value as readonly string[];
   switch (f) {
@@ -24,14 +29,29 @@ function request(_: number | undefined, value: Data, { f, positions }: NodeReque
 function onResponse({ type, offsets }: Request, { msgs }: MaelstromBody, positions: Positions): MaelstromBody {
   if (offsets === undefined) return {};
   if (type === 'poll') {
-    for (const [key, list] of Object.entries((msgs ?? {}) as { readonly [key: string]: Data })) {
-      for (const entry of Array.isArray(list) ? list : []) {
-        const offset = Array.isArray(entry) ? Number(entry[0]) : Number.NaN;
-        if (offset >= (positions.get(key) ?? 0)) positions.set(key, offset + 1);
-      }
+    for (const [key, messages] of Object.entries((msgs ?? {}) as PolledMessages)) {
+      for (const [offset] of messages ?? []) if (offset >= (positions.get(key) ?? 0)) positions.set(key, offset + 1);
     }
   }
   return { asked: offsets };
 }
 
-export const kafka: NodeWorkload = { request, onResponse };
+const isMapOf = (map: Data | undefined, isValue: (value: Data) => boolean): boolean =>
+  map === null ||
+  (typeof map === 'object' && !Array.isArray(map) && Object.values(map).every((value) => isValue(value as Data)));
+
+const isMessage = (entry: Data): boolean => Array.isArray(entry) && entry.length === 2 && Number.isInteger(entry[0]);
+
+function isWellFormed({ type, offset, msgs, offsets }: MaelstromBody): boolean {
+  switch (type) {
+    case 'send_ok':
+      // The checker reports a missing offset.
+      return typeof offset !== 'number' || Number.isInteger(offset);
+    case 'poll_ok':
+      return isMapOf(msgs ?? null, (list) => list === null || (Array.isArray(list) && list.every(isMessage)));
+    default:
+      return isMapOf(offsets ?? null, Number.isInteger);
+  }
+}
+
+export const kafka: NodeWorkload = { request, isWellFormed, onResponse };

@@ -22,6 +22,8 @@ export interface NodeWorkload {
   readonly hasTopology?: true;
   /** Builds the request for an operation. Undefined if there is nothing to request yet. */
   request(element: number | undefined, value: Data, context: NodeRequestContext): Request | undefined;
+  /** Whether the fields of a successful response have the right types. */
+  isWellFormed?(response: MaelstromBody): boolean;
   /** Updates `positions` from a response, and returns the request fields to record in the history. */
   onResponse?(request: Request, response: MaelstromBody, positions: Positions): MaelstromBody;
   /** Parses the response to a read; undefined if it is malformed. Omitted by workloads without reads. */

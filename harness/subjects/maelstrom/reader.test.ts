@@ -25,7 +25,7 @@ function createReader(isFaultActive = false) {
 it('reads ten times a second', () => {
   const { clock, requests, results } = createReader();
   for (let value = 0; value < 10; value++) {
-    requests.at(-1)?.({ value });
+    requests.at(-1)?.({ type: 'read_ok', value });
     clock.advance(100);
   }
   expect(results).toHaveLength(10);
@@ -36,9 +36,9 @@ it('serves a poll from a read that started after the poll', () => {
   const { requests, reader } = createReader();
   const views: NodeRead[] = [];
   reader.poll((view) => views.push(view));
-  requests[0]?.({ value: 1 });
+  requests[0]?.({ type: 'read_ok', value: 1 });
   expect(views).toEqual([]);
-  requests[1]?.({ value: 2 });
+  requests[1]?.({ type: 'read_ok', value: 2 });
   expect(views).toEqual([{ value: 2 }]);
   reader.poll((view) => views.push(view));
   expect(requests).toHaveLength(3);
@@ -48,8 +48,8 @@ it('retries a read, accepts a response to any attempt, and gives up after 8 s wi
   const { clock, requests, results, failures } = createReader();
   clock.advance(2500);
   expect(requests).toHaveLength(3);
-  requests[0]?.({ value: 1 });
-  requests[1]?.({ value: 0 });
+  requests[0]?.({ type: 'read_ok', value: 1 });
+  requests[1]?.({ type: 'read_ok', value: 0 });
   expect(results).toEqual([{ value: 1 }]);
   clock.advance(7900);
   expect(failures).toEqual([]);
@@ -71,7 +71,7 @@ it('clears isReading on a retry, so that the node can see newer states of a stor
   expect(reader.isReading).toBe(true);
   clock.advance(1000);
   expect(reader.isReading).toBe(false);
-  requests[1]?.({ value: 1 });
+  requests[1]?.({ type: 'read_ok', value: 1 });
   clock.advance(100);
   expect(reader.isReading).toBe(true);
 });

@@ -18,6 +18,8 @@ export interface SharedNodeContext {
   readonly directory: Directory;
   /** Values that clients sent to the cluster, keyed by the number that stands for each in Maelstrom messages. */
   readonly sent: Map<number, { readonly origin: string; readonly originLife: number; readonly value: Data }>;
+  /** By log, the highest offset that a node has acknowledged. */
+  readonly lastOffsets: Map<string, number>;
 }
 
 /** Creates the shared context. Throws a UserError unless the plan has exactly one workload, and nodes support it. */
@@ -42,5 +44,15 @@ export function createSharedContext(plan: Plan): SharedNodeContext {
   const roster = plan.members.map(({ name }) => name);
   const topology = topologyOf(settings.topology, roster);
   const directory = new Directory(roster);
-  return { plan, settings, workloadName, workload, roster, topology, directory, sent: new Map() };
+  return {
+    plan,
+    settings,
+    workloadName,
+    workload,
+    roster,
+    topology,
+    directory,
+    sent: new Map(),
+    lastOffsets: new Map(),
+  };
 }
