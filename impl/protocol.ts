@@ -265,6 +265,9 @@ export interface Setting<T> {
   readonly alternatives?: readonly T[];
 }
 
+/** By setting, why it has no effect, such as `downing is off`. Undefined if it has one. */
+export type IgnoredSettings = { readonly [key: string]: string | undefined };
+
 export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
 
 /** The load that one kind of operation puts on a protocol. */
@@ -512,6 +515,8 @@ export interface Declaration<Settings> {
   readonly syncIntervalScale?: (n: number) => number;
   /** Returns a one-line error, with a fix, if settings contradict each other. */
   readonly checkSettings?: (settings: Settings, n: number) => string | undefined;
+  /** Returns the settings that have no effect with these values and workloads, each with the reason. `--set` refuses them. */
+  readonly ignoredSettings?: (settings: Settings, workloads: readonly string[]) => IgnoredSettings;
   readonly claims: readonly Claim<Settings>[];
   bounds(settings: Settings, conditions: Conditions): Bounds;
   /** Byzantine behaviours, by name. */

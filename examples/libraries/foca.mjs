@@ -21,7 +21,7 @@ export default {
       default: 1,
       quick: 0.1,
       unit: 'ratio',
-      doc: "Multiplier for all timings of foca's LAN configuration.",
+      doc: "Multiplier for the timings of foca's LAN configuration, except remove_down_after.",
       source: 'this file',
       min: 0.1,
       max: 1,

@@ -16,6 +16,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   timers: true,
   syncIntervalScale: true,
   checkSettings: true,
+  ignoredSettings: true,
   claims: true,
   bounds: true,
   byzantineBehaviours: true,

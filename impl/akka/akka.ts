@@ -234,6 +234,7 @@ export const akka: AkkaProtocol = {
   role: 'membership',
   workloads: ['membership'],
   settings: akkaSettings,
+  ignoredSettings: ({ downing }) => (downing === 'off' ? { stableAfterMs: 'downing is off' } : {}),
   converges: true,
   claims: akkaClaims,
   bounds: akkaBounds,

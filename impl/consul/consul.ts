@@ -39,7 +39,7 @@ import { consulBehaviours } from './byzantine.ts';
 import { consulClaims, consulTolerates } from './claims.ts';
 import { type ConsulMessage, decode, kindOf } from './messages.ts';
 import { onProbeMessage, probeIndirectly, probeTick, reconnect, sendNack } from './probing.ts';
-import { type ConsulGossipSettings, consulSettings, pushPullPeriodMs } from './settings.ts';
+import { type ConsulGossipSettings, consulSettings, ignoredConsulSettings, pushPullPeriodMs } from './settings.ts';
 import { type ConsulContext, type ConsulState, type ConsulTimer, initConsul } from './state.ts';
 import {
   applyUpdate,
@@ -184,6 +184,7 @@ export const consul: Protocol<ConsulState, ConsulMessage, MembershipView, Consul
   startsFormed: true,
   syncIntervalScale: pushPullScale,
   checkSettings: probeTimeoutProblem,
+  ignoredSettings: ignoredConsulSettings,
   claims: consulClaims,
   bounds: consulBounds,
   init: initConsul,

@@ -1,7 +1,7 @@
 /** Consul's settings: memberlist's LAN configuration, Serf's reconnect, and a switch for each part of Lifeguard. */
 import { joinRetry } from '../primitives/membership-protocol.ts';
 import { pushPullScale } from '../primitives/push-pull-scale.ts';
-import type { SettingsSpec } from '../protocol.ts';
+import type { IgnoredSettings, SettingsSpec } from '../protocol.ts';
 import { suspicionTimeoutMs } from './suspicion.ts';
 
 export type ConsulGossipSettings = {
@@ -217,6 +217,18 @@ export const consulSettings: SettingsSpec<ConsulGossipSettings> = {
     isLater: true,
   },
 };
+
+export function ignoredConsulSettings(settings: ConsulGossipSettings): IgnoredSettings {
+  const noHealth = settings.lhaProbe ? undefined : 'lhaProbe is false';
+  const fixedSuspicion = settings.lhaSuspicion ? undefined : 'lhaSuspicion is false';
+  return {
+    awarenessMax: noHealth,
+    nackShare: noHealth ?? (settings.indirectProbes === 0 ? 'indirectProbes is 0' : undefined),
+    scaleProbeTimeout: noHealth ?? (settings.awarenessMax === 1 ? 'awarenessMax is 1' : undefined),
+    confirmations: fixedSuspicion,
+    suspicionMaxMultiplier: fixedSuspicion ?? (settings.confirmations === 0 ? 'confirmations is 0' : undefined),
+  };
+}
 
 /** Returns the interval between a member's push-pull exchanges when it knows n members. */
 export function pushPullPeriodMs(settings: ConsulGossipSettings, n: number): number {

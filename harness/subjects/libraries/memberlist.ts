@@ -12,6 +12,7 @@ import {
   type Bounds,
   type Claim,
   type Conditions,
+  type IgnoredSettings,
   type OperatorStep,
   type SettingsSpec,
   settingsOf,
@@ -61,7 +62,7 @@ const settings: SettingsSpec<LibrarySettings> = {
   configuration: {
     default: 'lan',
     unit: 'name',
-    doc: "The library's configuration preset. It also determines every setting that is left at its lan value.",
+    doc: "The library's configuration preset. It determines the settings that are at their lan value, so use --profile production for its timings.",
     source: 'memberlist DefaultLANConfig, DefaultWANConfig, DefaultLocalConfig',
     values: ['lan', 'wan', 'local'],
   },
@@ -101,6 +102,19 @@ function effectiveSettings(given: LibrarySettings): LibrarySettings {
     return [name, isAtDefault ? preset[name] : value];
   });
   return Object.fromEntries(entries) as LibrarySettings;
+}
+
+function ignoredSettings(given: LibrarySettings): IgnoredSettings {
+  const effective = effectiveSettings(given);
+  const replaced = Object.entries(effective)
+    .filter(([name, value]) => value !== given[name as keyof LibrarySettings])
+    .map(([name, value]) => [name, `configuration=${given.configuration} replaces the lan value with ${value}`]);
+  return {
+    stateBytes: 'only the model consul has it',
+    // memberlist's suspectNode expects SuspicionMult - 2 confirmations, and with none uses the minimum timeout.
+    suspicionMaxMultiplier: effective.suspicionMultiplier <= 2 ? 'suspicionMultiplier is below 3' : undefined,
+    ...Object.fromEntries(replaced),
+  };
 }
 
 /** Returns the time bounds of the `consul` model, allowing each exchange to first hit the TCP timeout on a partitioned member. */
@@ -164,6 +178,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     settings,
     converges: true,
     checkSettings: (given) => probeTimeoutProblem(effectiveSettings(given)),
+    ignoredSettings,
     claims,
     bounds: boundsOf,
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS } : { sharedState: {} }),

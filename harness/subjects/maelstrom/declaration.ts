@@ -3,7 +3,7 @@
  * https://github.com/jepsen-io/maelstrom (doc/protocol.md, doc/workloads.md).
  */
 import { guaranteed } from '../../../impl/primitives/common-claims.ts';
-import type { Claim, Conditions, Declaration, SettingsSpec } from '../../../impl/protocol.ts';
+import type { Claim, Conditions, Declaration, IgnoredSettings, SettingsSpec } from '../../../impl/protocol.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';
 
 export type NodeSettings = {
@@ -80,6 +80,17 @@ const mayLoseState = ({ durable }: NodeSettings, { absences = [] }: Conditions):
 const isSerializable = ({ isolation }: NodeSettings): boolean =>
   isolation === 'serializable' || isolation === 'strict-serializable';
 
+function ignoredSettings(chosen: NodeSettings, workloads: readonly string[]): IgnoredSettings {
+  const onlyFor = (name: string) => (workloads.includes(name) ? undefined : `it is only for the workload ${name}`);
+  const checksDurability = (name: string): boolean =>
+    name === 'txn-rw-register' ? isSerializable(chosen) : name !== 'echo' && name !== 'unique-ids';
+  return {
+    topology: onlyFor('broadcast'),
+    isolation: onlyFor('txn-rw-register'),
+    durable: workloads.some(checksDurability) ? undefined : `no check of ${workloads.join(', ')} depends on it`,
+  };
+}
+
 const WORKLOADS = "Maelstrom's documentation: workloads";
 
 /** Returns an unconditional requirement of a workload. */
@@ -151,6 +162,7 @@ export const nodes: Declaration<NodeSettings> = {
     'txn-rw-register',
   ],
   settings,
+  ignoredSettings,
   converges: true,
   endsWithAll: true,
   cannotLeave: true,

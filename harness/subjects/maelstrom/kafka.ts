@@ -7,7 +7,7 @@ import type { NodeRequestContext, NodeWorkload, Positions } from './node-workloa
 /** The `msgs` of a poll's response, by log. Go encodes an empty map or list as null. */
 export type PolledMessages = {
   readonly [key: string]: readonly (readonly [offset: number, message: Data])[] | null;
-} | null;
+};
 
 function request(_: number | undefined, value: Data, { f, positions }: NodeRequestContext): Request | undefined {
   const keys = value as readonly string[];

@@ -33,7 +33,14 @@ export function readMessage(line: string): MaelstromMessage | string {
   if (typeof dest !== 'string') return `it wrote a message without dest: ${excerpt(line)}`;
   if (typeof src !== 'string') return `it wrote a message without src: ${excerpt(line)}`;
   if (!isObject(body)) return `it wrote a message without a body: ${excerpt(line)}`;
-  return { src, dest, body };
+  return { src, dest, body: body.type === 'generate_ok' ? withExactId(body, line) : body };
+}
+
+/** Keeps a 64-bit id as its digits. As numbers, neighbouring ids would be rounded to the same value. */
+function withExactId(body: MaelstromBody, line: string): MaelstromBody {
+  const candidates = [...line.matchAll(/"id"\s*:\s*(-?\d{16,})\s*[,}]/g)].map(([, digits]) => digits);
+  const id = candidates.find((digits) => Number(digits) === body.id);
+  return id === undefined || Number.isSafeInteger(body.id) ? body : { ...body, id };
 }
 
 /** Returns a message's kind, for counters and charts. Programs choose the names, so malformed ones are grouped as `other`. */
