@@ -293,6 +293,8 @@ export interface Absence {
   readonly graceMs?: number | undefined;
   /** It began only when the members of the step before were ready. */
   readonly isGated?: true | undefined;
+  /** The members return at other addresses. */
+  readonly moves?: true | undefined;
   /** The role that the fault targeted, if any. */
   readonly role?: string | undefined;
 }
@@ -542,6 +544,8 @@ export interface Declaration<Settings> {
    * the workload `register` is filled by writes, and needs this only for the limit.
    */
   readonly sharedState?: { readonly maxBytes?: number };
+  /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
+  readonly hasAddresses?: true;
   /** The protocol has no graceful leave. */
   readonly cannotLeave?: true;
   /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */

@@ -13,6 +13,7 @@ import { delay } from './delay.ts';
 import { discovery, isDiscovery } from './discovery.ts';
 import { diskFull } from './disk-full.ts';
 import { duplicate } from './duplicate.ts';
+import { foreignMember } from './foreign-member.ts';
 import { kill } from './kill.ts';
 import { loss } from './loss.ts';
 import { mtu } from './mtu.ts';
@@ -41,7 +42,15 @@ export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, discov
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];
 
 /** All nemeses that have a flag, in the order of `--help` and of the plan. */
-export const CLI_NEMESES: readonly RequestedNemesis[] = [...NEMESES, replace, operator, rollout, scale, discovery];
+export const CLI_NEMESES: readonly RequestedNemesis[] = [
+  ...NEMESES,
+  replace,
+  operator,
+  rollout,
+  scale,
+  discovery,
+  foreignMember,
+];
 
 type FaultOf<Kind> = Kind extends FaultKind<infer Fault> ? Fault : never;
 export type PlannedFault = FaultOf<(typeof FAULT_KINDS)[number]>;

@@ -5,11 +5,19 @@
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, RequestedNemesis } from '../harness/model/nemesis.ts';
+import {
+  addressOfField,
+  describeAddresses,
+  type FreesAddresses,
+  foreignMemberField,
+  type TakesAddresses,
+  withoutAddressFields,
+} from './addresses.ts';
 import { perWindow } from './arguments.ts';
 import { DEFAULT_GRACE_MS, graceField } from './restart.ts';
 import { parseTargets, resolveTargets, type TargetSpec } from './targets.ts';
 
-export interface ReplaceFault extends MemberFault {
+export interface ReplaceFault extends MemberFault, TakesAddresses, FreesAddresses {
   readonly type: 'replace';
   /** Whether the replacement, started at `untilMs`, keeps the disk, as with a StatefulSet's volume. */
   readonly restart: 'with-state' | 'without-state';
@@ -17,14 +25,14 @@ export interface ReplaceFault extends MemberFault {
   readonly graceMs?: number | undefined;
 }
 
-export const WITHOUT_ADDRESSES = 'only members of a real system can change their address';
+export const WITHOUT_ADDRESSES = 'only real systems and libraries with hasAddresses can change addresses';
 
 export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, TargetSpec> = {
   type: 'replace',
-  summary: 'with --system: restart at new addresses (default: one)',
+  summary: 'restart at new addresses (default: one)',
   flag: '--replace [targets]',
   doc:
-    'with --system: sends members SIGTERM (see --grace) and restarts them at new addresses, as Kubernetes does with pods. ' +
+    'for real systems and libraries: sends members SIGTERM (see --grace) and restarts them at new addresses, as Kubernetes does with pods. ' +
     'They keep their state (see --restart-without-state). Targets as for --kill (default: one)',
   colour: '#455a64',
   family: 'process',
@@ -36,10 +44,23 @@ export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, T
     targets: schemas.targets,
     restart: schemas.z.enum(['with-state', 'without-state']),
     graceMs: graceField(schemas).optional(),
+    addressOf: addressOfField(schemas),
+    foreignMember: foreignMemberField(schemas),
   }),
-  strength: ({ restart, graceMs }) => `${graceMs === undefined ? '' : 'SIGTERM, '}at new addresses, ${restart}`,
-  weaker: (fault) => (fault.restart === 'with-state' ? [] : [{ ...fault, restart: 'with-state' }]),
-  process: ({ restart, graceMs }) => ({ action: 'kill', back: restart, moves: true, graceMs }),
+  strength: ({ restart, graceMs, ...fault }) =>
+    [`${graceMs === undefined ? '' : 'SIGTERM, '}at new addresses`, restart, ...describeAddresses(fault)].join(', '),
+  weaker: (fault) => [
+    ...withoutAddressFields(fault),
+    ...(fault.restart === 'with-state' ? [] : [{ ...fault, restart: 'with-state' as const }]),
+  ],
+  process: ({ restart, graceMs, addressOf, foreignMember }) => ({
+    action: 'kill',
+    back: restart,
+    moves: true,
+    graceMs,
+    addressOf,
+    foreignMember,
+  }),
   parse: (text) => (text === true ? { type: 'one' } : parseTargets(text, '--replace')),
   plan(targets, context) {
     if (!context.haveAddresses) {

@@ -1,6 +1,14 @@
 /** A graceful restart, as one step of a rollout: SIGTERM, SIGKILL after the grace period, and then a new process. */
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FieldSchemas, Version } from '../harness/model/nemesis.ts';
+import {
+  addressOfField,
+  describeAddresses,
+  type FreesAddresses,
+  foreignMemberField,
+  type TakesAddresses,
+  withoutAddressFields,
+} from './addresses.ts';
 
 /** Kubernetes' default `terminationGracePeriodSeconds`. */
 export const DEFAULT_GRACE_MS = 30_000;
@@ -10,7 +18,7 @@ export const graceField = ({ z }: FieldSchemas) => z.number().min(0).max(MAX_GRA
 export const versionField = ({ z }: FieldSchemas) => z.enum(['old', 'new']).optional();
 
 /** The new process starts at `untilMs`, or once the old one has exited if that is later. */
-export interface RestartFault extends MemberFault {
+export interface RestartFault extends MemberFault, TakesAddresses, FreesAddresses {
   readonly type: 'restart';
   readonly restart: 'with-state' | 'without-state';
   readonly graceMs: number;
@@ -30,27 +38,38 @@ export const restart: FaultKind<RestartFault> = {
     graceMs: graceField(schemas),
     newAddress: schemas.z.literal(true).optional(),
     version: versionField(schemas),
+    addressOf: addressOfField(schemas),
+    foreignMember: foreignMemberField(schemas),
   }),
-  strength: ({ restart: mode, newAddress, version }) =>
+  problem({ newAddress, addressOf, foreignMember }) {
+    if (newAddress === true || (addressOf ?? foreignMember) === undefined) return undefined;
+    const at = addressOf === undefined ? 'foreignMember' : 'addressOf';
+    return { at, what: 'needs newAddress', given: undefined, hint: 'add "newAddress": true' };
+  },
+  strength: ({ restart: mode, newAddress, version, ...fault }) =>
     [
       'SIGTERM',
       mode === 'without-state' && 'without state',
-      newAddress && 'new address',
+      newAddress && fault.addressOf === undefined && 'new address',
+      ...describeAddresses(fault),
       version && `${version} version`,
     ]
       .filter(Boolean)
       .join(', '),
   weaker: ({ newAddress, ...fault }) => [
-    ...(newAddress === undefined ? [] : [fault]),
+    ...withoutAddressFields({ ...fault, ...(newAddress && { newAddress }) }),
+    ...(newAddress === undefined || (fault.addressOf ?? fault.foreignMember) !== undefined ? [] : [fault]),
     ...(fault.restart === 'with-state'
       ? []
       : [{ ...fault, ...(newAddress && { newAddress }), restart: 'with-state' as const }]),
   ],
-  process: ({ restart: back, graceMs, newAddress, version }) => ({
+  process: ({ restart: back, graceMs, newAddress, version, addressOf, foreignMember }) => ({
     action: 'kill',
     back,
     graceMs,
     moves: newAddress,
     version,
+    addressOf,
+    foreignMember,
   }),
 };

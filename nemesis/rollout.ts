@@ -2,11 +2,12 @@
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
 import { parseDuration } from '../harness/model/units.ts';
+import { addressesFrom } from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { type AddFault, checkFits, type RemoveFault, STEP_MS } from './scale.ts';
 
-const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names'] as const;
+const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names', 'reuse-addresses'] as const;
 
 export interface RolloutArgument {
   /** How many members restart at a time. */
@@ -29,7 +30,7 @@ export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
     'restarts members gracefully as a StatefulSet does: from the last to the first, at new addresses, each when the ' +
     'one before is ready. Options, separated by commas: a batch size (2); members, in order (n1,n2); min-ready=10s, ' +
     'to wait longer; ungated, to wait only until the process has started; hold, to stop halfway; rollback, to undo ' +
-    'it afterwards; same-address; new-names, as in a Deployment',
+    'it afterwards; same-address; new-names, as in a Deployment; reuse-addresses, to give each process the address that the step before freed (a batch swaps addresses)',
   family: 'process',
   defaultWindow: [0.1, 0.8],
   heal: 'members that are down are restarted; steps that have not begun are dropped',
@@ -58,8 +59,9 @@ function parseRollout(text: string | true): RolloutArgument {
     else if (!SWITCHES.some((known) => known === part)) names.push(part);
   }
   const switches = SWITCHES.filter((known) => parts.includes(known));
-  if (switches.includes('same-address') && switches.includes('new-names')) {
-    throw new UserError('--rollout cannot combine same-address and new-names', String(text), 'leave one of them out');
+  const moving = switches.find((name) => name === 'new-names' || name === 'reuse-addresses');
+  if (switches.includes('same-address') && moving !== undefined) {
+    throw new UserError(`--rollout cannot combine same-address and ${moving}`, String(text), 'leave one of them out');
   }
   return { batch, names, switches, minReadyMs };
 }
@@ -85,6 +87,13 @@ function planRollout({ batch, names, switches, minReadyMs }: RolloutArgument, co
   };
   const versions: readonly Version[] = switches.includes('rollback') ? ['new', 'old'] : ['new'];
   const newNames = namer(context);
+  const reuses = switches.includes('reuse-addresses');
+  if (reuses && context.haveAddresses !== true && !switches.includes('new-names')) {
+    const what = 'these members are addressed by name, so only a new member can reuse an address';
+    throw new UserError(what, '--rollout reuse-addresses', 'add new-names');
+  }
+  /** The members whose addresses the last step left free. */
+  let freed: readonly string[] = [];
   const faults: FaultWithoutId<RolloutFault>[] = [];
   for (const window of context.windows) {
     const first = faults.length;
@@ -100,16 +109,23 @@ function planRollout({ batch, names, switches, minReadyMs }: RolloutArgument, co
       for (let place = 0; place < places.length; place += batch) {
         const targets = places.slice(place, place + batch);
         if (!switches.includes('new-names')) {
-          faults.push({ type: 'restart', targets, restart, graceMs, ...address, ...version, ...next(wait) });
+          const isSwap = reuses && targets.length > 1;
+          const donors = isSwap ? [...targets.slice(1), ...targets] : freed.filter((name) => name !== targets[0]);
+          const reuse = addressesFrom(targets, donors);
+          faults.push({ type: 'restart', targets, restart, graceMs, ...address, ...reuse, ...version, ...next(wait) });
+          freed = reuses && !isSwap ? targets : [];
           continue;
         }
         // A Deployment starts the new pod first (`maxSurge`), and stops an old one when that is ready.
         const added = newNames(targets.length);
         places.splice(place, targets.length, ...added);
-        faults.push({ type: 'add', targets: added, ...version, ...next({}) });
+        faults.push({ type: 'add', targets: added, ...addressesFrom(added, freed), ...version, ...next({}) });
         faults.push({ type: 'remove', targets, graceMs, ...next(wait) });
+        freed = reuses ? targets : [];
       }
     }
   }
+  if (reuses && !faults.some((fault) => 'addressOf' in fault))
+    throw new UserError('--rollout has no address to reuse', 'reuse-addresses', 'let it restart more members');
   return checkFits(faults, context, '--rollout');
 }

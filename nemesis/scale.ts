@@ -2,16 +2,25 @@
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
+import {
+  addressesFrom,
+  addressOfField,
+  describeAddresses,
+  type FreesAddresses,
+  foreignMemberField,
+  type TakesAddresses,
+  withoutAddressFields,
+} from './addresses.ts';
 import { faultId, namer } from './arguments.ts';
 import { DEFAULT_GRACE_MS, graceField, versionField } from './restart.ts';
 
 /** The targets are planned members, which do not run before this fault starts. */
-export interface AddFault extends MemberFault {
+export interface AddFault extends MemberFault, TakesAddresses {
   readonly type: 'add';
   readonly version?: Version | undefined;
 }
 
-export interface RemoveFault extends MemberFault {
+export interface RemoveFault extends MemberFault, FreesAddresses {
   readonly type: 'remove';
   readonly graceMs: number;
 }
@@ -20,18 +29,29 @@ export const add: FaultKind<AddFault> = {
   type: 'add',
   colour: '#2e7d32',
   counts: 'members',
-  fields: (schemas) => ({ targets: schemas.targets, version: versionField(schemas) }),
-  strength: ({ version }) => (version === undefined ? '' : `${version} version`),
-  process: ({ version }) => ({ action: 'add', version }),
+  fields: (schemas) => ({
+    targets: schemas.targets,
+    version: versionField(schemas),
+    addressOf: addressOfField(schemas),
+  }),
+  strength: (fault) =>
+    [...(fault.version === undefined ? [] : [`${fault.version} version`]), ...describeAddresses(fault)].join(', '),
+  weaker: withoutAddressFields,
+  process: ({ version, addressOf }) => ({ action: 'add', version, addressOf }),
 };
 
 export const remove: FaultKind<RemoveFault> = {
   type: 'remove',
   colour: '#6d4c41',
   counts: 'members',
-  fields: (schemas) => ({ targets: schemas.targets, graceMs: graceField(schemas) }),
-  strength: () => 'SIGTERM, permanently',
-  process: ({ graceMs }) => ({ action: 'kill', back: 'never', graceMs }),
+  fields: (schemas) => ({
+    targets: schemas.targets,
+    graceMs: graceField(schemas),
+    foreignMember: foreignMemberField(schemas),
+  }),
+  strength: (fault) => ['SIGTERM, permanently', ...describeAddresses(fault)].join(', '),
+  weaker: withoutAddressFields,
+  process: ({ graceMs, foreignMember }) => ({ action: 'kill', back: 'never', graceMs, foreignMember }),
 };
 
 /** The planned duration of one step of a deployment. It lasts longer if a process takes longer to exit. */
@@ -44,9 +64,12 @@ export interface ScaleArgument {
   readonly isParallel: boolean;
   /** Each step follows at once, so a member that is still starting can be removed. */
   readonly isUngated: boolean;
+  /** Added members get the addresses of those that were removed before. */
+  readonly reusesAddresses?: true | undefined;
 }
 
-const USAGE = 'write changes such as +3,-2, optionally followed by parallel or ungated';
+const SWITCHES = ['parallel', 'ungated', 'reuse-addresses'];
+const USAGE = `write changes such as +3,-2, optionally followed by ${SWITCHES.join(', ')}`;
 const MAX_CHANGE = 1000;
 /** The delay between ungated steps, in which a process has been launched but has not joined. */
 const UNGATED_MS = 2;
@@ -58,7 +81,7 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   doc:
     'adds and removes members, such as +3,-2, as a StatefulSet does: one at a time, each when the last is ready, and ' +
     'removing the newest first. With "parallel", the members of a change go together. With "ungated", all steps follow ' +
-    'at once, so members are stopped while they start',
+    'at once, so members are stopped while they start. With "reuse-addresses", added members get the addresses of removed ones',
   family: 'process',
   defaultWindow: [0.1, 0.8],
   heal: 'removed members do not return',
@@ -66,25 +89,30 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   addsMembers: true,
   parse(text) {
     const parts = text === true ? [] : text.split(',').map((part) => part.trim());
-    const changes = parts.filter((part) => part !== 'parallel' && part !== 'ungated');
+    const changes = parts.filter((part) => !SWITCHES.includes(part));
     const isValid = (change: string): boolean =>
       /^[+-][1-9]\d*$/.test(change) && Math.abs(Number(change)) <= MAX_CHANGE;
     if (changes.length === 0 || !changes.every(isValid))
       throw new UserError('--scale is malformed', String(text), USAGE);
+    if (parts.includes('ungated') && parts.includes('reuse-addresses'))
+      throw new UserError('--scale cannot combine ungated and reuse-addresses', String(text), 'leave one of them out');
     return {
       changes: changes.map(Number),
       isParallel: parts.includes('parallel'),
       isUngated: parts.includes('ungated'),
+      ...(parts.includes('reuse-addresses') && { reusesAddresses: true }),
     };
   },
   steps: ({ changes, isParallel }) => changes.reduce((sum, change) => sum + (isParallel ? 1 : Math.abs(change)), 0),
   plan: planScaling,
 };
 
-function planScaling({ changes, isParallel, isUngated }: ScaleArgument, context: NemesisContext) {
+function planScaling({ changes, isParallel, isUngated, reusesAddresses }: ScaleArgument, context: NemesisContext) {
   const { graceMs = DEFAULT_GRACE_MS } = context;
   const present = [...context.members];
   const newNames = namer(context);
+  /** Removed members whose addresses are free, the latest first. */
+  const freed: string[] = [];
   const faults: FaultWithoutId<AddFault | RemoveFault>[] = [];
   for (const window of context.windows) {
     const first = faults.length;
@@ -104,10 +132,15 @@ function planScaling({ changes, isParallel, isUngated }: ScaleArgument, context:
         const atMs = Math.max(startMs, earliestMs);
         const gate = isUngated || faults.length === first ? {} : { after: faultId('scale', faults.length - 1) };
         const step = { targets, atMs, untilMs: atMs + STEP_MS, ...gate };
-        faults.push(change > 0 ? { type: 'add', ...step } : { type: 'remove', ...step, graceMs });
+        if (change > 0)
+          faults.push({ type: 'add', ...step, ...addressesFrom(targets, freed.splice(0, targets.length)) });
+        else faults.push({ type: 'remove', ...step, graceMs });
+        if (change < 0 && reusesAddresses === true) freed.unshift(...targets);
       }
     }
   }
+  if (reusesAddresses === true && !faults.some((fault) => 'addressOf' in fault))
+    throw new UserError('--scale has no address to reuse', 'reuse-addresses', 'remove members first, as in -2,+2');
   return checkFits(faults, context, '--scale');
 }
 

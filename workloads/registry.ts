@@ -7,6 +7,7 @@ import { broadcast } from './broadcast.ts';
 import { createAccuracyChecker } from './checkers/accuracy.ts';
 import { createAggregateChecker } from './checkers/aggregate.ts';
 import { createBroadcastSafetyChecker } from './checkers/broadcast-safety.ts';
+import { createClusterIsolationChecker } from './checkers/cluster-isolation.ts';
 import { createConsensusChecker } from './checkers/consensus.ts';
 import { createConvergenceChecker } from './checkers/convergence.ts';
 import { createDeliveryChecker } from './checkers/delivery.ts';
@@ -127,6 +128,9 @@ export const checkers: readonly RegisteredChecker[] = [
   checker('membership-legality', createMembershipLegalityChecker, {
     'membership-legality':
       'status transitions follow the member lifecycle; up, exiting and removed require convergence',
+  }),
+  checker('cluster-isolation', createClusterIsolationChecker, {
+    'cluster-isolation': 'with --foreign-member, no member of one cluster lists a member of the other',
   }),
   checker('broadcast-safety', createBroadcastSafetyChecker, {
     'broadcast-safety': 'each broadcast is delivered by all correct members, once and unchanged, or by none',

@@ -26,6 +26,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   operatorSteps: true,
   restartMs: true,
   sharedState: true,
+  hasAddresses: true,
   cannotLeave: true,
   probing: true,
   program: true,

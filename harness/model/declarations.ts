@@ -7,9 +7,9 @@ export function isSystem(declaration: AnyDeclaration): boolean {
   return !('handle' in declaration);
 }
 
-/** Whether members identify each other by address, as in real systems, and not by name. */
+/** Whether members identify each other by address, as in real systems and some libraries, and not by name. */
 export function hasAddresses(declaration: AnyDeclaration): boolean {
-  return 'connect' in declaration;
+  return 'connect' in declaration || ('inRun' in declaration && declaration.hasAddresses === true);
 }
 
 /** Returns the declaration that a channel refers to, or undefined if there is none. */

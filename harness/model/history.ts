@@ -87,13 +87,28 @@ export interface MemberLine {
   readonly event: 'up' | 'crash' | 'stop' | 'pause' | 'resume' | 'leave' | 'terminate' | 'ready';
   /** On `up`: how many times the process has started with this state, from 1. */
   readonly boot?: number | undefined;
-  /** On `up` after a fault that moves the member: its new address. */
+  /** On `up` after a fault that moves the member or gives it a reused address: its new address. */
   readonly address?: string | undefined;
   /** On `up`: a deployment started the process, so `ready` should follow. */
   readonly isDeployed?: true | undefined;
   /** On `up`: set if the process runs the version of an upgrade. */
   readonly version?: 'new' | undefined;
   readonly reason?: string | undefined;
+}
+
+/**
+ * An event of a foreign member, which belongs to another cluster. `view`: it responded to a poll, and `received` messages from our members
+ * had reached it. `lists`: `member` first listed `subject`, and one of the two is foreign.
+ */
+export interface ForeignLine {
+  readonly type: 'foreign';
+  readonly time: number;
+  readonly member: string;
+  readonly event: 'up' | 'crash' | 'view' | 'lists';
+  readonly address?: string | undefined;
+  readonly reason?: string | undefined;
+  readonly received?: number | undefined;
+  readonly subject?: string | undefined;
 }
 
 export interface PhaseLine {
@@ -218,6 +233,7 @@ export type HistoryLine =
   | ObserveLine
   | FaultLine
   | MemberLine
+  | ForeignLine
   | PhaseLine
   | TrafficLine
   | EffectsLine

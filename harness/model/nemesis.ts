@@ -43,7 +43,7 @@ export type Version = 'old' | 'new';
  */
 export type ProcessFault =
   | { readonly action: 'pause' }
-  | { readonly action: 'add'; readonly version?: Version | undefined }
+  | { readonly action: 'add'; readonly version?: Version | undefined; readonly addressOf?: ProcessEnd['addressOf'] }
   | ProcessEnd;
 
 export interface ProcessEnd {
@@ -53,6 +53,9 @@ export interface ProcessEnd {
   readonly moves?: true | undefined;
   readonly graceMs?: number | undefined;
   readonly version?: Version | undefined;
+  /** See nemesis/addresses.ts. */
+  readonly addressOf?: { readonly [target: string]: string } | undefined;
+  readonly foreignMember?: true | undefined;
 }
 
 /** Building blocks for the schema of a plan file. */

@@ -22,6 +22,7 @@ type belief struct {
 	Status  string `json:"status"`
 	// Incarnation is always 0: memberlist forgets dead members, which resets their incarnations.
 	Incarnation uint32 `json:"incarnation"`
+	address     string
 }
 
 // nodeState mirrors memberlist's type of that name. The public API exposes neither suspicions nor incarnations.
@@ -45,7 +46,7 @@ func beliefsOf(list *memberlist.Memberlist) []belief {
 	var beliefs []belief
 	for _, node := range *field[[]*nodeState](list, "nodes") {
 		life, _ := strconv.Atoi(string(node.Meta))
-		beliefs = append(beliefs, belief{"status", node.Name, life, statuses[node.State], 0})
+		beliefs = append(beliefs, belief{"status", node.Name, life, statuses[node.State], 0, node.Address()})
 	}
 	return beliefs
 }
@@ -83,6 +84,7 @@ func (w *watch) Write(line []byte) (int, error) {
 	return stderr.Write(line)
 }
 
+// failed returns the addresses of the dead members.
 func (w *watch) failed() []string {
 	w.lock.Lock()
 	defer w.lock.Unlock()
@@ -94,6 +96,9 @@ func (w *watch) failed() []string {
 	}
 	// Map iteration order is random.
 	slices.Sort(names)
+	for index, name := range names {
+		names[index] = w.known[name].address
+	}
 	return names
 }
 

@@ -34,6 +34,8 @@ type settings struct {
 	GossipToTheDeadMs      float64 `json:"gossipToTheDeadMs"`
 	PushPullIntervalMs     float64 `json:"pushPullIntervalMs"`
 	AwarenessMax           int     `json:"awarenessMax"`
+	DeadNodeReclaimMs      float64 `json:"deadNodeReclaimMs"`
+	Label                  bool    `json:"label"`
 	TcpTimeoutMs           float64 `json:"tcpTimeoutMs"`
 	ReconnectIntervalMs    float64 `json:"reconnectIntervalMs"`
 	JoinRetryMs            float64 `json:"joinRetryMs"`
@@ -42,9 +44,9 @@ type settings struct {
 
 func ms(value float64) time.Duration { return time.Duration(value * float64(time.Millisecond)) }
 
-func (s settings) config(name string) *memberlist.Config {
+func (s settings) config(member sim.Member) *memberlist.Config {
 	made := memberlist.DefaultLANConfig()
-	made.Name = name
+	made.Name = member.Name
 	made.ProbeInterval = ms(s.ProbeIntervalMs)
 	made.ProbeTimeout = ms(s.ProbeTimeoutMs)
 	made.IndirectChecks = s.IndirectProbes
@@ -58,6 +60,12 @@ func (s settings) config(name string) *memberlist.Config {
 	made.PushPullInterval = ms(s.PushPullIntervalMs)
 	made.AwarenessMaxMultiplier = s.AwarenessMax
 	made.TCPTimeout = ms(s.TcpTimeoutMs)
+	made.DeadNodeReclaimTime = ms(s.DeadNodeReclaimMs)
+	if s.Label && member.IsForeign {
+		made.Label = member.Name
+	} else if s.Label {
+		made.Label = "hearsay"
+	}
 	return made
 }
 
@@ -132,7 +140,7 @@ func main() {
 	if err := json.Unmarshal(member.Settings, &s); err != nil {
 		panic(err)
 	}
-	made := s.config(member.Name)
+	made := s.config(member)
 	made.Transport = newTransport(network, slices.Index(member.Members, member.Name))
 	watch := newWatch(member.Name)
 	watch.state.onChange = func() { sim.View(watch.view()) }
@@ -161,7 +169,7 @@ func main() {
 		go joinOnce(node, network, ms(s.JoinRetryMs))
 	}
 	if s.Rejoin && s.Library != "serf" {
-		go reconnect(node, watch, member, ms(s.ReconnectIntervalMs))
+		go reconnect(node, watch, ms(s.ReconnectIntervalMs))
 	}
 	select {}
 }
@@ -196,12 +204,12 @@ func join(node *node, network *sim.Network, member sim.Member, every time.Durati
 	}
 }
 
-// reconnect joins one dead member at a time, so that the sides of a partition merge. memberlist leaves this to applications.
-func reconnect(node *node, watch *watch, member sim.Member, every time.Duration) {
+// reconnect joins one dead member at a time at its last known address, so that the sides of a partition merge. memberlist leaves this to applications.
+func reconnect(node *node, watch *watch, every time.Duration) {
 	time.Sleep(time.Duration(rand.Int63n(int64(every))))
 	for ; ; time.Sleep(every) {
 		if failed := watch.failed(); len(failed) > 0 {
-			node.join(sim.Address(slices.Index(member.Members, failed[rand.Intn(len(failed))])))
+			node.join(failed[rand.Intn(len(failed))])
 		}
 	}
 }

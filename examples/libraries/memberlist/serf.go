@@ -41,7 +41,8 @@ func startSerf(made *memberlist.Config, member sim.Member, reconnect time.Durati
 			var beliefs []belief
 			for _, other := range agent.Members() {
 				life, _ := strconv.Atoi(other.Tags["life"])
-				beliefs = append(beliefs, belief{"status", other.Name, life, serfStatus[other.Status], 0})
+				address := fmt.Sprintf("%v:%d", other.Addr, other.Port)
+				beliefs = append(beliefs, belief{"status", other.Name, life, serfStatus[other.Status], 0, address})
 			}
 			slices.SortFunc(beliefs, func(a, b belief) int { return strings.Compare(a.Subject, b.Subject) })
 			return beliefs

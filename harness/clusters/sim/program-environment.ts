@@ -5,12 +5,17 @@
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { SimAddresses } from './sim-addresses.ts';
+
+/** The receiver of a message to an address that no member has. The message counts as sent, and vanishes. */
+export const NO_HOLDER = '#nobody';
 
 /** Receives a member's stderr output. */
 export type StderrLogger = (member: string, text: string) => void;
 
 export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   readonly plan: Plan;
+  readonly addresses: Pick<SimAddresses, 'of' | 'holderOf' | 'changes'>;
   /** Undefined if programs' stderr is discarded. */
   readonly log: StderrLogger | undefined;
   /**

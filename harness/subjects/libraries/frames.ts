@@ -4,11 +4,11 @@
  */
 
 export const KIND = {
-  /** The peer's index (2 bytes), then a datagram. */
+  /** The peer's address (2 bytes), then a datagram. A member's first address is its index. */
   packet: 0,
-  /** This and all following kinds except `event` start with a connection id (4 bytes). */
+  /** This and all following kinds before `event` start with a connection id (4 bytes). */
   data: 1,
-  /** From the program: connect to a member (index, 2 bytes). To the program: that member has connected. */
+  /** From the program: connect to a member (address, 2 bytes). To the program: that member has connected. */
   dial: 2,
   connected: 3,
   closed: 4,
@@ -16,6 +16,8 @@ export const KIND = {
   refused: 5,
   /** The content is JSON. */
   event: 6,
+  /** To a program with `hasAddresses`, once addresses have changed: that of each member (2 bytes each), in the order of `members`. */
+  addresses: 7,
 } as const;
 
 export interface LibraryFrame {

@@ -38,6 +38,8 @@ const MESSAGE_TYPES = [
 /** A checksummed packet starts with this type byte and the checksum; the real message type follows. */
 const CHECKSUM_TYPE = 12;
 const CHECKSUM_BYTES = 5;
+/** A labelled packet starts with this type byte, the label's length and the label. */
+const LABEL_TYPE = 244;
 
 /** Settings that only the `consul` model has; the library hard-codes them. */
 const MODEL_ONLY_SETTINGS = [
@@ -54,8 +56,10 @@ const shared = Object.fromEntries(
 export type LibrarySettings = SharedSettings & {
   readonly configuration: 'lan' | 'wan' | 'local';
   readonly tcpTimeoutMs: number;
-  /** Stored plans may omit it. */
+  /** Stored plans may omit this and the following. */
   readonly rejoin?: boolean | undefined;
+  readonly deadNodeReclaimMs?: number | undefined;
+  readonly label?: boolean | undefined;
 };
 
 const settings: SettingsSpec<LibrarySettings> = {
@@ -69,6 +73,23 @@ const settings: SettingsSpec<LibrarySettings> = {
   ...shared,
   suspicionMultiplier: { ...shared.suspicionMultiplier, integer: true },
   suspicionMaxMultiplier: { ...shared.suspicionMaxMultiplier, integer: true },
+  deadNodeReclaimMs: {
+    default: 0,
+    unit: 'ms',
+    doc: 'How long a member must have been dead before its name is accepted at another address. With 0, only once it is forgotten.',
+    source: 'memberlist DeadNodeReclaimTime',
+    min: 0,
+    max: 3_600_000,
+    alternatives: [1, 1000],
+    isLater: true,
+  },
+  label: {
+    default: false,
+    unit: 'flag',
+    doc: 'Each cluster has its own label, and drops packets and streams with another.',
+    source: 'memberlist Label',
+    isLater: true,
+  },
   tcpTimeoutMs: {
     default: 10_000,
     quick: 500,
@@ -156,10 +177,16 @@ const claims: readonly Claim<LibrarySettings>[] = [
     source: 'memberlist refute; Serf reconnect',
     beyond: whyCannotRejoin,
   }),
+  guaranteed('cluster-isolation', {
+    statement: 'Clusters with different labels never merge.',
+    source: 'memberlist Config.Label and SkipInboundLabelCheck',
+    beyond: ({ label }) => (label === true ? undefined : 'they have no labels (setting: label)'),
+  }),
 ];
 
 function kindOf(datagram: Uint8Array): string {
-  const [first = 0] = datagram;
+  const [first = 0, labelBytes = 0] = datagram;
+  if (first === LABEL_TYPE) return kindOf(datagram.subarray(2 + labelBytes));
   return MESSAGE_TYPES[first === CHECKSUM_TYPE ? (datagram[CHECKSUM_BYTES] ?? first) : first] ?? 'other';
 }
 
@@ -177,6 +204,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     workloads: ['membership'],
     settings,
     converges: true,
+    hasAddresses: true,
     checkSettings: (given) => probeTimeoutProblem(effectiveSettings(given)),
     ignoredSettings,
     claims,

@@ -1,0 +1,106 @@
+/**
+ * Runs the foreign members, and turns everything by or about them into `foreign` lines. The rest of the run and its analysis therefore
+ * never see them.
+ */
+import type { Observation } from '../../impl/protocol.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { foreignNamesOf } from '../model/foreign-members.ts';
+import type { ForeignLine, HistorySink, TrafficLine } from '../model/history.ts';
+import type { Plan } from '../model/plan.ts';
+
+const POLL_EVERY_NS = 1e9;
+
+interface ForeignMember {
+  address: string | undefined;
+  isRunning: boolean;
+  /** Messages from our members that have reached it, and how many of them the history has. */
+  received: number;
+  recorded: number;
+}
+
+export class ForeignClusters {
+  readonly #members = new Map<string, ForeignMember>();
+  readonly #record: HistorySink;
+  /** The pairs of observer and subject that have been recorded. */
+  readonly #listings = new Set<string>();
+  #cluster: Cluster | undefined;
+
+  constructor(plan: Pick<Plan, 'faults'>, record: HistorySink) {
+    this.#record = record;
+    for (const name of foreignNamesOf(plan))
+      this.#members.set(name, { address: undefined, isRunning: false, received: 0, recorded: 0 });
+  }
+
+  begin(cluster: Cluster): void {
+    this.#cluster = cluster;
+  }
+
+  has(name: string): boolean {
+    return this.#members.has(name);
+  }
+
+  /** Starts the next foreign member. */
+  start(address: string): void {
+    const [name, member] = [...this.#members].find(([, unused]) => unused.address === undefined) ?? [];
+    if (name === undefined || member === undefined) return;
+    member.address = address;
+    member.isRunning = true;
+    this.#cluster?.start(name, 1, 1, false, { seeds: [], version: 'old', address });
+  }
+
+  stopAll(): void {
+    const cluster = this.#cluster;
+    this.#cluster = undefined;
+    for (const [name, { isRunning }] of this.#members) if (isRunning) cluster?.kill(name);
+  }
+
+  up(name: string, time: number): void {
+    const address = this.#cluster?.addressOf?.(name);
+    this.#write({ time, member: name, event: 'up', address });
+    this.#pollLater(name);
+  }
+
+  down(name: string, time: number, reason: string): void {
+    (this.#members.get(name) as ForeignMember).isRunning = false;
+    if (this.#cluster !== undefined) this.#write({ time, member: name, event: 'crash', reason });
+  }
+
+  traffic({ member, received, dropped }: TrafficLine): void {
+    const accepted = Object.values(received).reduce((sum, [messages]) => sum + messages, 0);
+    (this.#members.get(member) as ForeignMember).received += accepted + (dropped.foreign ?? 0);
+  }
+
+  /** Call when a foreign member has responded to a poll. */
+  responded(name: string, time: number): void {
+    const member = this.#members.get(name) as ForeignMember;
+    if (member.received === member.recorded) return;
+    member.recorded = member.received;
+    this.#write({ time, member: name, event: 'view', received: member.received });
+  }
+
+  /** Takes an observation by or about a foreign member. Returns false for any other. */
+  observe(member: string, observation: Observation, time: number): boolean {
+    if (this.#members.size === 0) return false;
+    const subject =
+      'subject' in observation ? observation.subject : 'owner' in observation ? observation.owner : member;
+    if (!this.has(member) && !this.has(subject)) return false;
+    const pair = `${member} ${subject}`;
+    if (subject !== member && !this.#listings.has(pair)) {
+      this.#listings.add(pair);
+      this.#write({ time, member, event: 'lists', subject });
+    }
+    return true;
+  }
+
+  #pollLater(name: string): void {
+    this.#cluster?.at(this.#cluster.now() + POLL_EVERY_NS, () => {
+      if (this.#members.get(name)?.isRunning !== true) return;
+      this.#cluster?.poll(name, 0, false);
+      this.#pollLater(name);
+    });
+  }
+
+  #write(fields: Omit<ForeignLine, 'type'>): void {
+    this.#record({ type: 'foreign', ...fields });
+  }
+}
