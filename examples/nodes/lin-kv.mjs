@@ -18,7 +18,7 @@ createInterface({ input: process.stdin }).on('line', (line) => {
   } else if (client !== undefined) {
     waiting.delete(body.in_reply_to);
     send(client, { ...body, in_reply_to: id });
-  } else {
+  } else if (body.in_reply_to === undefined) {
     waiting.set(++lastId, { client: src, id: body.msg_id });
     send('lin-kv', { ...body, msg_id: lastId });
   }
