@@ -100,6 +100,12 @@ export function isGraceful(fault: FaultBase): boolean {
   return processEndOf(fault)?.graceMs !== undefined;
 }
 
+/** Returns the longest grace period of these faults, or undefined if none is graceful. */
+export function longestGraceMs(faults: readonly FaultBase[]): number | undefined {
+  const periods = faults.flatMap((fault) => processEndOf(fault)?.graceMs ?? []);
+  return periods.length === 0 ? undefined : Math.max(...periods);
+}
+
 /** Returns the members that these faults add, each with the planned time in ms. */
 export function addedBy(faults: readonly FaultBase[]): Map<string, number> {
   const additions = faults.filter((fault) => processOf(fault)?.action === 'add');

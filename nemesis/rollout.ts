@@ -70,7 +70,9 @@ function parseRollout(text: string | true): RolloutArgument {
 const reached = (members: number, switches: RolloutArgument['switches']): number =>
   switches.includes('hold') ? Math.ceil(members / 2) : members;
 
-function planRollout({ batch, names, switches, minReadyMs }: RolloutArgument, context: NemesisContext) {
+function planRollout(argument: RolloutArgument, context: NemesisContext) {
+  const { batch, names, switches } = argument;
+  const minReadyMs = argument.minReadyMs || (switches.includes('ungated') ? 0 : (context.rollout?.minReadyMs ?? 0));
   const { members, graceMs = DEFAULT_GRACE_MS, isUpgrade = false } = context;
   const unknown = names.find((name) => !members.includes(name));
   if (unknown !== undefined)
@@ -79,8 +81,8 @@ function planRollout({ batch, names, switches, minReadyMs }: RolloutArgument, co
   /** The member that currently has each place in the order. */
   const places = order.slice(0, reached(order.length, switches));
   const restart = context.withoutState || context.isVolatile === true ? 'without-state' : 'with-state';
-  const address =
-    context.haveAddresses === true && !switches.includes('same-address') ? { newAddress: true as const } : {};
+  const keepsAddresses = switches.includes('same-address') || context.rollout?.keepsAddresses === true;
+  const address = context.haveAddresses === true && !keepsAddresses ? { newAddress: true as const } : {};
   const wait = {
     ...(switches.includes('ungated') && { gate: 'started' as const }),
     ...(minReadyMs > 0 && { minReadyMs }),

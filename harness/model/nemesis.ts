@@ -143,6 +143,15 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
 /** From `atMs` until, but excluding, `untilMs`. */
 export type TimeWindow = Pick<FaultBase, 'atMs' | 'untilMs'>;
 
+/** How the platform of an attached cluster deploys its members. */
+export interface RolloutDefaults {
+  readonly graceMs: number;
+  readonly minReadyMs: number;
+  /** An estimate of what the platform adds to the duration of each step. */
+  readonly overheadMs: number;
+  readonly keepsAddresses: boolean;
+}
+
 export interface NemesisContext {
   readonly members: readonly string[];
   /** End of load, ms. */
@@ -167,8 +176,9 @@ export interface NemesisContext {
   readonly cannotLeave?: boolean | undefined;
   /** Members identify each other by address, which can change. */
   readonly haveAddresses?: boolean | undefined;
-  /** The time from SIGTERM to SIGKILL, if --grace was given. */
+  /** The time from SIGTERM to SIGKILL, if --grace or the members' platform sets it. */
   readonly graceMs?: number | undefined;
+  readonly rollout?: RolloutDefaults | undefined;
   /** A rollout changes the members' version. */
   readonly isUpgrade?: boolean | undefined;
   /** No protocol of the run joins through seeds. */

@@ -1,5 +1,6 @@
 /** The length of a run that leaves a rollout or scaling enough time to finish. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import type { RolloutDefaults } from '../model/nemesis.ts';
 import { defaultWindowOf } from './fault-windows.ts';
 import type { RequestedFault } from './make-plan.ts';
 
@@ -12,12 +13,14 @@ export function deploymentTimeMs(
   members: number,
   only: Pick<AnyDeclaration, 'restartMs'> | undefined,
   startMs = 0,
+  platform?: RolloutDefaults,
 ): number {
   const stepMs = only?.restartMs ?? STEP_MS[only !== undefined && 'connect' in only ? 'system' : 'protocol'] + startMs;
   const times = faults.map(({ nemesis, argument }) => {
     const [from, until] = defaultWindowOf(nemesis);
     const steps = nemesis.steps?.(argument, members) ?? 0;
-    return (steps * (stepMs + (nemesis.waitMs?.(argument) ?? 0))) / (until - from);
+    const waitMs = (nemesis.waitMs?.(argument) || platform?.minReadyMs) ?? 0;
+    return (steps * (stepMs + waitMs + (platform?.overheadMs ?? 0))) / (until - from);
   });
   return Math.ceil(Math.max(0, ...times) / 1000) * 1000;
 }

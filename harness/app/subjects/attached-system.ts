@@ -1,8 +1,8 @@
 /** `--attach`: the system under test is already running in the user's containers. */
 import { randomBytes } from 'node:crypto';
-import { changesAddress } from '../../../nemesis/registry.ts';
+import { changesAddress, isGraceful } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
-import { checkKills, checkPlan, checkReplacements } from '../../clusters/attached/check-run.ts';
+import { checkKills, checkPlan, checkReplacements, withRecreations } from '../../clusters/attached/check-run.ts';
 import {
   checkDataLoss,
   checkExpectedState,
@@ -12,6 +12,7 @@ import {
   storageOf,
 } from '../../clusters/attached/data-safety.ts';
 import { type FoundMembers, findMembers } from '../../clusters/attached/find-members.ts';
+import { rolloutDefaultsOf } from '../../clusters/attached/graceful-stops.ts';
 import { type ClientContainer, clientsOf, resolveEndpoints } from '../../clusters/attached/member-endpoints.ts';
 import { attachedBackend, type SafetyOverrides } from '../../clusters/attached/open-attached.ts';
 import type { Restoration } from '../../clusters/attached/restoration.ts';
@@ -112,7 +113,8 @@ export async function attachedSystem(
   const areVolatile = (): boolean =>
     platform.replace !== undefined && storages !== undefined && [...storages.values()].every(isVolatile);
 
-  const checkFaults = async (plan: Plan): Promise<void> => {
+  const checkFaults = async (requested: Plan): Promise<void> => {
+    const plan = withRecreations(platform, requested, members);
     checkPlan(plan, system, members);
     if (!plan.faults.some(killsMembers)) return;
     await checkKills(platform, plan, members);
@@ -145,7 +147,7 @@ export async function attachedSystem(
       return images.length === 0 ? undefined : withImage(system.name, images.join(', '));
     },
     describe: async ({ faults }) =>
-      areVolatile() && faults.some(changesAddress)
+      areVolatile() && faults.some((fault) => changesAddress(fault) || isGraceful(fault))
         ? `${describeMembers()}; replaced members lose their files: their data is not on a persistent volume`
         : describeMembers(),
     defaults: {
@@ -159,6 +161,7 @@ export async function attachedSystem(
       get isVolatile() {
         return areVolatile();
       },
+      rollout: rolloutDefaultsOf(members),
       notes: { workloads: READ_ONLY_NOTE },
     },
     async open() {

@@ -1,10 +1,11 @@
 /** Refuses kills and replacements that could destroy the user's data. A volume counts only if it contains the data directory. */
 import { normalize } from 'node:path/posix';
-import { changesAddress, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { changesAddress, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
 import { UserError } from '../../model/errors.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AnySystem } from '../../model/system.ts';
+import { flagOf } from '../common/container-support.ts';
 import type { Mount } from './platform.ts';
 
 export const ALLOW_DATA_LOSS_FLAG = '--allow-data-loss';
@@ -48,8 +49,18 @@ export function checkExpectedState({ faults }: Plan, storages: ReadonlyMap<strin
     const message = expectsState
       ? 'these members lose their files when replaced, but the plan restarts them with their state'
       : `${persistentMember} keeps its disk when it is replaced`;
-    throw new UserError(message, `--${fault.type}`, 'remove it, or run without --attach');
+    throw new UserError(message, flagOf(fault), 'remove it, or run without --attach');
   }
+}
+
+/**
+ * Whether `fault` may start before the members of `other` have their data back. A gated fault has no fixed time, and readiness does not
+ * show that a member has copied its data again.
+ */
+function mayStartDuring(fault: PlannedFault, other: PlannedFault): boolean {
+  if (fault.after !== undefined || other.after !== undefined) return true;
+  const untilMs = Math.max(other.untilMs, other.atMs + (processEndOf(other)?.graceMs ?? 0));
+  return other.atMs <= fault.atMs && fault.atMs < untilMs;
 }
 
 /**
@@ -72,7 +83,7 @@ export function checkDataLoss(plan: Plan, system: AnySystem, storages: ReadonlyM
   });
   for (const { fault, member, mount, directory } of hazards) {
     const count = hazards
-      .filter(({ fault: other }) => other === fault || (other.atMs <= fault.atMs && fault.atMs < other.untilMs))
+      .filter(({ fault: other }) => other === fault || mayStartDuring(fault, other))
       .reduce((sum, hazard) => sum + hazard.count, 0);
     // Unlike a replaced member, a killed one is not told to rejoin.
     const wouldNotRejoin = !changesAddress(fault) && directory !== undefined && system.join !== undefined;
@@ -81,9 +92,9 @@ export function checkDataLoss(plan: Plan, system: AnySystem, storages: ReadonlyM
       directory === undefined
         ? `the data directory of ${member} is unknown, and ${mount.path} is on ${mount.kind}`
         : `${directory} of ${member} is on ${mount.kind}`;
-    const affected =
-      count > 1 ? `${count} members simultaneously` : isReplicated ? 'a member' : 'a member without replicas';
+    const when = hazards.some((hazard) => hazard.fault.after !== undefined) ? 'in succession' : 'simultaneously';
+    const affected = count > 1 ? `${count} members ${when}` : isReplicated ? 'a member' : 'a member without replicas';
     const hint = `put the data directory on a persistent volume, or add ${ALLOW_DATA_LOSS_FLAG}`;
-    throw new UserError(`this could destroy the data of ${affected}: ${where}`, `--${fault.type}`, hint);
+    throw new UserError(`this could destroy the data of ${affected}: ${where}`, flagOf(fault), hint);
   }
 }

@@ -35,6 +35,7 @@ interface RestorationTargets {
 export class Restoration {
   readonly #setup: RestorationSetup;
   readonly #problems: string[] = [];
+  readonly #requests: Promise<unknown>[] = [];
   #targets: RestorationTargets | undefined;
   #result: Promise<RestorationResult> | undefined;
 
@@ -53,6 +54,11 @@ export class Restoration {
     this.#problems.push(problem);
   }
 
+  /** Delays the restoration until this request has ended, since a container that is being stopped still looks running. */
+  waitFor(request: Promise<unknown>): void {
+    this.#requests.push(request.catch(() => undefined));
+  }
+
   /** Restores the cluster on the first call and caches the result. Never rejects. */
   finish(): Promise<RestorationResult> {
     this.#result ??= this.#finish();
@@ -62,6 +68,7 @@ export class Restoration {
   async #finish(): Promise<RestorationResult> {
     const { run, session, injectors, guard } = this.#setup;
     const { record, members = [], clients = [] } = this.#targets ?? {};
+    await Promise.all(this.#requests);
     const { leftovers = [] } = injectors && record ? await restoreContainers(session.platform, injectors, record) : {};
     const clean = members.filter((member) => leftovers.every(({ id }) => id !== member.id));
     const deviations = (await Promise.all(clean.map((member) => this.#verify(member)))).flat();

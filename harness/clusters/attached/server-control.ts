@@ -1,9 +1,10 @@
 /** Watches, pauses and kills a member's server through the injector on its host. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { MAX_GRACE_MS } from '../../../nemesis/restart.ts';
 import type { HostProcess } from '../agents/container-processes.ts';
 import type { InjectionTarget } from '../agents/injector-client.ts';
 import type { InjectorPool } from './injector-pool.ts';
-import type { MemberContainer, Platform, ProcessHandle, Server, ServerControl } from './platform.ts';
+import type { Container, MemberContainer, Platform, ProcessHandle, Server, ServerControl } from './platform.ts';
 
 /** Kubernetes backs off between container restarts, by up to 5 minutes. */
 const RESTART_TIMEOUT_MS = 330_000;
@@ -133,17 +134,18 @@ export async function startIfNeeded(platform: Platform, member: MemberContainer)
 export async function awaitServer(
   platform: Platform,
   control: ServerControl,
-  server: Server,
+  server: Server & Pick<Container, 'lifecycle'>,
   shouldGiveUp: () => boolean = () => false,
 ): Promise<void> {
-  const deadline = performance.now() + RESTART_TIMEOUT_MS;
+  const timeoutMs = RESTART_TIMEOUT_MS + Math.min(server.lifecycle?.graceMs ?? 0, MAX_GRACE_MS);
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
     const container = await platform.inspect(server.id);
     if (container?.state === 'running' && (await control.isRunning(server))) return;
     if (container?.needsStart === true) throw new Error('it exited immediately after the restart');
     if (container === undefined && platform.replace === undefined) throw new Error('it was removed');
     if (shouldGiveUp()) throw new Error('its server is not running');
-    if (performance.now() > deadline) throw new Error(`its server did not start within ${RESTART_TIMEOUT_MS / 1000} s`);
+    if (performance.now() > deadline) throw new Error(`its server did not start within ${timeoutMs / 1000} s`);
     await delay(POLL_MS);
   }
 }

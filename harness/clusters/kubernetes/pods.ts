@@ -2,6 +2,12 @@
 import { isIPv4 } from 'node:net';
 import type { Container, Mount } from '../attached/platform.ts';
 
+export interface Probe {
+  readonly initialDelaySeconds?: number;
+  readonly periodSeconds?: number;
+  readonly successThreshold?: number;
+}
+
 export interface PodContainer {
   readonly name: string;
   readonly image: string;
@@ -10,6 +16,9 @@ export interface PodContainer {
   readonly ports?: readonly { readonly containerPort: number }[];
   readonly volumeMounts?: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
   readonly securityContext?: { readonly readOnlyRootFilesystem?: boolean };
+  readonly lifecycle?: { readonly preStop?: { readonly sleep?: { readonly seconds: number } } };
+  readonly startupProbe?: Probe;
+  readonly readinessProbe?: Probe;
   /** `Always` makes an init container a sidecar. */
   readonly restartPolicy?: string;
 }
@@ -41,6 +50,7 @@ export interface Pod {
     readonly hostPID?: boolean;
     readonly shareProcessNamespace?: boolean;
     readonly restartPolicy?: string;
+    readonly terminationGracePeriodSeconds?: number;
     readonly containers: readonly PodContainer[];
     readonly initContainers?: readonly PodContainer[];
     /** Besides `name`, each volume has one key that gives its type, such as `emptyDir` or `persistentVolumeClaim`. */
@@ -48,6 +58,7 @@ export interface Pod {
   };
   readonly status: {
     readonly phase?: string;
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
     readonly podIP?: string;
     readonly podIPs?: readonly { readonly ip: string }[];
     readonly containerStatuses?: readonly ContainerStatus[];
@@ -88,6 +99,10 @@ function stateOf(pod: Pod): string {
   return states[0]?.[1].reason ?? states[0]?.[0] ?? pod.status.phase ?? 'unknown';
 }
 
+const isReady = ({ metadata, status: { conditions = [] } }: Pod): boolean =>
+  metadata.deletionTimestamp === undefined &&
+  conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+
 export function containerOf(pod: Pod): Container {
   const { name } = pod.metadata;
   const isHostNetwork = pod.spec.hostNetwork === true;
@@ -96,6 +111,7 @@ export function containerOf(pod: Pod): Container {
     id: name,
     name,
     state: stateOf(pod),
+    isReady: isReady(pod),
     startCommand: `kubectl describe pod ${name}`,
     network: {
       key: isHostNetwork ? 'host' : `pod:${name}`,

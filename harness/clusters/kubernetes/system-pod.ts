@@ -12,6 +12,7 @@ import { directoriesOf, type MemberTask, type SystemPackage } from '../common/ba
 import type { MemberEvents, MemberHandle, Signal } from '../common/deployment.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, startPod } from './managed-pod.ts';
+import type { StopSignal } from './stop-signal.ts';
 
 /** The shell's working directory. Each life (incarnation with its own state) gets a subdirectory, so one without state starts empty. */
 const STATE_DIRECTORY = '/hearsay-state';
@@ -60,19 +61,25 @@ export class SystemPod {
   }
 
   /** Starts the member's program. The previous process must have exited. */
-  start({ life, log, system }: MemberTask, events: MemberEvents, { injector, scope }: InjectionTarget): MemberHandle {
+  start(
+    { life, log, system }: MemberTask,
+    events: MemberEvents,
+    { injector, scope }: InjectionTarget,
+    stopSignal?: StopSignal,
+  ): MemberHandle {
     const output = createWriteStream(log, { flags: 'a' }).on('error', () => undefined);
-    /** Signals all processes in the pod except the container-local pids in `except`. Resolves to whether that succeeded. */
-    const signalAll = async (signal: Signal, except: readonly number[]): Promise<boolean> => {
+    /** Signals the processes in the pod whose container-local pids are selected. Resolves to whether that succeeded. */
+    const signalSome = async (signal: Signal | StopSignal, isSelected: (pid: number) => boolean): Promise<boolean> => {
       try {
         const all = await injector.call('processes', { scope });
-        const processes = all.filter(({ innerPid }) => !except.includes(innerPid));
+        const processes = all.filter(({ innerPid }) => isSelected(innerPid));
         await injector.call('signal', { scope, processes, signal });
         return true;
       } catch {
         return false;
       }
     };
+    const signalAll = (signal: Signal, except: readonly number[]) => signalSome(signal, (pid) => !except.includes(pid));
     /** Container-local pids, as reported by the shell: `program`, and `waiting` for the subshell that waits for it. */
     const pids = new Map<string, number>();
     let hasExited = false;
@@ -116,6 +123,12 @@ export class SystemPod {
           // Without its injector the pod is useless. Shut it down, so that nothing waits for the kill forever.
           if (!isDone && signal === 'SIGKILL') await this.end();
         });
+      },
+      // Like Kubernetes, this signals only the program, which must stop its children.
+      terminate: ({ signal = 'SIGTERM' }) => {
+        signals = signals.then(
+          () => hasExited || signalSome(stopSignal ?? signal, (inner) => inner === pids.get('program')),
+        );
       },
       async isStopped() {
         const programPid = await pid;

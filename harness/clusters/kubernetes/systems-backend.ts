@@ -3,7 +3,7 @@
  * same way as with `--attach`.
  */
 import { isPacketFault, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
-import { changesAddress, kindOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { changesAddress, isGraceful, kindOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { InvariantError, UnavailableError, UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { enterNetwork, type InjectionTarget, probeHost, QUEUE_COMMAND } from '../agents/injector-client.ts';
@@ -18,6 +18,7 @@ import { startDriverPod } from './driver-pod.ts';
 import { type Kubectl, KubectlError, toStartupError } from './kubectl.ts';
 import { KubernetesPlatform } from './kubernetes-platform.ts';
 import { cleanupArgs, podAddress, removeOrphans, removeRun } from './managed-pod.ts';
+import { findStopSignal } from './stop-signal.ts';
 import { SystemPod } from './system-pod.ts';
 
 /** A pod's only network device. */
@@ -91,6 +92,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
     };
     try {
       await removeOrphans(kubectl);
+      const stopSignal = plan.faults.some(isGraceful) ? await findStopSignal(kubectl, image, run) : undefined;
       const start = async (): Promise<PodSlot> => {
         const pod = await SystemPod.start(kubectl, system, { image, run });
         pods.push(pod);
@@ -127,7 +129,7 @@ export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage 
           return driver?.clocks;
         },
         addressOf: (member) => ({ host: slotOf(member).address, port: PORT }),
-        start: (task, events) => slotOf(task.member).pod.start(task, events, slotOf(task.member)),
+        start: (task, events) => slotOf(task.member).pod.start(task, events, slotOf(task.member), stopSignal),
         async startDriver(systemSpec) {
           const members = [...slots.keys()];
           driver = await startDriverPod(kubectl, { image: hearsayImage, run, systemSpec, mode: 'remote', members });

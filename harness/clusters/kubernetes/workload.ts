@@ -8,6 +8,9 @@ export interface KubernetesWorkload {
   readonly uid: string;
   /** Label selector for `--selector`. Only a prefilter: other workloads' pods may match it too. */
   readonly selector: string;
+  readonly minReadySeconds?: number | undefined;
+  /** A StatefulSet creates pods from the revision `update`, or from `current` if their ordinal is below `firstUpdated`. */
+  readonly revisions?: { readonly current: string; readonly update: string; readonly firstUpdated: number } | undefined;
 }
 
 interface WorkloadObject {
@@ -17,12 +20,16 @@ interface WorkloadObject {
       readonly matchLabels?: Readonly<Record<string, string>>;
       readonly matchExpressions?: unknown;
     };
+    readonly minReadySeconds?: number;
+    readonly ordinals?: { readonly start?: number };
+    readonly updateStrategy?: { readonly rollingUpdate?: { readonly partition?: number } };
   };
+  readonly status?: { readonly currentRevision?: string; readonly updateRevision?: string };
 }
 
 /** Reads a workload such as `statefulset/NAME`. Rejects with a UserError if it is unreadable or cannot own pods. */
 export async function readWorkload(kubectl: Kubectl, attachSpec: string): Promise<KubernetesWorkload> {
-  const { metadata, spec } = await kubectl.get<WorkloadObject>(attachSpec).catch((error: unknown) => {
+  const { metadata, spec, status } = await kubectl.get<WorkloadObject>(attachSpec).catch((error: unknown) => {
     if (!(error instanceof KubectlError)) throw error;
     const message = `cannot read the --attach target from this Kubernetes cluster: ${error.message}`;
     throw new UserError(message, attachSpec, 'see kubectl get statefulsets --all-namespaces');
@@ -35,7 +42,11 @@ export async function readWorkload(kubectl: Kubectl, attachSpec: string): Promis
       'specify a StatefulSet: statefulset/NAME',
     );
   const labels = Object.entries(matchLabels ?? {}).map(([name, value]) => `${name}=${value}`);
-  return { name: metadata.name, uid: metadata.uid, selector: labels.join(',') };
+  const { currentRevision: current, updateRevision: update } = status ?? {};
+  const firstUpdated = (spec?.ordinals?.start ?? 0) + (spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
+  const revisions = current === undefined || update === undefined ? undefined : { current, update, firstUpdated };
+  const { name, uid } = metadata;
+  return { name, uid, selector: labels.join(','), minReadySeconds: spec?.minReadySeconds, revisions };
 }
 
 /** Returns the owner reference of the pod's controller. */

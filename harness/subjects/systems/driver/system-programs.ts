@@ -9,6 +9,7 @@ import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../cluste
 import { errorLineOfLog } from '../../../clusters/common/member-process.ts';
 import { RunQueueMonitor } from '../../../clusters/common/run-queue-monitor.ts';
 import { addedMembers } from '../../../model/added-members.ts';
+import type { Termination } from '../../../model/cluster.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../model/errors.ts';
 import { formatExitReason } from '../../../model/exit-reason.ts';
 import type { Plan, PlannedChannel } from '../../../model/plan.ts';
@@ -277,8 +278,14 @@ class SystemMember implements MemberHandle {
     setTimeout(() => this.signal('SIGKILL'), leaveMs).unref();
   }
 
-  terminate(): void {
-    this.#process.signal(this.#leaveOptions.stopSignal ?? 'SIGTERM');
+  terminate(termination: Termination): void {
+    const { stopSignal: signal = 'SIGTERM' } = this.#leaveOptions;
+    if (this.#process.terminate === undefined) this.#process.signal(signal);
+    else this.#process.terminate({ ...termination, signal });
+  }
+
+  get passesProbes(): MemberHandle['passesProbes'] {
+    return this.#process.passesProbes;
   }
 
   signal(signal: Signal): void {

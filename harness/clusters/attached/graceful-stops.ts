@@ -1,0 +1,64 @@
+/** Stops a user's containers as a deployment does, through their platform, so that their hooks and stop signals apply. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { MAX_GRACE_MS } from '../../../nemesis/restart.ts';
+import type { RolloutDefaults } from '../../model/nemesis.ts';
+import type { Container, Lifecycle, Platform } from './platform.ts';
+
+const READY_POLL_MS = 100;
+
+export class GracefulStops {
+  readonly #platform: Platform;
+  /** The batches that have not been sent yet, by grace period. */
+  readonly #batches = new Map<number, { readonly ids: string[]; readonly done: Promise<void> }>();
+  /** The latest request for each container, by id. These never reject. */
+  readonly #requests = new Map<string, Promise<unknown>>();
+
+  constructor(platform: Platform) {
+    this.#platform = platform;
+  }
+
+  /** Stops the container, together with the others that are stopped at the same time. Rejects if the platform refuses. */
+  stop(id: string, graceMs: number): Promise<void> {
+    const batch = this.#batches.get(graceMs) ?? this.#openBatch(graceMs);
+    batch.ids.push(id);
+    this.#requests.set(id, Promise.allSettled([batch.done]));
+    return batch.done;
+  }
+
+  /** Resolves once the platform has responded to the requests for this container, or for all. Until then it may still look running. */
+  async settled(id?: string): Promise<void> {
+    await (id === undefined ? Promise.all(this.#requests.values()) : this.#requests.get(id));
+  }
+
+  #openBatch(graceMs: number) {
+    const ids: string[] = [];
+    const done = new Promise((resolve) => setImmediate(resolve)).then(() => {
+      this.#batches.delete(graceMs);
+      return this.#platform.stop(ids, Math.ceil(graceMs / 1000));
+    });
+    this.#batches.set(graceMs, { ids, done });
+    return { ids, done };
+  }
+}
+
+/** Resolves to true once the platform reports the container as ready, or to false once `isOver`. */
+export async function awaitReady(platform: Platform, id: string, isOver: () => boolean): Promise<boolean> {
+  while (!isOver()) {
+    if ((await platform.inspect(id).catch(() => undefined))?.isReady === true) return !isOver();
+    await delay(READY_POLL_MS);
+  }
+  return false;
+}
+
+/** Returns how the platform would roll out these members. Where they differ, the longest time counts, so that none is cut short. */
+export function rolloutDefaultsOf(members: readonly Pick<Container, 'lifecycle'>[]): RolloutDefaults {
+  const all = members.flatMap(({ lifecycle }) => lifecycle ?? []);
+  const longest = (timeOf: (lifecycle: Lifecycle) => number | undefined): number =>
+    Math.min(MAX_GRACE_MS, Math.max(0, ...all.map((lifecycle) => timeOf(lifecycle) ?? 0)));
+  return {
+    graceMs: longest(({ graceMs }) => graceMs),
+    minReadyMs: longest(({ minReadyMs }) => minReadyMs),
+    overheadMs: longest(({ overheadMs }) => overheadMs),
+    keepsAddresses: all.some(({ keepsAddress }) => keepsAddress),
+  };
+}
