@@ -105,3 +105,14 @@ test("a plan's restart mode must match whether replaced members keep their state
     `[UserError: these members lose their files when replaced, but the plan restarts them with their state (given: --replace); remove it, or run without --attach]`,
   );
 });
+
+test('a rollout may not take the files of one member after another, nor a graceful stop overlap the next', () => {
+  const step = (member: string, atMs: number, fields = {}) =>
+    fault('restart', [member], { atMs, untilMs: atMs + 10, graceMs: 0, newAddress: true, ...fields });
+  const [volatile, persistent] = [storageOf([emptyDir('/data')], '/data'), storageOf([claim('/data')], '/data')];
+  const chain = [step('c', 0), step('b', 10, { after: 'restart' })];
+  expect([isRefused(redis, volatile, chain), isRefused(redis, persistent, chain)]).toEqual([true, false]);
+  expect(isRefused(redis, volatile, [step('c', 0)])).toBe(false);
+  expect(isRefused(redis, volatile, [step('c', 0, { graceMs: 50 }), step('b', 49)])).toBe(true);
+  expect(isRefused(redis, volatile, [step('c', 0, { graceMs: 50 }), step('b', 50)])).toBe(false);
+});

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { RunVerdict } from '../../model/verdict.ts';
+import { rolloutOf, stepsOf } from '../attached/rollout.testkit.ts';
 import { until } from '../common/context.testkit.ts';
 import { programPath } from '../common/program-path.ts';
 import { skipLoudly } from '../docker/engine.testkit.ts';
@@ -30,6 +31,8 @@ interface Shape {
   readonly hasSidecar?: true;
   readonly hasHostPath?: true;
   readonly hasNeighbour?: true;
+  /** The duration of a preStop hook. The grace period is twice that. */
+  readonly preStopS?: number;
 }
 
 function statefulSet(name: string, replicas: number, redisImage: string, shape: Shape) {
@@ -41,9 +44,10 @@ function statefulSet(name: string, replicas: number, redisImage: string, shape: 
     command: ['sh', '-c', 'eval "$SCRIPT"'],
     env: [{ name: 'SCRIPT', value: shape.script ?? `exec ${SERVER}` }],
     volumeMounts: [{ name: 'data', mountPath: '/data' }, ...zone],
+    lifecycle: shape.preStopS && { preStop: { exec: { command: ['sleep', String(shape.preStopS)] } } },
   };
   const spec = {
-    terminationGracePeriodSeconds: 1,
+    terminationGracePeriodSeconds: 2 * (shape.preStopS ?? 0) || 1,
     containers: shape.hasSidecar
       ? [{ name: 'metrics', image: redisImage, command: ['sleep', '9999'] }, server]
       : [server],
@@ -186,5 +190,25 @@ describe.skipIf(isSkipped)("a user's pods", { timeout: 600_000 }, () => {
     expect([lastLine(all), await silent()], all).toEqual([RESTORED, 0]);
     const { properties } = JSON.parse(readFileSync(join(directory, name, 'verdict.json'), 'utf8')) as RunVerdict;
     expect(properties.find((property) => property.name === 'fault-effect')?.verdict).toBe('valid');
+  });
+
+  it("waits for a preStop hook within the pod's grace period, unless --grace is shorter", async () => {
+    const { uids } = await startRedis('hooked', { preStopS: 33 });
+    const nemesis = (name: string, ...flags: string[]) =>
+      hearsay('nemesis', ['--namespace', 'hooked', '--out', name, ...flags]);
+    const before = await uids();
+    const refused = await nemesis('all', '--rollout');
+    expect([refused.exitCode, await uids()]).toEqual([64, before]);
+    expect(refused.all).toContain('could destroy the data of 6 members in succession');
+    const own = await nemesis('own-grace', '--rollout', 'redis-5');
+    const { plan, events, lines } = rolloutOf(join(directory, 'own-grace'));
+    expect([plan.faults, events], own.all).toMatchObject([[{ graceMs: 66_000 }], stepsOf(['redis-5'])]);
+    expect((lines[1]?.time ?? 0) - (lines[0]?.time ?? 0)).toBeGreaterThan(33e9);
+    const short = await nemesis('short-grace', '--replace', 'redis-4', '--grace', '2s', '--time', '30s');
+    // The hook would last beyond the heal.
+    const killed = rolloutOf(join(directory, 'short-grace')).events.slice(0, 2);
+    expect([killed, lastLine(short.all)], short.all).toEqual([['terminate redis-4', 'crash redis-4'], RESTORED]);
+    await kubectl('--namespace', 'hooked', 'delete', 'statefulset/redis', '--cascade=orphan');
+    await kubectl('--namespace', 'hooked', 'delete', 'pods', '--all', '--now');
   });
 });
