@@ -166,6 +166,8 @@ export interface StepContext {
 
 /** An administrative action that operators perform on a running cluster. */
 export interface SystemStep<Settings = unknown> extends OperatorStep {
+  /** It may lose data or change the cluster permanently, so `--attach` refuses it. */
+  readonly isIrreversible?: true | undefined;
   /**
    * Performs the step on `member`; it or any other member may be down. Resolve only once the step has taken effect: many systems
    * acknowledge before they act, so poll for the result. Reject if the system refuses the step or it times out. If the error is the

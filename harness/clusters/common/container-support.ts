@@ -30,7 +30,11 @@ const EVERYWHERE: Support = {
 };
 
 /** What is possible only if hearsay creates the containers. */
-const OWN_CONTAINERS: Support = { ...EVERYWHERE, faults: [...EVERYWHERE.faults, 'add', 'remove'] };
+const OWN_CONTAINERS: Support = {
+  ...EVERYWHERE,
+  faults: [...EVERYWHERE.faults, 'add', 'remove'],
+  planFields: [...EVERYWHERE.planFields, 'preload'],
+};
 
 const SUPPORT: Readonly<Record<ContainerBackend, Support>> = {
   '--cluster docker': OWN_CONTAINERS,
@@ -43,6 +47,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   add: 'adding members',
   remove: 'removing members',
   version: 'upgrades',
+  preload: '--preload',
 };
 
 const unknownField = (value: object, known: readonly string[]): string | undefined =>

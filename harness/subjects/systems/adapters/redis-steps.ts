@@ -98,12 +98,14 @@ export const redisSteps: { readonly [step: string]: SystemStep<RedisSettings> } 
     summary: 'a replica takes over without an election',
     role: 'replica',
     isGenerated: false,
+    isIrreversible: true,
     run: connected(failover('TAKEOVER')),
   },
   meet: {
     summary: 'one CLUSTER MEET introduces an empty member; needs autoJoin=false',
     timing: 'when-up',
     isGenerated: false,
+    isIrreversible: true,
     run: connected(meet),
   },
 };

@@ -74,7 +74,12 @@ export function serfSteps<Settings>(connect: (agent: Peer, member: Member<Settin
 
   return {
     'force-leave': { summary: 'another member removes it, as if it had left', run: forceLeave },
-    prune: { summary: 'force-leave -prune: another member erases its entry', isGenerated: false, run: prune },
+    prune: {
+      summary: 'force-leave -prune: another member erases its entry',
+      isGenerated: false,
+      isIrreversible: true,
+      run: prune,
+    },
     join: { summary: 'it joins each running member', timing: 'when-up', isGenerated: false, run: join },
   };
 }
