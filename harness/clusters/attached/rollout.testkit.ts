@@ -16,7 +16,7 @@ export function rolloutOf(directory: string) {
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as HistoryLine);
-  const heal = history.find((line) => line.type === 'phase' && line.phase === 'heal')?.time ?? 0;
+  const [heal = 0] = history.flatMap((line) => (line.type === 'phase' && line.phase === 'heal' ? line.time : []));
   const all = history
     .filter((line): line is MemberLine => line.type === 'member' && line.time < heal)
     .sort((a, b) => a.time - b.time);

@@ -32,7 +32,7 @@ const EVERYWHERE: Support = {
 /** What is possible only if hearsay creates the containers. */
 const OWN_CONTAINERS: Support = {
   ...EVERYWHERE,
-  faults: [...EVERYWHERE.faults, 'add', 'remove'],
+  faults: [...EVERYWHERE.faults, 'add', 'remove', 'discovery'],
   planFields: [...EVERYWHERE.planFields, 'preload'],
 };
 
@@ -46,6 +46,7 @@ const SUPPORT: Readonly<Record<ContainerBackend, Support>> = {
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   add: 'adding members',
   remove: 'removing members',
+  discovery: 'wrong seeds',
   version: 'upgrades',
   preload: '--preload',
 };
