@@ -1,5 +1,6 @@
 /** Helpers for an adapter's steps, which wait for a cluster to form, a member to join, or an operator step to take effect. */
 import { setTimeout as delay } from 'node:timers/promises';
+import { setStallAwareTimeout } from '../driver/timeouts.ts';
 
 const POLL_INTERVAL_MS = 100;
 const POLL_TIMEOUT_MS = 1000;
@@ -49,6 +50,21 @@ export async function tryInTurn<T>(peers: readonly T[], attempt: (peer: T) => Pr
     }
   }
   throw lastError;
+}
+
+/** Queries all peers together, and returns those that respond, each with its response. */
+export async function responsesOf<Peer, T>(
+  peers: readonly Peer[],
+  query: (peer: Peer) => Promise<T>,
+): Promise<(readonly [Peer, T])[]> {
+  let cancel = (): void => undefined;
+  const timeout = new Promise<[]>((resolve) => (cancel = setStallAwareTimeout(RESPONSE_TIMEOUT_MS, () => resolve([]))));
+  const ask = (peer: Peer) =>
+    query(peer).then(
+      (response) => [[peer, response] as const],
+      () => [],
+    );
+  return (await Promise.all(peers.map((peer) => Promise.race([ask(peer), timeout]))).finally(cancel)).flat();
 }
 
 export function succeeds(attempt: Promise<unknown>): Promise<boolean> {

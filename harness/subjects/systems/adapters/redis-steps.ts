@@ -1,7 +1,6 @@
 /** Operator steps on a Redis Cluster, after the documentation of CLUSTER FAILOVER, CLUSTER FORGET and CLUSTER MEET. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Member, StepContext, SystemStep } from '../../../model/system.ts';
-import { succeeds, waitForEffect, withClient } from './poll-until.ts';
+import { responsesOf, succeeds, waitForEffect, withClient } from './poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { isSelf, RedisClient, type RedisNode, rolesOf } from './redis-client.ts';
 import { PORT } from './redis-connections.ts';
@@ -13,7 +12,6 @@ type Action = (client: RedisClient, member: RedisMember, context: StepContext) =
 /** Redis aborts a manual failover after 5 s (CLUSTER_MF_TIMEOUT), and its result is visible slightly later. */
 const FAILOVER_TIMEOUT_MS = 6000;
 const EFFECT_TIMEOUT_MS = 5000;
-const RESPONSE_TIMEOUT_MS = 500;
 
 /** Without a mode, the replica first catches up, which is documented to lose no writes. Redis replies OK up front. */
 const failover =
@@ -26,12 +24,7 @@ const failover =
 
 /** Returns the other members that respond, each with its node list. */
 async function peersOf(client: RedisClient, { others }: RedisMember): Promise<{ peer: Peer; nodes: RedisNode[] }[]> {
-  const read = async (peer: Peer) => {
-    const timeout = delay(RESPONSE_TIMEOUT_MS, undefined, { ref: false });
-    const nodes = await Promise.race([client.nodes(peer).catch(() => undefined), timeout]);
-    return nodes === undefined ? [] : [{ peer, nodes }];
-  };
-  return (await Promise.all(others.map(read))).flat();
+  return (await responsesOf(others, (peer) => client.nodes(peer))).map(([peer, nodes]) => ({ peer, nodes }));
 }
 
 /** The node ids that the last `forget` of each member was about. A repeat needs them when no member lists them any more. */
@@ -47,6 +40,7 @@ const forget: Action = async (client, member, { command, isRepeat }) => {
   const failed = peers.flatMap(({ nodes }) =>
     nodes.filter(({ name, flags }) => name === member.name && flags.includes('fail')),
   );
+  if (peers.length === 0) throw new Error('no other member responds');
   if (failed.some(({ slots }) => slots.length > 0)) throw new Error('no other member serves its slots yet');
   const ids = [...new Set([...failed.map(({ id }) => id), ...((isRepeat && forgottenIds.get(member.name)) || [])])];
   if (ids.length === 0) throw new Error('nobody lists the member as failed');
@@ -62,19 +56,18 @@ const forget: Action = async (client, member, { command, isRepeat }) => {
     });
   }
   // A member that missed the FORGET would gossip the node back in.
-  await waitForEffect(EFFECT_TIMEOUT_MS, async () => {
-    const now = await peersOf(client, member);
-    return now.length > 0 && now.every(({ nodes }) => hasForgotten(nodes));
-  });
+  const allHaveForgotten = async () =>
+    (await Promise.all(peers.map(({ peer }) => client.nodes(peer)))).every(hasForgotten);
+  await waitForEffect(EFFECT_TIMEOUT_MS, allHaveForgotten);
 };
 
 /** Introduces an empty member with one CLUSTER MEET, to the first member that responds and is not alone. It stays a master without slots. */
 const meet: Action = async (client, member, { command, isRepeat }) => {
-  const [self, ...known] = await client.nodes();
-  if (known.length > 0 && !isRepeat)
+  const nodes = await client.nodes();
+  if (nodes.length > 1 && !isRepeat)
     throw new Error(`${member.name} already knows other members; it must start empty, with redis.autoJoin=false`);
-  const id = [self, ...known].find((node) => node !== undefined && isSelf(node))?.id;
-  const { peer } = (await peersOf(client, member)).find(({ nodes }) => nodes.length > 1) ?? {};
+  const id = nodes.find(isSelf)?.id;
+  const { peer } = (await peersOf(client, member)).find((other) => other.nodes.length > 1) ?? {};
   if (peer === undefined) throw new Error('no member of the cluster responds');
   await command(() => client.send('CLUSTER', 'MEET', peer.address, `${peer.port ?? PORT}`));
   await waitForEffect(EFFECT_TIMEOUT_MS, async () => (await client.nodes(peer)).some((node) => node.id === id));

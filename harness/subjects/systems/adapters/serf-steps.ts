@@ -1,7 +1,6 @@
 /** The operator steps of Serf's agents, which Consul's have too: force-leave, with and without prune, and join. */
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Member, MemberView, StepContext, SystemStep } from '../../../model/system.ts';
-import { tryInTurn, waitForEffect, withClient } from './poll-until.ts';
+import { responsesOf, tryInTurn, waitForEffect, withClient } from './poll-until.ts';
 
 type Peer = Member['others'][number];
 
@@ -14,7 +13,6 @@ export interface SerfAgent {
 }
 
 const EFFECT_TIMEOUT_MS = 5000;
-const RESPONSE_TIMEOUT_MS = 1000;
 
 /** `connect` opens a connection to `agent`, which is the step's `member` or one of its `others`. */
 export function serfSteps<Settings>(connect: (agent: Peer, member: Member<Settings>) => SerfAgent): {
@@ -25,13 +23,10 @@ export function serfSteps<Settings>(connect: (agent: Peer, member: Member<Settin
 
   /** Returns the other members that respond, each with its view. */
   const peersOf = async (member: Member<Settings>): Promise<{ peer: Peer; view: MemberView }[]> => {
-    const read = async (peer: Peer) => {
-      const view = await call(peer, member, (agent) =>
-        Promise.race([agent.members().catch(() => undefined), delay(RESPONSE_TIMEOUT_MS, undefined, { ref: false })]),
-      );
-      return view === undefined ? [] : [{ peer, view }];
-    };
-    return (await Promise.all(member.others.map(read))).flat();
+    const agents = member.others.map((peer) => ({ peer, agent: connect(peer, member) }));
+    const responses = await responsesOf(agents, ({ agent }) => agent.members());
+    for (const { agent } of agents) agent.close();
+    return responses.map(([{ peer }, view]) => ({ peer, view }));
   };
 
   /** A member that is still alive rejoins almost immediately (documented), so polling starts along with the request. */

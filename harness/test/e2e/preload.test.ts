@@ -1,0 +1,54 @@
+/** `--preload` on protocols in the simulator, from the flag to the verdict. */
+import { expect, it } from 'vitest';
+import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
+import type { AnyProtocol, Data } from '../../../impl/protocol.ts';
+import type { HistoryLine } from '../../model/history.ts';
+import { parsePreload } from '../../model/preload.ts';
+import type { PlanRequest } from '../../plan/make-plan.ts';
+import { failuresOf, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
+
+const planWith = (options: Partial<PlanRequest>) =>
+  planOf(
+    'preload',
+    { kill: 'n2' },
+    { protocols: ['anti-entropy'], nodes: 4, timeMs: 8000, withoutState: true, preloadKeys: 100, ...options },
+  );
+
+it('reads a number of keys or a size, up to a limit', () => {
+  expect(['10', '1kB', '20MB', '64 MiB'].map(parsePreload)).toEqual([10, 2, 40_960, 131_072]);
+  for (const text of ['0', '1.5', '-1', '65MB', '1GB', 'many', ''])
+    expect(() => parsePreload(text)).toThrow(/^--preload /);
+});
+
+it('refuses a protocol without shared state, and more than a protocol can take', () => {
+  expect(() => planWith({ protocols: ['swim'] })).toThrow('swim has no shared keys');
+  expect(() => planWith({ protocols: ['push'], preloadKeys: 129 })).toThrow('is too large for push');
+});
+
+it.each(['anti-entropy', 'push', 'hybrid'])('%s restores the keys of an empty member, unseen by checkers', (name) => {
+  const lines: HistoryLine[] = [];
+  const { properties } = runOnSim(planWith({ protocols: [name] }), { record: (line) => lines.push(line) });
+  expect(failuresOf(properties)).toEqual([]);
+  expect(propertyOf(properties, 'preload')).toMatchObject({ verdict: 'valid', judged: 100 });
+  const last = lines.findLast((line) => line.type === 'view' && line.member === 'n2');
+  expect(last).toMatchObject({ life: 2 });
+  expect(JSON.stringify(last)).toContain('"#preload":100');
+  expect(lines.filter((line) => line.type !== 'view' && JSON.stringify(line).includes('#preload'))).toEqual([]);
+});
+
+it.each<[string, (keys: number) => Data | undefined, string]>([
+  ['stores too few keys', (keys) => keys - 1, 'anti-entropy stored 99 of 100 keys (50 kB): n3 reported too few'],
+  ['does not reply', () => undefined, 'anti-entropy never reported that it was filled'],
+])('is unknown if one member %s', (_, replyTo, reason) => {
+  const faulty: AnyProtocol = {
+    ...antiEntropy,
+    handle(state, event, ctx) {
+      if (event.type !== 'operation' || event.f !== 'preload' || ctx.self !== 'n3')
+        return antiEntropy.handle(state, event, ctx);
+      const value = replyTo(100);
+      if (value !== undefined) ctx.reply(event.id, { type: 'ok', value });
+    },
+  };
+  const { properties } = runOnSim(planWith({}), { swap: { 'anti-entropy': faulty } });
+  expect(propertyOf(properties, 'preload')).toMatchObject({ verdict: 'unknown', reason });
+});
