@@ -46,6 +46,22 @@ export type Observation =
       readonly status: MemberStatus;
       readonly incarnation: number;
     }
+  /** The observer removed its entry of `subject`, as it must after `retentionMs`. A later `status` lists the member again. */
+  | { readonly kind: 'forget'; readonly subject: string }
+  /**
+   * An entry of the observer's view appeared, changed or was removed. For views that have addresses, or several entries for one member;
+   * report all entries, including the observer's own, and no `forget`. `id` is what the view is keyed by, such as a name with a generation.
+   * `subject` is the member that the entry is or was about, if any. `address` is where the observer would contact it; in its own entry,
+   * the address that it advertises. `host`: in its own entry, the address at which hearsay runs it.
+   */
+  | {
+      readonly kind: 'entry';
+      readonly id: string;
+      readonly subject?: string | undefined;
+      readonly status: MemberStatus | 'removed';
+      readonly address?: string | undefined;
+      readonly host?: string | undefined;
+    }
   /**
    * The lifecycle status of `subject` changed in the observer's view. `made`: the observer made the change itself; otherwise it learned it
    * by gossip, possibly as several changes in one. `converged`: it made the change as the leader, on convergence.
@@ -377,6 +393,13 @@ export interface Bounds {
   readonly backInServiceMs?: number;
 }
 
+/** A view's entry of a member that is gone, or of an old incarnation. */
+export interface DepartedEntry {
+  readonly status: MemberStatus;
+  /** The last operator step that was applied to the member while it was down, such as `forget`. */
+  readonly step?: string | undefined;
+}
+
 /** What a protocol guarantees about one property. */
 export interface Claim<Settings = unknown> {
   /** Name of the property, as in `hearsay list`. */
@@ -521,6 +544,11 @@ export interface Declaration<Settings> {
   readonly ignoredSettings?: (settings: Settings, workloads: readonly string[]) => IgnoredSettings;
   readonly claims: readonly Claim<Settings>[];
   bounds(settings: Settings, conditions: Conditions): Bounds;
+  /**
+   * How long views keep the entry of a departed member or an old incarnation once it is known to be gone; Infinity if forever. Declaring it
+   * claims the property `ghosts`. A run waits for up to 10 minutes of it. A protocol reports each removal, as `forget` or `entry`.
+   */
+  readonly retentionMs?: number | ((settings: Settings, entry: DepartedEntry, conditions: Conditions) => number);
   /** Byzantine behaviours, by name. */
   readonly byzantineBehaviours?: Readonly<Record<string, unknown>>;
   /** A plan is outside a claim's fault model if no entry covers both its Byzantine behaviour and the claim's property. */

@@ -9,6 +9,7 @@ export const membership: Workload = {
   properties: [
     'convergence',
     'detection',
+    'ghosts',
     'accuracy',
     'refutation',
     'reinstatement',

@@ -15,6 +15,7 @@ import { createDetectionChecker } from './checkers/detection.ts';
 import { createFailoverChecker } from './checkers/failover.ts';
 import { createFaultEffectChecker } from './checkers/fault-effect.ts';
 import { createFinalAvailabilityChecker } from './checkers/final-availability.ts';
+import { createGhostsChecker } from './checkers/ghosts.ts';
 import { createLinearizabilityChecker } from './checkers/linearizability.ts';
 import { createLogChecker } from './checkers/log.ts';
 import { createMembershipLegalityChecker } from './checkers/membership-legality.ts';
@@ -102,6 +103,9 @@ export const checkers: readonly RegisteredChecker[] = [
   }),
   checker('detection', createDetectionChecker, {
     detection: 'every correct member marks a crashed member dead within a bound',
+  }),
+  checker('ghosts', createGhostsChecker, {
+    ghosts: "after the system's retention time, no view lists a departed member or an old incarnation",
   }),
   checker('failover', createFailoverChecker, {
     failover: 'if a shard owner crashes, another member takes over within a bound',

@@ -19,6 +19,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   ignoredSettings: true,
   claims: true,
   bounds: true,
+  retentionMs: true,
   byzantineBehaviours: true,
   tolerates: true,
   words: true,

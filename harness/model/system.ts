@@ -98,10 +98,29 @@ export interface Endpoint {
 /** A member's view: the status of each member that it knows, including itself, by name. A name that disappears counts as dead. */
 export type MemberView = { readonly [name: string]: MemberStatus };
 
+/** One entry of a member's view, as the system stores it. */
+export interface ListedEntry {
+  /** What the system identifies the entry by, such as a node id, or a name with a generation. It must be the same in all views. */
+  readonly id: string;
+  /** The member that the entry is or was about. Defaults to `id`. An entry that matches no member is a ghost, except with `--attach`. */
+  readonly member?: string | undefined;
+  readonly status: MemberStatus;
+  /**
+   * The address that the view has for the member, without a port. After the heal it must be the one in the member's own entry; if that has
+   * none, the address at which the member runs.
+   */
+  readonly address?: string | undefined;
+}
+
 /** A read-only client for one member. It must connect lazily, and reject calls that fail. */
 export interface MemberReader {
   /** Returns the member's current view. Called several times a second, never concurrently. */
   view(): Promise<MemberView>;
+  /**
+   * All entries of the last view, whatever their status, including the member's own and those of old incarnations. Update it in every
+   * `view()` call. Defaults to one entry for each name in the view.
+   */
+  entries?: readonly ListedEntry[] | undefined;
   /** The member that serves each shard (`part`) of the data, as of the last view. Omit if the data is not sharded. */
   owners?: { readonly [part: string]: string };
   /** Each member's incarnation number in the last view, by name, for the history. Omit if the system does not expose them. */

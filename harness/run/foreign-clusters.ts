@@ -81,8 +81,7 @@ export class ForeignClusters {
   /** Takes an observation by or about a foreign member. Returns false for any other. */
   observe(member: string, observation: Observation, time: number): boolean {
     if (this.#members.size === 0) return false;
-    const subject =
-      'subject' in observation ? observation.subject : 'owner' in observation ? observation.owner : member;
+    const subject = subjectOf(observation) ?? member;
     if (!this.has(member) && !this.has(subject)) return false;
     const pair = `${member} ${subject}`;
     if (subject !== member && !this.#listings.has(pair)) {
@@ -103,4 +102,9 @@ export class ForeignClusters {
   #write(fields: Omit<ForeignLine, 'type'>): void {
     this.#record({ type: 'foreign', ...fields });
   }
+}
+
+function subjectOf(observation: Observation): string | undefined {
+  if (observation.kind === 'entry') return observation.subject ?? observation.id;
+  return 'subject' in observation ? observation.subject : 'owner' in observation ? observation.owner : undefined;
 }

@@ -22,7 +22,7 @@ import { handlerOf, type Restored } from '../primitives/steps.ts';
 import type { Protocol } from '../protocol.ts';
 import { akkaBounds } from './bounds.ts';
 import { akkaBehaviours } from './byzantine.ts';
-import { akkaClaims, akkaTolerates } from './claims.ts';
+import { akkaClaims, akkaGhosts, akkaTolerates } from './claims.ts';
 import {
   applyDowning,
   beginIncarnation,
@@ -236,7 +236,8 @@ export const akka: AkkaProtocol = {
   settings: akkaSettings,
   ignoredSettings: ({ downing }) => (downing === 'off' ? { stableAfterMs: 'downing is off' } : {}),
   converges: true,
-  claims: akkaClaims,
+  claims: [...akkaClaims, akkaGhosts],
+  retentionMs: 0,
   bounds: akkaBounds,
   init: initAkka,
   memberRoles: { leader: 'admits and removes members' },

@@ -113,6 +113,13 @@ export const akkaClaims: readonly Claim<AkkaSettings>[] = [
   }),
 ];
 
+export const akkaGhosts: Claim<AkkaSettings> = guaranteed('ghosts', {
+  statement: 'With keep-majority, members that crashed or left, and old incarnations, are removed from every view.',
+  source: 'Akka 2.6 Cluster Membership Service, membership life cycle',
+  beyond: outOfModelReason,
+  staysBeyond: true,
+});
+
 export const akkaTolerates: readonly Tolerance<AkkaSettings>[] = [
   {
     behaviours: ['withhold', 'replay', 'flood', 'flap'],

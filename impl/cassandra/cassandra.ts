@@ -21,7 +21,7 @@ import { isWellFormed } from '../primitives/text-size.ts';
 import type { Data, Protocol } from '../protocol.ts';
 import { cassandraBounds } from './bounds.ts';
 import { cassandraBehaviours } from './byzantine.ts';
-import { cassandraClaims, cassandraTolerates } from './claims.ts';
+import { cassandraClaims, cassandraGhosts, cassandraRetentionMs, cassandraTolerates } from './claims.ts';
 import { createEndpoint, LOAD, leftStatus, NORMAL, STATUS } from './endpoint.ts';
 import { announceLeave, gossipRound, onMessage, setLocalState, shadowRound } from './gossip.ts';
 import { type CassandraMessage, decode, isKey, isValue, kindOf, MAX_GENERATION, MAX_STATES } from './messages.ts';
@@ -149,7 +149,8 @@ export const cassandra: CassandraProtocol = {
   converges: true,
   timers: ['gossipIntervalMs', 'loadIntervalMs'],
   checkSettings: checkCassandraSettings,
-  claims: cassandraClaims,
+  claims: [...cassandraClaims, cassandraGhosts],
+  retentionMs: cassandraRetentionMs,
   bounds: cassandraBounds,
   init: (ctx) => initCassandra(ctx, createEndpoint(ctx.self, ctx.life, 0, ctx.settings)),
   handle,

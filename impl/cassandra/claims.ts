@@ -2,7 +2,7 @@
 import { guaranteed } from '../primitives/common-claims.ts';
 import { driftOutOfModelReason } from '../primitives/timer-drift.ts';
 import { allButTwo } from '../primitives/tolerance.ts';
-import type { Claim, Conditions, Tolerance } from '../protocol.ts';
+import type { Claim, Conditions, DepartedEntry, Tolerance } from '../protocol.ts';
 import { MAX_GENERATION_AHEAD } from './liveness.ts';
 import { type CassandraGossipSettings, convictionRangeMs } from './settings.ts';
 
@@ -50,6 +50,21 @@ export const cassandraClaims: readonly Claim<CassandraGossipSettings>[] = [
     beyond: outOfModelReason,
   }),
 ];
+
+export const cassandraGhosts: Claim<CassandraGossipSettings> = guaranteed('ghosts', {
+  statement: 'A member that left is gone from every view after leftExpiryMs. A crashed one stays listed.',
+  source: 'Apache Cassandra 4.1 Gossiper.doStatusCheck',
+  beyond: outOfModelReason,
+});
+
+export function cassandraRetentionMs(
+  { leftExpiryMs }: CassandraGossipSettings,
+  { status }: DepartedEntry,
+  { wallErrorMs }: Conditions,
+): number {
+  // The member that leaves sets the expiry by its wall clock, and the others compare it with theirs.
+  return status === 'left' ? leftExpiryMs + 2 * wallErrorMs : Number.POSITIVE_INFINITY;
+}
 
 export const cassandraTolerates: readonly Tolerance<CassandraGossipSettings>[] = [
   {

@@ -64,6 +64,8 @@ function replaceEndpoint(
   const hasLeft = leftExpiry(next) !== undefined;
   if (before?.alive && (before.life !== next.life || hasLeft))
     markNotAlive(state, before, hasLeft ? undefined : 'dead', ctx);
+  // The new state has no status until its echo is answered.
+  if (!hasLeft && before !== undefined && leftExpiry(before) !== undefined) ctx.emit({ kind: 'forget', subject: name });
   if (hasLeft) removeEndpoint(state, next, ctx);
   else if (before?.alive && before.life === next.life) {
     // The member restarted before it was convicted, so it stays alive.
@@ -137,6 +139,7 @@ export function checkStatus(state: CassandraState, ctx: CassandraContext): void 
     } else if (wall > (leftExpiry(endpoint) ?? Number.POSITIVE_INFINITY)) {
       // Cassandra forgets the endpoint completely. Here its life is remembered, so that stale gossip cannot resurrect it.
       state.endpoints.delete(endpoint.name);
+      ctx.emit({ kind: 'forget', subject: endpoint.name });
       state.evicted.set(endpoint.name, endpoint.life);
       state.quarantine.set(endpoint.name, now + ctx.settings.quarantineMs);
     }

@@ -59,6 +59,8 @@ type watch struct {
 	lock  sync.Mutex
 	known map[string]belief
 	state userState
+	// entries is nil unless the run tracks retention.
+	entries *entryReporter
 }
 
 func newWatch(self string) *watch {
@@ -104,8 +106,12 @@ func (w *watch) failed() []string {
 
 func (w *watch) run(node *node) {
 	for ; ; <-w.dirty {
-		if w.learn(node.beliefs()) {
+		beliefs := node.beliefs()
+		if w.learn(beliefs) {
 			sim.View(w.view())
+		}
+		if w.entries != nil {
+			w.entries.report(beliefs)
 		}
 	}
 }

@@ -38,6 +38,8 @@ type settings struct {
 	Label                  bool    `json:"label"`
 	TcpTimeoutMs           float64 `json:"tcpTimeoutMs"`
 	ReconnectIntervalMs    float64 `json:"reconnectIntervalMs"`
+	ReconnectTimeoutMs     float64 `json:"reconnectTimeoutMs"`
+	TombstoneTimeoutMs     float64 `json:"tombstoneTimeoutMs"`
 	JoinRetryMs            float64 `json:"joinRetryMs"`
 	Rejoin                 bool    `json:"rejoin"`
 }
@@ -149,7 +151,7 @@ func main() {
 	var node *node
 	var err error
 	if s.Library == "serf" {
-		node, err = startSerf(made, member, ms(s.ReconnectIntervalMs), watch)
+		node, err = startSerf(made, member, s, watch)
 	} else {
 		node, err = startMemberlist(made, member, &watch.state)
 	}
@@ -162,6 +164,10 @@ func main() {
 		}
 	}
 	network.OnOperation = func(operation sim.Operation) { operate(operation, node, watch) }
+	if member.TracksRetention {
+		watch.entries = &entryReporter{}
+		go watch.lookEvery(time.Second)
+	}
 	go watch.run(node)
 	if s.Rejoin {
 		go join(node, network, member, ms(s.JoinRetryMs))

@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
@@ -18,7 +18,7 @@ var serfStatus = map[serf.MemberStatus]string{
 }
 
 // startSerf runs Serf over memberlist. It reconnects by itself.
-func startSerf(made *memberlist.Config, member sim.Member, reconnect time.Duration, watch *watch) (*node, error) {
+func startSerf(made *memberlist.Config, member sim.Member, s settings, watch *watch) (*node, error) {
 	events := make(chan serf.Event, 64)
 	config := serf.DefaultConfig()
 	config.NodeName = member.Name
@@ -26,7 +26,10 @@ func startSerf(made *memberlist.Config, member sim.Member, reconnect time.Durati
 	config.MemberlistConfig = made
 	config.EventCh = events
 	config.LogOutput = watch
-	config.ReconnectInterval = reconnect
+	config.ReconnectInterval = ms(s.ReconnectIntervalMs)
+	// Stored plans may omit these settings.
+	config.ReconnectTimeout = cmp.Or(ms(s.ReconnectTimeoutMs), config.ReconnectTimeout)
+	config.TombstoneTimeout = cmp.Or(ms(s.TombstoneTimeoutMs), config.TombstoneTimeout)
 	agent, err := serf.Create(config)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import type { Claim } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
 import { findProgram } from '../../clusters/requirements.ts';
+import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { loadSystem, systems } from '../../subjects/systems/registry.ts';
@@ -45,7 +46,10 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   const systemSpec = systems.has(name) ? name : resolve(name);
   const flags = ['--system', systemSpec];
   if (strict === true) {
-    adapter = withOverrides(adapter, { claims: adapter.claims.map(withoutFaultModel) });
+    adapter = withOverrides(adapter, {
+      claims: adapter.claims.map(withoutFaultModel),
+      retentionMs: strictRetention(adapter),
+    });
     flags.push('--strict');
   }
   if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, adapter.inImage ?? {});
@@ -202,6 +206,14 @@ function versionIn(text: string, name: string): string | undefined {
 /** Overrides some fields of an adapter. Delegates by prototype rather than copying, because the adapter may be a class instance. */
 function withOverrides(system: AnySystem, overrides: Partial<AnySystem>): AnySystem {
   return Object.assign(Object.create(system), overrides);
+}
+
+/** Returns the system's retention time, but 0 where a run cannot wait for it: such entries must be gone once views have converged. */
+function strictRetention(system: AnySystem): NonNullable<AnySystem['retentionMs']> {
+  return (...args) => {
+    const retentionMs = retentionOf(system, ...args);
+    return retentionMs > MAX_RETENTION_MS ? 0 : retentionMs;
+  };
 }
 
 /** Removes a claim's fault model (`beyond`) and exceptions, so that it is checked unconditionally. */

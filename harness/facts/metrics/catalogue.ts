@@ -7,11 +7,13 @@ import { DISSEMINATION_METRICS } from './declarations/dissemination.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
 import { OPERATIONS_METRICS } from './declarations/operations.ts';
 import { OUTAGES_METRICS } from './declarations/outages.ts';
+import { VIEW_SIZE_METRICS } from './declarations/view-size.ts';
 
 /** Ordered as in release comparisons: most important first. */
 export const METRICS: readonly MetricSpec[] = [
   ...OUTAGES_METRICS,
   ...MEMBERSHIP_METRICS,
+  ...VIEW_SIZE_METRICS,
   ...CONVERGENCE_METRICS,
   ...DISSEMINATION_METRICS,
   ...OPERATIONS_METRICS,

@@ -12,6 +12,7 @@ import { measureMembership } from './membership.ts';
 import { measureOperations } from './operations.ts';
 import { measureOutages } from './outages.ts';
 import type { MetricSink } from './sink.ts';
+import { measureViewSize } from './view-size.ts';
 
 export class MetricRecorder implements MetricSink {
   /** Keyed by scope list and metric, so that each sample is recorded once. They are merged per scope at the end. */
@@ -40,6 +41,7 @@ export class MetricRecorder implements MetricSink {
   /** Computes all metrics after the last line. */
   end(context: CheckContext, clients?: ClientSummary): Measurements {
     measureMembership(this, context);
+    measureViewSize(this, context);
     measureConvergence(this, context);
     measureDissemination(this, context);
     measureBandwidth(this, context);

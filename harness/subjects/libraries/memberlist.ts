@@ -17,6 +17,8 @@ import {
   type SettingsSpec,
   settingsOf,
 } from '../../../impl/protocol.ts';
+import { MAX_RETENTION_MS } from '../../model/channel-claims.ts';
+import { SERF_RETENTION_MS, serfRetentionMs, whyForgottenEarly } from '../systems/adapters/serf-retention.ts';
 import type { Library } from './library.ts';
 
 const MESSAGE_TYPES = [
@@ -60,6 +62,9 @@ export type LibrarySettings = SharedSettings & {
   readonly rejoin?: boolean | undefined;
   readonly deadNodeReclaimMs?: number | undefined;
   readonly label?: boolean | undefined;
+  /** Only Serf has these. */
+  readonly reconnectTimeoutMs?: number | undefined;
+  readonly tombstoneTimeoutMs?: number | undefined;
 };
 
 const settings: SettingsSpec<LibrarySettings> = {
@@ -106,6 +111,15 @@ const settings: SettingsSpec<LibrarySettings> = {
     source: 'hearsay; memberlist leaves rejoining to the application',
     isLater: true,
   },
+};
+
+const serfTimeout = (doc: string, source: string) =>
+  ({ default: SERF_RETENTION_MS, unit: 'ms', doc, source, min: 1000, max: 365 * 86_400_000, isLater: true }) as const;
+
+const serfSettings: SettingsSpec<LibrarySettings> = {
+  ...settings,
+  reconnectTimeoutMs: serfTimeout('Failed members are forgotten after this time.', 'Serf ReconnectTimeout'),
+  tombstoneTimeoutMs: serfTimeout('Members that left are forgotten after this time.', 'Serf TombstoneTimeout'),
 };
 
 const LAN = settingsOf(settings, 'default');
@@ -158,13 +172,26 @@ const outOfModelReason = (given: LibrarySettings, conditions: Conditions): strin
 const rejoins = ({ rejoin = true }: LibrarySettings): boolean => rejoin;
 
 const whyCannotRejoin = (given: LibrarySettings, conditions: Conditions): string | undefined =>
-  outOfModelReason(given, conditions) ?? (rejoins(given) ? whySeedlessIsLost(conditions) : undefined);
+  outOfModelReason(given, conditions) ??
+  whyForgottenEarly(given, conditions, MAX_RETENTION_MS) ??
+  (rejoins(given) ? whySeedlessIsLost(conditions) : undefined);
+
+/** memberlist removes dead members each time it has probed all members, and a degraded member probes more slowly (`resetNodes`). */
+function memberlistRetentionMs(given: LibrarySettings, _: unknown, { n }: Conditions): number {
+  const { gossipToTheDeadMs, probeIntervalMs, awarenessMax } = effectiveSettings(given);
+  return gossipToTheDeadMs + n * awarenessMax * probeIntervalMs;
+}
 
 const claims: readonly Claim<LibrarySettings>[] = [
   { ...PARTITIONS_MERGE, source: 'memberlist push-pull; Serf reconnect', beyond: whyCannotRejoin },
   guaranteed('detection', {
     statement: 'Every running member marks a crashed member dead in bounded time.',
     source: 'SWIM sections 3.1 and 4.3; Lifeguard sections IV-A and IV-B',
+    beyond: outOfModelReason,
+  }),
+  guaranteed('ghosts', {
+    statement: 'Members that are dead or have left are gone from every member list after the retention time.',
+    source: 'memberlist GossipToTheDeadTime; Serf ReconnectTimeout and TombstoneTimeout',
     beyond: outOfModelReason,
   }),
   guaranteed('accuracy', {
@@ -202,13 +229,14 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     source: `github.com/hashicorp/${library} ${version}`,
     role: 'membership',
     workloads: ['membership'],
-    settings,
+    settings: library === 'serf' ? serfSettings : settings,
     converges: true,
     hasAddresses: true,
     checkSettings: (given) => probeTimeoutProblem(effectiveSettings(given)),
     ignoredSettings,
     claims,
     bounds: boundsOf,
+    retentionMs: library === 'serf' ? serfRetentionMs : memberlistRetentionMs,
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
     kindOf,

@@ -40,7 +40,7 @@ export interface ViewResponse extends Pick<MemberClient, (typeof VIEW_FIELDS)[nu
 }
 
 /** Client properties that each `view()` call refreshes. */
-export const VIEW_FIELDS = ['owners', 'incarnations', 'roles', 'serves', 'isReady'] as const;
+export const VIEW_FIELDS = ['entries', 'owners', 'incarnations', 'roles', 'serves', 'isReady'] as const;
 
 type RpcCall = (part: string, args?: readonly unknown[], client?: number) => Promise<unknown>;
 

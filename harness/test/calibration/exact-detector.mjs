@@ -10,6 +10,8 @@ function mark(state, name, life, status, ctx) {
   if (known?.status === status && known.life === life) return;
   state.known.set(name, { life, status });
   ctx.emit({ kind: 'status', subject: name, subjectLife: life, status, incarnation: 0 });
+  const { forgetMs } = ctx.settings;
+  if (status === 'dead' && forgetMs > 0) ctx.setTimer(forgetMs, { type: 'forget', name, count: state.beats.get(name) });
 }
 
 function sendHeartbeats(state, isRetry, ctx) {
@@ -40,6 +42,8 @@ function onTimer(state, { type, name, life, count }, ctx) {
     sendHeartbeats(state, type === 'retry', ctx);
   } else if (type === 'silence') {
     if (state.beats.get(name) === count) mark(state, name, state.known.get(name).life, 'dead', ctx);
+  } else if (type === 'forget') {
+    if (state.beats.get(name) === count) ctx.emit({ kind: 'forget', subject: name });
   } else if (type === 'readmit') mark(state, name, life, 'alive', ctx);
   else if (type === 'fail') throw new Error('seeded crash');
   else if (type === 'mistake') {
@@ -69,6 +73,7 @@ export default {
     blind: setting(0, 'members', 'This many members, from the last one down, never detect a crash.'),
     retryMs: setting(0, 'ms', 'Members marked dead are contacted only this often.'),
     readmitMs: setting(0, 'ms', 'A member marked dead is listed as alive only this long after its next heartbeat.'),
+    forgetMs: setting(0, 'ms', 'A member that stays silent is forgotten this long after it was marked dead.'),
     failAtMs: setting(0, 'ms', 'At this time n5 crashes permanently.'),
     mistakeAtMs: setting(0, 'ms', 'At this time all others mark n2 dead, although it runs: one false positive.'),
     suspectForMs: setting(0, 'ms', 'They only suspect it for this long at first.'),
@@ -94,6 +99,7 @@ export default {
     detectionMs: timeoutMs + slowMs + 1000,
     convergenceMs: timeoutMs + slowMs + retryMs + 1000,
   }),
+  retentionMs: ({ forgetMs }) => forgetMs || Infinity,
   init: ({ self, life }) => ({
     known: new Map([[self, { life, status: 'alive' }]]),
     beats: new Map(),

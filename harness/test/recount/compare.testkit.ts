@@ -10,6 +10,7 @@ import { recountOutages } from './outages.testkit.ts';
 import type { Run } from './run.testkit.ts';
 import { recountSuspicions } from './suspicions.testkit.ts';
 import { isCensored, type Range, statisticOf, Tally } from './tally.testkit.ts';
+import { recountViewSize } from './view-size.testkit.ts';
 
 const FAMILIES = [
   recountBandwidth,
@@ -20,6 +21,7 @@ const FAMILIES = [
   recountOutages,
   recountRejoin,
   recountSuspicions,
+  recountViewSize,
 ];
 
 export function recount(run: Run): Tally {

@@ -24,6 +24,7 @@ const FLAWS: Readonly<Record<string, Readonly<Record<string, readonly number[]>>
     mistakeAtMs: [0, 1234, 5432],
     suspectForMs: [0, 410],
     mistakeForMs: [0, 290, 1510, 1510],
+    forgetMs: [0, 620],
   },
   'exact-traffic': { firstBeatMs: [250, 1400], deaf: [0, 1] },
   'exact-broadcast': { delayMs: [20, 700], loseEvery: [0, 5], fillPerSecond: [0, 3], burst: [0, 20] },

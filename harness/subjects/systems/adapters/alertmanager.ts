@@ -15,6 +15,7 @@ import { mayStopUncleanly } from './deployments.ts';
 import { fetchWith } from './member-tls.ts';
 import { hasStatelessRestarts, memberlistBounds } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
+import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 export type AlertmanagerSettings = {
   readonly probeIntervalMs: number;
@@ -158,6 +159,10 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
         ? 'members restart without state, and their addresses do not distinguish the new member from the old one'
         : undefined,
   }),
+  guaranteed('ghosts', {
+    statement: 'Peers that are gone, and the earlier names of restarted ones, are removed from every peer list.',
+    source: "memberlist's Members, from which the status API takes the peers",
+  }),
   guaranteed('accuracy', {
     statement: 'Every running, connected member stays listed, even with 10% packet loss.',
     source: 'hearsay; the documentation gives no loss rate',
@@ -178,15 +183,18 @@ const WEB_PORT = 9093;
 const CLUSTER_PORT = 9094;
 
 /** Parses the peer list. Peers get a random name at each start, so they are identified by address; an unknown address keeps its name. */
-export function readPeers(body: unknown, names: ReadonlyMap<string, string>): MemberView {
+function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
   const { cluster } = (body ?? {}) as { readonly cluster?: { readonly peers?: unknown } };
   if (!Array.isArray(cluster?.peers)) throw new Error('alertmanager returned no peer list');
-  return Object.fromEntries(
-    cluster.peers.map(({ name, address }: { readonly name?: unknown; readonly address?: unknown }) => {
-      if (typeof address !== 'string') throw new Error(`alertmanager lists ${name} without an address`);
-      return [memberByAlias(String(name)) ?? names.get(address.replace(/:\d+$/, '')) ?? String(name), 'alive'];
-    }),
-  );
+  return cluster.peers.map(({ name, address: socket }: { readonly name?: unknown; readonly address?: unknown }) => {
+    if (typeof socket !== 'string') throw new Error(`alertmanager lists ${name} without an address`);
+    const [id, address] = [String(name), socket.replace(/:\d+$/, '')];
+    return { id, member: memberByAlias(id) ?? names.get(address) ?? id, status: 'alive', address };
+  });
+}
+
+export function readPeers(body: unknown, names: ReadonlyMap<string, string>): MemberView {
+  return viewOfEntries(readEntries(body, names));
 }
 
 interface Silence {
@@ -207,6 +215,7 @@ class AlertmanagerClient implements MemberClient {
   readonly holdsAllData = true;
   /** The probe of the usual Helm chart and of the operator, /-/ready, passes as soon as the web server responds. */
   readonly isReady = true;
+  entries: readonly NamedEntry[] = [];
   readonly #url: string;
   readonly #fetch: ReturnType<typeof fetchWith>;
   readonly #name: string;
@@ -231,6 +240,7 @@ class AlertmanagerClient implements MemberClient {
   async view(): Promise<MemberView> {
     const status = (await this.#request('GET', 'status')) as { readonly cluster?: { readonly name?: string } };
     registerAlias(status.cluster?.name, this.#name);
+    this.entries = readEntries(status, this.#names);
     return readPeers(status, this.#names);
   }
 
@@ -325,6 +335,8 @@ export const alertmanager: System<AlertmanagerSettings> = {
   converges: true,
   claims,
   bounds,
+  // The peer list has only the members that memberlist has not marked dead.
+  retentionMs: 0,
   words: { data: { item: 'silence', done: { write: 'set', delete: 'ended' }, there: 'active', answer: '"200 OK"' } },
   program: 'prometheus-alertmanager',
   otherPrograms: ['alertmanager'],

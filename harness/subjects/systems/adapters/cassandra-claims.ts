@@ -82,6 +82,11 @@ export const cassandraClaims: readonly Claim<CassandraSystemSettings>[] = [
     statement: 'Every member marks a crashed member down in bounded time.',
     source: `${GOSSIP} (ring membership and failure detection); phi_convict_threshold`,
   }),
+  guaranteed('ghosts', {
+    statement:
+      'A member that left is gone from every view after 3 days. A crashed one stays listed until it is removed.',
+    source: "Cassandra's Gossiper: doStatusCheck, aVeryLongTime",
+  }),
   guaranteed('accuracy', {
     statement: 'No running, connected member is marked down, even with 10% packet loss.',
     source: `hearsay; ${GOSSIP} gives no loss rate`,

@@ -5,7 +5,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
-import type { Member, MemberClient, MemberCommand, MemberView, StepContext, System } from '../../../model/system.ts';
+import type {
+  ListedEntry,
+  Member,
+  MemberClient,
+  MemberCommand,
+  MemberView,
+  StepContext,
+  System,
+} from '../../../model/system.ts';
 import {
   type CassandraSystemSettings,
   cassandraBounds,
@@ -28,9 +36,12 @@ const RESPONSE_TIMEOUT_MS = 8000;
 const LEAVE_MS = 30_000;
 /** Time allowed for an operator step. A replacement includes at least one start, and waits for the ring delay several times. */
 const STEP_MS = 180_000;
+/** How long gossip keeps the state of a member that left (Gossiper.aVeryLongTime). */
+const LEFT_EXPIRY_MS = 3 * 86_400_000;
 
 interface CassandraEndpointStates {
   readonly view: MemberView;
+  readonly entries: readonly ListedEntry[];
   /** Each member's gossip generation: the wall-clock time of its last start, in seconds. */
   readonly incarnations: { readonly [member: string]: number };
 }
@@ -46,18 +57,20 @@ export function readStates(
 ): CassandraEndpointStates {
   const view: Record<string, MemberStatus> = {};
   const incarnations: Record<string, number> = {};
+  const entries: ListedEntry[] = [];
   for (const entry of states.split(/^(?=\S)/m)) {
     const address = /^\S*\/([\d.]+)/.exec(entry)?.[1];
     if (address === undefined) continue;
     const name = names.get(address) ?? address;
+    const hasLeft = /^ {2}STATUS_WITH_PORT:\d+:(LEAVING|LEFT|removed)/m.test(entry);
+    const status = hasLeft ? 'left' : isUp[`/${address}`] === 'UP' ? 'alive' : 'dead';
+    entries.push({ id: address, member: name, status, address });
     // A member whose address changed may also be listed under its old one.
     if (view[name] === 'alive') continue;
-    const status = /^ {2}STATUS_WITH_PORT:\d+:(\w+)/m.exec(entry)?.[1] ?? '';
-    const hasLeft = /^(LEAVING|LEFT|removed)/.test(status);
-    view[name] = hasLeft ? 'left' : isUp[`/${address}`] === 'UP' ? 'alive' : 'dead';
+    view[name] = status;
     incarnations[name] = Number(/^ {2}generation:(\d+)/m.exec(entry)?.[1] ?? 0);
   }
-  return { view, incarnations };
+  return { view, entries, incarnations };
 }
 
 class CassandraClient implements MemberClient {
@@ -67,6 +80,7 @@ class CassandraClient implements MemberClient {
   readonly roles: readonly string[];
   /** Every member serves all rows, and the same ones unless the consistency level is ONE. */
   readonly holdsAllData?: true;
+  entries: readonly ListedEntry[] = [];
   incarnations: { readonly [member: string]: number } = {};
   /** The query shared by the reads of this event loop turn, and the number of those reads. */
   #rows: Promise<Rows> | undefined;
@@ -91,7 +105,8 @@ class CassandraClient implements MemberClient {
     ];
     // A starting member first lists no members, and then lists all others as down.
     if (!service.NativeTransportRunning) throw new Error('cassandra is not accepting clients yet');
-    const { view, incarnations } = readStates(detector.SimpleStates, detector.AllEndpointStates, this.#names);
+    const { view, entries, incarnations } = readStates(detector.SimpleStates, detector.AllEndpointStates, this.#names);
+    this.entries = entries;
     this.incarnations = incarnations;
     return view;
   }
@@ -322,6 +337,7 @@ export const cassandra: System<CassandraSystemSettings> = {
   converges: true,
   claims: cassandraClaims,
   bounds: cassandraBounds,
+  retentionMs: (_, { status }) => (status === 'left' ? LEFT_EXPIRY_MS : Number.POSITIVE_INFINITY),
   words: { data: { item: 'row', done: { write: 'written', delete: 'deleted' }, there: 'there', answer: 'success' } },
   ...jvmProgramOf('cassandra'),
   process: { program: 'java', contains: /\borg\.apache\.cassandra\.service\.CassandraDaemon\b/ },

@@ -2,10 +2,11 @@
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
-import type { Bounds, Claim, Conditions, SettingsSpec } from '../../../../impl/protocol.ts';
+import type { Bounds, Claim, Conditions, DepartedEntry, SettingsSpec } from '../../../../impl/protocol.ts';
 import { rolePlace, withoutRemovals } from './deployments.ts';
 import { maxUnavailable } from './max-unavailable.ts';
 import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
+import { serfRetentionMs, whyForgottenEarly } from './serf-retention.ts';
 
 export type ConsulSettings = {
   readonly servers: number;
@@ -15,12 +16,17 @@ export type ConsulSettings = {
   /** Undefined in plans that predate this setting. */
   readonly suspicionMult?: number;
   readonly retryIntervalMs: number;
+  readonly reconnectTimeoutMs?: number;
   readonly raftMultiplier: number;
   readonly stabilizationMs: number;
   readonly mixedRoles?: boolean;
   readonly cleanupDeadServers: boolean;
   readonly leaveOnTerminate?: 'clients' | 'all' | 'none';
 };
+
+export const RECONNECT_TIMEOUT_MS = 72 * 3_600_000;
+/** Consul documents this as the minimum of reconnect_timeout, but does not enforce it. */
+const MIN_RECONNECT_TIMEOUT_MS = 8 * 3_600_000;
 
 export const consulSettings: SettingsSpec<ConsulSettings> = {
   servers: {
@@ -75,6 +81,15 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     source: 'consul agent, retry_interval',
     min: 100,
     max: 3_600_000,
+  },
+  reconnectTimeoutMs: {
+    default: RECONNECT_TIMEOUT_MS,
+    unit: 'ms',
+    doc: 'Failed members are forgotten after this time. A longer partition never heals.',
+    source: 'consul agent, reconnect_timeout',
+    min: 1000,
+    max: 365 * 86_400_000,
+    isLater: true,
   },
   raftMultiplier: {
     default: 5,
@@ -152,6 +167,12 @@ export function consulBounds(settings: ConsulSettings, conditions: Conditions): 
   return { ...bounds, serviceMs, backInServiceMs };
 }
 
+/** Members that left are kept for Serf's default time, which Consul does not expose. */
+export function consulRetentionMs(settings: ConsulSettings, entry: DepartedEntry, conditions: Conditions): number {
+  const { reconnectTimeoutMs = RECONNECT_TIMEOUT_MS } = settings;
+  return serfRetentionMs({ reconnectTimeoutMs }, entry, conditions);
+}
+
 const GOSSIP = "Consul's documentation: gossip protocol";
 const CONSENSUS = "Consul's documentation: consensus protocol";
 
@@ -214,7 +235,8 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
       'After the heal, all members on both sides of a partition mark exactly the running members alive, and all ' +
       'servers know a leader.',
     source: `${GOSSIP}; Serf's documentation: internals/gossip (full state sync, recovery from partitions); ${CONSENSUS}`,
-    beyond: whyLeaderlessAfterHeal,
+    beyond: (settings, conditions) =>
+      whyLeaderlessAfterHeal(settings, conditions) ?? whyForgottenEarly(settings, conditions, MIN_RECONNECT_TIMEOUT_MS),
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed or left in bounded time.',
@@ -223,6 +245,10 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
       hasStatelessRestarts(conditions)
         ? 'members restart without state, and the others cannot distinguish the new member from the old one'
         : undefined,
+  }),
+  guaranteed('ghosts', {
+    statement: 'Failed members are gone from every view after reconnect_timeout, and left ones after 24 h.',
+    source: "Consul's documentation: agent configuration (reconnect_timeout); Serf's TombstoneTimeout",
   }),
   guaranteed('accuracy', {
     statement: 'No running, connected member is marked failed, even with 10% packet loss.',

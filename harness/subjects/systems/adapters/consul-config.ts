@@ -87,6 +87,8 @@ export function readConsulConfig(text: string): Required<ConfigTaken> {
     else if (setting !== undefined) settings[setting] = goDurationMs(value);
     else if (reason !== undefined) excluded[key] = reason;
     else lines.push(`${JSON.stringify(key)}: ${JSON.stringify(value)}`);
+    // It also stays a line, which is how older plans have it.
+    if (key === 'reconnect_timeout') settings.reconnectTimeoutMs = goDurationMs(value);
   }
   return { settings, lines, left: excluded };
 }

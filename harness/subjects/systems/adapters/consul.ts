@@ -12,14 +12,17 @@ import {
   consulBounds,
   consulClaims,
   consulProblem,
+  consulRetentionMs,
   consulSettings,
   RECONNECT_MS,
+  RECONNECT_TIMEOUT_MS,
 } from './consul-claims.ts';
 import { mergeConfig, readConsulConfig } from './consul-config.ts';
 import { requestWith } from './member-tls.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { pollUntil, withClient } from './poll-until.ts';
 import { serfSteps } from './serf-steps.ts';
+import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 const PORT = 8500;
 const RAFT_PORT = 8300;
@@ -38,23 +41,26 @@ interface ConsulMemberEntry {
   readonly Tags?: { readonly role?: unknown };
 }
 
-/**
- * Parses the response of /v1/agent/members. The other servers remove a failed server and then list it as left, although it never left. It
- * stays dead here if it was dead in `before`, the member's previous view.
- */
-export function readMembers(body: unknown, names: ReadonlyMap<string, string>, before: MemberView = {}): MemberView {
+/** Parses the response of /v1/agent/members. */
+function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
   if (!Array.isArray(body)) throw new Error('consul returned no member list');
   const knownNames = new Set(names.values());
-  return Object.fromEntries(
-    body.map(({ Name: listedName, Addr: address, Status: code }: ConsulMemberEntry) => {
-      const status = STATUSES[Number(code)];
-      if (typeof listedName !== 'string' || status === undefined)
-        throw new Error(`consul lists ${listedName} as ${code}`);
-      const name = knownNames.has(listedName)
-        ? listedName
-        : (names.get(String(address)) ?? memberByAlias(listedName) ?? listedName);
-      return [name, status === 'left' && before[name] === 'dead' ? 'dead' : status];
-    }),
+  return body.map(({ Name: id, Addr: address, Status: code }: ConsulMemberEntry) => {
+    const status = STATUSES[Number(code)];
+    if (typeof id !== 'string' || status === undefined) throw new Error(`consul lists ${id} as ${code}`);
+    const member = knownNames.has(id) ? id : (names.get(String(address)) ?? memberByAlias(id) ?? id);
+    return { id, member, status, address: typeof address === 'string' ? address : undefined };
+  });
+}
+
+/**
+ * The other servers remove a failed server and then list it as left, although it never left. It stays dead here if it was dead in `before`,
+ * the member's previous view.
+ */
+export function readMembers(body: unknown, names: ReadonlyMap<string, string>, before: MemberView = {}): MemberView {
+  const staysDead = ({ member, status }: NamedEntry): boolean => status === 'left' && before[member] === 'dead';
+  return viewOfEntries(
+    readEntries(body, names).map((entry) => (staysDead(entry) ? { ...entry, status: 'dead' } : entry)),
   );
 }
 
@@ -77,6 +83,7 @@ class ConsulClient implements MemberClient {
   /** The batch of reads that started in the current tick. */
   #batch: { readonly keys: string[]; readonly values: Promise<ReadonlyMap<string, string>> } | undefined;
   #abort = new AbortController();
+  entries: readonly NamedEntry[] = [];
   roles: readonly string[] = [];
   /**
    * Whether the member can serve clients: false for a server without a leader. Undefined for a client agent, which would have to ask a
@@ -104,6 +111,7 @@ class ConsulClient implements MemberClient {
     const isSelf = ({ Addr: address }: ConsulMemberEntry): boolean => address === this.#address;
     if (!Array.isArray(body) || !body.some(isSelf)) await this.#identify();
     this.#view = readMembers(body, this.#names, this.#view);
+    this.entries = readEntries(body, this.#names);
     // Servers are tagged with the role `consul`.
     if (body.some((entry) => isSelf(entry) && entry.Tags?.role === 'consul')) {
       // A server responds locally. A client agent would forward this to a server, which may be down.
@@ -279,6 +287,7 @@ export const consul: System<ConsulSettings> = {
   converges: true,
   claims: consulClaims,
   bounds: consulBounds,
+  retentionMs: consulRetentionMs,
   memberRoles: {
     server: 'stores the data and votes',
     leader: 'the server that handles all writes',
@@ -304,6 +313,7 @@ export const consul: System<ConsulSettings> = {
     const { leaveOnTerminate = 'clients' } = settings;
     // Scaling adds clients. A member that replaces a server is one too.
     const isServer = (replaces?.place ?? place) < settings.servers;
+    const { reconnectTimeoutMs = RECONNECT_TIMEOUT_MS } = settings;
     const autopilot = {
       cleanup_dead_servers: settings.cleanupDeadServers,
       server_stabilization_time: `${settings.stabilizationMs}ms`,
@@ -315,6 +325,7 @@ export const consul: System<ConsulSettings> = {
       client_addr: address,
       retry_join: others.slice(0, SEEDS).map((other) => other.address),
       retry_interval: `${settings.retryIntervalMs}ms`,
+      ...(reconnectTimeoutMs !== RECONNECT_TIMEOUT_MS && { reconnect_timeout: `${reconnectTimeoutMs}ms` }),
       // Otherwise each server contacts HashiCorp to check for updates.
       disable_update_check: true,
       gossip_lan: {

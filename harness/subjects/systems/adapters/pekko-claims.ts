@@ -137,6 +137,14 @@ export const pekkoClaims: readonly Claim<PekkoSettings>[] = [
     statement: 'Every member marks a crashed member unreachable, or removes it, in bounded time.',
     source: `${reference}.failure-detector`,
   }),
+  guaranteed('ghosts', {
+    statement: 'A member that the split brain resolver or an operator has downed is removed from every view.',
+    source: DOWNING,
+    beyond: (settings, conditions) =>
+      settings.downing === 'off' && conditions.kinds.includes('operator') && conditions.livesLost.length > 1
+        ? 'documented: without downing, the leader removes no member while another is unreachable'
+        : whyClusterMaySplit(withRejoinTime(settings, conditions)),
+  }),
   guaranteed('accuracy', {
     statement: 'No running, connected member is marked unreachable, even with 10% packet loss.',
     source: `hearsay; ${DOWNING} gives no loss rate`,

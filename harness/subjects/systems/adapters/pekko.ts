@@ -4,7 +4,7 @@
  */
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
-import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
+import type { ListedEntry, Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { flagValue } from './command-line.ts';
 import { jvmProgramOf } from './jars.ts';
 import { namesByAddress } from './names-by-address.ts';
@@ -24,7 +24,7 @@ interface PekkoMembersResponse {
   readonly selfNode: string;
   readonly leader?: string;
   readonly oldest?: string;
-  readonly members: readonly { readonly node: string; readonly status: string }[];
+  readonly members: readonly { readonly node: string; readonly nodeUid?: string; readonly status: string }[];
   readonly unreachable: readonly { readonly node: string; readonly observedBy: readonly string[] }[];
 }
 
@@ -37,6 +37,8 @@ const STATUSES: Readonly<Record<string, MemberStatus | undefined>> = {
   Removed: 'dead',
 };
 
+const hostOf = (node: string): string | undefined => /@([^:]+):\d+$/.exec(node)?.[1];
+
 /**
  * Parses the response of GET /cluster/members. Pekko flags a member unreachable cluster-wide as soon as one observer does. Here it is dead
  * in that observer's view, and suspect in the others. `names` maps addresses to member names.
@@ -45,7 +47,7 @@ export function readPekkoMembers(body: unknown, self: string, names: ReadonlyMap
   const { members, unreachable } = (body ?? {}) as Partial<PekkoMembersResponse>;
   if (!Array.isArray(members) || !Array.isArray(unreachable)) throw new Error('pekko returned no member list');
   const trustsObservers = names.size > MONITORS_PER_MEMBER + 1;
-  const nameOf = (node: string): string => names.get(/@([^:]+):\d+$/.exec(node)?.[1] ?? '') ?? node;
+  const nameOf = (node: string): string => names.get(hostOf(node) ?? '') ?? node;
   const observersByNode = new Map(
     (unreachable as PekkoMembersResponse['unreachable']).map(({ node, observedBy }) => [node, observedBy.map(nameOf)]),
   );
@@ -63,10 +65,22 @@ export function readPekkoMembers(body: unknown, self: string, names: ReadonlyMap
   return view;
 }
 
+/** Lists each incarnation, joining ones included. Pekko identifies it by its address and a random uid. */
+export function readPekkoEntries(body: unknown, names: ReadonlyMap<string, string>): ListedEntry[] {
+  const { members = [], unreachable = [] } = body as Partial<PekkoMembersResponse>;
+  return members.map(({ node, nodeUid = '', status: reported }) => {
+    const address = hostOf(node);
+    const known = STATUSES[reported] ?? 'alive';
+    const status = known === 'alive' && unreachable.some((other) => other.node === node) ? 'suspect' : known;
+    return { id: `${node}#${nodeUid}`, member: names.get(address ?? ''), status, address };
+  });
+}
+
 class PekkoClient implements MemberClient {
   readonly holdsAllData = true;
   readonly #member: Member<PekkoSettings>;
   readonly #names: ReadonlyMap<string, string>;
+  entries: readonly ListedEntry[] = [];
   roles: readonly string[] = [];
   /** Whether the member has been admitted, as in pekko-management's readiness check. */
   isReady = false;
@@ -88,7 +102,9 @@ class PekkoClient implements MemberClient {
     this.roles = ROLES.filter((role) => response[role] !== undefined && response[role] === response.selfNode);
     const status = response.members?.find(({ node }) => node === response.selfNode)?.status;
     this.isReady = status === 'Up' || status === 'WeaklyUp';
-    return readPekkoMembers(response, this.#member.name, this.#names);
+    const view = readPekkoMembers(response, this.#member.name, this.#names);
+    this.entries = readPekkoEntries(response, this.#names);
+    return view;
   }
 
   async numbers(): Promise<readonly number[]> {
@@ -178,6 +194,7 @@ export const pekko: System<PekkoSettings> = {
   converges: true,
   claims: pekkoClaims,
   bounds: pekkoBounds,
+  retentionMs: ({ downing }, { step }) => (downing === 'off' && step !== 'down' ? Number.POSITIVE_INFINITY : 0),
   ...jvmProgramOf('pekko'),
   // Each service has its own main class, so match the library's name in the class path or in a system property.
   process: { program: 'java', contains: /\b(pekko|akka)[-.]/ },

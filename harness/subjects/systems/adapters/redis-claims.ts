@@ -2,6 +2,7 @@
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, SettingsSpec } from '../../../../impl/protocol.ts';
 import { initialMembers, mayStopUncleanly, rolePlace, withoutRemovals } from './deployments.ts';
+import { isAnotherMemberAway } from './max-unavailable.ts';
 
 export type RedisSettings = {
   readonly nodeTimeoutMs: number;
@@ -226,6 +227,14 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
     statement: 'Every member marks a crashed member failed while a majority of masters is up.',
     source: `${SPECIFICATION} (failure detection)`,
     beyond: (settings, conditions) => whyIdentityIsLost(conditions) ?? whyNoMajority(settings, conditions),
+  }),
+  guaranteed('ghosts', {
+    statement: 'A node that all others were told to forget is gone from every view. Any other stays listed.',
+    source: "Redis' documentation: CLUSTER FORGET",
+    beyond: (_, conditions) =>
+      conditions.kinds.includes('operator') && isAnotherMemberAway(conditions)
+        ? 'documented: a member that is down misses CLUSTER FORGET, and gossips the node back in'
+        : undefined,
   }),
   guaranteed('failover', {
     statement: 'If a master crashes and has a running replica, the replica takes over its slots.',

@@ -1,6 +1,6 @@
 /** Client for one Redis Cluster member: reads its view and slots, runs client operations, and makes it leave. */
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
-import type { Member, MemberClient, MemberView } from '../../../model/system.ts';
+import type { ListedEntry, Member, MemberClient, MemberView } from '../../../model/system.ts';
 import { memberByAlias, registerAlias } from './names-by-address.ts';
 import { pollUntil } from './poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
@@ -91,6 +91,19 @@ function viewOf(nodes: readonly RedisNode[]): MemberView {
   return view;
 }
 
+/**
+ * Lists all nodes but those in handshake, whose ids are random. A node's own address is omitted: peers take it from their connections, so
+ * the one that it shows for itself may be out of date without harm.
+ */
+function entriesOf(nodes: readonly RedisNode[]): ListedEntry[] {
+  return nodes
+    .filter(({ flags }) => !flags.includes('handshake'))
+    .map((node) => {
+      const address = isSelf(node) ? undefined : node.socket.replace(/:\d+$/, '') || undefined;
+      return { id: node.id, member: node.name, status: statusOf(node), address };
+    });
+}
+
 /** Returns the hash slot of a key without a hash tag: its CRC16 (XMODEM) modulo the number of slots. */
 function slotOf(key: string): number {
   let crc = 0;
@@ -111,6 +124,7 @@ export class RedisClient implements MemberClient {
   /** Maps each address in the latest node list to its member. */
   #announced: ReadonlyMap<string, string | undefined> = new Map();
   owners: { readonly [range: string]: string } = {};
+  entries: readonly ListedEntry[] = [];
   roles: readonly string[] = [];
   serves: boolean | undefined;
   isReady = false;
@@ -151,6 +165,7 @@ export class RedisClient implements MemberClient {
     );
     this.roles = rolesOf(nodes.find(isSelf));
     this.isReady = this.serves !== false && (!this.roles.includes('replica') || (await this.#isInSync()));
+    this.entries = entriesOf(nodes);
     return viewOf(nodes);
   }
 

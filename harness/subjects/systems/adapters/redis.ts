@@ -125,6 +125,7 @@ export const redis: System<RedisSettings> = {
   converges: true,
   claims: redisClaims,
   bounds: redisBounds,
+  retentionMs: (_, { step }) => (step === 'forget' ? 0 : Number.POSITIVE_INFINITY),
   words: { owner: 'master' },
   memberRoles: { master: 'serves a shard of the keys', replica: 'replicates a master, and takes over when it fails' },
   operatorSteps: redisSteps,

@@ -58,6 +58,8 @@ export function readSerfConfig(text: string): Required<ConfigTaken> {
     // Stored plans may have this key among their lines, which must stay allowed.
     if (reason === undefined && (setting === undefined || key === 'leave_on_terminate'))
       lines.push(`${JSON.stringify(key)}: ${JSON.stringify(value)}`);
+    // It also stays a line, which is how older plans have it.
+    if (key === 'tombstone_timeout') settings.tombstoneTimeoutMs = goDurationMs(value);
   }
   return { settings, lines, left: excluded };
 }

@@ -13,14 +13,17 @@ import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './membe
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { withClient } from './poll-until.ts';
 import { parseJsonProperties, readSerfConfig } from './serf-config.ts';
+import { SERF_RETENTION_MS, serfRetentionMs } from './serf-retention.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
 import { serfSteps } from './serf-steps.ts';
+import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 export type SerfSettings = {
   readonly profile: 'lan' | 'wan' | 'local';
   readonly retryIntervalMs: number;
   readonly reconnectIntervalMs: number;
   readonly reconnectTimeoutMs: number;
+  readonly tombstoneTimeoutMs?: number;
   readonly snapshot: boolean;
   readonly seedsAtReturn: boolean;
   readonly newAddressAtReturn: boolean;
@@ -61,6 +64,15 @@ const settings: SettingsSpec<SerfSettings> = {
     source: 'serf agent, reconnect_timeout',
     min: 1000,
     max: 365 * 86_400_000,
+  },
+  tombstoneTimeoutMs: {
+    default: SERF_RETENTION_MS,
+    unit: 'ms',
+    doc: 'Members that left are forgotten after this time.',
+    source: 'serf agent, tombstone_timeout',
+    min: 1000,
+    max: 365 * 86_400_000,
+    isLater: true,
   },
   snapshot: {
     default: false,
@@ -115,6 +127,11 @@ const claims: readonly Claim<SerfSettings>[] = [
         ? 'members restart without state, and Serf cannot distinguish the new member from the old one'
         : undefined,
   }),
+  guaranteed('ghosts', {
+    statement:
+      'Failed members are gone from every view after reconnect_timeout, and left ones after tombstone_timeout.',
+    source: "Serf's documentation: agent/options (reconnect_timeout, tombstone_timeout)",
+  }),
   guaranteed('accuracy', {
     statement: 'No running, connected member is marked failed, even with 10% packet loss.',
     source: "hearsay; Serf's documentation (internals/gossip) lets a suspected member refute, but gives no loss rate",
@@ -135,18 +152,21 @@ const STATUSES: Readonly<Record<string, MemberStatus>> = {
 };
 
 /** Parses the response to `members`. `names` maps addresses to member names, for attached agents that are named after their hosts. */
-export function readMembers(body: unknown, names: ReadonlyMap<string, string> = new Map()): MemberView {
+function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
   const { Members: members } = (body ?? {}) as { readonly Members?: unknown };
   if (!Array.isArray(members)) throw new Error('serf returned no member list');
   const knownNames = new Set(names.values());
-  return Object.fromEntries(
-    members.map(({ Name: name, Status: reported, Addr: bytes }: SerfMemberEntry) => {
-      const status = STATUSES[String(reported)];
-      if (typeof name !== 'string' || status === undefined) throw new Error(`serf lists ${name} as ${reported}`);
-      const address = bytes instanceof Uint8Array ? bytes.slice(-4).join('.') : '';
-      return [knownNames.has(name) ? name : (names.get(address) ?? memberByAlias(name) ?? name), status];
-    }),
-  );
+  return members.map(({ Name: id, Status: reported, Addr: bytes }: SerfMemberEntry) => {
+    const status = STATUSES[String(reported)];
+    if (typeof id !== 'string' || status === undefined) throw new Error(`serf lists ${id} as ${reported}`);
+    const address = bytes instanceof Uint8Array ? bytes.slice(-4).join('.') : undefined;
+    const member = knownNames.has(id) ? id : (names.get(address ?? '') ?? memberByAlias(id) ?? id);
+    return { id, member, status, address };
+  });
+}
+
+export function readMembers(body: unknown, names: ReadonlyMap<string, string> = new Map()): MemberView {
+  return viewOfEntries(readEntries(body, names));
 }
 
 const operatorSteps = serfSteps<SerfSettings>(({ address, port }, member) => {
@@ -175,6 +195,7 @@ export const serf: System<SerfSettings> = {
   converges: true,
   claims,
   bounds: serfBounds,
+  retentionMs: serfRetentionMs,
   operatorSteps,
   program: 'serf',
   install: 'apt-get install serf',
@@ -184,6 +205,7 @@ export const serf: System<SerfSettings> = {
   readConfig: readSerfConfig,
   configFile: 'a serf agent JSON file, or a directory of them',
   command({ name, address, others, settings: chosen, isBack: isRestart, config: imported = [] }) {
+    const { tombstoneTimeoutMs = SERF_RETENTION_MS } = chosen;
     const config = {
       ...parseJsonProperties(imported),
       node_name: name,
@@ -195,6 +217,7 @@ export const serf: System<SerfSettings> = {
       reconnect_interval: `${chosen.reconnectIntervalMs}ms`,
       reconnect_timeout: `${chosen.reconnectTimeoutMs}ms`,
       ...(chosen.leaveOnTerminate === undefined ? {} : { leave_on_terminate: chosen.leaveOnTerminate }),
+      ...(tombstoneTimeoutMs !== SERF_RETENTION_MS && { tombstone_timeout: `${tombstoneTimeoutMs}ms` }),
       ...(chosen.snapshot ? { snapshot_path: 'snapshot' } : {}),
     };
     return { args: ['agent', '-config-file=serf.json'], files: { 'serf.json': JSON.stringify(config) } };
@@ -212,7 +235,9 @@ export const serf: System<SerfSettings> = {
           registerAlias(agent?.name, name);
           isIdentified = true;
         }
-        return readMembers(await rpc.call('members', true), names);
+        const entries = readEntries(await rpc.call('members', true), names);
+        this.entries = entries;
+        return viewOfEntries(entries);
       },
       async leave() {
         await withClient(new SerfRpc(address, port, password), (leaveRpc) => leaveRpc.call('leave', false));

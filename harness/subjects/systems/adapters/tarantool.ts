@@ -5,7 +5,7 @@
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
-import type { MemberClient, MemberView, System } from '../../../model/system.ts';
+import type { ListedEntry, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { namesByAddress } from './names-by-address.ts';
 
 export type TarantoolSettings = {
@@ -59,6 +59,11 @@ export function tarantoolBounds({ heartbeatMs, ackTimeoutMs }: TarantoolSettings
   return { detectionMs, refutationMs, convergenceMs };
 }
 
+/** A dead member is deleted at the first ping that times out after its status has been disseminated, which takes at most a round. */
+function retentionMs({ gcMode, heartbeatMs, ackTimeoutMs }: TarantoolSettings, _: unknown, { n }: Conditions): number {
+  return gcMode === 'on' ? 2 * n * heartbeatMs + LOST_PINGS * ackTimeoutMs : Number.POSITIVE_INFINITY;
+}
+
 /** Whether faults may last long enough for running members to be marked dead. No ping counts as lost within one ack timeout. */
 function mayEvictRunningMembers(ackTimeoutMs: number, conditions: Conditions): boolean {
   const { kinds, absences = [], longestLinkFaultMs = Number.POSITIVE_INFINITY, isLater: followsFaults } = conditions;
@@ -82,6 +87,10 @@ const claims: readonly Claim<TarantoolSettings>[] = [
   guaranteed('detection', {
     statement: 'Every member marks a crashed member dead, or removes it, in bounded time.',
     source: `${DOCUMENTATION}: overview, ack_timeout`,
+  }),
+  guaranteed('ghosts', {
+    statement: 'With gc_mode on, members that are dead or have left are removed from every member table.',
+    source: `${DOCUMENTATION}: gc_mode, quit`,
   }),
   guaranteed('accuracy', {
     statement: 'Without packet loss, no running, connected member is marked dead.',
@@ -143,6 +152,7 @@ class TarantoolClient implements MemberClient {
   readonly #address: string;
   readonly #names: ReadonlyMap<string, string>;
   #abort = new AbortController();
+  entries: readonly ListedEntry[] = [];
   incarnations: { readonly [member: string]: number } = {};
 
   constructor(address: string, names: ReadonlyMap<string, string>) {
@@ -153,12 +163,14 @@ class TarantoolClient implements MemberClient {
   async view(): Promise<MemberView> {
     const response = await fetch(`http://${this.#address}:${VIEW_PORT}/`, { signal: this.#abort.signal });
     const listed = ((await response.json()) as { uri: string; status: string; incarnation: number }[]).map((entry) => {
-      const name = this.#names.get(entry.uri.split(':')[0] ?? '');
+      const [address = ''] = entry.uri.split(':');
+      const name = this.#names.get(address);
       const status = STATUSES[entry.status];
       if (name === undefined || status === undefined)
         throw new Error(`tarantool lists ${entry.uri} as ${entry.status}`);
-      return { name, status, incarnation: entry.incarnation };
+      return { name, status, address, incarnation: entry.incarnation };
     });
+    this.entries = listed.map(({ name, status, address }) => ({ id: address, member: name, status, address }));
     // A member whose address changed may also be listed under its old one. Sort alive entries last, so that they win.
     listed.sort((a, b) => Number(a.status === 'alive') - Number(b.status === 'alive'));
     this.incarnations = Object.fromEntries(listed.map(({ name, incarnation }) => [name, incarnation]));
@@ -185,6 +197,7 @@ export const tarantool: System<TarantoolSettings> = {
   converges: true,
   claims,
   bounds: tarantoolBounds,
+  retentionMs,
   program: 'tarantool',
   install: 'apt-get install tarantool',
   versionFlag: '--version',

@@ -22,6 +22,7 @@ import { sendConsoleToStderr } from '../../protocols/console-to-stderr.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { connectRemoteAdapter } from '../adapter-rpc-client.ts';
 import { loadSystem, systems } from '../registry.ts';
+import { EntryReporter } from './entry-reporter.ts';
 import { MemberLists } from './member-lists.ts';
 import { keyPrefixOf, MemberProxy, nameProblem, type WrittenData } from './member-proxy.ts';
 import { createStepRunner } from './operators.ts';
@@ -116,6 +117,7 @@ const keyPrefix = keyPrefixOf(runId, isAttached ? 'attached' : isShared ? 'reuse
 const probeKeys = new ProbeKeys(keyPrefix);
 const proxies = new Map<string, MemberProxy>();
 const written: WrittenData = { keys: new Set(), hasNumbers: false, firstNumber: isShared ? firstUnusedNumber() : 0 };
+const entrySubjects = new Map<string, string>();
 const unready = new Set<string>();
 /** The names of members that were added, or restarted without their state, and that no `join` has completed. */
 const pendingJoins = new Set<string>();
@@ -357,6 +359,7 @@ function handleCommand({ boot, member, absent, life = 0, viewEveryMs, command, p
       written,
       keyPrefix,
       probeKeys,
+      entries: new EntryReporter({ member, isAttached, subjects: entrySubjects }),
     };
     proxies.set(boot, new MemberProxy(options));
     setStallAwareTimeout(agreementTimeoutMs, () => reportFormTimeout(boot));

@@ -11,6 +11,7 @@ import type { MemberClient, MemberView } from '../../../model/system.ts';
 import { names } from '../../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { describeMemberError } from './describe-error.ts';
+import { areEntries, type EntryReporter } from './entry-reporter.ts';
 import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
@@ -94,6 +95,7 @@ export interface MemberProxyOptions {
   /** Prepended to each key, so that a run never touches existing data in the cluster. */
   readonly keyPrefix: string;
   readonly probeKeys: ProbeKeys;
+  readonly entries?: EntryReporter | undefined;
 }
 
 type ViewRequest = Extract<ControllerCommand, { type: 'poll' | 'operation' }>;
@@ -273,7 +275,12 @@ export class MemberProxy {
       const invalid = Object.entries(view).find(([, status]) => !STATUSES.includes(status));
       if (invalid !== undefined)
         throw new Error(`${invalid[0]} is listed as ${invalid[1]}, which is none of ${STATUSES.join(', ')}`);
-      const { roles = [] } = client;
+      const { roles = [], entries = [] } = client;
+      if (!areEntries(entries, STATUSES)) {
+        const hint = "set this.entries = [{ id: 'n1-3f9a', member: 'n1', status: 'alive' }] in view()";
+        this.#options.onAdapterProblem({ what: "the adapter's entries are not a list of view entries", hint });
+        return undefined;
+      }
       if (Array.isArray(roles)) return view;
       const hint = "set this.roles = ['leader'] in view()";
       this.#options.onAdapterProblem({ what: "the adapter's roles are not an array", hint });
@@ -301,6 +308,8 @@ export class MemberProxy {
       this.#observe(time, { kind: 'status', subject, subjectLife: 0, status, incarnation });
     }
     this.#reportedView = this.view;
+    const { entries, client } = this.#options;
+    for (const change of entries?.changes(this.view, client.entries) ?? []) this.#observe(time, change);
     for (const [shard, owner] of Object.entries(this.#options.client.owners ?? {})) {
       if (this.#owners.get(shard) === owner) continue;
       this.#owners.set(shard, owner);

@@ -1,0 +1,84 @@
+/** Which entries of departed members and old incarnations remain in views, and by when each must be gone. Times are in ns. */
+import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { DepartedEntry } from '../../../impl/protocol.ts';
+import { drainMs, kindOf } from '../../../nemesis/registry.ts';
+import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/channel-claims.ts';
+import type { CheckContext } from '../checker.ts';
+import { endOf, upAtEnd, uptimeAt } from '../timeline.ts';
+import type { Ghost } from './entries.ts';
+import type { EntryHistory } from './entry-history.ts';
+
+const MS = 1e6;
+
+export interface RetainedGhost extends Ghost, DepartedEntry {
+  /** How long the system keeps such an entry. Infinity if forever, or if it does not say. */
+  readonly retentionMs: number;
+  /** The time allowed after `quietSince`: for all views to agree that the member is gone, and for the retention. Infinity if too long to wait. */
+  readonly boundMs: number;
+}
+
+/** Whether the run records the removal of entries, and waits for it. Plans for the simulator that predate this keep their histories. */
+export function tracksGhosts({ plan, facts }: CheckContext, channel: CheckedChannel): boolean {
+  const entries = facts.entries.get(channel.name);
+  return entries?.source !== undefined && (plan.tracksRetention === true || !entries.reported.isEmpty);
+}
+
+/** Returns the ghosts in the views of the correct, running members. `time` must not be before the last start or exit of a member. */
+export function* ghostsAt(context: CheckContext, channel: CheckedChannel, time: number): Iterable<RetainedGhost> {
+  const entries = context.facts.entries.get(channel.name);
+  if (entries?.source === undefined) return;
+  const { convergenceMs = 0, detectionMs = 0 } = channel.bounds;
+  const observers = context.facts.correctAtEnd(channel.name).keys();
+  const retentions = new Map<string, Pick<RetainedGhost, 'step' | 'retentionMs' | 'boundMs'>>();
+  for (const ghost of entries.source.ghostsAt(time, observers, upAtEnd(context.timeline))) {
+    const { id, status } = ghost;
+    const retention = entryOf(retentions, `${status} ${id}`, () => {
+      const step = lastStepOn(ghost, entries, context);
+      const retentionMs = channel.retentionMs?.({ status, step }) ?? Infinity;
+      const boundMs = retentionMs > MAX_RETENTION_MS ? Infinity : Math.max(convergenceMs, detectionMs) + retentionMs;
+      return { step, retentionMs, boundMs };
+    });
+    yield { ...ghost, ...retention };
+  }
+}
+
+/** Returns the last operator step that was applied to the entry's member while it was down, unless the member has used that id since. */
+function lastStepOn({ id, subject = '' }: Ghost, entries: EntryHistory, { plan, timeline }: CheckContext) {
+  const { reported, steps } = entries;
+  const wasNewest = (time: number): boolean => reported.isEmpty || reported.newestIdAt(subject, time) === id;
+  const lastStart = timeline.uptimes.get(subject)?.at(-1)?.from ?? 0;
+  const applied = steps.findLast(
+    ({ subject: target, time }) =>
+      target === subject &&
+      uptimeAt(timeline, subject, time) === undefined &&
+      wasNewest(time) &&
+      (!wasNewest(Infinity) || lastStart < time),
+  );
+  const fault = plan.faults.find((planned) => planned.id === applied?.fault);
+  return fault && kindOf(fault).operatorStep?.(fault);
+}
+
+/** Returns when the clock of retention starts: at the heal, or when a member last started or exited. Infinity before the heal. */
+export function quietSince({ plan, timeline, conditions }: CheckContext): number {
+  const drainedMs = plan.faults.reduce((max, fault) => Math.max(max, drainMs(fault)), 0);
+  let since = (timeline.healedAt ?? Infinity) + drainedMs * MS;
+  for (const uptimes of timeline.uptimes.values()) {
+    const last = uptimes.at(-1);
+    if (last === undefined) continue;
+    // A member that left but kept running is stopped only after the final reads.
+    const hasExited = endOf(last) < Infinity && last.until <= (timeline.finalAt ?? Infinity);
+    since = Math.max(since, last.from, hasExited ? last.until : 0);
+  }
+  return since + conditions.schedulingMs * MS;
+}
+
+/** Whether a view has a ghost that the protocol guarantees to remove, and still has time to. */
+export function isGhostPending(context: CheckContext, channel: CheckedChannel, time: number): boolean {
+  const claim = channel.claims.find(({ property }) => property === 'ghosts');
+  if (claim === undefined || claim.strength === 'none' || !tracksGhosts(context, channel)) return false;
+  if (claim.beyond?.(channel.plan.settings, context.conditions) !== undefined) return false;
+  const elapsedMs = (time - quietSince(context)) / MS;
+  for (const { boundMs } of ghostsAt(context, channel, time))
+    if (elapsedMs <= boundMs && boundMs < Infinity) return true;
+  return false;
+}

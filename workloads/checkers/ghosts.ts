@@ -1,0 +1,125 @@
+/**
+ * Checks that departed members and old incarnations are gone from the view of every correct, running member once the system's own retention
+ * time has passed. Entries that it keeps for longer than a run waits are counted, and leave the property unchecked.
+ */
+import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
+import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../harness/facts/membership/ghosts.ts';
+import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { type CheckedChannel, MAX_RETENTION_MS } from '../../harness/model/channel-claims.ts';
+import type { Witness } from '../../harness/model/verdict.ts';
+import { formatDuration, formatNumber, formatTimestamp, names, plural, truncate } from '../../harness/util/format.ts';
+import { claimOf, conclude, type ResolvedClaim, whyIncomplete } from './claims.ts';
+
+const PROPERTY = 'ghosts';
+const MS = 1e6;
+const HOUR_MS = 3_600_000;
+const WITNESS_LINES = 10;
+
+export function createGhostsChecker(context: CheckContext): Checker {
+  const channels = context.channels.filter(({ role }) => role === 'membership');
+  return { end: () => channels.flatMap((channel) => checkGhosts(context, channel) ?? []) };
+}
+
+function checkGhosts(context: CheckContext, channel: CheckedChannel): MaybeResult {
+  const { facts, timeline, conditions, plan } = context;
+  const claimed = claimOf(context, channel, PROPERTY);
+  if (claimed === undefined && channel.isSystem !== true) return undefined;
+  const nothing = { checked: 0, violations: 0, validReason: '', invalidReason: '' };
+  if (!tracksGhosts(context, channel)) {
+    if (claimed === undefined || conditions.livesLost.length === 0) return undefined;
+    const isOldPlan = channel.isSystem !== true && plan.tracksRetention !== true;
+    const inapplicable = isOldPlan ? 'the plan lacks "tracksRetention": true' : 'the history has no view entries';
+    return conclude(claimed, { ...nothing, inapplicable });
+  }
+  const time = timeline.finalAt ?? timeline.lastTime;
+  const running = upAtEnd(timeline);
+  const departed = facts.entries.get(channel.name)?.source?.countDeparted(time, running) ?? 0;
+  const ghosts = [...ghostsAt(context, channel, time)];
+  if (ghosts.length === 0 && (departed === 0 || claimed === undefined)) return undefined;
+  const claim = claimed ?? unclaimed(channel);
+  const incomplete = whyIncomplete(context);
+  if (incomplete !== undefined) return conclude(claim, { ...nothing, inapplicable: incomplete });
+
+  const observers = facts.correctAtEnd(channel.name);
+  const responses = facts.polls.get(channel.name)?.last;
+  const silent = [...observers].filter(([name, life]) => responses?.get(name)?.life !== life).map(([name]) => name);
+  const elapsedMs = Math.max(0, time - quietSince(context)) / MS;
+  // The last report of a member that no longer responds may be out of date.
+  const overdue = ghosts.filter(({ boundMs, observer }) => elapsedMs > boundMs && !silent.includes(observer));
+  const [first] = overdue;
+  const describe = (found: readonly RetainedGhost[]): string => describeGhosts(found, running, observers.size);
+  const whyUnchecked = ghosts.length > 0 && `${describe(ghosts)}; ${whyNotDue(channel, ghosts, elapsedMs)}`;
+  const inapplicable = whyUnchecked || (silent.length > 0 ? `no final view from ${names(silent)}` : undefined);
+  return conclude(claim, {
+    checked: departed * observers.size,
+    violations: overdue.length,
+    isLate: true,
+    witness: witnessOf(overdue, time),
+    inapplicable: observers.size === 0 ? 'no correct member was up at the end' : inapplicable,
+    hasUncheckedCases: true,
+    validReason: `${plural(departed, 'departed member or old incarnation', 'departed members or old incarnations')} gone from all ${observers.size} views`,
+    invalidReason:
+      first === undefined
+        ? ''
+        : `${describe(overdue)} ${formatDuration(elapsedMs)} after the last fault; bound: ${formatDuration(first.boundMs)}`,
+    details: { departed, remaining: ghosts.length },
+  });
+}
+
+/** Stands in for the claim of a real system that declares no retention time, so that its remaining entries are reported. */
+function unclaimed({ name }: CheckedChannel): ResolvedClaim {
+  const inModel = { rate: 0, outOfModelReason: undefined, exemptions: [] };
+  return { property: PROPERTY, channel: name, strength: 'guaranteed', ...inModel };
+}
+
+/** Returns, for example, `8 entries (n3, old n1) remain in 4 of 5 views`. */
+function describeGhosts(ghosts: readonly RetainedGhost[], running: ReadonlyMap<string, number>, views: number): string {
+  const labels = ghosts.map(({ id, subject }) => {
+    if (subject === undefined) return `unknown ${truncate(id)}`;
+    return running.has(subject) ? `old ${subject}` : subject;
+  });
+  const observers = new Set(ghosts.map(({ observer }) => observer)).size;
+  const remain = ghosts.length === 1 ? 'remains' : 'remain';
+  return `${plural(ghosts.length, 'entry', 'entries')} (${names([...new Set(labels)])}) ${remain} in ${observers} of ${views} views`;
+}
+
+/** Explains why remaining entries are no violation, and how to have them checked. */
+function whyNotDue(channel: CheckedChannel, ghosts: readonly RetainedGhost[], elapsedMs: number): string {
+  const { name, isSystem } = channel;
+  const longest = ghosts.reduce((a, b) => (b.retentionMs > a.retentionMs ? b : a));
+  const { retentionMs, boundMs, status } = longest;
+  if (boundMs < Infinity)
+    return `the run ended ${formatDuration(elapsedMs)} after the last fault; bound: ${formatDuration(boundMs)}`;
+  const otherwise = isSystem === true ? 'use --strict' : 'set an SLO on ghost_entries';
+  if (channel.retentionMs === undefined) return `the adapter has no retentionMs: declare it, or ${otherwise}`;
+  if (retentionMs === Infinity) return `${name} does not remove them by itself: ${otherwise} to fail on them`;
+  const setting = shorteningSetting(channel, longest);
+  const shorten = setting === undefined ? '' : `--set ${channel.plan.protocol}.${setting}=10000, or `;
+  return `${name} keeps ${status} members for ${formatRetention(retentionMs)}: ${shorten}${otherwise}`;
+}
+
+function formatRetention(ms: number): string {
+  return ms < HOUR_MS ? formatDuration(ms) : `${formatNumber(ms / HOUR_MS)} h`;
+}
+
+/** Returns the setting that brings the retention of this entry within what a run waits for. */
+function shorteningSetting({ plan, retentionMs }: CheckedChannel, { status, step }: RetainedGhost): string | undefined {
+  return Object.entries(plan.settings)
+    .filter(([key, value]) => key.endsWith('Ms') && typeof value === 'number')
+    .map(([key]) => key)
+    .find((key) => (retentionMs?.({ status, step }, { ...plan.settings, [key]: 0 }) ?? Infinity) <= MAX_RETENTION_MS);
+}
+
+function witnessOf(overdue: readonly RetainedGhost[], finalTime: number): Witness | undefined {
+  const [first] = overdue;
+  if (first === undefined) return undefined;
+  const { observer, id, subject, status, step } = first;
+  const what = subject === undefined || subject === id ? truncate(id) : `${truncate(id)} (${subject})`;
+  const removed = step === undefined ? '' : `, although the operator step ${step} was applied to it`;
+  return {
+    summary: `At ${formatTimestamp(finalTime)} ${observer} still listed ${what} as ${status}, since ${formatTimestamp(first.time)}${removed}.`,
+    lines: overdue.slice(0, WITNESS_LINES).map(({ observer: member, time, id, subject, status, address }) => {
+      return { type: 'observe', time, member, kind: 'entry', id, subject, status, address };
+    }),
+  };
+}
