@@ -574,6 +574,8 @@ export interface Declaration<Settings> {
   readonly sharedState?: { readonly maxBytes?: number };
   /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
   readonly hasAddresses?: true;
+  /** Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not credit it with that. */
+  readonly assistance?: (settings: Settings, conditions: Conditions) => string | undefined;
   /** The protocol has no graceful leave. */
   readonly cannotLeave?: true;
   /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */

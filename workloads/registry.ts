@@ -1,4 +1,5 @@
 /** All workloads, by name. */
+
 import type { CreateChecker } from '../harness/facts/checker.ts';
 import type { Workload } from '../harness/model/workload.ts';
 import { aggregate } from './aggregate.ts';
@@ -16,6 +17,7 @@ import { createFailoverChecker } from './checkers/failover.ts';
 import { createFaultEffectChecker } from './checkers/fault-effect.ts';
 import { createFinalAvailabilityChecker } from './checkers/final-availability.ts';
 import { createGhostsChecker } from './checkers/ghosts.ts';
+import { createJoinBeforeServingChecker } from './checkers/join-before-serving.ts';
 import { createLinearizabilityChecker } from './checkers/linearizability.ts';
 import { createLogChecker } from './checkers/log.ts';
 import { createMembershipLegalityChecker } from './checkers/membership-legality.ts';
@@ -116,6 +118,9 @@ export const checkers: readonly RegisteredChecker[] = [
   }),
   checker('final-availability', createFinalAvailabilityChecker, {
     'final-availability': 'after the heal, members serve clients and every key can be read, whatever the faults were',
+  }),
+  checker('join-before-serving', createJoinBeforeServingChecker, {
+    'join-before-serving': 'no member reports that it serves clients before it knows another member',
   }),
   checker('survival', createSurvivalChecker, {
     survival: 'a system that shuts down its own members spares those that can reach a majority',

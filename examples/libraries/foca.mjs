@@ -51,6 +51,10 @@ export default {
     ),
     claim('detection', 'Every member marks a crashed member down.', 'SWIM, sections 3.1 and 4.2'),
   ],
+  assistance: ({ announceUntilActive }, { kinds }) =>
+    kinds.length === 0
+      ? undefined
+      : `the wrapper, not foca, announces a member to its seeds while it is alone${announceUntilActive ? ' or not active' : ''}`,
   bounds({ timeScale, joinRetryMs }, { n }) {
     const suspicionMs = 4 * Math.max(1, Math.log10(n)) * PROBE_MS;
     return {

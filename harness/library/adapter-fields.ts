@@ -42,6 +42,8 @@ const FIELDS: Record<keyof AnySystem, true> = {
   leaveMs: true,
   startMs: true,
   startsTogether: true,
+  discovery: true,
+  assistance: true,
   endsOnPurpose: true,
   hasClientTls: true,
   leaveSignal: true,

@@ -45,6 +45,10 @@ export interface Member<Settings = unknown> extends Access {
    * removed or are yet to be added are left out, except in `connect`, so that a view can name them.
    */
   readonly others: readonly { readonly name: string; readonly address: string; readonly port?: number | undefined }[];
+  /** In `command`: the members to join through. They are the first three `others`, unless a `discovery` fault makes them wrong. */
+  readonly seeds?: Member['others'] | undefined;
+  /** In `command`, if the adapter has `discovery: 'name'` and the run a `discovery` fault: a DNS name to use instead of `seeds`. */
+  readonly seedName?: string | undefined;
   readonly settings: Settings;
   /** The `lines` that `readConfig` imported, for use in `command`. Undefined if the run has no configuration file. */
   readonly config?: readonly string[] | undefined;
@@ -225,6 +229,11 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
    * member starts when the previous one responds.
    */
   readonly startsTogether?: true | undefined;
+  /**
+   * What `command` takes the seeds from, for `--discovery`: `seeds`; `name`, for `seedName` where it is set, which the modes late and
+   * failing need; or `none`, if members have no seeds. If omitted, the fault changes `others` in `command`.
+   */
+  readonly discovery?: 'seeds' | 'name' | 'none' | undefined;
   /** Matches log lines that show that the system shut a member down on purpose, as a split brain resolver does. That is not a crash. */
   readonly endsOnPurpose?: RegExp | undefined;
   /** Set if the adapter's clients honour a member's `tls`. If omitted, hearsay rejects a request to use TLS. */

@@ -30,6 +30,7 @@ export function notesOf(run: NoteSource, workloads: Workloads, faults: readonly 
     ...notes('outage', outagesText(run, workloads), clients && probesText(clients), serving && servingText(serving)),
     ...notes('clients', isClientsNotable ? clientsText(clients, workloads) : downMembersText(run)),
     ...notes('membership', undetectedText(run), ...memberAnomalyTexts(run), falsePositivesText(run, faults)),
+    ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('host', run.overrun ?? overload, stall),
   ];
@@ -55,6 +56,11 @@ export function outagesText(
   const requests = isOther && longest !== undefined ? ` for ${requestsText(longest, workloads)}` : '';
   const isCensored = shown.some(({ high }) => high === Number.POSITIVE_INFINITY);
   return `${texts.join(', ')}${requests}${isCensored ? '; its end was not observed: the affected member got no later request of this kind, or none that succeeded' : ''}`;
+}
+
+/** Returns what wrappers and adapters did towards convergence. */
+function assistanceTexts({ properties }: NoteSource): string[] {
+  return properties.flatMap(({ details }) => (typeof details?.assistance === 'string' ? [details.assistance] : []));
 }
 
 function incompleteBroadcasts({ metrics, properties }: NoteSource): string[] {

@@ -222,6 +222,12 @@ const SERF_STEPS: Readonly<Record<string, OperatorStep>> = {
   prune: { summary: 'force-leave -prune: another member erases its entry', sentTo: 'peer' },
 };
 
+const ASSISTANCE = {
+  memberlist:
+    "merging is the work of hearsay's wrapper, which keeps joining dead members and unknown seeds; to test memberlist alone, add --set memberlist.rejoin=false",
+  serf: "hearsay's wrapper keeps looking up and joining unknown seeds; to test Serf alone, add --set serf-library.rejoin=false",
+};
+
 function libraryOf(library: 'memberlist' | 'serf', version: string): Library<LibrarySettings> {
   return {
     name: library === 'serf' ? 'serf-library' : library,
@@ -237,6 +243,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     claims,
     bounds: boundsOf,
     retentionMs: library === 'serf' ? serfRetentionMs : memberlistRetentionMs,
+    assistance: (given, { kinds }) => (rejoins(given) && kinds.length > 0 ? ASSISTANCE[library] : undefined),
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
     kindOf,

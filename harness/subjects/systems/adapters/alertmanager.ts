@@ -7,7 +7,6 @@ import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, Data, Outcome, SettingsSpec } from '../../../../impl/protocol.ts';
-import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
@@ -15,6 +14,7 @@ import { mayStopUncleanly } from './deployments.ts';
 import { fetchWith } from './member-tls.ts';
 import { hasStatelessRestarts, memberlistBounds } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
+import { seedHostsOf } from './seed-hosts.ts';
 import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 export type AlertmanagerSettings = {
@@ -353,14 +353,16 @@ export const alertmanager: System<AlertmanagerSettings> = {
   readConfig: readAlertmanagerFlags,
   configFile:
     'the file with its startup flags, such as /etc/default/prometheus-alertmanager; alertmanager.yml has no cluster settings',
-  command({ address, others, settings: chosen, config = [] }) {
+  discovery: 'name',
+  command(member) {
+    const { address, settings: chosen, config = [] } = member;
     return {
       args: [
         '--config.file=alertmanager.yml',
         '--storage.path=data',
         `--web.listen-address=${address}:${WEB_PORT}`,
         `--cluster.listen-address=${address}:${CLUSTER_PORT}`,
-        ...others.slice(0, SEEDS).map((other) => `--cluster.peer=${other.address}:${CLUSTER_PORT}`),
+        ...seedHostsOf(member).map((host) => `--cluster.peer=${host}:${CLUSTER_PORT}`),
         `--cluster.probe-interval=${chosen.probeIntervalMs}ms`,
         `--cluster.probe-timeout=${chosen.probeTimeoutMs}ms`,
         `--cluster.gossip-interval=${chosen.gossipIntervalMs}ms`,

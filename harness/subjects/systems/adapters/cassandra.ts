@@ -2,6 +2,7 @@
  * Apache Cassandra: three replicas per row, and gossip among all members. Cassandra exposes membership only over JMX, so each member runs
  * Jolokia, a JMX-to-HTTP bridge.
  */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
@@ -25,6 +26,7 @@ import { CqlConnection, CqlRejection, type Rows } from './cql.ts';
 import { javaAgentPath, jvmProgramOf } from './jars.ts';
 import { namesByAddress } from './names-by-address.ts';
 import { pollUntil, waitForEffect, withClient } from './poll-until.ts';
+import { sharedSeedsOf } from './seed-hosts.ts';
 
 const VIEW_PORT = 8778;
 const DETECTOR = 'org.apache.cassandra.net:type=FailureDetector';
@@ -269,16 +271,14 @@ const startFlagsOf = ({ step }: Member<CassandraSystemSettings>): string[] => [
 
 function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, string> {
   const { address, others, place: index, settings, step, isAdded } = member;
-  const addresses = others.map((other) => other.address);
-  addresses.splice(index, 0, address);
   // A replacement or an added member gets its token and data from the ring, and a seed never bootstraps.
   const bootstraps = step !== undefined || isAdded === true;
-  const seeds = addresses.slice(0, SEEDS).filter((seed) => !bootstraps || seed !== address);
+  const seeds = sharedSeedsOf(member).filter((seed) => !bootstraps || seed !== address);
   const config = {
     cluster_name: 'hearsay',
     num_tokens: 1,
     // A member that has a token ignores this one, so it only has to stay in range after others were removed.
-    ...(bootstraps ? {} : { initial_token: `"${tokenOf(index, Math.max(index + 1, addresses.length))}"` }),
+    ...(bootstraps ? {} : { initial_token: `"${tokenOf(index, Math.max(index, others.length) + 1)}"` }),
     partitioner: 'org.apache.cassandra.dht.Murmur3Partitioner',
     commitlog_sync: 'periodic',
     // The name in 4.0. Later versions call it commitlog_sync_period, but still accept this one.
@@ -352,6 +352,7 @@ export const cassandra: System<CassandraSystemSettings> = {
   endsOnPurpose: /A node with address \S+ already exists, cancelling join/,
   command: (member) => ({ args: startFlagsOf(member), files: configFilesOf(member) }),
   inImage: { program: 'cassandra', versionFlag: '-v', command: commandInImage },
+  discovery: 'seeds',
   form,
   connect: (member) => new CassandraClient(member),
 };

@@ -4,7 +4,6 @@
  */
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
-import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { flagValue, specificAddress } from './command-line.ts';
 import {
@@ -21,6 +20,7 @@ import { mergeConfig, readConsulConfig } from './consul-config.ts';
 import { requestWith } from './member-tls.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { pollUntil, withClient } from './poll-until.ts';
+import { seedHostsOf } from './seed-hosts.ts';
 import { serfSteps } from './serf-steps.ts';
 import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
@@ -309,7 +309,9 @@ export const consul: System<ConsulSettings> = {
   restartMs: 12_000,
   readConfig: readConsulConfig,
   configFile: 'a consul agent JSON file, or a directory of them',
-  command({ name, place, replaces, address, others, settings, config: imported = [] }) {
+  discovery: 'name',
+  command(member) {
+    const { name, place, replaces, address, settings, config: imported = [] } = member;
     const { leaveOnTerminate = 'clients' } = settings;
     // Scaling adds clients. A member that replaces a server is one too.
     const isServer = (replaces?.place ?? place) < settings.servers;
@@ -323,7 +325,7 @@ export const consul: System<ConsulSettings> = {
       data_dir: 'data',
       bind_addr: address,
       client_addr: address,
-      retry_join: others.slice(0, SEEDS).map((other) => other.address),
+      retry_join: seedHostsOf(member),
       retry_interval: `${settings.retryIntervalMs}ms`,
       ...(reconnectTimeoutMs !== RECONNECT_TIMEOUT_MS && { reconnect_timeout: `${reconnectTimeoutMs}ms` }),
       // Otherwise each server contacts HashiCorp to check for updates.

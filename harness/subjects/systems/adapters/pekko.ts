@@ -3,13 +3,13 @@
  * custom one given with --binary. Views come from pekko-management.
  */
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
-import { SEEDS } from '../../../model/conditions.ts';
 import type { ListedEntry, Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { flagValue } from './command-line.ts';
 import { jvmProgramOf } from './jars.ts';
 import { namesByAddress } from './names-by-address.ts';
 import { type PekkoSettings, pekkoBounds, pekkoClaims, pekkoSettings } from './pekko-claims.ts';
 import { succeeds, tryInTurn, waitForEffect } from './poll-until.ts';
+import { sharedSeedsOf } from './seed-hosts.ts';
 
 const CLUSTER_PORT = 17355;
 const VIEW_PORT = 8558;
@@ -153,11 +153,10 @@ async function down({ name, address, others, settings: { actorSystem } }: Member
   await waitForEffect(DOWN_TIMEOUT_MS, () => Promise.any(others.map(isRemoved)));
 }
 
-function propertiesOf({ address, others, settings, place: index }: Member<PekkoSettings>): string[] {
-  const addresses = others.map((other) => other.address);
-  addresses.splice(index, 0, address);
+function propertiesOf(member: Member<PekkoSettings>): string[] {
+  const { address, settings } = member;
   // All members need the same seed list, because only the first seed may form a new cluster.
-  const seeds = addresses.slice(0, SEEDS).map((seed) => `pekko://${settings.actorSystem}@${seed}:${CLUSTER_PORT}`);
+  const seeds = sharedSeedsOf(member).map((seed) => `pekko://${settings.actorSystem}@${seed}:${CLUSTER_PORT}`);
   const cluster = {
     ...Object.fromEntries(seeds.map((seed, index) => [`seed-nodes.${index}`, seed])),
     'failure-detector.acceptable-heartbeat-pause': `${settings.acceptablePauseMs}ms`,
@@ -206,6 +205,7 @@ export const pekko: System<PekkoSettings> = {
   endsOnPurpose:
     /SBR detected instability.*|SBR took decision Down(All|Reachable|SelfQ|Ind).*|Node has been marked as DOWN.*|Other node \[.*quarantined this node/,
   leaveSignal: 'SIGTERM',
+  discovery: 'seeds',
   command: (member) => ({ args: propertiesOf(member) }),
   inImage: {
     // The image starts a custom service with its own command. Every JVM reads JAVA_TOOL_OPTIONS.

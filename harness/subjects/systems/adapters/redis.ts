@@ -155,6 +155,11 @@ export const redis: System<RedisSettings> = {
     const lines = [...imported, ...Object.entries(config).map(([key, value]) => `${key} ${value}`)];
     return { args: ['redis.conf'], files: { 'redis.conf': `${lines.join('\n')}\n` } };
   },
+  discovery: 'none',
+  assistance: (_, { livesLost, stayDown = [], added = [] }) =>
+    added.length > 0 || livesLost.length > stayDown.length
+      ? 'an empty member does not join by itself: hearsay joins it with CLUSTER MEET and CLUSTER REPLICATE'
+      : undefined,
   form,
   join: connected(join),
   reunite: rejoinRedis,

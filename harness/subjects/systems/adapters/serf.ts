@@ -6,12 +6,12 @@ import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
-import { SEEDS } from '../../../model/conditions.ts';
 import type { MemberView, System } from '../../../model/system.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { withClient } from './poll-until.ts';
+import { seedHostsOf } from './seed-hosts.ts';
 import { parseJsonProperties, readSerfConfig } from './serf-config.ts';
 import { SERF_RETENTION_MS, serfRetentionMs } from './serf-retention.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
@@ -204,7 +204,9 @@ export const serf: System<SerfSettings> = {
   usualTimeMs: 70_000,
   readConfig: readSerfConfig,
   configFile: 'a serf agent JSON file, or a directory of them',
-  command({ name, address, others, settings: chosen, isBack: isRestart, config: imported = [] }) {
+  discovery: 'name',
+  command(member) {
+    const { name, address, settings: chosen, isBack: isRestart, config: imported = [] } = member;
     const { tombstoneTimeoutMs = SERF_RETENTION_MS } = chosen;
     const config = {
       ...parseJsonProperties(imported),
@@ -212,7 +214,7 @@ export const serf: System<SerfSettings> = {
       bind: address,
       rpc_addr: `${address}:7373`,
       profile: chosen.profile,
-      retry_join: isRestart && !chosen.seedsAtReturn ? [] : others.slice(0, SEEDS).map((other) => other.address),
+      retry_join: isRestart && !chosen.seedsAtReturn ? [] : seedHostsOf(member),
       retry_interval: `${chosen.retryIntervalMs}ms`,
       reconnect_interval: `${chosen.reconnectIntervalMs}ms`,
       reconnect_timeout: `${chosen.reconnectTimeoutMs}ms`,

@@ -4,9 +4,9 @@
  */
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
-import { SEEDS } from '../../../model/conditions.ts';
 import type { ListedEntry, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { namesByAddress } from './names-by-address.ts';
+import { seedAddressesOf } from './seed-hosts.ts';
 
 export type TarantoolSettings = {
   readonly heartbeatMs: number;
@@ -203,7 +203,9 @@ export const tarantool: System<TarantoolSettings> = {
   versionFlag: '--version',
   // With the default settings, failure detection takes minutes.
   usualTimeMs: 400_000,
-  command({ address, others, settings: chosen }) {
+  discovery: 'seeds',
+  command(member) {
+    const { address, settings: chosen } = member;
     const config = {
       host: address,
       swim: {
@@ -212,7 +214,7 @@ export const tarantool: System<TarantoolSettings> = {
         ack_timeout: chosen.ackTimeoutMs / 1000,
         gc_mode: chosen.gcMode,
       },
-      seeds: others.slice(0, SEEDS).map((other) => identityOf(other.address)),
+      seeds: seedAddressesOf(member).map(identityOf),
     };
     return { args: ['member.lua'], files: { 'member.lua': MEMBER_PROGRAM, 'member.json': JSON.stringify(config) } };
   },

@@ -6,6 +6,7 @@
  * - `attached`: like `remote`, for an existing cluster. `anyway`: like `attached`, but the members need not agree at the start.
  * - `reusable`: later runs will reuse the cluster. `reused`: this is such a later run.
  */
+
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { format } from 'node:util';
@@ -25,6 +26,7 @@ import { loadSystem, systems } from '../registry.ts';
 import { EntryReporter } from './entry-reporter.ts';
 import { MemberLists } from './member-lists.ts';
 import { keyPrefixOf, MemberProxy, nameProblem, type WrittenData } from './member-proxy.ts';
+import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
 import { createStepRunner } from './operators.ts';
 import { type PreloadCommand, type PreloadResponse, type PreloadResult, preloadKeys } from './preload.ts';
 import { ProbeKeys } from './probe-keys.ts';
@@ -66,6 +68,8 @@ export interface DriverCommand {
   readonly absent?: Member['others'] | undefined;
   readonly life?: number | undefined;
   readonly viewEveryMs?: number | undefined;
+  /** With `member`: the run does not wait for the cluster to form. */
+  readonly isColdStart?: boolean | undefined;
   readonly command?: ControllerCommand | undefined;
   /** Requests a check whether the member has stopped responding. */
   readonly probe?: true;
@@ -83,6 +87,7 @@ type ClusterCommand =
   | DataDirectoriesCommand
   | ProxyCommand
   | RejoinCommand
+  | NameServerCommand
   | PreloadCommand;
 
 /** Console output of an adapter. */
@@ -90,6 +95,7 @@ export interface AdapterOutput {
   readonly printed: string;
 }
 
+const FORM_RETRY_MS = 1000;
 const COUNT_EVERY_MS = 1000;
 /** How long an existing cluster's views may take to agree. It formed long ago, so this only has to cover slow members. */
 const AGREEMENT_TIMEOUT_MS = 20_000;
@@ -142,6 +148,9 @@ let formation: 'pending' | 'running' | 'done' = system.form === undefined || has
 let hasMoved = false;
 /** Whether the run has started. From then on, a restarted member is ready without waiting for the others. */
 let isRunning = false;
+/** Whether the cold start is part of the run. A member is then ready as soon as it responds. */
+let startsCold = false;
+const nameServer = new NameServer((lookedUp, fault) => send({ lookedUp, fault }));
 /** Reported when the run starts. */
 let preloaded: PreloadResult | undefined;
 const agreementTimeoutMs = hasFormed ? AGREEMENT_TIMEOUT_MS : formTimeoutMs(system);
@@ -152,7 +161,14 @@ function firstUnusedNumber(): number {
 }
 
 function send(
-  line: DriverReport | AdapterOutput | SettingsResponse | DataDirectoriesResponse | RejoinResponse | PreloadResponse,
+  line:
+    | DriverReport
+    | AdapterOutput
+    | SettingsResponse
+    | DataDirectoriesResponse
+    | RejoinResponse
+    | PreloadResponse
+    | NameServerReport,
 ): void {
   process.stdout.write(`${JSON.stringify(line)}\n`);
 }
@@ -281,6 +297,19 @@ async function form(lastBoot: string): Promise<void> {
   }
 }
 
+/** Repeats the adapter's `form` hook until it succeeds, which it cannot while members have not found each other. */
+async function formDuringRun(): Promise<void> {
+  formation = 'running';
+  while (formation === 'running') {
+    try {
+      await system.form?.(initialMembers.map((member) => members.get(member.name) ?? member));
+      formation = 'done';
+    } catch {
+      await new Promise((resolve) => setTimeout(resolve, FORM_RETRY_MS));
+    }
+  }
+}
+
 /**
  * Reports members that have become ready. Before the run starts, that requires all started members to list each other as alive. During the
  * run, or while `form` still waits for more members, a member is ready as soon as it responds.
@@ -288,13 +317,14 @@ async function form(lastBoot: string): Promise<void> {
 function reportReady(): void {
   if (!isRunning) failOnUnknownNames();
   const all = [...proxies.values()];
+  if (startsCold && formation === 'pending' && all.every(({ view }) => view !== undefined)) void formDuringRun();
   const isWaiting = formation === 'pending' && initialMembers.length <= (initialMembers[0]?.others.length ?? 0);
   const isFormed =
     formation === 'done' && all.every(({ view }) => all.every(({ member }) => view?.[member] === 'alive'));
   for (const boot of unready) {
     const hasResponded = proxies.get(boot)?.view !== undefined;
-    if (formation === 'pending' && !isWaiting && hasResponded) void form(boot);
-    if (!(isRunning || isWaiting || mode === 'anyway' ? hasResponded : isFormed)) continue;
+    if (formation === 'pending' && !startsCold && !isWaiting && hasResponded) void form(boot);
+    if (!(isRunning || startsCold || isWaiting || mode === 'anyway' ? hasResponded : isFormed)) continue;
     unready.delete(boot);
     send({ boot, report: { type: 'ready', port: 0 } });
     void joinIfNew(proxies.get(boot));
@@ -335,7 +365,17 @@ async function countTraffic(originNs: bigint): Promise<void> {
   }
 }
 
-function handleCommand({ boot, member, absent, life = 0, viewEveryMs, command, probe }: DriverCommand): void {
+function handleCommand({
+  boot,
+  member,
+  absent,
+  life = 0,
+  viewEveryMs,
+  isColdStart,
+  command,
+  probe,
+}: DriverCommand): void {
+  startsCold ||= isColdStart === true;
   if (probe === true) void reportSilence(boot);
   if (member !== undefined) {
     unready.add(boot);
@@ -388,6 +428,9 @@ process.stdin.on('data', (chunk: string) => {
     else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);
     else if ('rejoin' in command) void rejoinAndReport(command.rejoin);
     else if ('preload' in command) void preload(command.preload);
+    else if ('seedRecords' in command) nameServer.records = command.seedRecords;
+    else if ('serveNamesAt' in command)
+      void nameServer.listen(command.serveNamesAt).then(() => send({ servesNames: true }));
     else if ('watch' in command) watchMembers(system, command.watch);
     else handleCommand(command);
   }

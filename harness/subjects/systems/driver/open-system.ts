@@ -1,4 +1,5 @@
 /** Opens a cluster that runs an unmodified real system. The run's clock starts when all members list each other as alive. */
+import { hitsColdStart, isDiscovery } from '../../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../../nemesis/linux/shell.ts';
 import { kindOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
 import type { Backend, OpenBackend } from '../../../clusters/common/backend.ts';
@@ -42,12 +43,25 @@ export function createOpenSystem(
       checkInjectable(plan.faults, backend);
       const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
       const stateDirectory = backend.stateDirectory ?? directory;
-      return new SystemLauncher({ plan, system, backend, directory: stateDirectory, driver, access: attached?.access });
+      const launcher = new SystemLauncher({
+        plan,
+        system,
+        backend,
+        directory: stateDirectory,
+        driver,
+        access: attached?.access,
+      });
+      await launcher.serveNames();
+      return launcher;
     },
   });
   return async (options) => {
     checkFaults(options.plan, system);
     checkConfig(options.plan, system);
+    if ((hasImages || attached !== undefined) && options.plan.faults.some(isDiscovery)) {
+      const hint = 'use --cluster netns, or leave it out';
+      throw new UserError("this backend cannot change a real system's seeds", '--discovery', hint);
+    }
     if (!hasImages && attached === undefined && !hasProgram(process.env, system.program)) {
       throw new UnavailableError(`the program ${system.program} is not installed`, undefined, system.install);
     }
@@ -75,6 +89,7 @@ function checkInjectable(faults: readonly PlannedFault[], backend: Backend): voi
   const isInjectable = (fault: PlannedFault): boolean =>
     processOf(fault) !== undefined ||
     kindOf(fault).operatorStep !== undefined ||
+    (isDiscovery(fault) && backend.nameServer !== undefined) ||
     backend.faults?.handles(fault) === true;
   const unsupported = faults.find((fault) => !isInjectable(fault));
   if (unsupported === undefined) return;
@@ -99,7 +114,11 @@ function checkConfig({ channels }: Plan, system: AnySystem): void {
 }
 
 /** Throws if the plan has a fault or link setting that the system does not support. */
-function checkFaults({ faults, network }: Plan, system: AnySystem): void {
+function checkFaults({ faults, network, preload }: Plan, system: AnySystem): void {
+  if (preload !== undefined && faults.some(hitsColdStart)) {
+    const hint = 'add the option restarts to --discovery, or leave one of them out';
+    throw new UserError('--preload needs a cluster that has formed before the run', '--discovery', hint);
+  }
   if (network.links !== undefined) {
     const hint = 'remove network.links from the plan, and use a delay fault instead';
     const what = `${system.name} does not support per-link latency, which is injected in-process`;

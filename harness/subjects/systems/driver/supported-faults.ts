@@ -1,5 +1,7 @@
 /** The faults that a real system supports: only those injected from outside its process, since its program is not ours. */
+
 import { settingsOf } from '../../../../impl/protocol.ts';
+import { type DiscoveryFault, isDiscovery } from '../../../../nemesis/discovery.ts';
 import type { KernelCapabilities } from '../../../../nemesis/linux/capabilities.ts';
 import { isPacketFault, unsupportedFaults } from '../../../../nemesis/linux/unsupported.ts';
 import { kindOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
@@ -33,7 +35,9 @@ function canLeave(system: AnySystem): boolean {
 }
 
 /** Returns an error if the fault cannot be injected into this system on this machine, and undefined otherwise. */
-export function unsupportedFaultError(fault: PlannedFault, { name, program }: AnySystem): UserError | undefined {
+export function unsupportedFaultError(fault: PlannedFault, system: AnySystem): UserError | undefined {
+  const { name, program } = system;
+  if (isDiscovery(fault)) return unsupportedDiscoveryError(fault, system);
   if (shiftsWallClock(fault)) {
     if (program === '') {
       const message = `clock faults affect only a container's first process, and your image may start ${name} as a child process`;
@@ -51,4 +55,12 @@ export function unsupportedFaultError(fault: PlannedFault, { name, program }: An
     return undefined;
   const hint = 'use network faults (--partition, --loss, --delay, ...), wall clock faults, --kill, --pause or --churn';
   return new UserError(`cannot inject an in-process fault into ${name}`, `--${fault.type}`, hint);
+}
+
+function unsupportedDiscoveryError({ mode }: DiscoveryFault, { name, discovery }: AnySystem): UserError | undefined {
+  const given = `--discovery ${mode}`;
+  if (discovery === 'none') return new UserError(`${name} has no seeds`, given, 'leave it out');
+  if (discovery === 'name' || (mode !== 'late' && mode !== 'failing')) return undefined;
+  const hint = "use empty, stale or founder, or an adapter with discovery: 'name'";
+  return new UserError(`${name} is given addresses as seeds, so it makes no lookup`, given, hint);
 }

@@ -1,7 +1,9 @@
 /** The launcher for a real system: starts its processes, and routes commands and reports through the driver. */
+
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AddedMember } from '../../../../impl/protocol.ts';
+import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import type { RunningProgram } from '../../../../nemesis/linux/shell.ts';
 import type { Backend, Launcher } from '../../../clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
@@ -10,17 +12,21 @@ import { errorLineOfLog } from '../../../clusters/common/member-process.ts';
 import { RunQueueMonitor } from '../../../clusters/common/run-queue-monitor.ts';
 import { addedMembers } from '../../../model/added-members.ts';
 import type { Termination } from '../../../model/cluster.ts';
+import { SEEDS } from '../../../model/conditions.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../model/errors.ts';
 import { formatExitReason } from '../../../model/exit-reason.ts';
 import type { Plan, PlannedChannel } from '../../../model/plan.ts';
-import type { Access, AnySystem, Member } from '../../../model/system.ts';
+import type { Discovery } from '../../../model/seeds.ts';
+import type { Access, AnySystem, Member, MemberCommand } from '../../../model/system.ts';
 import { toUserError } from '../adapter-errors.ts';
 import { commandOf } from '../member-command.ts';
 import type { DriverCommand, DriverReport } from './driver.ts';
 import { onReport } from './driver-lines.ts';
+import type { NameServerCommand, NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
 import { StartSteps } from './start-steps.ts';
+import { SystemSeeds } from './system-seeds.ts';
 import { toAdapterMember } from './watch-members.ts';
 
 /** Default time for a leaving member to exit by itself before it is killed. */
@@ -50,6 +56,10 @@ export class SystemLauncher implements Launcher {
   /** Listeners for the driver's reports, by boot. */
   readonly #listeners = new Map<string, BootListener>();
   readonly #startSteps: StartSteps;
+  readonly #seeds: SystemSeeds;
+  /** The events of each member's latest boot. */
+  readonly #latestEvents = new Map<string, MemberEvents>();
+  #onServingNames: () => void = () => undefined;
   #onPreloaded: () => void = () => undefined;
   readonly #added: readonly AddedMember[];
   /** The members that did not exist at the latest launch. */
@@ -62,7 +72,11 @@ export class SystemLauncher implements Launcher {
     this.#added = addedMembers(context.plan);
     this.#absent = new Set(this.#added.map(({ name }) => name));
     this.#startSteps = new StartSteps(context.system);
-    onReport(this.#driver, (message: DriverReport | PreloadResponse) => {
+    this.#seeds = new SystemSeeds(context.plan, context.system, (name) => context.backend.addressOf(name).host);
+    onReport(this.#driver, (message: DriverReport | PreloadResponse | NameServerReport) => {
+      if ('servesNames' in message) return this.#onServingNames();
+      if ('lookedUp' in message)
+        return this.#countLookup(this.#seeds.memberNamed(message.lookedUp), message.fault, true);
       if ('isPreloaded' in message) return this.#onPreloaded();
       const listener = this.#listeners.get(message.boot);
       if ('adapterProblem' in message)
@@ -110,7 +124,10 @@ export class SystemLauncher implements Launcher {
         );
       },
     };
-    const systemLaunch = { member, command: commandOf(system, member), directory: join(directory, 'state', name) };
+    this.#latestEvents.set(name, events);
+    this.#seeds.launched(name);
+    this.#publishSeeds();
+    const systemLaunch = { member, command: this.#commandOf(member), directory: join(directory, 'state', name) };
     const started = backend.start({ ...launch, program: system.program, log, system: systemLaunch }, wrappedEvents);
     const cpuWait = new RunQueueMonitor(started.pid);
     const probes: ((isSilent: boolean) => void)[] = [];
@@ -140,12 +157,50 @@ export class SystemLauncher implements Launcher {
           absent: this.#absentMembers(),
           life,
           viewEveryMs,
+          isColdStart: plan.faults.some(hitsColdStart),
         });
     };
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
     const sendCommand = (command: ControllerCommand): void => sendToDriver({ command });
     return new SystemMember(started, sendCommand, system, started.needsPauseProbe && isSilent);
+  }
+
+  /** Resolves once the driver answers the members' name lookups, if they make any. */
+  async serveNames(): Promise<void> {
+    const { nameServer } = this.#context.backend;
+    if (nameServer === undefined) return;
+    const response = new Promise<void>((resolve) => (this.#onServingNames = resolve));
+    this.#driver.write(JSON.stringify({ serveNamesAt: nameServer } satisfies NameServerCommand));
+    await Promise.race([response, this.#driver.ended]);
+  }
+
+  setDiscovery(discovery: Discovery): void {
+    this.#seeds.discovery = discovery;
+    this.#publishSeeds();
+  }
+
+  #publishSeeds(): void {
+    if (this.#seeds.isByName)
+      this.#driver.write(JSON.stringify({ seedRecords: this.#seeds.records() } satisfies NameServerCommand));
+  }
+
+  /** Returns a member's start command. Wrong seeds have an effect only if the adapter makes another command of them. */
+  #commandOf(healthy: Member): MemberCommand {
+    const { system } = this.#context;
+    const { member, fault } = this.#seeds.atStart(healthy);
+    const command = commandOf(system, member);
+    if (fault !== undefined) {
+      const unaffected = commandOf(system, { ...healthy, seeds: healthy.others.slice(0, SEEDS) });
+      this.#countLookup(member.name, fault, JSON.stringify(command) !== JSON.stringify(unaffected));
+    }
+    return command;
+  }
+
+  #countLookup(member: string | undefined, fault: string, isAffected: boolean): void {
+    const events = this.#latestEvents.get(member ?? '');
+    // A launch must return before its first report.
+    queueMicrotask(() => events?.report({ type: 'effects', counts: { [fault]: [1, Number(isAffected)] } }));
   }
 
   async beforeRun(): Promise<void> {
