@@ -1,6 +1,8 @@
 /** The values of a run that only the benchmark shows. They are stored in its summary, beside the metrics. */
+import { kindOf } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { finalViewsOf } from '../../facts/membership/final-views.ts';
+import { targetsOf } from '../../model/fault.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { Outage, RunVerdict } from '../../model/verdict.ts';
 import { lostWithReplicas } from '../../model/verdict-display.ts';
@@ -22,6 +24,7 @@ export const FIGURES = {
   probedMembers: 'probed_members',
   outage: 'during/write_outage_ms',
   idle: 'idle/wire_bytes_per_member_second',
+  rolloutMs: 'rollout_ms',
   load: 'load/wire_bytes_per_member_second',
 } as const;
 
@@ -37,16 +40,32 @@ type Figures = Record<string, number | undefined>;
 export function summarizeForBenchmark(verdict: RunVerdict, context: CheckContext, scenario: IdleTimes): SummarizedRun {
   const run = summarize(verdict);
   const outage = longestOutage(verdict);
+  const rollout = rolloutOf(context);
   const added = Object.entries({
     [FIGURES.probedMembers]: verdict.clients?.probes?.members ?? 0,
     ...membershipFigures(context),
     ...writeFigures(verdict),
     [FIGURES.outage]: outage?.outageMs,
+    [FIGURES.rolloutMs]: rollout?.ms,
     [FIGURES.idle]: idleBandwidth(verdict, context, scenario),
     [FIGURES.load]: readMetric(verdict, FIGURES.load)?.value,
   }).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]));
-  const bounds = outage?.lasts ? { ...run.bounds, [FIGURES.outage]: [outage.outageMs, null] as const } : run.bounds;
+  const censored = {
+    ...(outage?.lasts && { [FIGURES.outage]: [outage.outageMs, null] as const }),
+    ...(rollout?.isFinished === false && { [FIGURES.rolloutMs]: [rollout.ms, null] as const }),
+  };
+  const bounds = Object.keys(censored).length === 0 ? run.bounds : { ...run.bounds, ...censored };
   return { ...run, figures: { ...run.figures, ...Object.fromEntries(added) }, bounds };
+}
+
+/** Returns how long a rollout took or, if it did not finish, for how long it could go on. Undefined without one. */
+export function rolloutOf({ plan, timeline }: CheckContext): { ms: number; isFinished: boolean } | undefined {
+  const first = timeline.faults.find(({ kind }) => kindOf({ type: kind }).isMaintenance);
+  if (first === undefined) return undefined;
+  const restarts = plan.faults.filter((fault) => kindOf(fault).isMaintenance).flatMap(targetsOf);
+  const readyAt = [...timeline.uptimes.values()].flat().flatMap((uptime) => uptime.readyAt ?? []);
+  const isFinished = plan.skipped === undefined && readyAt.length >= restarts.length;
+  return { ms: (isFinished ? Math.max(...readyAt) / MS : plan.closing.healAtMs) - first.from / MS, isFinished };
 }
 
 /** Only outages in a fault count: a cluster may need a moment after it has formed. Without probes, the load's gaps would decide. */

@@ -4,6 +4,7 @@ import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.ts';
+import { rolloutOf } from '../../experiments/benchmark/run-figures.ts';
 import { executedPlan } from '../../model/executed-plan.ts';
 import type { HistoryLine, MemberLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -74,6 +75,8 @@ describe('a rollout', () => {
     const analyzer = createAnalyzer(executed, 'sim', ANALYZER_DEPENDENCIES);
     for (const line of lines) analyzer.line(line);
     expect(analyzer.end().properties).toEqual(properties);
+    // The second member is down for 1 s, boots in 5 ms, and is ready after 3 s. The rollout began at 2 s.
+    expect(rolloutOf(analyzer.context)).toEqual({ ms: expectedMs + 4005 - 2000, isFinished: true });
   });
 
   test('stops at a member that never becomes ready, which fails readiness', () => {
