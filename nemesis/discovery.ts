@@ -1,7 +1,7 @@
 /** Decides what members get when they look up their seeds, at their start or later. Seeds are usually one DNS name of a headless Service. */
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
-import type { FaultDefinition, NemesisContext, TimeWindow } from '../harness/model/nemesis.ts';
+import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from '../harness/model/nemesis.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import { formatDuration } from '../harness/util/format.ts';
 import { chooseVictims, parseTargets, type TargetSpec } from './targets.ts';
@@ -35,7 +35,7 @@ const AFTER_RESTARTS = 0.1;
 const FLAG = '--discovery';
 const USAGE = 'write empty, late[=5s], stale, failing or founder; all but founder take restarts and for=20s';
 
-export const discovery: FaultDefinition<DiscoveryFault, DiscoveryArgument> = {
+export const discovery: FaultKind<DiscoveryFault> & RequestedNemesis<DiscoveryFault, DiscoveryArgument> = {
   type: 'discovery',
   summary: 'wrong seeds: empty, late, stale, failing, founder',
   flag: `${FLAG} <mode>`,
@@ -78,7 +78,6 @@ export const discovery: FaultDefinition<DiscoveryFault, DiscoveryArgument> = {
       ...window,
     }));
   },
-  sample: (random) => ({ mode: MODES[random.int(MODES.length)] ?? 'empty' }),
 };
 
 function parseDiscovery(text: string | true): DiscoveryArgument {

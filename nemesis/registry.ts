@@ -32,11 +32,11 @@ const MEMBER_KINDS = [clockSkew, clockDrift, clockStrobe, timerDrift, pause, slo
 
 /** Fault kinds that apply to members running hearsay's protocols. */
 export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byzantine] as const;
-/** Fault kinds that rollouts and scaling consist of. */
-export const DEPLOYMENT_KINDS = [restart, add, remove] as const;
+/** Fault kinds that deployments consist of. */
+export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 
 /** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
-export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, discovery, replace, operator] as const;
+export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, replace, operator] as const;
 
 /** The nemeses from which simulator searches generate plans. */
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];

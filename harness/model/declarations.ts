@@ -12,6 +12,10 @@ export function hasAddresses(declaration: AnyDeclaration): boolean {
   return 'connect' in declaration || ('inRun' in declaration && declaration.hasAddresses === true);
 }
 
+/** Whether members join through seeds, unlike those of a protocol that takes its peers from the roster. */
+export const usesSeeds = (declaration: AnyDeclaration): boolean =>
+  declaration.role === 'membership' || isSystem(declaration);
+
 /** Returns the declaration that a channel refers to, or undefined if there is none. */
 export function declarationOf<Known extends AnyDeclaration>(
   { protocol, system }: Pick<PlannedChannel, 'protocol' | 'system'>,

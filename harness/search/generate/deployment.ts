@@ -1,23 +1,29 @@
-/** Samples the deployments of a trial: a rollout, scaling, or both. */
-import type { Random } from '../../../impl/protocol.ts';
+/** Samples the deployments of a trial: rollouts, scaling, wrong seeds, and addresses that another cluster gets. */
+
+import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
+import { discovery } from '../../../nemesis/discovery.ts';
+import { foreignMember } from '../../../nemesis/foreign-member.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import { scale } from '../../../nemesis/scale.ts';
+import { hasAddresses, usesSeeds } from '../../model/declarations.ts';
 import type { RequestedNemesis } from '../../model/nemesis.ts';
 import type { RequestedFault } from '../../plan/make-plan.ts';
 import { split } from '../../util/rng.ts';
 
-/** What the subject allows. */
 export interface DeploymentContext {
   readonly members: readonly string[];
-  readonly haveAddresses: boolean;
+  /** The protocols or the system that the members run. */
+  readonly subjects: readonly AnyDeclaration[];
 }
 
 interface DeploymentSampler {
   readonly nemesis: RequestedNemesis;
   /** The probability of this kind in a trial with a deployment. */
   readonly probability: number;
-  /** Returns the flag's value. */
-  sample(random: Random, context: DeploymentContext): string | true;
+  /** It applies only if a subject joins through seeds. */
+  readonly needsSeeds?: true;
+  /** Returns the flag's value. `hasRestarts`: the trial also has a rollout. */
+  sample(random: Random, context: DeploymentContext, hasRestarts: boolean): string | true;
 }
 
 const pickOne = <T>(random: Random, items: readonly T[]): T => items[random.int(items.length)] as T;
@@ -27,12 +33,17 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: rollout,
     probability: 0.6,
-    sample: (random, { members, haveAddresses }) =>
+    sample: (random, { members, subjects }) =>
       flagValue([
         pickOne(random, ['', '', '', '2', String(members.length)]),
         pickOne(random, ['', '', 'ungated', 'min-ready=500ms']),
         pickOne(random, ['', '', 'hold', 'hold,rollback']),
-        pickOne(random, ['', '', 'new-names', haveAddresses ? 'same-address' : '']),
+        pickOne(random, [
+          '',
+          '',
+          'new-names',
+          ...(subjects.some(hasAddresses) ? ['same-address', 'reuse-addresses'] : ['']),
+        ]),
       ]),
   },
   {
@@ -44,6 +55,21 @@ const SAMPLERS: readonly DeploymentSampler[] = [
         pickOne(random, ['', 'parallel']),
         pickOne(random, ['', '', 'ungated']),
       ]),
+  },
+  {
+    nemesis: discovery,
+    probability: 0.3,
+    needsSeeds: true,
+    sample(random, _, hasRestarts) {
+      const mode = pickOne(random, ['empty', 'late=2s', 'stale', 'failing', 'founder']);
+      return flagValue([mode, hasRestarts && mode !== 'founder' ? pickOne(random, ['', 'restarts']) : '']);
+    },
+  },
+  {
+    nemesis: foreignMember,
+    probability: 0.15,
+    needsSeeds: true,
+    sample: (random) => pickOne(random, ['one', 'one,remove']),
   },
 ];
 
@@ -62,12 +88,21 @@ export function sampleDeployments(
   context: DeploymentContext,
   kinds: readonly string[] | undefined,
 ): RequestedFault[] {
-  const samplers = SAMPLERS.filter(({ nemesis }) => kinds?.includes(nemesis.type) ?? isDeploymentTrial(seed));
+  const samplers = SAMPLERS.filter(
+    ({ nemesis, needsSeeds }) =>
+      (kinds?.includes(nemesis.type) ?? isDeploymentTrial(seed)) && (!needsSeeds || context.subjects.some(usesSeeds)),
+  );
   if (samplers.length === 0) return [];
   const random = split(seed, 'deployment');
   const enabled = samplers.filter(({ probability }) => random.next() < probability);
   return (enabled.length > 0 ? enabled : [pickOne(random, samplers)]).map(({ nemesis, sample }) => ({
     nemesis,
-    argument: nemesis.parse(sample(random, context)),
+    argument: nemesis.parse(
+      sample(
+        random,
+        context,
+        enabled.some((one) => one.nemesis === rollout),
+      ),
+    ),
   }));
 }

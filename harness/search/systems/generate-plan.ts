@@ -99,7 +99,7 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
   const { detectionMs = 0 } = boundsOf(faultFree);
   const defaultMs = Math.round(Math.min(MAX_PHASE_MS, Math.max(MIN_PHASE_MS, detectionMs)));
   const members = faultFree.members.map(({ name }) => name);
-  const deployments = sampleDeployments(seed, { members, haveAddresses: true }, space.kinds);
+  const deployments = sampleDeployments(seed, { members, subjects: [system] }, space.kinds);
   const sampledMs = sampleRange(space.timeMs ?? [defaultMs, defaultMs], random);
   const faultPhaseMs = Math.max(sampledMs, deploymentTimeMs(deployments, nodes, system));
   const crashMs = faultPhaseMs + GAP_MS;
