@@ -284,6 +284,14 @@ export interface Setting<T> {
 /** By setting, why it has no effect, such as `downing is off`. Undefined if it has one. */
 export type IgnoredSettings = { readonly [key: string]: string | undefined };
 
+/** What else decides whether a setting can affect a run. */
+export interface SettingContext {
+  /** Number of members. */
+  readonly n: number;
+  /** If the members were already running: the settings that they reported, as text. */
+  readonly attached?: { readonly [name: string]: string } | undefined;
+}
+
 export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
 
 /** The load that one kind of operation puts on a protocol. */
@@ -367,6 +375,8 @@ export interface Conditions {
   readonly load: ReadonlyMap<string, PlannedLoad>;
   /** The neighbours that each member, in plan order, may sample; undefined for a full mesh. Only `sparse` protocols run on an overlay. */
   readonly overlay?: Overlay | undefined;
+  /** For a real system: the lines that it gets from the user's configuration file. Undefined without one. */
+  readonly config?: readonly string[] | undefined;
 }
 
 /** Each member's neighbours. The graph is directed: a may be able to sample b but not vice versa. */
@@ -541,7 +551,11 @@ export interface Declaration<Settings> {
   /** Returns a one-line error, with a fix, if settings contradict each other. */
   readonly checkSettings?: (settings: Settings, n: number) => string | undefined;
   /** Returns the settings that have no effect with these values and workloads, each with the reason. `--set` refuses them. */
-  readonly ignoredSettings?: (settings: Settings, workloads: readonly string[]) => IgnoredSettings;
+  readonly ignoredSettings?: (
+    settings: Settings,
+    workloads: readonly string[],
+    context?: SettingContext,
+  ) => IgnoredSettings;
   readonly claims: readonly Claim<Settings>[];
   bounds(settings: Settings, conditions: Conditions): Bounds;
   /**

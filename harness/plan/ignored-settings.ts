@@ -1,5 +1,5 @@
 /** Refuses a `--set` that would have no effect. Settings in a plan file are not checked, because a plan lists all of them. */
-import type { AnyDeclaration } from '../../impl/protocol.ts';
+import type { AnyDeclaration, SettingContext } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
 
@@ -8,10 +8,11 @@ export function refuseIgnoredSettings(
   { channels, workloads }: Pick<Plan, 'channels' | 'workloads'>,
   protocols: readonly AnyDeclaration[],
   overrides: readonly { readonly protocol: string; readonly key: string; readonly text: string }[],
+  context: SettingContext,
 ): void {
   for (const [index, { name, settings }] of channels.entries()) {
     const names = workloads.filter(({ channel }) => channel === name).map((workload) => workload.name);
-    const ignored = protocols[index]?.ignoredSettings?.(settings, names) ?? {};
+    const ignored = protocols[index]?.ignoredSettings?.(settings, names, context) ?? {};
     for (const { protocol, key, text } of overrides) {
       const reason = protocol === protocols[index]?.name ? ignored[key] : undefined;
       if (reason !== undefined)

@@ -4,8 +4,9 @@ import { excerpt, UserError } from '../../model/errors.ts';
 import type { Plan, PlannedConfig } from '../../model/plan.ts';
 import { PLAN_LIMITS } from '../../model/plan-limits.ts';
 import type { ConfigTaken } from '../../model/system.ts';
+import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
-import type { SettingOverride } from '../../plan/make-plan.ts';
+import { type SettingOverride, withDeadline } from '../../plan/make-plan.ts';
 import { plural } from '../../util/format.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { type ConfigSource, readConfigSources } from './config-sources.ts';
@@ -88,6 +89,8 @@ function summarizeConfig(file: string, { settings, lines, left }: Required<Confi
   return [`${file}: ${plural(lines.length + Object.keys(settings).length, 'setting')} applied`, ...clauses].join('; ');
 }
 
-export function withConfig(plan: Plan, { planned }: SystemConfig): Plan {
-  return { ...plan, channels: plan.channels.map((channel) => ({ ...channel, config: planned })) };
+/** Adds the configuration to a plan. Its lines may lengthen the time bounds, and with them the deadline. */
+export function withConfig(plan: Plan, { planned }: SystemConfig, { protocols }: PlanCatalog): Plan {
+  const channels = plan.channels.map((channel) => ({ ...channel, config: planned }));
+  return withDeadline({ ...plan, channels }, protocols);
 }

@@ -54,6 +54,8 @@ export function readAlertmanagerFlags(text: string): Required<ConfigTaken> {
   const excluded: Record<string, string> = {};
   for (const [, flag = '', quoted] of flags) {
     const value = quoted?.replace(/^(["'])(.*)\1$/s, '$2');
+    if (flag === 'cluster.listen-address' && value === '')
+      throw new Error('its empty --cluster.listen-address disables clustering');
     const reason = whyExcluded(EXCLUDED, flag);
     const setting = SETTINGS[flag];
     if (reason !== undefined) excluded[flag] = reason;

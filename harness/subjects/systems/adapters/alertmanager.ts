@@ -11,6 +11,7 @@ import type { Member, MemberClient, MemberView, System } from '../../../model/sy
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { mayStopUncleanly } from './deployments.ts';
+import { unlessProbesAreFast, unlessStarted } from './ignored-settings.ts';
 import { fetchWith } from './member-tls.ts';
 import { hasStatelessRestarts, memberlistBounds } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
@@ -332,6 +333,10 @@ export const alertmanager: System<AlertmanagerSettings> = {
   syncIntervalScale: pushPullScale,
   tuning: { probeIntervalMs: [0.6], reconnectIntervalMs: [1 / 10] },
   checkSettings: probeTimeoutProblem,
+  ignoredSettings: ({ probeIntervalMs }, _, context) => ({
+    ...unlessStarted(['gossipIntervalMs', 'maintenanceIntervalMs'], context),
+    ...unlessProbesAreFast(probeIntervalMs, settings.probeTimeoutMs.default, context),
+  }),
   converges: true,
   claims,
   bounds,

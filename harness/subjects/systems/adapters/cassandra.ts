@@ -23,6 +23,7 @@ import {
   REPLICAS,
 } from './cassandra-claims.ts';
 import { CqlConnection, CqlRejection, type Rows } from './cql.ts';
+import { unlessWorkload } from './ignored-settings.ts';
 import { javaAgentPath, jvmProgramOf } from './jars.ts';
 import { namesByAddress } from './names-by-address.ts';
 import { pollUntil, waitForEffect, withClient } from './poll-until.ts';
@@ -334,6 +335,7 @@ export const cassandra: System<CassandraSystemSettings> = {
     removenode: { summary: 'another member removes a dead one from the ring', isGenerated: false, run: removeNode },
     replace: { summary: 'it starts empty and replaces a dead member', timing: 'at-start', run: awaitReplacement },
   },
+  ignoredSettings: (_, workloads) => ({ consistency: unlessWorkload('register', workloads) }),
   converges: true,
   claims: cassandraClaims,
   bounds: cassandraBounds,

@@ -3,6 +3,7 @@ import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import type { Bounds, Claim, Conditions, DepartedEntry, SettingsSpec } from '../../../../impl/protocol.ts';
+import { configValue } from './config-rules.ts';
 import { rolePlace, withoutRemovals } from './deployments.ts';
 import { maxUnavailable } from './max-unavailable.ts';
 import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
@@ -207,6 +208,33 @@ function whyQuorumMayBeLost(settings: ConsulSettings, planned: Conditions): stri
     : undefined;
 }
 
+/** Returns why servers that the user's configuration makes leave on SIGTERM may dissolve the quorum. */
+function whyServersMayLeave(settings: ConsulSettings, conditions: Conditions): string | undefined {
+  const { servers, leaveOnTerminate } = settings;
+  const { absences = [], away: downSets = [] } = conditions;
+  if (leaveOnTerminate !== 'all') return undefined;
+  const terminated = new Set(absences.flatMap(({ places, isGraceful }) => (isGraceful ? places : [])));
+  const leaves = (index: number): boolean => terminated.has(index) && mayBeServer(settings, conditions, index);
+  return downSets.some((down) => down.filter(leaves).length > (servers - 1) >> 1)
+    ? `configured: with leave_on_terminate, a majority of the ${servers} servers may leave simultaneously`
+    : undefined;
+}
+
+/** Returns why the cluster may stay split or leaderless after the heal. */
+const whyNoRecovery = (settings: ConsulSettings, conditions: Conditions): string | undefined =>
+  whyLeaderlessAfterHeal(settings, conditions) ??
+  whyServersMayLeave(settings, conditions) ??
+  whyForgottenEarly(settings, conditions, MIN_RECONNECT_TIMEOUT_MS);
+
+/** Returns why the user's limits may reject writes that the cluster could commit. */
+function whyRateLimited({ config }: Conditions): string | undefined {
+  const { mode } = (configValue(config, 'limits.request_limits') ?? {}) as { readonly mode?: unknown };
+  if (mode === 'enforcing') return 'configured: limits.request_limits rejects requests above its rate';
+  return Number(configValue(config, 'limits.rpc_rate')) > 0
+    ? 'configured: limits.rpc_rate rejects requests above its rate'
+    : undefined;
+}
+
 /** Faults that never cause a leader change, at any intensity. */
 const BENIGN_FAULTS = ['add', 'duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
 
@@ -235,8 +263,7 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
       'After the heal, all members on both sides of a partition mark exactly the running members alive, and all ' +
       'servers know a leader.',
     source: `${GOSSIP}; Serf's documentation: internals/gossip (full state sync, recovery from partitions); ${CONSENSUS}`,
-    beyond: (settings, conditions) =>
-      whyLeaderlessAfterHeal(settings, conditions) ?? whyForgottenEarly(settings, conditions, MIN_RECONNECT_TIMEOUT_MS),
+    beyond: whyNoRecovery,
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed or left in bounded time.',
@@ -257,13 +284,12 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
   guaranteed('service', {
     statement: 'Every running member accepts writes while a majority of servers is up.',
     source: `${CONSENSUS}; the timeouts of hashicorp/raft`,
-    beyond: whyQuorumMayBeLost,
+    beyond: (settings, conditions) => whyQuorumMayBeLost(settings, conditions) ?? whyRateLimited(conditions),
   }),
   guaranteed('final-availability', {
     statement: 'After the heal, the servers have a leader, unless a majority of them stays down or loses its state.',
     source: CONSENSUS,
-    beyond: (settings, conditions) =>
-      whyLeaderlessAfterHeal(settings, conditions) ?? whyWritesMayBeLost(settings, conditions),
+    beyond: (settings, conditions) => whyNoRecovery(settings, conditions) ?? whyWritesMayBeLost(settings, conditions),
   }),
   guaranteed('lost-writes', {
     statement: 'No acknowledged write is lost while a majority of servers keeps its state.',

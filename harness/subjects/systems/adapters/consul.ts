@@ -17,6 +17,7 @@ import {
   RECONNECT_TIMEOUT_MS,
 } from './consul-claims.ts';
 import { mergeConfig, readConsulConfig } from './consul-config.ts';
+import { unlessProbesAreFast, unlessStarted, unlessWorkload } from './ignored-settings.ts';
 import { requestWith } from './member-tls.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { pollUntil, withClient } from './poll-until.ts';
@@ -284,6 +285,11 @@ export const consul: System<ConsulSettings> = {
   syncIntervalScale: pushPullScale,
   tuning: { probeIntervalMs: [0.6], raftMultiplier: [1 / 5] },
   checkSettings: consulProblem,
+  ignoredSettings: ({ probeIntervalMs }, workloads, context) => ({
+    ...unlessStarted(['cleanupDeadServers'], context),
+    ...unlessProbesAreFast(probeIntervalMs, consulSettings.probeTimeoutMs.default, context),
+    reads: unlessWorkload('register', workloads),
+  }),
   converges: true,
   claims: consulClaims,
   bounds: consulBounds,

@@ -3,6 +3,7 @@ import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Bounds, Claim, Conditions, SettingsSpec } from '../../../../impl/protocol.ts';
 import { initialMembers, mayStopUncleanly, rolePlace, withoutRemovals } from './deployments.ts';
 import { isAnotherMemberAway } from './max-unavailable.ts';
+import { redisDirectives } from './redis-directives.ts';
 
 export type RedisSettings = {
   readonly nodeTimeoutMs: number;
@@ -125,7 +126,10 @@ export function redisBounds(settings: RedisSettings, conditions: Conditions): Bo
   const failoverMs = detectionMs + electionMs + retries * (retryMs + electionMs) + 1000;
   // Documented: a restarted master with slots is marked alive again after two node timeouts. Failed links are retried after one.
   const convergenceMs = 4 * nodeTimeoutMs + 2000 + 2 * schedulingMs;
-  const service = { serviceMs: failoverMs, backInServiceMs: Math.max(failoverMs, convergenceMs) };
+  // A master that needs replicas accepts writes only once they have synced, and have acknowledged, which they do once a second.
+  const { minReplicas, syncDelayMs } = redisDirectives(conditions.config);
+  const syncMs = minReplicas > 0 ? syncDelayMs + 2000 : 0;
+  const service = { serviceMs: failoverMs + syncMs, backInServiceMs: Math.max(failoverMs, convergenceMs) + syncMs };
   return { detectionMs, failoverMs, convergenceMs, refutationMs: convergenceMs, ...service };
 }
 
@@ -181,6 +185,52 @@ function whyNoReplica(settings: RedisSettings, conditions: Conditions): string |
     : whyNoMajority(settings, conditions);
 }
 
+/** Returns why the user's configuration may keep a running replica from taking over. */
+function whyReplicaAbstains(settings: RedisSettings, conditions: Conditions): string | undefined {
+  const { failsOver, validityFactor, replicaPingMs } = redisDirectives(conditions.config);
+  if (!failsOver) return 'configured: cluster-replica-no-failover';
+  // A replica gives up once its master has been silent for longer than this (clusterHandleSlaveFailover).
+  const validMs = (validityFactor + 1) * settings.nodeTimeoutMs + replicaPingMs;
+  const { validityFactor: defaultFactor, replicaPingMs: defaultPingMs } = redisDirectives();
+  const isShortened = validityFactor > 0 && (validityFactor < defaultFactor || replicaPingMs < defaultPingMs);
+  return isShortened && validMs < (redisBounds(settings, conditions).failoverMs ?? 0)
+    ? `configured: with cluster-replica-validity-factor ${validityFactor}, a replica may be too stale before it is elected`
+    : undefined;
+}
+
+/** Returns why a master may reject writes for lack of replicas, while `unavailable` members are down or unreachable. */
+function whyTooFewReplicas(settings: RedisSettings, conditions: Conditions, unavailable: number): string | undefined {
+  const { minReplicas } = redisDirectives(conditions.config);
+  const n = initialMembers(conditions);
+  const replicas = Math.floor((n - settings.spareMasters) / masterCount(n, settings)) - 1;
+  return minReplicas > Math.max(0, replicas - unavailable)
+    ? `configured: with min-replicas-to-write ${minReplicas}, a master that has fewer replicas rejects writes`
+    : undefined;
+}
+
+/** Returns why writes may fail for longer than a failover takes. */
+function whyWritesMayFail(settings: RedisSettings, conditions: Conditions): string | undefined {
+  const { n, away: downSets = [] } = conditions;
+  const unavailable = mayHaveElection(conditions) ? n : Math.max(0, ...downSets.map((down) => down.length));
+  const mayNeedFailover = mayHaveElection(conditions) || maxMastersDown(settings, conditions) > 0;
+  return (
+    whyIdentityIsLost(conditions) ??
+    whyNoMaster(settings, conditions) ??
+    (mayNeedFailover ? whyReplicaAbstains(settings, conditions) : undefined) ??
+    whyTooFewReplicas(settings, conditions, unavailable)
+  );
+}
+
+/** Returns why the cluster may be unable to serve even after the heal. */
+function whyNoRecovery(settings: RedisSettings, conditions: Conditions): string | undefined {
+  const { livesLost, stayDown = [] } = conditions;
+  const whyShardIsLost =
+    livesLost.length === 0
+      ? undefined
+      : (whyNoMaster(settings, conditions) ?? whyReplicaAbstains(settings, conditions));
+  return whyShardIsLost ?? whyTooFewReplicas(settings, conditions, stayDown.length);
+}
+
 /** Returns why slots may permanently have no master, or undefined if they always get one. */
 function whyNoMaster(settings: RedisSettings, planned: Conditions): string | undefined {
   const conditions = withoutAddedReplicas(planned);
@@ -196,21 +246,24 @@ const whyIdentityIsLost = ({ livesLost, stayDown = [] }: Conditions): string | u
     ? 'members restart without state, and Redis treats them as new members'
     : undefined;
 
-/** The default of `shutdown-timeout`: how long a master waits for lagging replicas. */
-const SHUTDOWN_TIMEOUT_MS = 10_000;
-
 /** Returns why acknowledged writes may be lost, or undefined if none may be lost. */
-function whyWritesMayBeLost(_: RedisSettings, conditions: Conditions): string | undefined {
+function whyWritesMayBeLost({ appendOnly }: RedisSettings, conditions: Conditions): string | undefined {
   const { kinds, newRoles, away = [], isLater: followsFaults } = conditions;
+  const { evictionPolicy, syncsEveryWrite, savesOnShutdown, shutdownWaitMs } = redisDirectives(conditions.config);
+  if (evictionPolicy !== undefined) return `configured: maxmemory-policy ${evictionPolicy} may evict any key`;
   // On SIGTERM Redis waits for its replicas to catch up, and then saves.
+  const isUnclean = mayStopUncleanly(conditions, shutdownWaitMs);
+  if (kinds.includes('kill') && !isUnclean && !appendOnly && !savesOnShutdown)
+    return 'configured: without save points or appendonly, a member that shuts down loses its data';
+  const survivesCrash = appendOnly && syncsEveryWrite && conditions.livesLost.length === 0;
   const mayLoseData =
-    mayStopUncleanly(conditions, SHUTDOWN_TIMEOUT_MS) ||
-    (kinds.includes('kill') && whyIdentityIsLost(conditions) !== undefined);
+    (isUnclean && !survivesCrash) || (kinds.includes('kill') && whyIdentityIsLost(conditions) !== undefined);
   // Only a failover or such a restart loses writes; a pause or partition without a failover does not.
   if (!mayLoseData && newRoles?.includes('master') === false) return undefined;
   const isOnlyStop = away.flat().length === 1 && kinds.every((kind) => kind === 'kill' || BENIGN_FAULTS.includes(kind));
   // The replica that takes over from a master that shut down has all its writes.
-  if (!mayLoseData && isOnlyStop && followsFaults !== true) return undefined;
+  const hasHandedOver = !isUnclean && shutdownWaitMs > 0 && isOnlyStop && followsFaults !== true;
+  if (!mayLoseData && hasHandedOver) return undefined;
   const disruptiveKinds = kinds.filter((kind) => !BENIGN_FAULTS.includes(kind));
   return disruptiveKinds.length === 0
     ? undefined
@@ -239,19 +292,19 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
   guaranteed('failover', {
     statement: 'If a master crashes and has a running replica, the replica takes over its slots.',
     source: `${SPECIFICATION} (replica election and promotion)`,
-    beyond: (settings, conditions) => whyIdentityIsLost(conditions) ?? whyNoMaster(settings, conditions),
+    beyond: (settings, conditions) =>
+      whyIdentityIsLost(conditions) ?? whyNoMaster(settings, conditions) ?? whyReplicaAbstains(settings, conditions),
   }),
   guaranteed('service', {
     statement:
       'Every running member accepts writes while a majority of masters is up and every failed master has a running replica.',
     source: `${SPECIFICATION} (availability)`,
-    beyond: (settings, conditions) => whyIdentityIsLost(conditions) ?? whyNoMaster(settings, conditions),
+    beyond: whyWritesMayFail,
   }),
   guaranteed('final-availability', {
     statement: 'After the heal, all slots are served, unless a shard or a majority of masters is permanently lost.',
     source: `${SPECIFICATION} (availability)`,
-    beyond: (settings, conditions) =>
-      conditions.livesLost.length === 0 ? undefined : whyNoMaster(settings, conditions),
+    beyond: whyNoRecovery,
   }),
   guaranteed('needless-failover', {
     statement: 'No replica takes over from a running master that a majority of the masters with slots can reach.',

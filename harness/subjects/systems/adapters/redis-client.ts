@@ -5,6 +5,7 @@ import { memberByAlias, registerAlias } from './names-by-address.ts';
 import { pollUntil } from './poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { RedisConnections, RedisRejection } from './redis-connections.ts';
+import { redisDirectives } from './redis-directives.ts';
 
 export const SLOTS = 16_384;
 /** Far longer than members need to discover each other. */
@@ -121,6 +122,7 @@ export class RedisClient implements MemberClient {
   readonly #member: Member<RedisSettings>;
   readonly #names: ReadonlyMap<string, string>;
   readonly #connections: RedisConnections;
+  readonly #minReplicas: number;
   /** Maps each address in the latest node list to its member. */
   #announced: ReadonlyMap<string, string | undefined> = new Map();
   owners: { readonly [range: string]: string } = {};
@@ -134,6 +136,7 @@ export class RedisClient implements MemberClient {
     this.#member = member;
     this.#names = new Map([member, ...member.others].map((entry) => [clientAddressOf(entry), entry.name]));
     this.#connections = new RedisConnections(member);
+    this.#minReplicas = redisDirectives(member.config).minReplicas;
   }
 
   send(...command: readonly string[]): Promise<unknown> {
@@ -157,13 +160,13 @@ export class RedisClient implements MemberClient {
 
   async view(): Promise<MemberView> {
     const nodes = await this.nodes();
+    this.roles = rolesOf(nodes.find(isSelf));
     // CLUSTER INFO counts the slots of a master without an address as served, although no client can reach it.
     const hasOrphanedSlots = nodes.some((node) => hasNoAddress(node) && node.slots.length > 0);
     this.serves = hasOrphanedSlots ? false : await this.#fetchAvailability();
     this.owners = Object.fromEntries(
       nodes.flatMap(({ name, slots }) => (name === undefined ? [] : slots.map((range) => [`slots ${range}`, name]))),
     );
-    this.roles = rolesOf(nodes.find(isSelf));
     this.isReady = this.serves !== false && (!this.roles.includes('replica') || (await this.#isInSync()));
     this.entries = entriesOf(nodes);
     return viewOf(nodes);
@@ -182,12 +185,20 @@ export class RedisClient implements MemberClient {
 
   async #fetchAvailability(): Promise<boolean | undefined> {
     try {
-      return readAvailability(String(await this.send('CLUSTER', 'INFO')));
+      const isAvailable = readAvailability(String(await this.send('CLUSTER', 'INFO')));
+      return isAvailable && (await this.#hasEnoughReplicas());
     } catch (error) {
       // The ACL user may not be allowed to run CLUSTER INFO.
       if (error instanceof RedisRejection) return undefined;
       throw error;
     }
+  }
+
+  /** With `min-replicas-to-write`, a master that has fewer replicas rejects writes, which CLUSTER INFO does not show. */
+  async #hasEnoughReplicas(): Promise<boolean> {
+    if (this.#minReplicas === 0 || !this.roles.includes('master')) return true;
+    const [, good] = /^min_slaves_good_slaves:(\d+)/m.exec(String(await this.send('INFO', 'replication'))) ?? [];
+    return good === undefined || Number(good) >= this.#minReplicas;
   }
 
   operate(f: string, value: Data): Promise<Outcome> {

@@ -33,7 +33,6 @@ const EXCLUDED: Exclusions = {
   ],
   [SECRET]: ['masteruser', 'primaryuser', 'user'],
   [EXTERNAL_FILE]: ['include', 'loadmodule', 'aclfile'],
-  'ignored as specific to one member': ['cluster-replica-no-failover', 'cluster-slave-no-failover'],
 };
 
 /** Maps a directive to the adapter setting that it sets. */

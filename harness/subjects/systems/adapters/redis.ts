@@ -4,6 +4,7 @@
  */
 import type { Endpoint, Member, System } from '../../../model/system.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
+import { unlessAsReported, unlessStarted } from './ignored-settings.ts';
 import { pollUntil, succeeds, withClient } from './poll-until.ts';
 import {
   MIN_MASTERS,
@@ -122,6 +123,17 @@ export const redis: System<RedisSettings> = {
     n - spareMasters < MIN_MASTERS
       ? `a cluster needs at least ${MIN_MASTERS} members with slots, not ${Math.max(0, n - spareMasters)}`
       : undefined,
+  ignoredSettings({ nodeTimeoutMs, appendOnly, replicas, spareMasters, mixedRoles }, _, context) {
+    const needed = MIN_MASTERS * (1 + replicas) + spareMasters;
+    // One replica is the default, with which a small cluster gets as many as fit.
+    const isTooSmall = replicas > 1 && mixedRoles !== true && (context?.n ?? needed) < needed;
+    return {
+      ...unlessStarted(['failoverOnShutdown'], context),
+      nodeTimeoutMs: unlessAsReported('nodeTimeoutMs', nodeTimeoutMs, context),
+      appendOnly: unlessAsReported('appendOnly', appendOnly, context),
+      replicas: isTooSmall ? `${replicas} replicas per master need ${needed} members` : undefined,
+    };
+  },
   converges: true,
   claims: redisClaims,
   bounds: redisBounds,

@@ -8,6 +8,8 @@ import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
 import type { MemberView, System } from '../../../model/system.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
+import { configValue } from './config-rules.ts';
+import { unlessStarted } from './ignored-settings.ts';
 import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { withClient } from './poll-until.ts';
@@ -108,15 +110,29 @@ export function serfBounds(chosen: SerfSettings, conditions: Conditions): Bounds
   return memberlistBounds(consulProfiles[profile], serfReconnectMs(retryIntervalMs, reconnectIntervalMs), conditions);
 }
 
+/** Returns why the user's configuration keeps a member out of the cluster after a graceful restart. */
+function whyMemberStaysOut(
+  { seedsAtReturn, snapshot, leaveOnTerminate }: SerfSettings,
+  { config, absences = [] }: Conditions,
+): string | undefined {
+  const leaves =
+    (leaveOnTerminate ?? configValue(config, 'leave_on_terminate')) === true &&
+    absences.some(({ isGraceful, isForGood }) => isGraceful && !isForGood);
+  const rejoins = seedsAtReturn || (snapshot && configValue(config, 'rejoin_after_leave') === true);
+  return leaves && !rejoins
+    ? 'configured: with leave_on_terminate, a member without seeds rejoins only with a snapshot and rejoin_after_leave'
+    : undefined;
+}
+
 const claims: readonly Claim<SerfSettings>[] = [
   guaranteed('convergence', {
     statement: 'After the heal, all members on both sides of a partition mark exactly the running members alive.',
     source:
       "Serf's documentation: internals/gossip (full state sync, recovery from partitions), agent/options (reconnect_interval)",
-    beyond: ({ reconnectTimeoutMs }) =>
-      reconnectTimeoutMs < 86_400_000
-        ? `failed members are forgotten after ${reconnectTimeoutMs} ms (default: 24 h)`
-        : undefined,
+    beyond: (chosen, conditions) =>
+      chosen.reconnectTimeoutMs < 86_400_000
+        ? `failed members are forgotten after ${chosen.reconnectTimeoutMs} ms (default: 24 h)`
+        : whyMemberStaysOut(chosen, conditions),
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed in bounded time.',
@@ -192,6 +208,7 @@ export const serf: System<SerfSettings> = {
   timers: ['reconnectIntervalMs', 'retryIntervalMs'],
   syncIntervalScale: pushPullScale,
   tuning: { profile: ['local', 'wan'], reconnectIntervalMs: [1 / 10] },
+  ignoredSettings: (_, __, context) => unlessStarted(['snapshot', 'seedsAtReturn', 'leaveOnTerminate'], context),
   converges: true,
   claims,
   bounds: serfBounds,
