@@ -23,6 +23,8 @@ interface MemberAvailability {
   time: number;
   /** Since when the member has reported itself unavailable. Undefined while it is available. */
   unavailableSince?: number | undefined;
+  /** Like `unavailableSince`, but a gap in the reports does not restart it. */
+  notServedSince?: number | undefined;
   readonly refused: ServingInterval[];
   readonly gaps: ServingInterval[];
 }
@@ -52,6 +54,7 @@ export class ServingLog {
     }
     if (isAvailable) endRefusal(state, time);
     else state.unavailableSince ??= time;
+    state.notServedSince = isAvailable ? undefined : (state.notServedSince ?? time);
     state.time = time;
   }
 
@@ -61,7 +64,7 @@ export class ServingLog {
 
   /** Returns since when the member has reported that it cannot serve clients, ns. Undefined if its last report says that it can. */
   unavailableSince(member: string): number | undefined {
-    return this.#members.get(member)?.unavailableSince;
+    return this.#members.get(member)?.notServedSince;
   }
 
   /** Returns the availability summary, or undefined if the system does not report availability. */

@@ -50,6 +50,10 @@ describe(PROPERTY, () => {
     });
   });
 
+  it('is violated even if the member was silent from before the final reads until after them', () => {
+    expect(check({ change: reports([2000, false], [11_500, false]) })?.verdict).toBe('invalid');
+  });
+
   it('is violated if no member can read a key, and names the key', () => {
     const result = check({ values: { k1: 'a' } });
     expect(result).toMatchObject({ verdict: 'invalid', reason: expect.stringContaining('read (k2)') });

@@ -41,7 +41,7 @@ const CONDITIONS: readonly Conditions[] = [
   {
     kinds: ['kill'],
     away: [[0, 1]],
-    absences: [{ places: [0, 1], atMs: 0, untilMs: 9, restarts: true, isGraceful: true }],
+    absences: [{ places: [0, 1], atMs: 0, untilMs: 9, restarts: true, isGraceful: true as const }],
   },
 ].map((faults) => faultFreeConditions(N, faults));
 

@@ -53,6 +53,17 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     }
   });
 
+  it('never serve the slots of a master that is back without its state within a second', async () => {
+    const file = join(runs.root, 'back-empty.json');
+    writeFileSync(file, JSON.stringify((await readKnownFailure('redis-master-back-empty')).plan));
+    const { verdict, lines } = await runs.run('--plan', file);
+    // An overloaded host turns the violation into `unknown`, but never removes it.
+    expect(verdict.properties.find(({ name }) => name === 'final-availability')?.violations).toBe(1);
+    expect(lines.filter((line) => line.type === 'observe' && line.kind === 'status' && line.status === 'dead')).toEqual(
+      [],
+    );
+  });
+
   it("promote a replica on an operator's request", async () => {
     const { plan } = await readKnownFailure('redis-dead-master-unnoticed');
     const targets = plan.members.map(({ name }) => name);
