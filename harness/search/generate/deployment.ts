@@ -106,3 +106,7 @@ export function sampleDeployments(
     ),
   }));
 }
+
+/** Samples a grace period: none, one that ends during a leave, or the default. */
+export const sampleGraceMs = (seed: string): number | undefined =>
+  pickOne(split(seed, 'grace'), [0, 100, undefined, undefined]);
