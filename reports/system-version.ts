@@ -1,7 +1,11 @@
 /** Parses the description that a real system gives of itself in the history. */
 
+/** Separates the descriptions of the old and the new version of an upgrade. */
+export const UPGRADE_ARROW = ' → ';
+
 /** Extracts the version, such as `Valkey server v=9.1.0` or `the image valkey/valkey:9`. Undefined if there is none. */
 export function versionOf(description = ''): string | undefined {
+  if (description.includes(UPGRADE_ARROW)) return description;
   const [, image] = /, from (the image \S+)/.exec(description) ?? [];
   // Strip the adapter's name, which comes first if the system calls itself something else.
   return image ?? /^.*?\d+(\.\d+)+(-\w+)?/.exec(description.replace(/^[a-z]+ (?=[A-Z])/, ''))?.[0];

@@ -68,6 +68,13 @@ export function createPlanSchema(z: typeof Zod) {
     system: z.literal(true).optional(),
     settings: z.record(z.string(), data),
     config: config.optional(),
+    upgrade: z
+      .strictObject({
+        settings: z.record(z.string(), data),
+        config: config.optional(),
+        needsBuild: z.literal(true).optional(),
+      })
+      .optional(),
   });
   const workload = z.strictObject({
     name,

@@ -4,5 +4,7 @@ import type { SearchedProgram } from './maelstrom/searched-program.ts';
 export interface ProtocolSources {
   /** Paths of custom protocols. */
   readonly files: readonly string[];
+  /** `files` for members that run the new version of an upgrade, if it is another module. */
+  readonly newFiles?: readonly string[] | undefined;
   readonly program?: SearchedProgram | undefined;
 }

@@ -2,6 +2,7 @@
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { describeRoleTargets } from '../../harness/model/role-targets.ts';
+import { describeUpgrade } from '../../harness/model/upgrade.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
@@ -14,7 +15,8 @@ export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: stri
     name === 'node' ? 'program' : actualSystemName(name, verdict.product),
   );
   const conditions = [plural(plan.members.length, 'member'), verdict.cluster, formatDuration(plan.closing.healAtMs)];
-  return { subject: names.join(', '), conditions, version };
+  const tested = [version ?? [], describeUpgrade(plan) ?? []].flat();
+  return { subject: names.join(', '), conditions, version: tested.length === 0 ? undefined : tested.join('; ') };
 }
 
 /** A row of the `fault-effect` checker's details. `met` counts what the fault saw, `hit` what it affected; `found` has a role's holders. */

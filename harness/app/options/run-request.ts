@@ -37,7 +37,7 @@ export function toRunRequest(options: ParsedOptions): RunRequest {
   };
 }
 
-const SUBJECT_KEYS = ['system', 'program', 'binary', 'image', 'strict', 'context'] as const;
+const SUBJECT_KEYS = ['system', 'program', 'binary', 'image', 'upgradeTo', 'strict', 'context'] as const;
 const ATTACH_KEYS = [
   'attach',
   'namespace',

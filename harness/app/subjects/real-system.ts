@@ -3,17 +3,20 @@ import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import type { Claim } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { withImage } from '../../../reports/system-version.ts';
+import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
+import type { NewBuild } from '../../clusters/common/backend.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { loadSystem, systems } from '../../subjects/systems/registry.ts';
 import { type ClusterName, clusterOf, clustersFor } from '../cluster-registry.ts';
+import type { UpgradeRequest } from '../options/parse-upgrade.ts';
 import { createRegistry } from '../registry.ts';
 import { requireHearsayImage } from './attach-target.ts';
 import type { AttachSwitches } from './attached-system.ts';
 import { managedPods, type PodFlags } from './managed-pods.ts';
+import { resolveNewBuild } from './new-build.ts';
 import { settingsText } from './settings-text.ts';
 import type { SystemSubject } from './subject.ts';
 
@@ -24,6 +27,7 @@ export interface SystemFlags extends AttachSwitches {
   /** An in-process adapter object. Other processes on this host reach it through the path in `--system`. */
   readonly inProcessAdapter?: AnySystem | undefined;
   readonly binary?: string | undefined;
+  readonly upgrade?: UpgradeRequest | undefined;
   readonly image?: string | undefined;
   readonly attach?: string | undefined;
   readonly dockerHost?: readonly string[] | undefined;
@@ -67,11 +71,16 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   }
   if (partitionClients === true)
     throw new UserError('--partition-clients needs --attach', undefined, 'add --attach PROJECT');
-  if (inProcessAdapter !== undefined) return { ...managedSystem(adapter, systemSpec, flags), ...IN_PROCESS_OVERRIDES };
-  if (image === undefined) return managedSystem(adapter, systemSpec, flags);
+  const given = options.upgrade?.build;
+  const newBuild = given === undefined ? undefined : resolveNewBuild(given, adapter.program, image);
+  if (newBuild !== undefined) flags.push('--upgrade-to', newBuild.program ?? newBuild.image ?? '');
+  if (image === undefined) {
+    const subject = managedSystem(adapter, systemSpec, flags, undefined, newBuild);
+    return inProcessAdapter === undefined ? subject : { ...subject, ...IN_PROCESS_OVERRIDES };
+  }
   flags.push('--image', image);
-  if (cluster === 'kubernetes') return systemInPods(adapter, systemSpec, flags, { image, context });
-  return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0] });
+  if (cluster === 'kubernetes') return systemInPods(adapter, systemSpec, flags, { image, context }, newBuild);
+  return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0] }, newBuild);
 }
 
 /** Resolves `--binary`. A file in the working directory takes precedence over a program on the PATH. */
@@ -100,13 +109,14 @@ export function managedSystem(
   systemSpec: string,
   flags: readonly string[],
   location?: ImageLocation,
+  newBuild?: NewBuild,
 ): SystemSubject {
   const image = location?.image;
   const defaultCluster = image === undefined ? SYSTEMS_CLUSTER : 'docker';
   const registry = createRegistry(system);
   let cachedVersion: Promise<string | undefined> | undefined;
   const version = (): Promise<string | undefined> => {
-    cachedVersion ??= location === undefined ? localVersion(system) : imageVersion(system, location);
+    cachedVersion ??= versionsOf(system, location, newBuild);
     return cachedVersion;
   };
   return {
@@ -140,7 +150,7 @@ export function managedSystem(
       const { loadBackend, subjectKinds } = clusterOf(cluster);
       if (loadBackend === undefined) throw new RangeError(`no real system runs on ${cluster}`);
       const backend = await loadBackend({ ...flags, image });
-      return createOpenSystem(system, systemSpec, backend, { hasImages: subjectKinds.includes('image') });
+      return createOpenSystem(system, systemSpec, backend, { hasImages: subjectKinds.includes('image'), newBuild });
     },
   };
 }
@@ -151,11 +161,14 @@ function systemInPods(
   systemSpec: string,
   flags: readonly string[],
   podFlags: PodFlags,
+  newBuild: NewBuild | undefined,
 ): SystemSubject {
   const { image, context } = podFlags;
   const pods = managedPods(context);
   const subject = managedSystem(system, systemSpec, [...flags, ...pods.flags]);
-  const version = withImage(system.name, image);
+  const version = [image, newBuild?.image]
+    .flatMap((name) => (name === undefined ? [] : withImage(system.name, name)))
+    .join(UPGRADE_ARROW);
   return {
     ...subject,
     clusters: ['kubernetes'],
@@ -172,13 +185,28 @@ function systemInPods(
       const { createOpenSystem } = await import('../../subjects/systems/driver/open-system.ts');
       const { kubernetesSystemBackend } = await import('../../clusters/kubernetes/systems-backend.ts');
       const backend = kubernetesSystemBackend(await pods.kubectl(), { image, hearsayImage: requireHearsayImage() });
-      return createOpenSystem(system, systemSpec, backend, { hasImages: true });
+      return createOpenSystem(system, systemSpec, backend, { hasImages: true, newBuild });
     },
   };
 }
 
 const VERSION_TIMEOUT_MS = 5000;
 const MAX_VERSION_LENGTH = 80;
+
+/** Queries the version that members start with and, in an upgrade, the one that they move to. */
+async function versionsOf(system: AnySystem, location: ImageLocation | undefined, newBuild: NewBuild | undefined) {
+  const old = await (location === undefined ? localVersion(system) : imageVersion(system, location));
+  if (newBuild === undefined) return old;
+  const { program = system.program, image = '' } = newBuild;
+  if (location !== undefined) return [old, await imageVersion(system, { ...location, image })].join(UPGRADE_ARROW);
+  const next = await localVersion(withOverrides(system, { program }));
+  // Prefer the shortest names that tell the two apart.
+  const names = [
+    [versionOf(old), versionOf(next)],
+    [old, next],
+  ].find(([a, b]) => a && b && a !== b);
+  return (names ?? [old ?? system.program, program]).join(UPGRADE_ARROW);
+}
 
 /** Queries the version of the locally installed program. An image that hearsay builds contains the same program. */
 async function localVersion({ name, program, versionFlag }: AnySystem): Promise<string | undefined> {

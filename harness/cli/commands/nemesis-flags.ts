@@ -34,6 +34,7 @@ import {
   programOption,
   STRICT_OPTION,
   systemOption,
+  UPGRADE_OPTION,
 } from '../common/system-flags.ts';
 
 export const NEMESIS_HELP: CommandHelp = {
@@ -60,6 +61,7 @@ export function addNemesisFlags(command: Command): () => RequestedFault[] {
   command
     .optionsGroup(PROCESS_FAULTS)
     .option('--restart-without-state', 'with --kill, --replace or --rollout: restart with empty state')
+    .option(...UPGRADE_OPTION)
     .option('--grace <duration>', 'from SIGTERM to SIGKILL (default: 30s)', once('--grace', parseGrace));
   addRunFlags(command);
   addEnvironmentFlags(command);

@@ -13,6 +13,12 @@ export const imageOption = (help = 'run members in this container image') =>
 
 export const BINARY_OPTION = ['--binary <file>', 'run this build of the system', textFlag('--binary')] as const;
 
+export const UPGRADE_OPTION = [
+  '--upgrade-to <what>',
+  'what --rollout changes: a binary, image, configuration file, protocol module or NAME=VALUE; repeatable',
+  (value: string, earlier: readonly string[] = []): string[] => [...earlier, value],
+] as const;
+
 export const CONFIG_OPTION = [
   '--config <file[#key]>',
   "use the system's own configuration file, or a Kubernetes manifest with its ConfigMap",

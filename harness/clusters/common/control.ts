@@ -25,6 +25,8 @@ export interface InitCommand {
   /** Latencies that the member adds to outgoing datagrams. Undefined if there are none, or if the network applies them. */
   readonly baseLinks?: readonly BaseLink[] | undefined;
   readonly channels: readonly PlannedChannel[];
+  /** The member runs the new version of an upgrade, whose protocols may have settings that the plan lacks. */
+  readonly isNewVersion?: boolean | undefined;
   readonly seed: string;
   /** A uint32 cluster id that separates the datagrams of concurrent runs on one machine. */
   readonly cluster: number;

@@ -31,7 +31,8 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
 
 /** A protocol that wraps a user's program and is instantiated for each run. */
 export interface ProgramProtocol extends AnyProtocol {
-  inRun(context: ProgramRunContext): RunProtocol;
+  /** `newVersion` is the protocol that an upgrade moves to, which the result then has too. */
+  inRun(context: ProgramRunContext, newVersion?: AnyProtocol): RunProtocol;
   /** Builds the program before any run starts. Throws a UserError if the build fails. */
   prepare?(): void;
 }

@@ -12,6 +12,8 @@ export interface ProtocolOptions extends RealOptions {
   readonly program?: string | undefined;
   /** Paths of the custom protocols that members load. */
   readonly protocolFiles?: readonly string[] | undefined;
+  /** Those that the new version of an upgrade loads instead. */
+  readonly newFiles?: readonly string[] | undefined;
 }
 
 export function createOpenProtocols(openBackend: OpenBackend, options: ProtocolOptions = {}): OpenCluster {
@@ -28,7 +30,8 @@ export function createOpenProtocols(openBackend: OpenBackend, options: ProtocolO
           // If the backend stores journals itself, a new life has no old one to remove.
           if (!restore) rmSync(localStateFile(member, life), { force: true });
           const log = join(directory, 'members', `${member}.log`);
-          return backend.start({ ...launch, program, log, protocolFiles: options.protocolFiles }, events);
+          const protocolFiles = (launch.version === 'new' ? options.newFiles : undefined) ?? options.protocolFiles;
+          return backend.start({ ...launch, program, log, protocolFiles }, events);
         },
       };
     },

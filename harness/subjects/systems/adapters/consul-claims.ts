@@ -38,6 +38,7 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     min: 1,
     max: 7,
     integer: true,
+    isFixed: true,
   },
   reads: {
     default: 'default',
@@ -130,6 +131,7 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     doc: 'Any member may be a server, as in an attached cluster. Otherwise the first members are.',
     isLater: true,
     source: 'hearsay',
+    isFixed: true,
   },
 };
 

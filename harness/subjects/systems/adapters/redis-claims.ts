@@ -34,6 +34,7 @@ export const redisSettings: SettingsSpec<RedisSettings> = {
     min: 0,
     max: 10,
     integer: true,
+    isFixed: true,
   },
   spareMasters: {
     default: 0,
@@ -43,6 +44,7 @@ export const redisSettings: SettingsSpec<RedisSettings> = {
     min: 0,
     max: 10,
     integer: true,
+    isFixed: true,
   },
   appendOnly: {
     default: false,
@@ -56,6 +58,7 @@ export const redisSettings: SettingsSpec<RedisSettings> = {
     doc: 'Any member may be a master, as in an attached cluster. Otherwise the first members are.',
     isLater: true,
     source: 'hearsay',
+    isFixed: true,
   },
   newAddressAtReturn: {
     default: false,

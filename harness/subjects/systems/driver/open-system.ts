@@ -2,14 +2,14 @@
 import { hitsColdStart, isDiscovery } from '../../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../../nemesis/linux/shell.ts';
 import { kindOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
-import type { Backend, OpenBackend } from '../../../clusters/common/backend.ts';
+import type { Backend, NewBuild, OpenBackend } from '../../../clusters/common/backend.ts';
 import { createOpenReal } from '../../../clusters/common/open-real.ts';
 import { programPath } from '../../../clusters/common/program-path.ts';
 import { netnsBackend } from '../../../clusters/netns/netns.ts';
 import { hasProgram } from '../../../clusters/requirements.ts';
 import type { OpenCluster } from '../../../model/cluster.ts';
 import { StartError, UnavailableError, UserError } from '../../../model/errors.ts';
-import type { Plan } from '../../../model/plan.ts';
+import type { Plan, PlannedConfig } from '../../../model/plan.ts';
 import type { Access, AnySystem } from '../../../model/system.ts';
 import { commandOf } from '../member-command.ts';
 import { unsupportedFaultError } from './supported-faults.ts';
@@ -22,6 +22,7 @@ const DRIVER_GRACE_MS = 20_000;
 export interface SystemOptions {
   /** Whether members run the program from an image. Otherwise it must be installed on this machine. */
   readonly hasImages?: boolean;
+  readonly newBuild?: NewBuild | undefined;
   /** Set if the members are already running. With `anyway`, they need not agree before the run. */
   readonly attached?: { readonly anyway: boolean; readonly access: Access };
 }
@@ -31,14 +32,22 @@ export function createOpenSystem(
   system: AnySystem,
   systemArg: string,
   openBackend: OpenBackend = netnsBackend(),
-  { hasImages = false, attached }: SystemOptions = {},
+  { hasImages = false, attached, newBuild }: SystemOptions = {},
 ): OpenCluster {
   const { name, program, otherPrograms, install, dataFolders } = system;
   const open = createOpenReal(openBackend, {
     startDeadlineMs: formTimeoutMs(system) + DRIVER_GRACE_MS,
     // By default members start one at a time, so that each can join the earlier ones.
     startConcurrency: system.startsTogether === true && attached === undefined ? Number.POSITIVE_INFINITY : 1,
-    system: { name, program, otherPrograms, install, dataFolders, command: (member) => commandOf(system, member) },
+    system: {
+      name,
+      program,
+      otherPrograms,
+      install,
+      dataFolders,
+      newBuild,
+      command: (member) => commandOf(system, member),
+    },
     async createLauncher(backend, { plan, directory }) {
       checkInjectable(plan.faults, backend);
       const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
@@ -49,6 +58,7 @@ export function createOpenSystem(
         backend,
         directory: stateDirectory,
         driver,
+        newBuild,
         access: attached?.access,
       });
       await launcher.serveNames();
@@ -57,7 +67,8 @@ export function createOpenSystem(
   });
   return async (options) => {
     checkFaults(options.plan, system);
-    checkConfig(options.plan, system);
+    const channel = options.plan.channels.find(({ protocol }) => protocol === system.name);
+    for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
     if ((hasImages || attached !== undefined) && options.plan.faults.some(isDiscovery)) {
       const hint = 'use --cluster netns, or leave it out';
       throw new UserError("this backend cannot change a real system's seeds", '--discovery', hint);
@@ -98,8 +109,7 @@ function checkInjectable(faults: readonly PlannedFault[], backend: Backend): voi
 }
 
 /** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */
-function checkConfig({ channels }: Plan, system: AnySystem): void {
-  const { config } = channels.find(({ protocol }) => protocol === system.name) ?? {};
+function checkConfig(config: PlannedConfig | undefined, system: AnySystem): void {
   if (config === undefined) return;
   let allowed: readonly string[] = [];
   try {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { AddedMember } from '../../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import type { RunningProgram } from '../../../../nemesis/linux/shell.ts';
-import type { Backend, Launcher } from '../../../clusters/common/backend.ts';
+import type { Backend, Launcher, NewBuild } from '../../../clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
 import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../clusters/common/deployment.ts';
 import { errorLineOfLog } from '../../../clusters/common/member-process.ts';
@@ -15,9 +15,11 @@ import type { Termination } from '../../../model/cluster.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../model/errors.ts';
 import { formatExitReason } from '../../../model/exit-reason.ts';
+import type { Version } from '../../../model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../model/plan.ts';
 import type { Discovery } from '../../../model/seeds.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../model/system.ts';
+import { channelAt } from '../../../model/upgrade.ts';
 import { toUserError } from '../adapter-errors.ts';
 import { commandOf } from '../member-command.ts';
 import type { DriverCommand, DriverReport } from './driver.ts';
@@ -42,6 +44,7 @@ interface SystemLauncherContext {
   readonly driver: RunningProgram;
   /** Credentials for members that hearsay did not start. */
   readonly access?: Access | undefined;
+  readonly newBuild?: NewBuild | undefined;
 }
 
 interface BootListener extends Pick<MemberEvents, 'report' | 'lost'> {
@@ -64,6 +67,8 @@ export class SystemLauncher implements Launcher {
   readonly #added: readonly AddedMember[];
   /** The members that did not exist at the latest launch. */
   #absent: ReadonlySet<string>;
+  /** The version of each member's latest process. */
+  readonly #versions = new Map<string, Version>();
   #isClosing = false;
 
   constructor(context: SystemLauncherContext) {
@@ -97,7 +102,9 @@ export class SystemLauncher implements Launcher {
     const { viewEveryMs } = plan;
     const { member: name, life, boot, restore } = launch;
     this.#absent = new Set(launch.options?.absent ?? this.#absent);
-    if (restore && this.#channel?.settings.newAddressAtReturn === true) backend.replace?.(name, undefined);
+    this.#versions.set(name, launch.version ?? 'old');
+    const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
+    if (restore && this.#channelOf(name)?.settings.newAddressAtReturn === true) backend.replace?.(name, undefined);
     const plain = this.#memberOf(name, restore);
     const step = this.#startSteps.of(plain, launch.activeFaults);
     const member = { ...plain, step };
@@ -116,7 +123,7 @@ export class SystemLauncher implements Launcher {
         this.#listeners.delete(id);
         const shutdownLine =
           system.endsOnPurpose === undefined ? undefined : findLogLine(log, offset, system.endsOnPurpose);
-        const detail = shutdownLine ?? `${exitReason}; its log says: ${errorLineOfLog(log)}`;
+        const detail = shutdownLine ?? `${exitReason}; its log says: ${errorLineOfLog(log, offset)}`;
         const why = formatExitReason({ cause: shutdownLine === undefined ? undefined : 'downed', detail });
         events.ended(
           exitReason === 'SIGKILL' ? exitReason : why,
@@ -127,8 +134,10 @@ export class SystemLauncher implements Launcher {
     this.#latestEvents.set(name, events);
     this.#seeds.launched(name);
     this.#publishSeeds();
-    const systemLaunch = { member, command: this.#commandOf(member), directory: join(directory, 'state', name) };
-    const started = backend.start({ ...launch, program: system.program, log, system: systemLaunch }, wrappedEvents);
+    const state = join(directory, 'state', name);
+    const systemLaunch = { member, command: this.#commandOf(member), directory: state, newBuild };
+    const program = newBuild?.program ?? system.program;
+    const started = backend.start({ ...launch, program, log, system: systemLaunch }, wrappedEvents);
     const cpuWait = new RunQueueMonitor(started.pid);
     const probes: ((isSilent: boolean) => void)[] = [];
     const isSilent = (): Promise<boolean> => {
@@ -232,9 +241,11 @@ export class SystemLauncher implements Launcher {
     if (failure !== undefined) backend.rejoinFailed?.(failure);
   }
 
-  get #channel(): PlannedChannel | undefined {
+  /** Returns the system's channel with the settings and the configuration of the member's version. */
+  #channelOf(member: string): PlannedChannel | undefined {
     const { plan, system } = this.#context;
-    return plan.channels.find(({ protocol }) => protocol === system.name);
+    const channel = plan.channels.find(({ protocol }) => protocol === system.name);
+    return channel && channelAt(channel, this.#versions.get(member) ?? 'old');
   }
 
   #absentMembers(): Member['others'] {
@@ -248,7 +259,7 @@ export class SystemLauncher implements Launcher {
       const { host: address, remote } = backend.addressOf(member.name);
       return { name: member.name, address, ...remote };
     });
-    const { settings, config } = this.#channel ?? {};
+    const { settings, config } = this.#channelOf(name) ?? {};
     const member = toAdapterMember({ members }, name, settings, access);
     const added = this.#added.find((candidate) => candidate.name === name);
     return {

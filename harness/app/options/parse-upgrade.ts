@@ -1,0 +1,44 @@
+/** `--upgrade-to`: tells settings, a configuration file and a build apart by their form. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { findProgram } from '../../clusters/requirements.ts';
+import { UserError } from '../../model/errors.ts';
+import { isDirectory } from '../execution/files.ts';
+
+export interface UpgradeRequest {
+  /** `name` is `SETTING` or `PROTOCOL.SETTING`. */
+  readonly settings: readonly { readonly name: string; readonly text: string }[];
+  /** The argument for the new configuration, as for `--config`. */
+  readonly config?: string | undefined;
+  /** A binary, an image or a protocol's module, as it was given. */
+  readonly build?: string | undefined;
+}
+
+const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.*)$/s;
+
+/** Whether this is a configuration: a directory, a file that cannot be executed or has a typical suffix, or `FILE#KEY`. */
+function isConfig(text: string): boolean {
+  if (/\.(conf|json|ya?ml)(#.*)?$/.test(text)) return true;
+  if (!existsSync(text) || /\.[cm]?[jt]s$/.test(text)) return false;
+  return isDirectory(text) || findProgram(process.env, resolve(text)) === undefined;
+}
+
+/** Each value may list several parts, separated by commas. Throws a UserError. */
+export function parseUpgrade(values: readonly string[]): UpgradeRequest {
+  const parts = values.flatMap((value) => (existsSync(value) || value.includes('#') ? [value] : value.split(',')));
+  if (parts.length === 0 || parts.some((part) => part.trim() === '')) {
+    const hint = 'pass a binary, an image, a configuration file, or NAME=VALUE';
+    throw new UserError('--upgrade-to has an empty value', values.join(' '), hint);
+  }
+  const settings = parts.flatMap((part) => {
+    const [, name, text = ''] = SETTING.exec(part.trim()) ?? [];
+    return name === undefined ? [] : [{ name, text }];
+  });
+  const rest = parts.filter((part) => !SETTING.test(part.trim()));
+  const atMostOne = (found: readonly string[], what: string): string | undefined => {
+    if (found.length > 1) throw new UserError(`--upgrade-to names several ${what}`, found.join(', '), 'keep one');
+    return found[0];
+  };
+  const builds = rest.filter((part) => !isConfig(part));
+  return { settings, config: atMostOne(rest.filter(isConfig), 'configurations'), build: atMostOne(builds, 'builds') };
+}

@@ -1,0 +1,112 @@
+/** Puts the settings and the configuration of `--upgrade-to` into a plan, and checks that a plan and its upgrade fit each other. */
+import { isDeepStrictEqual } from 'node:util';
+import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../../impl/protocol.ts';
+import { initialSize } from '../../model/added-members.ts';
+import { declarationOf } from '../../model/declarations.ts';
+import { UserError, unknownName } from '../../model/errors.ts';
+import type { Plan, PlannedChannel, PlannedUpgrade } from '../../model/plan.ts';
+import { startsNewVersion, type Upgradable } from '../../model/upgrade.ts';
+import { parseSetting } from '../../plan/check-settings.ts';
+import { checkUpgrade } from '../../plan/check-upgrade.ts';
+import { type Profile, withDeadline } from '../../plan/make-plan.ts';
+import type { Subject } from '../subjects/subject.ts';
+import type { UpgradeRequest } from './parse-upgrade.ts';
+import { readSystemConfig, type SystemConfig } from './system-config.ts';
+
+const FLAG = '--upgrade-to';
+
+interface Target {
+  readonly channel: PlannedChannel;
+  readonly protocol: Upgradable<AnyDeclaration>;
+}
+
+/** Returns the plan with the subject's upgrade, if it has one. Throws a UserError. */
+export function withUpgrade(plan: Plan, subject: Subject, profile: Profile = 'default'): Plan {
+  const { upgrade: request, only } = subject;
+  if (request === undefined) return plan;
+  if (!startsNewVersion(plan)) {
+    const hint = 'add --rollout, or give a fault of the plan "version": "new"';
+    throw new UserError(`${FLAG} has no effect without a rollout`, undefined, hint);
+  }
+  const known = [...subject.choices.protocols, ...subject.registry.catalog.protocols];
+  const targets = plan.channels.flatMap((channel): Target[] => {
+    const protocol = declarationOf(channel, known);
+    return protocol === undefined ? [] : [{ channel, protocol }];
+  });
+  const config = request.config === undefined ? undefined : readSystemConfig(request.config, subject);
+  const overrides = request.settings.map((setting) => resolveSetting(setting, targets));
+  const channels = targets.map((target) => {
+    const own = overrides.filter(({ channel }) => channel === target.channel).map(({ key, value }) => [key, value]);
+    const hasBuild = request.build !== undefined && (only !== undefined || target.protocol.newVersion !== undefined);
+    const upgrade = upgradeOf(target, { config, hasBuild, profile, overrides: Object.fromEntries(own) });
+    const { upgrade: _, ...plain } = target.channel;
+    const channel = changesAnything(upgrade) ? { ...plain, upgrade } : plain;
+    checkUpgrade(channel, target.protocol, initialSize(plan), FLAG);
+    return channel;
+  });
+  if (channels.every((channel) => !('upgrade' in channel))) {
+    const given = [request.config ?? [], request.settings.map(({ name, text }) => `${name}=${text}`)].flat().join(',');
+    const hint = 'give values that differ from those at the start, or leave it out';
+    throw new UserError(`${FLAG} changes nothing`, given || request.build, hint);
+  }
+  return withDeadline({ ...plan, channels }, known);
+}
+
+function resolveSetting({ name, text }: UpgradeRequest['settings'][number], targets: readonly Target[]) {
+  const all = targets.flatMap(({ channel, protocol }) =>
+    Object.entries<Setting<unknown>>(protocol.settings).map(([key, setting]) => {
+      return { channel, key, setting, fullName: `${channel.name}.${key}` };
+    }),
+  );
+  const [match, ...more] = all.filter(({ key, fullName }) => key === name || fullName === name);
+  if (match === undefined) {
+    const names = all.map(({ key, fullName }) => (name.includes('.') ? fullName : key));
+    const hint = `hearsay list ${targets[0]?.channel.protocol} shows the settings`;
+    throw unknownName(`${FLAG} names an unknown setting`, name, names, hint);
+  }
+  if (more.length > 0) throw new UserError('several protocols have this setting', name, `write ${match.fullName}`);
+  return { ...match, value: parseSetting(match.setting, text, `${FLAG} ${name}`) as Data };
+}
+
+interface Changes {
+  readonly config: SystemConfig | undefined;
+  readonly overrides: PlannedChannel['settings'];
+  readonly hasBuild: boolean;
+  readonly profile: Profile;
+}
+
+/** Applies the changes on top of the upgrade that a stored plan may already have. */
+function upgradeOf({ channel, protocol }: Target, { config, overrides, hasBuild, profile }: Changes): PlannedUpgrade {
+  const defaults = settingsOf<Record<string, Data>>(protocol.settings, profile);
+  const before = { ...defaults, ...channel.settings };
+  // A new file replaces the old one, so what only the old one set returns to its default.
+  const fromOldFile = Object.entries(channel.config?.settings ?? {}).filter(([key, value]) => before[key] === value);
+  const fromFile = config && {
+    ...Object.fromEntries(fromOldFile.map(([key]) => [key, defaults[key] as Data])),
+    ...config.planned.settings,
+  };
+  const after = Object.entries({ ...channel.upgrade?.settings, ...fromFile, ...overrides });
+  const settings = Object.fromEntries(after.filter(([key, value]) => before[key] !== value));
+  const planned = config?.planned ?? channel.upgrade?.config;
+  const hasOtherLines = planned !== undefined && !isDeepStrictEqual(planned.lines, channel.config?.lines ?? []);
+  const needsBuild = hasBuild || channel.upgrade?.needsBuild === true;
+  return { settings, ...(hasOtherLines && { config: planned }), ...(needsBuild && { needsBuild }) };
+}
+
+const changesAnything = ({ settings, config, needsBuild }: PlannedUpgrade): boolean =>
+  Object.keys(settings).length > 0 || config !== undefined || needsBuild === true;
+
+/** Throws a UserError if the plan starts a new version that would be the same as the old one, or lacks its build. */
+export function checkUpgradeTarget(plan: Plan, { upgrade: request }: Subject): void {
+  if (!startsNewVersion(plan) || request?.build !== undefined) return;
+  if (plan.channels.some(({ upgrade }) => upgrade?.needsBuild === true)) {
+    const hint = `add ${FLAG} with the new binary, image or module`;
+    throw new UserError('the plan upgrades to another build, which plans do not name', undefined, hint);
+  }
+  const differs = ({ settings, upgrade }: PlannedChannel): boolean =>
+    upgrade?.config !== undefined ||
+    Object.entries(upgrade?.settings ?? {}).some(([key, value]) => settings[key] !== value);
+  if (plan.channels.some(differs)) return;
+  const hint = `add ${FLAG} with a binary, an image, a configuration file or NAME=VALUE`;
+  throw new UserError('the plan has "version": "new", but nothing to upgrade to', undefined, hint);
+}

@@ -1,0 +1,68 @@
+/** Resolves the binary, image or module that `--upgrade-to` names. */
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { AnyProtocol } from '../../../impl/protocol.ts';
+import type { NewBuild } from '../../clusters/common/backend.ts';
+import { findProgram } from '../../clusters/requirements.ts';
+import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
+import { UserError } from '../../model/errors.ts';
+import type { Upgradable } from '../../model/upgrade.ts';
+import { customLibrary } from '../../subjects/libraries/custom-library.ts';
+import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.ts';
+import { isModule } from '../options/parse-options.ts';
+import { BUILTIN_PROTOCOLS, createProtocolSet, type ProtocolSet } from '../protocol-registry.ts';
+
+const sameBuildError = (given: string): UserError =>
+  new UserError('--upgrade-to names the build that members start with', given, 'name another one, or leave it out');
+
+function areSameFiles(a: string, b: string): boolean {
+  return statSync(a).size === statSync(b).size && readFileSync(a).equals(readFileSync(b));
+}
+
+/** Resolves the new build of a real system, whose members start with `program`, or in `image`. Throws a UserError. */
+export function resolveNewBuild(given: string, program: string, image: string | undefined): NewBuild {
+  const isPath = /^\.{0,2}\//.test(given);
+  if (image !== undefined) {
+    if (isPath)
+      throw new UserError('with --image, an upgrade needs an image too', given, 'pass a name such as redis:8');
+    if (given === image) throw sameBuildError(given);
+    return { image: given };
+  }
+  const found = findProgram(process.env, resolve(given)) ?? findProgram(process.env, given);
+  if (found === undefined) {
+    const hint =
+      !isPath && /[:/]/.test(given)
+        ? 'to upgrade to an image, start from one with --image'
+        : 'pass a binary, an image, a configuration file, or NAME=VALUE';
+    throw new UserError('--upgrade-to is neither a file nor a program on the PATH', given, hint);
+  }
+  const old = findProgram(process.env, program);
+  if (old !== undefined && areSameFiles(old, found)) throw sameBuildError(given);
+  return { program: found };
+}
+
+/** Returns the protocols with the module at `given` as the new version of the custom protocol of its name. Rejects with a UserError. */
+export async function withNewModule(protocols: ProtocolSet, given: string): Promise<ProtocolSet> {
+  if (!isModule(given) || !existsSync(given)) {
+    const hint = "pass NAME=VALUE or your protocol's new module, or add --system NAME";
+    throw new UserError('--upgrade-to is neither a setting nor an existing module', given, hint);
+  }
+  const file = resolve(given);
+  const [next] = [...(await withCustomProtocols(new Map(), [file], customLibrary)).values()] as [AnyProtocol];
+  const { files } = protocols.sources;
+  // Custom protocols follow the built-in ones, in the order of their files.
+  const index = [...protocols.byName.keys()].indexOf(next.name) - BUILTIN_PROTOCOLS.byName.size;
+  const [old, oldFile] = [protocols.byName.get(next.name), files[index]];
+  if (old === undefined || oldFile === undefined) {
+    const hint = 'pass the old version with --protocol ./FILE.mjs, and give both the same name';
+    throw new UserError(`--upgrade-to defines ${next.name}, which is no custom protocol of this run`, given, hint);
+  }
+  if (resolve(oldFile) === file) throw sameBuildError(given);
+  if (isProgramProtocol(old) !== isProgramProtocol(next) || old.role !== next.role) {
+    const hint = 'both versions need the same role, and both or neither a program';
+    throw new UserError(`the new version of ${next.name} is another kind of protocol`, given, hint);
+  }
+  const upgradable: Upgradable<AnyProtocol> = { ...old, newVersion: next };
+  const byName = new Map(protocols.byName).set(next.name, upgradable);
+  return createProtocolSet(byName, { ...protocols.sources, newFiles: files.with(index, file) });
+}

@@ -1,0 +1,49 @@
+/** During an upgrade both versions run, so a cluster guarantees only what both do. */
+import type { AnyDeclaration, Bounds, Claim, Conditions, Tolerance } from '../../impl/protocol.ts';
+import type { PlannedChannel } from './plan.ts';
+import { newSideOf, type Side } from './upgrade.ts';
+
+type Guarantees = Pick<AnyDeclaration, 'claims' | 'bounds' | 'tolerates' | 'converges'>;
+type NewSide = Side<AnyDeclaration>;
+
+/** Returns a channel's guarantees. Their functions take the settings of the old version. */
+export function guaranteesOf(channel: PlannedChannel, protocol: AnyDeclaration): Guarantees {
+  const next = newSideOf(channel, protocol);
+  if (next === undefined) return protocol;
+  return {
+    converges: protocol.converges && next.protocol.converges,
+    claims: protocol.claims.map((claim) => weakerClaim(claim, next)),
+    tolerates: protocol.tolerates?.map((tolerance) => weakerTolerance(tolerance, next)),
+    bounds: (settings, conditions) =>
+      longerBounds(protocol.bounds(settings, conditions), next.protocol.bounds(next.settings, conditions)),
+  } as Guarantees;
+}
+
+function weakerClaim(claim: Claim<unknown>, { protocol, settings: newSettings }: NewSide): Claim<unknown> {
+  const other = protocol.claims.find(({ property }) => property === claim.property);
+  if (other === undefined || other.strength === 'none') return { ...claim, strength: 'none' };
+  const beyond = (settings: unknown, conditions: Conditions): string | undefined =>
+    claim.beyond?.(settings, conditions) ?? other.beyond?.(newSettings, conditions);
+  const rate = (settings: unknown, conditions: Conditions): number =>
+    Math.max(claim.rate?.(settings, conditions) ?? 0, other.rate?.(newSettings, conditions) ?? 0);
+  return {
+    ...claim,
+    strength: claim.strength === 'guaranteed' ? other.strength : claim.strength,
+    ...((claim.beyond ?? other.beyond) && { beyond }),
+    ...((claim.rate ?? other.rate) && { rate }),
+    ...(other.staysBeyond && { staysBeyond: true }),
+  };
+}
+
+function weakerTolerance(tolerance: Tolerance<unknown>, { protocol, settings: newSettings }: NewSide) {
+  const other = protocol.tolerates?.find(({ statement }) => statement === tolerance.statement);
+  const byzantineMembers = (settings: unknown, n: number): number =>
+    Math.min(tolerance.byzantineMembers(settings, n), other?.byzantineMembers(newSettings, n) ?? 0);
+  return { ...tolerance, byzantineMembers };
+}
+
+/** A bound that one side lacks does not hold for the cluster. */
+function longerBounds(a: Bounds, b: Bounds): Bounds {
+  const shared = (Object.keys(a) as (keyof Bounds)[]).filter((key) => a[key] !== undefined && b[key] !== undefined);
+  return Object.fromEntries(shared.map((key) => [key, Math.max(a[key] ?? 0, b[key] ?? 0)]));
+}

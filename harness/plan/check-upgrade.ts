@@ -1,0 +1,23 @@
+/** Validates the settings of a channel's new version, for `--upgrade-to` and for plan files. */
+import type { AnyDeclaration, Setting } from '../../impl/protocol.ts';
+import { UserError } from '../model/errors.ts';
+import type { PlannedChannel } from '../model/plan.ts';
+import { channelAt } from '../model/upgrade.ts';
+import { checkSettingValues } from './check-settings.ts';
+
+/** Throws a UserError. `where` names the source of the upgrade. */
+export function checkUpgrade(channel: PlannedChannel, protocol: AnyDeclaration, members: number, where: string): void {
+  if (channel.upgrade === undefined) return;
+  const { settings } = channelAt(channel, 'new');
+  checkSettingValues(protocol.settings, settings, `${where}.settings`);
+  const problem = protocol.checkSettings?.(settings, members);
+  if (problem !== undefined) throw new UserError(`${where}: ${problem}`, undefined, 'change the settings');
+  const spec = protocol.settings as Readonly<Record<string, Setting<unknown>>>;
+  // Signing keys are planned for the whole run, and the checks of an aggregation assume one schedule of epochs.
+  const isFixed = (key: string): boolean =>
+    spec[key]?.isFixed === true || key === 'signed' || protocol.role === 'aggregation';
+  const fixed = Object.keys(channel.upgrade.settings).find(isFixed);
+  if (fixed === undefined) return;
+  const what = `${where} changes a setting that is fixed once the cluster has formed`;
+  throw new UserError(what, `${channel.name}.${fixed}`, 'set it for the whole run with --set');
+}
