@@ -9,16 +9,16 @@ import type { RunVerdict } from '../../model/verdict.ts';
 export const stepsOf = (members: readonly string[]): string[] =>
   members.flatMap((member) => ['terminate', 'stop', 'up', 'ready'].map((event) => `${event} ${member}`));
 
-/** `lines` and `events` are the member events from the first `terminate` until the heal. `verdicts` is keyed by property. */
+/** `lines` and `events` are the member events from the first `terminate` until the final read. `verdicts` is keyed by property. */
 export function rolloutOf(directory: string) {
   const read = (file: string): string => readFileSync(join(directory, file), 'utf8');
   const history = read('history.jsonl')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as HistoryLine);
-  const [heal = 0] = history.flatMap((line) => (line.type === 'phase' && line.phase === 'heal' ? line.time : []));
+  const [end = 0] = history.flatMap((line) => (line.type === 'phase' && line.phase === 'final' ? line.time : []));
   const all = history
-    .filter((line): line is MemberLine => line.type === 'member' && line.time < heal)
+    .filter((line): line is MemberLine => line.type === 'member' && line.time < end)
     .sort((a, b) => a.time - b.time);
   const lines = all.slice(all.findIndex(({ event }) => event === 'terminate'));
   const { verdict, properties } = JSON.parse(read('verdict.json')) as RunVerdict;

@@ -205,9 +205,9 @@ describe.skipIf(isSkipped)("a user's pods", { timeout: 600_000 }, () => {
     expect([plan.faults, events], own.all).toMatchObject([[{ graceMs: 66_000 }], stepsOf(['redis-5'])]);
     expect((lines[1]?.time ?? 0) - (lines[0]?.time ?? 0)).toBeGreaterThan(33e9);
     const short = await nemesis('short-grace', '--replace', 'redis-4', '--grace', '2s', '--time', '30s');
-    // The hook would last beyond the heal.
-    const killed = rolloutOf(join(directory, 'short-grace')).events.slice(0, 2);
-    expect([killed, lastLine(short.all)], short.all).toEqual([['terminate redis-4', 'crash redis-4'], RESTORED]);
+    const [asked, ended] = rolloutOf(join(directory, 'short-grace')).lines;
+    expect((ended?.time ?? 0) - (asked?.time ?? 0)).toBeLessThan(33e9);
+    expect([ended?.event, lastLine(short.all)], short.all).toEqual(['crash', RESTORED]);
     await kubectl('--namespace', 'hooked', 'delete', 'statefulset/redis', '--cascade=orphan');
     await kubectl('--namespace', 'hooked', 'delete', 'pods', '--all', '--now');
   });

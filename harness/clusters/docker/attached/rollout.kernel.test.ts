@@ -21,7 +21,7 @@ import { ensureImported } from '../image/image.ts';
 import { collectImageFiles } from '../image/image-files.ts';
 
 const SUBNET = '198.18.245';
-const GRACE_S = 8;
+const GRACE_S = 7;
 /** The first member takes long enough to stop for a restoration to overtake it. */
 const script = (number: number): string => `trap 'echo stopping; sleep ${number === 1 ? 5 : 0}; kill $server; exit' USR1
 serf agent -node=serf-${number} -rpc-addr=0.0.0.0:7373 -retry-join=${SUBNET}.${number === 1 ? 3 : 2} -retry-interval=1s &
@@ -81,7 +81,7 @@ describe.skipIf(skipLoudly('a rollout of containers', missing))(
     });
 
     it("uses each container's stop signal and timeout, one at a time", async () => {
-      const { all } = await nemesis('rollout', '--rollout', 'serf-3,serf-2', '--time', '15s');
+      const { all } = await nemesis('rollout', '--rollout', 'serf-3,serf-2', '--time', '8s');
       expect(all.split('\n').at(-1), all).toMatch(/^restored: 3 containers running; verified/);
       const { plan, events, verdicts } = rolloutOf(join(directory, 'rollout'));
       expect(plan.faults).toMatchObject([{ graceMs: GRACE_S * 1000 }, { graceMs: GRACE_S * 1000 }]);
@@ -93,7 +93,7 @@ describe.skipIf(skipLoudly('a rollout of containers', missing))(
 
     it('restarts a container that was still stopping when hearsay was killed', async () => {
       const [before] = await states();
-      const run = nemesis('killed', '--rollout', 'serf-1', '--time', '10s');
+      const run = nemesis('killed', '--rollout', 'serf-1', '--time', '5s');
       onTestFinished(() => void run.kill('SIGKILL'));
       await until(async () => (await stops())[0] === 1, 'serf-1 is stopping', WAIT_MS);
       run.kill('SIGKILL');
