@@ -49,6 +49,8 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   discovery: 'wrong seeds',
   version: 'upgrades',
   preload: '--preload',
+  addressOf: 'reused addresses',
+  foreignMember: 'members of another cluster',
 };
 
 const unknownField = (value: object, known: readonly string[]): string | undefined =>
