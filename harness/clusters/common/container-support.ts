@@ -34,6 +34,7 @@ const OWN_CONTAINERS: Support = {
   ...EVERYWHERE,
   faults: [...EVERYWHERE.faults, 'add', 'remove', 'discovery'],
   planFields: [...EVERYWHERE.planFields, 'preload'],
+  faultFields: [...EVERYWHERE.faultFields, 'version'],
 };
 
 const SUPPORT: Readonly<Record<ContainerBackend, Support>> = {
@@ -48,6 +49,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   remove: 'removing members',
   discovery: 'wrong seeds',
   version: 'upgrades',
+  needsBuild: 'an upgrade to another image, binary or module',
   preload: '--preload',
   addressOf: 'reused addresses',
   foreignMember: 'members of another cluster',
@@ -61,8 +63,8 @@ export function flagOf({ id, type }: Pick<PlannedFault, 'id' | 'type'>): string 
   return `--${/^(rollout|scale)-\d+$/.exec(id)?.[1] ?? type}`;
 }
 
-/** Throws a UserError for the first part of the plan that the backend does not support. */
-export function checkContainerSupport(plan: Plan, backend: ContainerBackend): void {
+/** Throws a UserError for the first part of the plan that the backend does not support. `hasNewBuild`: it runs the upgrade's new build. */
+export function checkContainerSupport(plan: Plan, backend: ContainerBackend, { hasNewBuild = false } = {}): void {
   const { faults, planFields, memberFields, faultFields } = SUPPORT[backend];
   const refuse = (name: string, given?: string): never => {
     const hint = `leave it out, or ${backend === '--attach' ? 'run without --attach' : 'use --cluster netns'}`;
@@ -70,6 +72,8 @@ export function checkContainerSupport(plan: Plan, backend: ContainerBackend): vo
   };
   const planField = unknownField(plan, planFields);
   if (planField !== undefined) refuse(planField);
+  if (!hasNewBuild && plan.channels.some(({ upgrade }) => upgrade?.needsBuild === true))
+    refuse('needsBuild', '--upgrade-to');
   for (const fault of plan.faults) {
     if (!faults.includes(fault.type)) refuse(fault.type, flagOf(fault));
     const startsOrEnds = endsProcesses(fault) || processOf(fault)?.action === 'add';

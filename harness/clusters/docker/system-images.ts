@@ -1,5 +1,6 @@
 /** Prepares a real system's image on each of a run's engines. */
 import { UnavailableError, UserError } from '../../model/errors.ts';
+import type { Version } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
 import { shiftsWallClock } from '../common/kernel-faults.ts';
 import type { NamespaceAccess } from './hosts/namespace-access.ts';
@@ -11,11 +12,14 @@ export const SPARE_ADDRESS_OFFSET = 100;
 /** Low enough for the spare addresses to fit on an overlay network. */
 const MAX_SYSTEM_MEMBERS = 90;
 
-/** Returns the system's image for each host. On failure, the caller must remove the objects with the run's label. */
+/** The images of an upgrade's two sides. They are the same unless it has a new build. */
+export type SystemImages = Readonly<Record<Version, SystemImage>>;
+
+/** Returns the system's images for each host. On failure, the caller must remove the objects with the run's label. */
 export async function prepareSystemImages(
   request: SystemImageRequest,
   { plan, run, hosts, access }: { plan: Plan; run: string; hosts: readonly RunHost[]; access: NamespaceAccess },
-): Promise<ReadonlyMap<RunHost, SystemImage>> {
+): Promise<ReadonlyMap<RunHost, SystemImages>> {
   const clockFault = plan.faults.find(shiftsWallClock);
   if (clockFault !== undefined && access.mode === 'helper') {
     const message = 'clock faults on a containerized system require root on the Docker host';
@@ -25,7 +29,19 @@ export async function prepareSystemImages(
     const hint = `use at most ${MAX_SYSTEM_MEMBERS}`;
     throw new UserError('too many members for a real system in Docker', String(plan.members.length), hint);
   }
-  const images = new Map<RunHost, SystemImage>();
-  for (const host of hosts) images.set(host, await ensureSystemImage(host.engine, request, { plan, run }));
+  const { system } = request;
+  const { newBuild } = system;
+  const upgrade = newBuild && {
+    system: { ...system, program: newBuild.program ?? system.program },
+    image: newBuild.image,
+  };
+  const images = new Map<RunHost, SystemImages>();
+  for (const host of hosts) {
+    const old = await ensureSystemImage(host.engine, request, { plan, run });
+    images.set(host, {
+      old,
+      new: upgrade === undefined ? old : await ensureSystemImage(host.engine, upgrade, { plan, run }),
+    });
+  }
   return images;
 }
