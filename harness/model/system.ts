@@ -52,6 +52,8 @@ export interface Member<Settings = unknown> extends Access {
   readonly settings: Settings;
   /** The `lines` that `readConfig` imported, for use in `command`. Undefined if the run has no configuration file. */
   readonly config?: readonly string[] | undefined;
+  /** Set for the only member of a second cluster (`--foreign-member`). Give it another cluster name or key, if your clusters have them. */
+  readonly isForeign?: true | undefined;
   /** True if the member is back after a restart and its working directory still has its files. */
   readonly isBack: boolean;
   /** True if the member is added to a running cluster, by scaling or by a rollout with new names. */

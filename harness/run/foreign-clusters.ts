@@ -9,10 +9,13 @@ import type { ForeignLine, HistorySink, TrafficLine } from '../model/history.ts'
 import type { Plan } from '../model/plan.ts';
 
 const POLL_EVERY_NS = 1e9;
+/** The options of a TCP SYN count as this many bytes of payload. */
+const SYN_BYTES = 8;
 
 interface ForeignMember {
   address: string | undefined;
   isRunning: boolean;
+  upAt?: number;
   /** Messages from our members that have reached it, and how many of them the history has. */
   received: number;
   recorded: number;
@@ -55,6 +58,7 @@ export class ForeignClusters {
   }
 
   up(name: string, time: number): void {
+    (this.#members.get(name) as ForeignMember).upAt = time;
     const address = this.#cluster?.addressOf?.(name);
     this.#write({ time, member: name, event: 'up', address });
     this.#pollLater(name);
@@ -65,9 +69,13 @@ export class ForeignClusters {
     if (this.#cluster !== undefined) this.#write({ time, member: name, event: 'crash', reason });
   }
 
-  traffic({ member, received, dropped }: TrafficLine): void {
-    const accepted = Object.values(received).reduce((sum, [messages]) => sum + messages, 0);
-    (this.#members.get(member) as ForeignMember).received += accepted + (dropped.foreign ?? 0);
+  traffic({ member: name, since, received, dropped }: TrafficLine): void {
+    const member = this.#members.get(name) as ForeignMember;
+    const wasUp = member.upAt !== undefined && since >= member.upAt;
+    member.received += dropped.foreign ?? 0;
+    // While a real process starts, packets may find no socket. Only data on a TCP connection proves that there was one.
+    for (const [kind, [messages, bytes]] of Object.entries(received))
+      if (wasUp || (kind.endsWith('.tcp') && bytes > SYN_BYTES * messages)) member.received += messages;
   }
 
   /** Call when a foreign member has responded to a poll. */
@@ -84,7 +92,7 @@ export class ForeignClusters {
     const subject = subjectOf(observation) ?? member;
     if (!this.has(member) && !this.has(subject)) return false;
     const pair = `${member} ${subject}`;
-    if (subject !== member && !this.#listings.has(pair)) {
+    if (observation.kind === 'status' && subject !== member && !this.#listings.has(pair)) {
       this.#listings.add(pair);
       this.#write({ time, member, event: 'lists', subject });
     }

@@ -78,7 +78,10 @@ export class PacketFilter {
       const [chain, afterChain] = rule.verdict === 'drop' ? ['arrive', 'passed'] : ['copy', 'copied'];
       // Count seen packets before any rule drops. Count again after the rules, which exposes a rule that has no effect.
       setup.push(
-        `add set ${FILTER_TABLE} pairs${n} { type ipv4_addr . ipv4_addr; elements = { ${pairs.join(', ')} }; }`,
+        `add set ${FILTER_TABLE} pairs${n} { type ipv4_addr . ipv4_addr; }`,
+        // An address may have gone to another member since the last batch.
+        `flush set ${FILTER_TABLE} pairs${n}`,
+        `add element ${FILTER_TABLE} pairs${n} { ${pairs.join(', ')} }`,
         `add counter ${FILTER_TABLE} met${n}`,
         `add counter ${FILTER_TABLE} after${n}`,
         `add rule ${FILTER_TABLE} ${chain} ${match} counter name met${n}`,

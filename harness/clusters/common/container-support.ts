@@ -47,6 +47,8 @@ const SUPPORT: Readonly<Record<ContainerBackend, Support>> = {
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   add: 'adding members',
   remove: 'removing members',
+  addressOf: 'reusing addresses',
+  foreignMember: 'foreign members',
   discovery: 'wrong seeds',
   version: 'upgrades',
   needsBuild: 'an upgrade to another image, binary or module',
@@ -60,7 +62,7 @@ const unknownField = (value: object, known: readonly string[]): string | undefin
 
 /** Returns the flag that planned a fault, from an id such as `rollout-2`. For an id of the user's own, that of its type. */
 export function flagOf({ id, type }: Pick<PlannedFault, 'id' | 'type'>): string {
-  return `--${/^(rollout|scale)-\d+$/.exec(id)?.[1] ?? type}`;
+  return `--${/^(foreign-member|rollout|scale)-\d+$/.exec(id)?.[1] ?? type}`;
 }
 
 /** Throws a UserError for the first part of the plan that the backend does not support. `hasNewBuild`: it runs the upgrade's new build. */

@@ -70,6 +70,8 @@ export class TrafficCounter {
   #program: RunningProgram | undefined;
   #last: TrafficTotals = new Map();
   #hasRules = false;
+  /** The latest query. Queries run one after the other. */
+  #queried: Promise<unknown> = Promise.resolve();
 
   /** `shell` runs commands in the router namespace (`hub`) or in a member's. `driver` is the driver's address. */
   constructor(shell: NamespaceShell, location: 'hub' | 'member', driver: string) {
@@ -83,7 +85,8 @@ export class TrafficCounter {
     try {
       if (!this.#hasRules) await shell.run(['nft', '-f', '-'], this.#rules);
       this.#hasRules = true;
-      const [before, after] = [this.#last, parseTotals(await this.#queryCounters())];
+      const after = await this.#totals();
+      const before = this.#last;
       this.#last = after;
       const since = (direction: string, address: string): { readonly [protocol: string]: MessageCount } =>
         Object.fromEntries(
@@ -100,6 +103,18 @@ export class TrafficCounter {
     } catch {
       return undefined;
     }
+  }
+
+  /** Leaves an address's traffic so far out of the next `take`, because it was another member's. Never rejects. */
+  async discard(address: string): Promise<void> {
+    const totals = this.#hasRules ? await this.#totals().catch(() => []) : [];
+    this.#last = new Map([...this.#last, ...[...totals].filter(([key]) => key.includes(` ${address} `))]);
+  }
+
+  #totals(): Promise<TrafficTotals> {
+    const totals = this.#queried.then(async () => parseTotals(await this.#queryCounters()));
+    this.#queried = totals.catch(() => undefined);
+    return totals;
   }
 
   /** Stops the query loop and leaves the rules in place. Never rejects. */

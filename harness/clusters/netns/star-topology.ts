@@ -25,6 +25,11 @@ export function spareAddressOf(index: number): string {
   return addressOf(index).replace('198.18.', '198.19.');
 }
 
+/** Returns an address that belongs to no member at the start. */
+export function extraAddressOf(number: number): string {
+  return `198.19.${128 + Math.floor(number / MEMBERS_PER_SUBNET)}.${1 + (number % MEMBERS_PER_SUBNET)}`;
+}
+
 function hubDevice(index: number): string {
   return `h${index + 1}`;
 }
@@ -55,6 +60,14 @@ export function hubBatch(count: number): string {
   return `${lines.join('\n')}\n`;
 }
 
+/** Returns the `ip -batch` commands for the hub that route an address to the member at `index`. */
+export function routeBatch(address: string, index: number): string {
+  const device = hubDevice(index);
+  return `neigh replace ${address} lladdr ${hardwareAddress(2, index)} dev ${device} nud permanent
+route replace ${address}/32 dev ${device}
+`;
+}
+
 /** Returns the `ip -batch` commands for a member's namespace. */
 export function memberBatch(index: number): string {
   const lines = [
@@ -72,14 +85,14 @@ export function memberBatch(index: number): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Returns a command prefix that first switches the member's namespace to `address` and removes its other address. */
-export function moveTo(address: string, index: number): string[] {
-  const removed = [addressOf(index), spareAddressOf(index)].filter((candidate) => candidate !== address);
+/** Returns a command prefix that first switches the member's namespace to `address` and removes the others of `configured`. */
+export function moveTo(address: string, configured: readonly string[]): string[] {
+  const removed = configured.filter((candidate) => candidate !== address);
   const script = `(
   PATH=$PATH:/usr/sbin:/sbin
   ip addr add ${address}/32 dev ${DEVICE} 2> /dev/null
   ip route replace default via ${HUB} dev ${DEVICE} src ${address}
-  ip addr del ${removed}/32 dev ${DEVICE} 2> /dev/null
+  for old in ${removed.join(' ')}; do ip addr del $old/32 dev ${DEVICE} 2> /dev/null; done
 )
 exec "$@"`;
   return ['sh', '-c', script, 'sh'];

@@ -58,6 +58,7 @@ export function readAlertmanagerFlags(text: string): Required<ConfigTaken> {
       throw new Error('its empty --cluster.listen-address disables clustering');
     const reason = whyExcluded(EXCLUDED, flag);
     const setting = SETTINGS[flag];
+    if (flag === 'cluster.label' && value) settings.label = true;
     if (reason !== undefined) excluded[flag] = reason;
     else if (setting !== undefined) settings[setting] = goDurationMs(value ?? '');
     else lines.push(value === undefined ? `--${flag}` : `--${flag}=${IS_UNQUOTED.test(value) ? value : quoted}`);

@@ -9,6 +9,7 @@ import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, Data, Outcome, SettingsSpec } from '../../../../impl/protocol.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
+import { clusterNameOf } from './cluster-identity.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { mayStopUncleanly } from './deployments.ts';
 import { unlessProbesAreFast, unlessStarted } from './ignored-settings.ts';
@@ -28,6 +29,7 @@ export type AlertmanagerSettings = {
   readonly reconnectTimeoutMs: number;
   readonly retentionMs: number;
   readonly maintenanceIntervalMs: number;
+  readonly label?: boolean;
 };
 
 const HOUR_MS = 3_600_000;
@@ -99,6 +101,13 @@ const settings: SettingsSpec<AlertmanagerSettings> = {
     min: 1000,
     max: YEAR_MS,
   },
+  label: {
+    default: false,
+    unit: 'flag',
+    doc: 'Each cluster has its own label, and drops packets and streams with another. Needs version 0.26.',
+    source: 'alertmanager --cluster.label',
+    isLater: true,
+  },
   retentionMs: {
     default: 120 * HOUR_MS,
     unit: 'ms',
@@ -167,6 +176,11 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
   guaranteed('accuracy', {
     statement: 'Every running, connected member stays listed, even with 10% packet loss.',
     source: 'hearsay; the documentation gives no loss rate',
+  }),
+  guaranteed('cluster-isolation', {
+    statement: 'Clusters with different labels never merge.',
+    source: `${DOCUMENTATION}: --cluster.label`,
+    beyond: ({ label }) => (label === true ? undefined : 'they have no labels of their own (setting: label)'),
   }),
   guaranteed('lost-writes', {
     statement: 'Every silence ends in the state of its last acknowledged change, even after a partition.',
@@ -318,6 +332,13 @@ function routePrefixOf(command: string): string | undefined {
   return segments.length === 0 ? undefined : `/${segments.join('/')}`;
 }
 
+/** Returns the flags with the cluster's label. One from the user's configuration stays, except for a foreign member. */
+function withLabel(flags: readonly string[], member: Pick<Member, 'name' | 'isForeign'>): readonly string[] {
+  const unlabelled = flags.filter((flag) => !flag.startsWith('--cluster.label='));
+  if (unlabelled.length < flags.length && member.isForeign !== true) return flags;
+  return [...unlabelled, `--cluster.label=${clusterNameOf(member)}`];
+}
+
 export const alertmanager: System<AlertmanagerSettings> = {
   name: 'alertmanager',
   summary: 'Prometheus Alertmanager in high-availability mode',
@@ -377,7 +398,7 @@ export const alertmanager: System<AlertmanagerSettings> = {
         `--cluster.reconnect-timeout=${chosen.reconnectTimeoutMs}ms`,
         `--data.retention=${chosen.retentionMs}ms`,
         `--data.maintenance-interval=${chosen.maintenanceIntervalMs}ms`,
-        ...config.map(argumentOf),
+        ...(chosen.label === true ? withLabel(config, member) : config).map(argumentOf),
       ],
       files: { 'alertmanager.yml': 'route: { receiver: none }\nreceivers: [{ name: none }]\n' },
     };

@@ -7,6 +7,7 @@ import { maxUnavailable } from './max-unavailable.ts';
 export type CassandraSystemSettings = {
   readonly phiThreshold: number;
   readonly consistency: 'ONE' | 'QUORUM' | 'ALL';
+  readonly uniqueClusterName?: boolean;
 };
 
 export const cassandraSettings: SettingsSpec<CassandraSystemSettings> = {
@@ -18,6 +19,13 @@ export const cassandraSettings: SettingsSpec<CassandraSystemSettings> = {
     source: 'cassandra.yaml, phi_convict_threshold',
     min: 5,
     max: 16,
+  },
+  uniqueClusterName: {
+    default: true,
+    unit: 'flag',
+    doc: "A foreign member's cluster has another name.",
+    source: 'cassandra.yaml, cluster_name',
+    isLater: true,
   },
   consistency: {
     default: 'QUORUM',
@@ -77,6 +85,12 @@ export const cassandraClaims: readonly Claim<CassandraSystemSettings>[] = [
       'After the heal, all members mark exactly the running members up, and reads return the same rows on all of them.',
     source: GOSSIP,
     beyond: (_, conditions) => whyCannotRejoin(conditions),
+  }),
+  guaranteed('cluster-isolation', {
+    statement: 'Clusters with different names never merge.',
+    source: 'cassandra.yaml, cluster_name',
+    beyond: ({ uniqueClusterName }) =>
+      uniqueClusterName === false ? 'they have the same name (setting: uniqueClusterName)' : undefined,
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member down in bounded time.',

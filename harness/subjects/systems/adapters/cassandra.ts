@@ -22,6 +22,7 @@ import {
   cassandraSettings,
   REPLICAS,
 } from './cassandra-claims.ts';
+import { clusterNameOf } from './cluster-identity.ts';
 import { CqlConnection, CqlRejection, type Rows } from './cql.ts';
 import { unlessWorkload } from './ignored-settings.ts';
 import { javaAgentPath, jvmProgramOf } from './jars.ts';
@@ -276,7 +277,7 @@ function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, 
   const bootstraps = step !== undefined || isAdded === true;
   const seeds = sharedSeedsOf(member).filter((seed) => !bootstraps || seed !== address);
   const config = {
-    cluster_name: 'hearsay',
+    cluster_name: settings.uniqueClusterName === false ? 'hearsay' : clusterNameOf(member),
     num_tokens: 1,
     // A member that has a token ignores this one, so it only has to stay in range after others were removed.
     ...(bootstraps ? {} : { initial_token: `"${tokenOf(index, Math.max(index, others.length) + 1)}"` }),

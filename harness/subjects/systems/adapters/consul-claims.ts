@@ -3,6 +3,7 @@ import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import type { Bounds, Claim, Conditions, DepartedEntry, SettingsSpec } from '../../../../impl/protocol.ts';
+import { encryptSetting, isolatedByKey } from './cluster-identity.ts';
 import { configValue } from './config-rules.ts';
 import { rolePlace, withoutRemovals } from './deployments.ts';
 import { maxUnavailable } from './max-unavailable.ts';
@@ -22,6 +23,7 @@ export type ConsulSettings = {
   readonly stabilizationMs: number;
   readonly mixedRoles?: boolean;
   readonly cleanupDeadServers: boolean;
+  readonly encrypt?: boolean;
   readonly leaveOnTerminate?: 'clients' | 'all' | 'none';
 };
 
@@ -111,6 +113,7 @@ export const consulSettings: SettingsSpec<ConsulSettings> = {
     min: 100,
     max: 3_600_000,
   },
+  encrypt: encryptSetting('consul agent -encrypt'),
   cleanupDeadServers: {
     default: true,
     unit: 'flag',
@@ -267,6 +270,7 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
     source: `${GOSSIP}; Serf's documentation: internals/gossip (full state sync, recovery from partitions); ${CONSENSUS}`,
     beyond: whyNoRecovery,
   }),
+  isolatedByKey("Consul's documentation: gossip encryption"),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed or left in bounded time.',
     source: `${GOSSIP}; memberlist's ProbeInterval, SuspicionMult and SuspicionMaxTimeoutMult`,

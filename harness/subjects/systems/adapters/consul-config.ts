@@ -83,6 +83,7 @@ export function readConsulConfig(text: string): Required<ConfigTaken> {
   for (const [key, value] of flatten(JSON.parse(pairs) as object)) {
     const setting = SETTINGS[key];
     const reason = whyExcluded(EXCLUDED, key) ?? (ALLOWED.includes(key.split('.')[0] ?? '') ? undefined : UNUSED);
+    if (key === 'encrypt' && value !== '') settings.encrypt = true;
     if (key === 'leave_on_terminate' && typeof value === 'boolean') settings.leaveOnTerminate = value ? 'all' : 'none';
     else if (setting !== undefined) settings[setting] = goDurationMs(value);
     else if (reason !== undefined) excluded[key] = reason;

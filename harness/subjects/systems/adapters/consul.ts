@@ -5,6 +5,7 @@
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
+import { gossipKeyOf } from './cluster-identity.ts';
 import { flagValue, specificAddress } from './command-line.ts';
 import {
   type ConsulSettings,
@@ -49,7 +50,7 @@ function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEn
   return body.map(({ Name: id, Addr: address, Status: code }: ConsulMemberEntry) => {
     const status = STATUSES[Number(code)];
     if (typeof id !== 'string' || status === undefined) throw new Error(`consul lists ${id} as ${code}`);
-    const member = knownNames.has(id) ? id : (names.get(String(address)) ?? memberByAlias(id) ?? id);
+    const member = knownNames.has(id) ? id : (memberByAlias(id) ?? names.get(String(address)) ?? id);
     return { id, member, status, address: typeof address === 'string' ? address : undefined };
   });
 }
@@ -109,7 +110,9 @@ class ConsulClient implements MemberClient {
   /** A server without a leader is unavailable. It lists itself as suspect, so that no run starts or ends in this state. */
   async view(): Promise<MemberView> {
     const body = (await this.json('agent/members')) as readonly ConsulMemberEntry[];
-    const isSelf = ({ Addr: address }: ConsulMemberEntry): boolean => address === this.#address;
+    // The member that had this address before may still be listed.
+    const isSelf = ({ Addr: address, Name: name }: ConsulMemberEntry): boolean =>
+      address === this.#address && (name === this.#name || ![...this.#names.values()].includes(String(name)));
     if (!Array.isArray(body) || !body.some(isSelf)) await this.#identify();
     this.#view = readMembers(body, this.#names, this.#view);
     this.entries = readEntries(body, this.#names);
@@ -341,9 +344,10 @@ export const consul: System<ConsulSettings> = {
         probe_timeout: `${settings.probeTimeoutMs}ms`,
         ...(settings.suspicionMult === undefined ? {} : { suspicion_mult: settings.suspicionMult }),
       },
+      ...(settings.encrypt === true ? { encrypt: gossipKeyOf(member) } : {}),
       performance: { raft_multiplier: settings.raftMultiplier },
       ...(leaveOnTerminate === 'clients' ? {} : { leave_on_terminate: leaveOnTerminate === 'all' }),
-      ...(isServer ? { server: true, bootstrap_expect: settings.servers, autopilot } : {}),
+      ...(isServer ? { server: true, bootstrap_expect: member.isForeign ? 1 : settings.servers, autopilot } : {}),
     };
     const files = { 'consul.json': JSON.stringify(mergeConfig(imported, config)) };
     return { args: ['agent', '-config-file=consul.json'], files };

@@ -19,6 +19,7 @@ export type PekkoSettings = {
   readonly acceptablePauseMs: number;
   readonly writes: 'majority' | 'local';
   readonly actorSystem: string;
+  readonly uniqueActorSystem?: boolean;
 };
 
 const reference = "Pekko's reference.conf, pekko.cluster";
@@ -57,6 +58,13 @@ export const pekkoSettings: SettingsSpec<PekkoSettings> = {
     doc: 'Write consistency of the replicated set: a write is acknowledged once a majority has it, or only the member that received it.',
     source: "Pekko's documentation: distributed data, consistency",
     values: ['majority', 'local'],
+  },
+  uniqueActorSystem: {
+    default: true,
+    unit: 'flag',
+    doc: "A foreign member's actor system has another name.",
+    source: 'hearsay',
+    isLater: true,
   },
   actorSystem: {
     default: 'hearsay',
@@ -132,6 +140,10 @@ export const pekkoClaims: readonly Claim<PekkoSettings>[] = [
     source: `${DOCUMENTATION}: cluster membership service (convergence, failure detector)`,
     beyond: (settings, conditions) =>
       whyOperatorNeeded(settings, conditions) ?? whyClusterMaySplit(withRejoinTime(settings, conditions)),
+  }),
+  guaranteed('cluster-isolation', {
+    statement: 'A member enters a cluster only by joining it, and only if its actor system has the same name.',
+    source: `${DOCUMENTATION}: cluster usage (joining)`,
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member unreachable, or removes it, in bounded time.',

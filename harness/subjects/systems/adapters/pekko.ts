@@ -77,6 +77,9 @@ export function readPekkoEntries(body: unknown, names: ReadonlyMap<string, strin
   });
 }
 
+const actorSystemOf = ({ name, isForeign, settings }: Member<PekkoSettings>): string =>
+  isForeign === true && settings.uniqueActorSystem !== false ? name : settings.actorSystem;
+
 class PekkoClient implements MemberClient {
   readonly holdsAllData = true;
   readonly #member: Member<PekkoSettings>;
@@ -97,7 +100,7 @@ class PekkoClient implements MemberClient {
     const response = JSON.parse(body) as Partial<PekkoMembersResponse>;
     const [, actorSystem] = /:\/\/([^@]+)@/.exec(response.selfNode ?? '') ?? [];
     // A service never joins seeds whose actor system has a different name.
-    if (response.members?.length === 0 && actorSystem !== this.#member.settings.actorSystem) {
+    if (response.members?.length === 0 && actorSystem !== actorSystemOf(this.#member)) {
       throw new Error(`its actor system is called ${actorSystem}: add --set pekko.actorSystem=${actorSystem}`);
     }
     this.roles = ROLES.filter((role) => response[role] !== undefined && response[role] === response.selfNode);
@@ -157,7 +160,7 @@ async function down({ name, address, others, settings: { actorSystem } }: Member
 function propertiesOf(member: Member<PekkoSettings>): string[] {
   const { address, settings } = member;
   // All members need the same seed list, because only the first seed may form a new cluster.
-  const seeds = sharedSeedsOf(member).map((seed) => `pekko://${settings.actorSystem}@${seed}:${CLUSTER_PORT}`);
+  const seeds = sharedSeedsOf(member).map((seed) => `pekko://${actorSystemOf(member)}@${seed}:${CLUSTER_PORT}`);
   const cluster = {
     ...Object.fromEntries(seeds.map((seed, index) => [`seed-nodes.${index}`, seed])),
     'failure-detector.acceptable-heartbeat-pause': `${settings.acceptablePauseMs}ms`,
@@ -165,7 +168,7 @@ function propertiesOf(member: Member<PekkoSettings>): string[] {
     ...(settings.downing === 'off' ? {} : { 'downing-provider-class': SPLIT_BRAIN_RESOLVER }),
   };
   const properties = {
-    'hearsay.system': settings.actorSystem,
+    'hearsay.system': actorSystemOf(member),
     'pekko.remote.artery.canonical.hostname': address,
     'pekko.remote.artery.canonical.port': CLUSTER_PORT,
     'pekko.management.http.hostname': address,

@@ -279,6 +279,10 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
     statement: 'After the heal, all members mark exactly the running members alive.',
     source: `${SPECIFICATION} (failure detection, clearing of the FAIL flag)`,
   }),
+  guaranteed('cluster-isolation', {
+    statement: 'Clusters merge only through CLUSTER MEET, never because addresses change.',
+    source: `${SPECIFICATION} (nodes handshake)`,
+  }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed while a majority of masters is up.',
     source: `${SPECIFICATION} (failure detection)`,

@@ -53,6 +53,7 @@ export function readSerfConfig(text: string): Required<ConfigTaken> {
     const key = name.toLowerCase();
     const reason = whyExcluded(EXCLUDED, key);
     const setting = SETTINGS[key]?.(value);
+    if (key === 'encrypt_key' && value !== '') settings.encrypt = true;
     if (reason !== undefined) excluded[key] = reason;
     else if (setting !== undefined) settings[setting[0]] = setting[1];
     // Stored plans may have this key among their lines, which must stay allowed.

@@ -7,6 +7,7 @@ import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
 import type { MemberView, System } from '../../../model/system.ts';
+import { encryptSetting, gossipKeyOf, isolatedByKey } from './cluster-identity.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { configValue } from './config-rules.ts';
 import { unlessStarted } from './ignored-settings.ts';
@@ -29,6 +30,7 @@ export type SerfSettings = {
   readonly snapshot: boolean;
   readonly seedsAtReturn: boolean;
   readonly newAddressAtReturn: boolean;
+  readonly encrypt?: boolean;
   readonly leaveOnTerminate?: boolean;
 };
 
@@ -97,6 +99,7 @@ const settings: SettingsSpec<SerfSettings> = {
       'when members were joined manually.',
     source: 'serf agent -retry-join',
   },
+  encrypt: encryptSetting('serf agent -encrypt'),
   newAddressAtReturn: {
     default: false,
     unit: 'flag',
@@ -152,6 +155,7 @@ const claims: readonly Claim<SerfSettings>[] = [
     statement: 'No running, connected member is marked failed, even with 10% packet loss.',
     source: "hearsay; Serf's documentation (internals/gossip) lets a suspected member refute, but gives no loss rate",
   }),
+  isolatedByKey("Serf's documentation: agent/encryption, internals/security"),
 ];
 
 interface SerfMemberEntry {
@@ -176,7 +180,7 @@ function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEn
     const status = STATUSES[String(reported)];
     if (typeof id !== 'string' || status === undefined) throw new Error(`serf lists ${id} as ${reported}`);
     const address = bytes instanceof Uint8Array ? bytes.slice(-4).join('.') : undefined;
-    const member = knownNames.has(id) ? id : (names.get(address ?? '') ?? memberByAlias(id) ?? id);
+    const member = knownNames.has(id) ? id : (memberByAlias(id) ?? names.get(address ?? '') ?? id);
     return { id, member, status, address };
   });
 }
@@ -237,6 +241,7 @@ export const serf: System<SerfSettings> = {
       reconnect_timeout: `${chosen.reconnectTimeoutMs}ms`,
       ...(chosen.leaveOnTerminate === undefined ? {} : { leave_on_terminate: chosen.leaveOnTerminate }),
       ...(tombstoneTimeoutMs !== SERF_RETENTION_MS && { tombstone_timeout: `${tombstoneTimeoutMs}ms` }),
+      ...(chosen.encrypt === true ? { encrypt_key: gossipKeyOf(member) } : {}),
       ...(chosen.snapshot ? { snapshot_path: 'snapshot' } : {}),
     };
     return { args: ['agent', '-config-file=serf.json'], files: { 'serf.json': JSON.stringify(config) } };

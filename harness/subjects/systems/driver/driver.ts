@@ -22,6 +22,7 @@ import { LineSplitter } from '../../../util/line-splitter.ts';
 import { sendConsoleToStderr } from '../../protocols/console-to-stderr.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { connectRemoteAdapter } from '../adapter-rpc-client.ts';
+import { memberByAlias } from '../adapters/names-by-address.ts';
 import { loadSystem, systems } from '../registry.ts';
 import { EntryReporter } from './entry-reporter.ts';
 import { MemberLists } from './member-lists.ts';
@@ -138,7 +139,7 @@ const operators = createStepRunner(
     isUp: (name) => [...proxies.values()].some(({ member, isUp }) => member === name && isUp),
   },
   // Any member may have gone down during the step.
-  (result) => [...proxies.values()].find(({ isUp }) => isUp)?.reportStep(result),
+  (result) => [...proxies.values()].find(({ isUp, member }) => isUp && members.has(member))?.reportStep(result),
 );
 /** When each member's view first contained an unknown name, in ms. */
 const misnamedSince = new Map<string, number>();
@@ -151,6 +152,7 @@ let isRunning = false;
 /** Whether the cold start is part of the run. A member is then ready as soon as it responds. */
 let startsCold = false;
 const nameServer = new NameServer((lookedUp, fault) => send({ lookedUp, fault }));
+let trafficCounter: TrafficCounter | undefined;
 /** Reported when the run starts. */
 let preloaded: PreloadResult | undefined;
 const agreementTimeoutMs = hasFormed ? AGREEMENT_TIMEOUT_MS : formTimeoutMs(system);
@@ -347,7 +349,8 @@ async function joinIfNew(proxy: MemberProxy | undefined): Promise<void> {
 /** Reports the traffic between members, from the start of the run (`originNs`) until the driver exits. */
 async function countTraffic(originNs: bigint): Promise<void> {
   const isCounted = mode !== 'remote' && !isAttached;
-  const counter = isCounted ? new TrafficCounter(localShell(), 'hub', HUB) : { take: async () => () => NO_TRAFFIC };
+  if (isCounted) trafficCounter = new TrafficCounter(localShell(), 'hub', HUB);
+  const counter = trafficCounter ?? { take: async () => () => NO_TRAFFIC };
   const stalls = new StallMonitor({ now: () => Number(process.hrtime.bigint()) });
   let since: number | undefined;
   for (;;) {
@@ -381,7 +384,9 @@ function handleCommand({
     unready.add(boot);
     hasMoved ||= (members.get(member.name) ?? member).address !== member.address;
     if (!isRunning && member.isAdded !== true) initialMembers.push(member);
-    else if (!member.isBack) pendingJoins.add(member.name);
+    else if (!member.isBack && member.isForeign !== true) pendingJoins.add(member.name);
+    const lastHolder = memberByAlias(member.address) ?? member.name;
+    if (lastHolder !== member.name) void trafficCounter?.discard(member.address);
     const client = tryConnect(boot, lists.launched(member, absent));
     if (client === undefined) return;
     const { name, address, ifRefused } = member;
@@ -399,7 +404,9 @@ function handleCommand({
       written,
       keyPrefix,
       probeKeys,
-      entries: new EntryReporter({ member, isAttached, subjects: entrySubjects }),
+      entries: new EntryReporter({ member, isAttached, subjects: entrySubjects, foreign: lists.foreign }),
+      foreign: lists.foreign,
+      ...(member.isForeign === true && { alias: lastHolder }),
     };
     proxies.set(boot, new MemberProxy(options));
     setStallAwareTimeout(agreementTimeoutMs, () => reportFormTimeout(boot));

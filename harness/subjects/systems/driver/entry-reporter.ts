@@ -10,6 +10,8 @@ export interface EntryReporterOptions {
   readonly isAttached: boolean;
   /** The member that each id was last known to belong to. Shared by all members: a system may drop what identified an old entry. */
   readonly subjects: Map<string, string>;
+  /** Members of other clusters, whose entries are left out. */
+  readonly foreign?: ReadonlySet<string>;
 }
 
 export class EntryReporter {
@@ -22,12 +24,13 @@ export class EntryReporter {
 
   /** Returns the changes since the last call. Without `entries`, the view has one entry for each of its names. */
   changes(view: MemberView, entries: readonly ListedEntry[] | undefined): EntryObservation[] {
-    const { member, isAttached, subjects } = this.#options;
+    const { member, isAttached, subjects, foreign } = this.#options;
     const names = new Set([member.name, ...member.others.map(({ name }) => name)]);
     const host = (member.among ?? member).address;
     const current = new Map<string, EntryObservation>();
     const listed = entries ?? Object.entries(view).map(([id, status]): ListedEntry => ({ id, status }));
     for (const { id, member: name = id, status, address } of listed) {
+      if (foreign?.has(name) === true) continue;
       if (names.has(name)) subjects.set(id, name);
       const subject = subjects.get(id);
       if (subject === undefined && isAttached) continue;

@@ -1,16 +1,24 @@
 /** Keeps the `others` of the driver's members current as members move, are added and are removed. */
 import type { Member } from '../../../model/system.ts';
-import { updateAddress } from '../adapters/names-by-address.ts';
+import { registerAlias, updateAddress } from '../adapters/names-by-address.ts';
 
 export class MemberLists {
   /** The latest boot of each member, by name. Its `others` are the members that exist. */
   readonly members = new Map<string, Member>();
+  /** The names of the members of other clusters. */
+  readonly foreign = new Set<string>();
   /** The same members as their clients got them. */
   readonly #forClients = new Map<string, Member>();
 
   /** Registers a boot, at which the `absent` members do not exist. Returns the member for `connect`, whose `others` include those. */
   launched(member: Member, absent: Member['others'] = []): Member {
     const { name, address, others } = member;
+    if (member.isForeign === true) {
+      this.foreign.add(name);
+      // Its address keeps the name of the member that had it: an entry that only has that address is a stale one, and no merge.
+      registerAlias(name, name);
+      return member;
+    }
     const forClient = { ...member, others: [...others, ...absent] };
     const exists = (other: Pick<Member, 'name'>): boolean => absent.every((gone) => gone.name !== other.name);
     this.members.set(name, member);

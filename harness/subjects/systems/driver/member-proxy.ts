@@ -96,6 +96,10 @@ export interface MemberProxyOptions {
   readonly keyPrefix: string;
   readonly probeKeys: ProbeKeys;
   readonly entries?: EntryReporter | undefined;
+  /** Members of other clusters. Their statuses are reported, but they count neither for agreement nor for readiness. */
+  readonly foreign?: ReadonlySet<string> | undefined;
+  /** For a foreign member: the previous holder of its address, which adapters that identify members by address take it for. */
+  readonly alias?: string | undefined;
 }
 
 type ViewRequest = Extract<ControllerCommand, { type: 'poll' | 'operation' }>;
@@ -247,7 +251,7 @@ export class MemberProxy {
         this.#reportChanges();
         this.#reportAvailability();
         this.#reportReadiness();
-        for (const request of requests) void this.#respond(request, comparableView(view));
+        for (const request of requests) void this.#respond(request, comparableView(this.#ours(view)));
         this.#options.onView();
       }
       // Poll again immediately if requests are waiting, but back off after a failed read.
@@ -295,6 +299,11 @@ export class MemberProxy {
     }
   }
 
+  #ours(view: MemberView): MemberView {
+    const { foreign } = this.#options;
+    return foreign?.size ? Object.fromEntries(Object.entries(view).filter(([name]) => !foreign.has(name))) : view;
+  }
+
   #observe(time: number, observation: Observation): void {
     this.#options.report({ type: 'observe', time, channel: this.#options.channel, observation });
   }
@@ -303,7 +312,7 @@ export class MemberProxy {
     if (this.#reportedView === undefined || this.view === undefined) return;
     const time = this.#now();
     for (const { subject, status } of changesBetween(this.#reportedView, this.view)) {
-      if (subject === this.member) continue;
+      if (subject === this.member || subject === this.#options.alias) continue;
       const incarnation = this.#options.client.incarnations?.[subject] ?? 0;
       this.#observe(time, { kind: 'status', subject, subjectLife: 0, status, incarnation });
     }
@@ -324,7 +333,7 @@ export class MemberProxy {
   #reportReadiness(): void {
     if (this.#reportedView === undefined) return;
     const { client, report } = this.#options;
-    const hasPeer = Object.entries(this.view ?? {}).some(
+    const hasPeer = Object.entries(this.#ours(this.view ?? {})).some(
       ([name, status]) => name !== this.member && status === 'alive',
     );
     const isReady = !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));

@@ -15,6 +15,7 @@ import type { Termination } from '../../../model/cluster.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../model/errors.ts';
 import { formatExitReason } from '../../../model/exit-reason.ts';
+import { foreignNamesOf } from '../../../model/foreign-members.ts';
 import type { Version } from '../../../model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../model/plan.ts';
 import type { Discovery } from '../../../model/seeds.ts';
@@ -104,7 +105,8 @@ export class SystemLauncher implements Launcher {
     this.#absent = new Set(launch.options?.absent ?? this.#absent);
     this.#versions.set(name, launch.version ?? 'old');
     const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
-    if (restore && this.#channelOf(name)?.settings.newAddressAtReturn === true) backend.replace?.(name, undefined);
+    if (restore && launch.options?.address === undefined && this.#channelOf(name)?.settings.newAddressAtReturn === true)
+      backend.replace?.(name, undefined);
     const plain = this.#memberOf(name, restore);
     const step = this.#startSteps.of(plain, launch.activeFaults);
     const member = { ...plain, step };
@@ -197,6 +199,7 @@ export class SystemLauncher implements Launcher {
   /** Returns a member's start command. Wrong seeds have an effect only if the adapter makes another command of them. */
   #commandOf(healthy: Member): MemberCommand {
     const { system } = this.#context;
+    if (healthy.isForeign === true) return commandOf(system, { ...healthy, seeds: [] });
     const { member, fault } = this.#seeds.atStart(healthy);
     const command = commandOf(system, member);
     if (fault !== undefined) {
@@ -260,6 +263,15 @@ export class SystemLauncher implements Launcher {
       return { name: member.name, address, ...remote };
     });
     const { settings, config } = this.#channelOf(name) ?? {};
+    if (foreignNamesOf(plan).includes(name)) {
+      const alone = { members: [{ name, address: backend.addressOf(name).host }] };
+      return {
+        ...toAdapterMember(alone, name, settings, access),
+        config: config?.lines,
+        isBack: false,
+        isForeign: true,
+      };
+    }
     const member = toAdapterMember({ members }, name, settings, access);
     const added = this.#added.find((candidate) => candidate.name === name);
     return {
