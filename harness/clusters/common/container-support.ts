@@ -47,8 +47,6 @@ const SUPPORT: Readonly<Record<ContainerBackend, Support>> = {
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
   add: 'adding members',
   remove: 'removing members',
-  addressOf: 'reusing addresses',
-  foreignMember: 'foreign members',
   discovery: 'wrong seeds',
   version: 'upgrades',
   needsBuild: 'an upgrade to another image, binary or module',
