@@ -6,6 +6,7 @@ import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis } from '../harness/model/nemesis.ts';
 import { plural } from '../harness/util/format.ts';
+import { entryOf } from '../impl/primitives/entries.ts';
 import type { OperatorStep } from '../impl/protocol.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { parseTargets, type ResolvedTargets, resolveTargets, type TargetSpec } from './targets.ts';
@@ -93,7 +94,7 @@ function definitionOf(step: string, { operatorSteps }: NemesisContext): Operator
   throw unknownName('--operator names an unknown step', step, known, hint);
 }
 
-/** Divides a window evenly among the stages. A step without `at` has the same targets as the last one with `at`, or as the first step. */
+/** Divides a window evenly among the stages. Steps without `at` share the targets of the next one with it, or else of the previous one. */
 function planWindow(
   stages: StepSequence,
   context: NemesisContext,
@@ -103,10 +104,13 @@ function planWindow(
   const steps = stages.flat();
   const { role } = definitionOf(steps[0]?.step ?? '', context);
   const byDefault: TargetSpec = role === undefined ? { type: 'one' } : { type: 'role', role, howMany: 'one' };
-  const shared = steps.findLast(({ at }) => at !== undefined)?.at ?? byDefault;
-  const sharedTargets = resolveTargets(shared, context, '--operator');
-  const targetsOf = ({ at = shared }: RequestedStep): ResolvedTargets =>
-    at === shared ? sharedTargets : resolveTargets(at, context, '--operator');
+  const named = steps.filter(({ at }) => at !== undefined);
+  const resolved = new Map<TargetSpec, ResolvedTargets>();
+  const targetsOf = (requested: RequestedStep): ResolvedTargets => {
+    const source = named.find((one) => steps.indexOf(one) >= steps.indexOf(requested)) ?? named.at(-1);
+    const at = source?.at ?? byDefault;
+    return entryOf(resolved, at, () => resolveTargets(at, context, '--operator'));
+  };
   const startOf = (stage: number): number => from + ((until - from) * stage) / stages.length;
   return stages.flatMap((stage, place) =>
     stage.map((requested) => {

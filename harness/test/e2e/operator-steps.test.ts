@@ -22,6 +22,8 @@ describe('--operator', () => {
       { type: 'operator', targets: ['n3'], atMs: 7000, untilMs: 7500, abortAfter: 2, group },
       { type: 'operator', targets: ['n3'], atMs: 7500, untilMs: 8000, group },
     ]);
+    const targets = planWith('down then down at n2 + sigterm at n1 then down').faults.map((fault) => fault.targets);
+    expect(targets).toEqual([['n2'], ['n2'], ['n1'], ['n1']]);
     expect(planWith('down at n2').faults).toEqual([
       { id: 'operator-1', type: 'operator', step: 'down', targets: ['n2'], atMs: 7000, untilMs: 8000 },
     ]);
