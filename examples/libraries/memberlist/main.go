@@ -145,7 +145,11 @@ func main() {
 	made := s.config(member)
 	made.Transport = newTransport(network, slices.Index(member.Members, member.Name))
 	watch := newWatch(member.Name)
-	watch.state.onChange = func() { sim.View(watch.view()) }
+	watch.state.onChange = func() {
+		// The state is random, and trying to compress it would take seconds in each exchange.
+		made.EnableCompression = false
+		sim.View(watch.view())
+	}
 	made.LogOutput = watch
 	metrics.NewGlobal(&metrics.Config{FilterDefault: true, TimerGranularity: time.Millisecond}, watch)
 	var node *node
