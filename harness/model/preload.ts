@@ -11,7 +11,15 @@ export interface PlannedPreload {
 
 export const PRELOAD_VALUE_BYTES = 512;
 /** As in memberlist's limit of 20 MB, units are powers of two. */
-const UNITS: Readonly<Record<string, number>> = { b: 1, kb: 2 ** 10, kib: 2 ** 10, mb: 2 ** 20, mib: 2 ** 20 };
+const UNITS: Readonly<Record<string, number>> = {
+  b: 1,
+  kb: 2 ** 10,
+  kib: 2 ** 10,
+  mb: 2 ** 20,
+  mib: 2 ** 20,
+  gb: 2 ** 30,
+  gib: 2 ** 30,
+};
 export const MAX_PRELOAD_KEYS = (64 * 2 ** 20) / PRELOAD_VALUE_BYTES;
 
 /** Describes a number of keys with the size of their values: `2,048 keys (1 MB)`. */

@@ -57,6 +57,26 @@ test("gives the system's error as the reason if it refused an operator step", ()
   expect({ verdict, reason }).toEqual({ verdict: 'unknown', reason: expect.stringContaining(refused) });
 });
 
+test('does not skip an operator step because its target was down', () => {
+  const promote: PlannedFault = {
+    id: 'promote-1',
+    type: 'operator',
+    step: 'promote',
+    targets: ['n1'],
+    atMs: 1200,
+    untilMs: 1800,
+  };
+  const history = new TestHistory({ channels: [], faults: [KILL, promote] });
+  history.member('n1', 1000, 'crash');
+  history
+    .fault(1200, 'promote-1', 'operator', 'start')
+    .fault(1800, 'promote-1', 'operator', 'end')
+    .up('n1', 2000, 1, 2);
+  history.add({ type: 'effects', time: 14e9, counts: { 'kill-1': [1, 1] } });
+  const { verdict, reason } = history.end(15_000).property(createFaultEffectChecker, 'fault-effect');
+  expect({ verdict, reason }).toEqual({ verdict: 'unknown', reason: expect.stringContaining('promote-1 (no result') });
+});
+
 test('skips a fault whose targets were all down', () => {
   const pause: PlannedFault = { id: 'pause-1', type: 'pause', targets: ['n1'], atMs: 1200, untilMs: 1800 };
   const checkPause = (isDown: boolean) => {
