@@ -56,6 +56,10 @@ export class ViewSize {
     return this.#initial + countUntil(this.#added) - countUntil(this.#removed);
   }
 
+  get lastChangeAt(): number {
+    return Math.max(this.#added.at(-1) ?? 0, this.#removed.at(-1) ?? 0);
+  }
+
   get max(): number {
     if (this.#removed.length === 0) return this.#initial + this.#added.length;
     return this.#added.reduce((max, time) => Math.max(max, this.at(time)), this.#initial);

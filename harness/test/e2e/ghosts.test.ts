@@ -16,7 +16,9 @@ let runs = 0;
 async function runGenerations(bug: string, ...faults: string[]) {
   const out = join(root, `run-${++runs}`);
   const protocol = ['--protocol', fileURLToPath(new URL('generations.mjs', import.meta.url))];
-  const flags = ['--cluster', 'sim', '--nodes', '4', '--time', '6s', '--seed', '1', `--set=generations.bug=${bug}`];
+  // A killed member must be back before its old entry expires.
+  const time = faults.includes('--kill') ? '6s' : '12s';
+  const flags = ['--cluster', 'sim', '--nodes', '4', '--time', time, '--seed', '1', `--set=generations.bug=${bug}`];
   const { stdout, stderr } = await callCli('nemesis', ...protocol, ...flags, ...faults, '--json', '--out', out);
   expect(stdout, stderr).not.toBe('');
   return { ...(JSON.parse(stdout) as RunVerdict), out };
