@@ -1,31 +1,40 @@
 /** During an upgrade both versions run, so a cluster guarantees only what both do. */
 import type { AnyDeclaration, Bounds, Claim, Conditions, Tolerance } from '../../impl/protocol.ts';
 import type { PlannedChannel } from './plan.ts';
-import { newSideOf, type Side } from './upgrade.ts';
+import { channelAt, newSideOf, type Side } from './upgrade.ts';
 
 type Guarantees = Pick<AnyDeclaration, 'claims' | 'bounds' | 'tolerates' | 'converges'>;
-type NewSide = Side<AnyDeclaration>;
+/** `conditionsOf` gives the conditions the new version's configuration. */
+type NewSide = Side<AnyDeclaration> & { conditionsOf(conditions: Conditions): Conditions };
 
 /** Returns a channel's guarantees. Their functions take the settings of the old version. */
 export function guaranteesOf(channel: PlannedChannel, protocol: AnyDeclaration): Guarantees {
-  const next = newSideOf(channel, protocol);
-  if (next === undefined) return protocol;
+  const side = newSideOf(channel, protocol);
+  if (side === undefined) return protocol;
+  const config = channelAt(channel, 'new').config?.lines;
+  const next: NewSide = { ...side, conditionsOf: (conditions) => ({ ...conditions, config }) };
   return {
     converges: protocol.converges && next.protocol.converges,
     claims: protocol.claims.map((claim) => weakerClaim(claim, next)),
     tolerates: protocol.tolerates?.map((tolerance) => weakerTolerance(tolerance, next)),
     bounds: (settings, conditions) =>
-      longerBounds(protocol.bounds(settings, conditions), next.protocol.bounds(next.settings, conditions)),
+      longerBounds(
+        protocol.bounds(settings, conditions),
+        next.protocol.bounds(next.settings, next.conditionsOf(conditions)),
+      ),
   } as Guarantees;
 }
 
-function weakerClaim(claim: Claim<unknown>, { protocol, settings: newSettings }: NewSide): Claim<unknown> {
+function weakerClaim(
+  claim: Claim<unknown>,
+  { protocol, settings: newSettings, conditionsOf }: NewSide,
+): Claim<unknown> {
   const other = protocol.claims.find(({ property }) => property === claim.property);
   if (other === undefined || other.strength === 'none') return { ...claim, strength: 'none' };
   const beyond = (settings: unknown, conditions: Conditions): string | undefined =>
-    claim.beyond?.(settings, conditions) ?? other.beyond?.(newSettings, conditions);
+    claim.beyond?.(settings, conditions) ?? other.beyond?.(newSettings, conditionsOf(conditions));
   const rate = (settings: unknown, conditions: Conditions): number =>
-    Math.max(claim.rate?.(settings, conditions) ?? 0, other.rate?.(newSettings, conditions) ?? 0);
+    Math.max(claim.rate?.(settings, conditions) ?? 0, other.rate?.(newSettings, conditionsOf(conditions)) ?? 0);
   return {
     ...claim,
     strength: claim.strength === 'guaranteed' ? other.strength : claim.strength,

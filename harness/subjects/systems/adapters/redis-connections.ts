@@ -5,6 +5,10 @@ import { tlsOptionsOf } from './member-tls.ts';
 /** Imported on first connect, because most CLI commands do not need it. */
 const importRedisClient = () => import('@redis/client');
 
+/** The library's `createClient` builds a class for each new address, which takes about 50 ms of CPU. A factory builds it once. */
+const createClientFactory = async () => (await importRedisClient()).RedisClient.factory({ RESP: 2 });
+let clientFactory: ReturnType<typeof createClientFactory> | undefined;
+
 export const PORT = 6379;
 const CONNECT_TIMEOUT_MS = 2000;
 
@@ -15,7 +19,8 @@ type RedisConnection = Awaited<ReturnType<typeof connect>>;
 
 /** Connects to `address`, which is `host` or `host:port`. `onError` is called when the connection fails. */
 async function connect(address: string, { password, tls }: Access, onError: () => void) {
-  const { createClient } = await importRedisClient();
+  clientFactory ??= createClientFactory();
+  const createClient = await clientFactory;
   const [host = '', port = PORT] = address.split(':');
   const client = createClient({
     ...(password === undefined ? {} : { password }),

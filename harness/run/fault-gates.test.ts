@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import { FaultGates } from './fault-gates.ts';
+
+const step = { type: 'restart', restart: 'with-state', graceMs: 1000, atMs: 0, untilMs: 1 } as const;
+const first: PlannedFault = { ...step, id: 'a', targets: ['n2'] };
+const second: PlannedFault = { ...step, id: 'b', targets: ['n1'], after: 'a', minReadyMs: 5000 };
+
+it('holds a step back again if the member before it does not stay ready', () => {
+  let isReady = true;
+  const gates = new FaultGates([first, second], { hasPassed: () => isReady });
+  gates.ended(first);
+  expect(gates.release()).toEqual([second]);
+  isReady = false;
+  expect(gates.holdIfClosed(second)).toBe(true);
+  expect(gates.release()).toEqual([]);
+  isReady = true;
+  expect(gates.release()).toEqual([second]);
+  expect(gates.holdIfClosed(second)).toBe(false);
+});
