@@ -9,6 +9,11 @@ afterAll(() => rmSync(dir, { recursive: true }));
 
 it.each([
   [
+    'Redis',
+    "# Can't handle RDB format version 14\n# Fatal error loading the DB: Invalid argument. Exiting.",
+    /RDB format version 14 # Fatal error/,
+  ],
+  [
     'Java',
     'Exception in thread "main" java.lang.IllegalStateException: no config\n\tat Node.main(Node.java:6)',
     /IllegalStateException: no config$/,
