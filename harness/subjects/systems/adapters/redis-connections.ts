@@ -5,8 +5,11 @@ import { tlsOptionsOf } from './member-tls.ts';
 /** Imported on first connect, because most CLI commands do not need it. */
 const importRedisClient = () => import('@redis/client');
 
+/** Both the factory and each connection need it. */
+const PROTOCOL = { RESP: 2 } as const;
+
 /** The library's `createClient` builds a class for each new address, which takes about 50 ms of CPU. A factory builds it once. */
-const createClientFactory = async () => (await importRedisClient()).RedisClient.factory({ RESP: 2 });
+const createClientFactory = async () => (await importRedisClient()).RedisClient.factory(PROTOCOL);
 let clientFactory: ReturnType<typeof createClientFactory> | undefined;
 
 export const PORT = 6379;
@@ -35,7 +38,7 @@ async function connect(address: string, { password, tls }: Access, onError: () =
     disableOfflineQueue: true,
     disableClientInfo: true,
     maintNotifications: 'disabled',
-    RESP: 2,
+    ...PROTOCOL,
   });
   // Pending commands are rejected with the same error.
   client.on('error', onError);
