@@ -1,5 +1,6 @@
 /** Discovery faults in the simulator: who recovers, who stays alone, and what counts as an effect. */
 import { describe, expect, it } from 'vitest';
+import { guaranteed } from '../../../impl/primitives/common-claims.ts';
 import type { AnyProtocol, Context } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
@@ -69,6 +70,35 @@ it('members that find each other without seeds make the run unknown', () => {
   expect(propertyOf(properties, 'fault-effect')).toMatchObject({
     verdict: 'unknown',
     reason: expect.stringContaining('without any seeds'),
+  });
+});
+
+describe('join-before-serving', () => {
+  /** Checks a SWIM that reports that it serves as soon as `isServing` holds. */
+  function verdictOf(flags: FaultFlags, isServing: (peers: number, upForMs: number) => boolean) {
+    const serving: AnyProtocol = {
+      ...swim,
+      claims: [guaranteed('join-before-serving', { statement: 'It serves only after it has joined.', source: 'test' })],
+      handle(state, event, ctx) {
+        swim.handle(state, event, ctx);
+        const peers = swim.view(state).alive.length - 1;
+        ctx.emit({ kind: 'serves', serves: isServing(peers, ctx.monotonic()), answers: 1 });
+      },
+    };
+    const plan = planWith('a', flags, { protocols: ['swim'], nodes: 3 });
+    const { properties } = runOnSim(plan, { swap: { swim: serving }, useSwappedClaims: true });
+    return propertyOf(properties, 'join-before-serving').verdict;
+  }
+  const givesUpJoining = (peers: number, upForMs: number): boolean => peers > 0 || upForMs > 2000;
+
+  it('catches a member that gives up joining and serves alone, but only if its lookups fail', () => {
+    expect(verdictOf({}, givesUpJoining)).toBe('valid');
+    expect(verdictOf({ discovery: 'failing' }, givesUpJoining)).toBe('invalid');
+  });
+
+  it('holds for a member that waits, and is unknown for one that never serves', () => {
+    expect(verdictOf({ discovery: 'failing', kill: 'n1' }, (peers) => peers > 0)).toBe('valid');
+    expect(verdictOf({}, () => false)).toBe('unknown');
   });
 });
 

@@ -240,6 +240,7 @@ const TESTED_ELSEWHERE = [
   'needless-failover',
   'service',
   'final-availability',
+  'join-before-serving',
   'survival',
   'fault-effect',
 ];
