@@ -18,6 +18,8 @@ export const KIND = {
   event: 6,
   /** To a program with `hasAddresses`, once addresses have changed: that of each member (2 bytes each), in the order of `members`. */
   addresses: 7,
+  /** To a program that has looked up its seeds: their indexes as JSON, or null if the lookup failed. */
+  seeds: 8,
 } as const;
 
 export interface LibraryFrame {
