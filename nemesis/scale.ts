@@ -42,7 +42,7 @@ export const add: FaultKind<AddFault> = {
 
 export const remove: FaultKind<RemoveFault> = {
   type: 'remove',
-  colour: '#6d4c41',
+  colour: '#880e4f',
   counts: 'members',
   fields: (schemas) => ({
     targets: schemas.targets,

@@ -1,8 +1,8 @@
-/** Samples the deployments of a trial: rollouts, scaling, wrong seeds, and addresses that another cluster gets. */
-
+/** Samples the deployments of a trial: rollouts, scaling, wrong seeds, foreign members, and operator steps that repeat or race. */
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
 import { discovery } from '../../../nemesis/discovery.ts';
 import { foreignMember } from '../../../nemesis/foreign-member.ts';
+import { operator } from '../../../nemesis/operator.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import { scale } from '../../../nemesis/scale.ts';
 import { hasAddresses, usesSeeds } from '../../model/declarations.ts';
@@ -20,14 +20,24 @@ interface DeploymentSampler {
   readonly nemesis: RequestedNemesis;
   /** The probability of this kind in a trial with a deployment. */
   readonly probability: number;
-  /** It applies only if a subject joins through seeds. */
-  readonly needsSeeds?: true;
+  /** Whether it applies to a subject. By default it applies to all. */
+  appliesTo?(subject: AnyDeclaration): boolean;
   /** Returns the flag's value. `hasRestarts`: the trial also has a rollout. */
   sample(random: Random, context: DeploymentContext, hasRestarts: boolean): string | true;
 }
 
 const pickOne = <T>(random: Random, items: readonly T[]): T => items[random.int(items.length)] as T;
 const flagValue = (parts: readonly string[]): string | true => parts.filter((part) => part !== '').join(',') || true;
+
+/** Quorums count all members of the plan, so they tolerate only a few that are not added yet, or removed. */
+const hasQuorums = (subjects: readonly AnyDeclaration[]): boolean =>
+  subjects.some(({ role }) => role === 'reliable-broadcast' || role === 'consensus');
+
+/** Returns the operator steps that need no other fault or setting. */
+const plainSteps = ({ operatorSteps = {} }: AnyDeclaration): string[] =>
+  Object.entries(operatorSteps).flatMap(([name, { isGenerated, timing, whileDown }]) =>
+    isGenerated !== false && timing === undefined && whileDown === undefined ? [name] : [],
+  );
 
 const SAMPLERS: readonly DeploymentSampler[] = [
   {
@@ -41,7 +51,7 @@ const SAMPLERS: readonly DeploymentSampler[] = [
         pickOne(random, [
           '',
           '',
-          'new-names',
+          hasQuorums(subjects) ? '' : 'new-names',
           ...(subjects.some(hasAddresses) ? ['same-address', 'reuse-addresses'] : ['']),
         ]),
       ]),
@@ -49,9 +59,9 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: scale,
     probability: 0.4,
-    sample: (random) =>
+    sample: (random, { subjects }) =>
       flagValue([
-        pickOne(random, ['+1', '+3', '-1', '-2', '+1,-1', '+3,-2', '-2,+2']),
+        pickOne(random, ['+1', '-1', '+1,-1', ...(hasQuorums(subjects) ? [] : ['+3', '-2', '+3,-2', '-2,+2'])]),
         pickOne(random, ['', 'parallel']),
         pickOne(random, ['', '', 'ungated']),
       ]),
@@ -59,7 +69,7 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: discovery,
     probability: 0.3,
-    needsSeeds: true,
+    appliesTo: usesSeeds,
     sample(random, _, hasRestarts) {
       const mode = pickOne(random, ['empty', 'late=2s', 'stale', 'failing', 'founder']);
       return flagValue([mode, hasRestarts && mode !== 'founder' ? pickOne(random, ['', 'restarts']) : '']);
@@ -68,8 +78,17 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: foreignMember,
     probability: 0.15,
-    needsSeeds: true,
+    appliesTo: usesSeeds,
     sample: (random) => pickOne(random, ['one', 'one,remove']),
+  },
+  {
+    nemesis: operator,
+    probability: 0.2,
+    appliesTo: (subject) => plainSteps(subject).length > 0,
+    sample(random, { subjects }) {
+      const step = pickOne(random, subjects.flatMap(plainSteps));
+      return pickOne(random, [`${step} then ${step}`, `${step} + ${step}`, `${step} + sigterm`]);
+    },
   },
 ];
 
@@ -89,8 +108,9 @@ export function sampleDeployments(
   kinds: readonly string[] | undefined,
 ): RequestedFault[] {
   const samplers = SAMPLERS.filter(
-    ({ nemesis, needsSeeds }) =>
-      (kinds?.includes(nemesis.type) ?? isDeploymentTrial(seed)) && (!needsSeeds || context.subjects.some(usesSeeds)),
+    ({ nemesis, appliesTo }) =>
+      (kinds?.includes(nemesis.type) ?? isDeploymentTrial(seed)) &&
+      (appliesTo === undefined || context.subjects.some(appliesTo)),
   );
   if (samplers.length === 0) return [];
   const random = split(seed, 'deployment');

@@ -269,7 +269,5 @@ export function sampleReplacement(
 
 /** All fault kinds that a search can generate. */
 export const SAMPLED_KINDS: readonly string[] = [
-  ...new Set(GENERATORS.map(({ type }) => type)),
-  replace.type,
-  ...DEPLOYMENT_FLAGS,
+  ...new Set([...GENERATORS.map(({ type }) => type), replace.type, ...DEPLOYMENT_FLAGS]),
 ];

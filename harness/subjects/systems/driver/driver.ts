@@ -356,7 +356,8 @@ async function countTraffic(originNs: bigint): Promise<void> {
   for (;;) {
     const trafficOf = await counter.take();
     if (trafficOf === undefined) return stalls.close();
-    const cpuWaitMs = stalls.take();
+    // Nothing is reported for the first reading, so its wait counts towards the second.
+    const cpuWaitMs = isCounted && since === undefined ? 0 : stalls.take();
     const time = Number(process.hrtime.bigint() - originNs);
     for (const proxy of proxies.values()) {
       if (!isCounted) proxy.reportTraffic(trafficOf, cpuWaitMs);
