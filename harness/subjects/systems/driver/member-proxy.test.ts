@@ -155,7 +155,7 @@ describe('MemberProxy', () => {
   it("is ready with a live peer, unless it is still joining or the adapter's probe fails", async () => {
     const { client, readiness, proxy, start } = setUp();
     client.current = { n1: 'alive' };
-    await until(() => proxy.view !== undefined, 'a view was read');
+    await until(() => proxy.view !== undefined && proxy.view.n2 === undefined, 'it is alone');
     start();
     client.current = { n1: 'alive', n2: 'alive' };
     await until(() => readiness.length === 2, 'it is ready');
