@@ -37,7 +37,8 @@ export const foreignMember: RequestedNemesis<ReplaceFault | RemoveFault, Foreign
     return { targets, isRemoved: rest.length < parts.length };
   },
   plan({ targets, isRemoved }, context) {
-    const { haveAddresses, graceMs = DEFAULT_GRACE_MS, windows, members } = context;
+    // No protocol contacts a member that has left, so by default these have no time to leave.
+    const { haveAddresses, graceMs = haveAddresses === true ? DEFAULT_GRACE_MS : 0, windows, members } = context;
     const chosen = () => ({ ...resolveTargets(targets, context, FLAG), foreignMember: true as const });
     if (haveAddresses === true && !isRemoved)
       return replace.plan({ type: 'all' }, context).map((fault) => ({ ...fault, ...chosen() }));

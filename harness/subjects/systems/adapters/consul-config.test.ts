@@ -18,7 +18,7 @@ const FILE = {
 
 it('extracts settings and pass-through keys, excluding secrets, addresses and programs', () => {
   const { settings, lines, left } = readConsulConfig(JSON.stringify(FILE, undefined, 2));
-  expect(settings).toEqual({ raftMultiplier: 1, probeIntervalMs: 2000, suspicionMult: 6 });
+  expect(settings).toEqual({ encrypt: true, raftMultiplier: 1, probeIntervalMs: 2000, suspicionMult: 6 });
   expect(lines).toEqual([
     '"log_level": "WARN"',
     '"performance.rpc_hold_timeout": "3s"',

@@ -17,7 +17,7 @@ const FILE = {
 
 it('extracts settings and pass-through keys, excluding the encryption key, addresses and scripts', () => {
   const { settings, lines, left } = readSerfConfig(JSON.stringify(FILE, undefined, 2));
-  expect(settings).toEqual({ profile: 'wan', reconnectTimeoutMs: 72 * 3_600_000, snapshot: true });
+  expect(settings).toEqual({ encrypt: true, profile: 'wan', reconnectTimeoutMs: 72 * 3_600_000, snapshot: true });
   expect(lines).toEqual(['"tags": {"role":"web"}', '"log_level": "warn"']);
   expect(Object.keys(left)).toEqual(['node_name', 'bind', 'encrypt_key', 'event_handlers', 'profile_path']);
   expect(readSerfConfig(lines.join('\n'))).toEqual({ settings: {}, lines, left: {} });
