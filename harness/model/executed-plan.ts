@@ -10,7 +10,7 @@ import { retargetFault } from './role-targets.ts';
 const NS_PER_MS = 1e6;
 
 /** Whether the fault's window may differ from the planned one. */
-const hasOpenTimes = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
+export const hasOpenTimes = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
 
 /** Whether a run of the plan decides anything that the analysis needs. */
 export function hasOpenDecisions({ faults }: Pick<Plan, 'faults'>): boolean {

@@ -22,6 +22,8 @@ export interface Setup {
 }
 
 export interface FaultRow {
+  /** It waited for another fault until the end. */
+  readonly isSkipped?: boolean | undefined;
   readonly id: string;
   readonly type: string;
   readonly fromMs: number;

@@ -26,6 +26,9 @@ interface StoredEffect {
   readonly met: number;
   readonly hit: number;
   readonly found?: string;
+  /** The actual window, if the run decided it. */
+  readonly atMs?: number;
+  readonly untilMs?: number;
 }
 
 export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVerdict, 'properties'>): FaultRow[] {
@@ -36,9 +39,10 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
     return {
       id: fault.id,
       type: fault.type,
-      fromMs: fault.atMs,
-      untilMs: fault.untilMs,
+      fromMs: effect?.atMs ?? fault.atMs,
+      untilMs: effect?.untilMs ?? fault.untilMs,
       parameters: faultParameters(fault, effect?.found),
+      isSkipped: effect === undefined && fault.after !== undefined && effects.size > 0,
       effect: effect && { seen: effect.met, affected: effect.hit, unit: effect.what },
     };
   });
@@ -50,7 +54,8 @@ export function faultParameters(fault: PlannedFault, roleHolders = describeRoleT
   return [kindOf(fault).strength(fault), targets].filter((part) => part !== '').join(' · ');
 }
 
-export function effectText({ type, effect }: FaultRow): string {
+export function effectText({ type, effect, isSkipped }: FaultRow): string {
+  if (isSkipped === true) return 'never started';
   if (effect === undefined) return 'effect not counted';
   const { seen, affected, unit } = effect;
   if (seen === 0) return `no ${unit} affected`;
