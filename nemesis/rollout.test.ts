@@ -59,7 +59,16 @@ test.each([
   expect(steps(scale, text)).toBe(expected);
 });
 
+test('--scale ungated=2s spaces its steps, without gates', () => {
+  const faults = planned(scale, '+1,-1,ungated=2s');
+  expect(faults.map(({ atMs, after }) => [atMs - (faults[0]?.atMs ?? 0), after])).toEqual([
+    [0, undefined],
+    [2000, undefined],
+  ]);
+});
+
 test.each([
+  [scale, '+1,ungated=soon', /not a duration/],
   [rollout, 'holt', /unknown option or member/],
   [rollout, 'same-address,new-names', /cannot combine/],
   [rollout, 'min-ready=1m', /do not fit into the run/],

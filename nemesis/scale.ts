@@ -2,6 +2,7 @@
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';
+import { parseDuration } from '../harness/model/units.ts';
 import {
   addressesFrom,
   addressOfField,
@@ -62,8 +63,10 @@ export interface ScaleArgument {
   readonly changes: readonly number[];
   /** The members of a change start or stop together, as with `podManagementPolicy: Parallel`. */
   readonly isParallel: boolean;
-  /** Each step follows at once, so a member that is still starting can be removed. */
+  /** Steps do not wait for readiness, so a member that is still starting can be removed. */
   readonly isUngated: boolean;
+  /** The delay between ungated steps. Defaults to `UNGATED_MS`. */
+  readonly gapMs?: number | undefined;
   /** Added members get the addresses of those that were removed before. */
   readonly reusesAddresses?: true | undefined;
 }
@@ -81,14 +84,16 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   doc:
     'adds and removes members, such as +3,-2, as a StatefulSet does: one at a time, each when the last is ready, and ' +
     'removing the newest first. With "parallel", the members of a change go together. With "ungated", all steps follow ' +
-    'at once, so members are stopped while they start. With "reuse-addresses", added members get the addresses of removed ones',
+    'at once, or with "ungated=2s" that far apart, so members are stopped while they start. With "reuse-addresses", added members get the addresses of removed ones',
   family: 'process',
   defaultWindow: [0.1, 0.8],
   heal: 'removed members do not return',
   hasOwnTargets: true,
   addsMembers: true,
   parse(text) {
-    const parts = text === true ? [] : text.split(',').map((part) => part.trim());
+    const given = text === true ? [] : text.split(',').map((part) => part.trim());
+    const gap = given.find((part) => part.startsWith('ungated='));
+    const parts = given.map((part) => (part === gap ? 'ungated' : part));
     const changes = parts.filter((part) => !SWITCHES.includes(part));
     const isValid = (change: string): boolean =>
       /^[+-][1-9]\d*$/.test(change) && Math.abs(Number(change)) <= MAX_CHANGE;
@@ -100,6 +105,9 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
       changes: changes.map(Number),
       isParallel: parts.includes('parallel'),
       isUngated: parts.includes('ungated'),
+      ...(gap !== undefined && {
+        gapMs: parseDuration(gap.slice('ungated='.length), 'ungated', { suggestedUnit: 's', max: 3_600_000 }),
+      }),
       ...(parts.includes('reuse-addresses') && { reusesAddresses: true }),
     };
   },
@@ -107,7 +115,8 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   plan: planScaling,
 };
 
-function planScaling({ changes, isParallel, isUngated, reusesAddresses }: ScaleArgument, context: NemesisContext) {
+function planScaling(argument: ScaleArgument, context: NemesisContext) {
+  const { changes, isParallel, isUngated, gapMs = UNGATED_MS, reusesAddresses } = argument;
   const { graceMs = DEFAULT_GRACE_MS } = context;
   const present = [...context.members];
   const newNames = namer(context);
@@ -127,8 +136,7 @@ function planScaling({ changes, isParallel, isUngated, reusesAddresses }: ScaleA
       const startMs =
         window.atMs + (isUngated ? 0 : Math.floor(((window.untilMs - window.atMs) * index) / changes.length));
       for (const targets of isParallel ? [names] : names.map((name) => [name])) {
-        const earliestMs =
-          faults.length === first ? 0 : (faults.at(-1)?.atMs ?? 0) + (isUngated ? UNGATED_MS : STEP_MS);
+        const earliestMs = faults.length === first ? 0 : (faults.at(-1)?.atMs ?? 0) + (isUngated ? gapMs : STEP_MS);
         const atMs = Math.max(startMs, earliestMs);
         const gate = isUngated || faults.length === first ? {} : { after: faultId('scale', faults.length - 1) };
         const step = { targets, atMs, untilMs: atMs + STEP_MS, ...gate };
