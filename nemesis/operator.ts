@@ -73,6 +73,7 @@ export const operator: FaultKind<OperatorFault> & RequestedNemesis<OperatorFault
     if (stages.flat().length <= MAX_STEPS) return stages;
     throw new UserError(`--operator has more than ${MAX_STEPS} steps`, text, 'use --fault-every, or edit a plan');
   },
+  restarts: (stages) => stages.flat().some(({ step }) => step === SIGTERM),
   plan: (stages, context) => context.windows.flatMap((_, index) => planWindow(stages, context, index)),
 };
 

@@ -215,6 +215,8 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly followsStarts?: true;
   /** For a deployment: how many steps follow one another. The default length of the run leaves time for them. */
   steps?(argument: Argument, members: number): number;
+  /** Returns whether this value makes it restart members gracefully, for a nemesis that does so only with some. */
+  restarts?(argument: Argument): boolean;
   /** Returns how long each step waits on purpose. */
   waitMs?(argument: Argument): number;
   /** Parses the flag's value, which is `true` if none was given. Throws UserError. */
