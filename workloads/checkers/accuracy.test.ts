@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
+import type { MemberStatus } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createAccuracyChecker } from './accuracy.ts';
 
@@ -49,6 +50,26 @@ describe('accuracy', () => {
     ['soon after its restart', [KILL], 3900],
   ])('accepts a member being declared dead %s', (_, faults, atMs) => {
     expect(checkAccuracy(faults, atMs)).toMatchObject({ verdict: 'valid', violations: 0, judged: 6 });
+  });
+
+  it.each([
+    ['saw it leave and return', ['left', 'alive'], 'invalid'],
+    ['missed its leave', ['suspect', 'alive'], 'valid'],
+    ['has not seen it return', ['left', 'suspect'], 'valid'],
+  ] as const)('soon after a return, an observer that %s', (_, [before, after], verdict) => {
+    const channels = [
+      { name: 'swim', role: 'membership', claims: [claim('accuracy')], bounds: { refutationMs: 1000 } },
+    ];
+    const history = new TestHistory({ channels, faults: [] });
+    const mark = (atMs: number, status: MemberStatus) =>
+      history.observe(atMs, 'n1', 'swim', { kind: 'status', subject: 'n3', subjectLife: 0, status, incarnation: 0 });
+    history.member('n3', 1000, 'leave');
+    mark(1100, before);
+    history.member('n3', 1500, 'stop').up('n3', 3000, 2, 1);
+    mark(3100, after);
+    mark(3300, 'dead');
+    history.phase(10_000, 'heal').phase(11_000, 'final').end(12_000);
+    expect(history.property(createAccuracyChecker, 'accuracy').verdict).toBe(verdict);
   });
 
   it('is not applicable if faults were active for the whole run', () => {
