@@ -17,6 +17,7 @@ import { createFailoverChecker } from './checkers/failover.ts';
 import { createFaultEffectChecker } from './checkers/fault-effect.ts';
 import { createFinalAvailabilityChecker } from './checkers/final-availability.ts';
 import { createGhostsChecker } from './checkers/ghosts.ts';
+import { createGracefulLeaveChecker } from './checkers/graceful-leave.ts';
 import { createJoinBeforeServingChecker } from './checkers/join-before-serving.ts';
 import { createLinearizabilityChecker } from './checkers/linearizability.ts';
 import { createLogChecker } from './checkers/log.ts';
@@ -108,6 +109,9 @@ export const checkers: readonly RegisteredChecker[] = [
   }),
   checker('ghosts', createGhostsChecker, {
     ghosts: "after the system's retention time, no view lists a departed member or an old incarnation",
+  }),
+  checker('graceful-leave', createGracefulLeaveChecker, {
+    'graceful-leave': 'without other faults, a member that leaves is marked left, and not dead',
   }),
   checker('failover', createFailoverChecker, {
     failover: 'if a shard owner crashes, another member takes over within a bound',

@@ -227,7 +227,8 @@ describe.each(DEFECTS)('$defect, with $faults', ({ scenario, faults, options, mi
 /**
  * Properties whose violations are tested elsewhere. In workloads/checkers/: missing responses, and failover, service and survival, which
  * only real systems claim. In nodes.test.ts and logs-and-transactions.test.ts: responses of Maelstrom programs. In linearizability.test.ts:
- * the order of a key's operations. A fault without effect only makes a run unknown (idle-faults.test.ts).
+ * the order of a key's operations. In public-reports.test.ts: leaves.
+ * A fault without effect only makes a run unknown (idle-faults.test.ts).
  */
 const TESTED_ELSEWHERE = [
   'linearizability',
@@ -241,6 +242,7 @@ const TESTED_ELSEWHERE = [
   'service',
   'final-availability',
   'join-before-serving',
+  'graceful-leave',
   'survival',
   'fault-effect',
 ];

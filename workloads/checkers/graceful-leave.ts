@@ -1,0 +1,64 @@
+/**
+ * Checks `graceful-leave`: others learn that a member has left, and do not have to detect a crash. It applies to a process that exits by
+ * itself after a planned leave, or after a SIGTERM that ends its life, and to observers that could reach it until then.
+ */
+import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
+import { entryAt, statusLineOf } from '../../harness/facts/views.ts';
+import { Violations } from '../../harness/facts/violations.ts';
+import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import { formatTimestamp, plural } from '../../harness/util/format.ts';
+import { claimOf, conclude, whyIncomplete } from './claims.ts';
+import { disturbances, timingMarginMs } from './fault-free-intervals.ts';
+
+export function createGracefulLeaveChecker(context: CheckContext): Checker {
+  return { end: () => context.channels.flatMap((channel) => check(context, channel) ?? []) };
+}
+
+function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
+  const claimed = claimOf(context, channel, 'graceful-leave');
+  if (claimed === undefined) return undefined;
+  const { plan, timeline, facts, cluster } = context;
+  const views = facts.views.get(channel.name);
+  const disturbed = disturbances(plan, timeline, timingMarginMs(cluster));
+  const leaves = [...timeline.uptimes].flatMap(([member, uptimes]) =>
+    uptimes.flatMap(({ leftAt, endedBy, life, until }, index) =>
+      leftAt !== undefined && endedBy === 'stop' && uptimes[index + 1]?.life !== life
+        ? { member, life, leftAt, until }
+        : [],
+    ),
+  );
+  const undisturbed = leaves.filter(
+    ({ leftAt, until }) => !disturbed.some(([from, to]) => from <= until && to > leftAt),
+  );
+  const violations = new Violations();
+  let checked = 0;
+  for (const { member, life, leftAt, until } of undisturbed) {
+    for (const [observer, uptimes] of timeline.uptimes) {
+      if (observer === member || !timeline.ranThroughout(observer, leftAt, until)) continue;
+      const uptimeIndex = uptimes.findLastIndex(({ from }) => from <= leftAt);
+      const entries = views?.of(observer, member, uptimeIndex)?.entries ?? [];
+      if (entryAt(entries, leftAt - 1)?.status !== 'alive') continue;
+      const first = entries.find(
+        (entry) => entry.time >= leftAt && entry.life === life && (entry.status === 'left' || entry.status === 'dead'),
+      );
+      if (first === undefined) continue;
+      checked++;
+      if (first.status === 'left') continue;
+      violations.add(
+        () =>
+          `${member} left at ${formatTimestamp(leftAt)}, but ${observer} marked it dead at ${formatTimestamp(first.time)}.`,
+        () => [statusLineOf(observer, member, first)],
+      );
+    }
+  }
+  const whyNone = leaves.length === 0 ? 'no member left' : 'other faults overlapped every leave';
+  return conclude(claimed, {
+    checked,
+    ...violations.findings,
+    inapplicable: undisturbed.length === 0 ? whyNone : undefined,
+    hasUncheckedCases: leaves.length > 0,
+    missing: checked === 0 ? 'no observer marked a member that left as left or dead' : whyIncomplete(context),
+    validReason: `members that left were marked left, and not dead (${plural(checked, 'observation')})`,
+    invalidReason: `in ${violations.count} of ${plural(checked, 'observation')}, a member that left was marked dead`,
+  });
+}
