@@ -281,6 +281,8 @@ export interface Setting<T> {
   readonly isFixed?: true;
   /** Values for a search to try, for numbers that default to 0 and so cannot be scaled. */
   readonly alternatives?: readonly T[];
+  /** Which trials of a search may vary it. By default all. */
+  readonly variedIn?: 'none' | 'deployments';
 }
 
 /** By setting, why it has no effect, such as `downing is off`. Undefined if it has one. */
@@ -319,8 +321,6 @@ export interface Absence {
   readonly graceMs?: number | undefined;
   /** It began only when the members of the step before were ready. */
   readonly isGated?: true | undefined;
-  /** The members return at other addresses. */
-  readonly moves?: true | undefined;
   /** The role that the fault targeted, if any. */
   readonly role?: string | undefined;
 }
@@ -590,6 +590,8 @@ export interface Declaration<Settings> {
   readonly sharedState?: { readonly maxBytes?: number };
   /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
   readonly hasAddresses?: true;
+  /** By design, peers reject a known name at another address. Deployments in a search then keep addresses, or use new names. */
+  readonly bindsNameToAddress?: true;
   /** Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not credit it with that. */
   readonly assistance?: (settings: Settings, conditions: Conditions) => string | undefined;
   /** The protocol has no graceful leave. */

@@ -28,6 +28,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   restartMs: true,
   sharedState: true,
   hasAddresses: true,
+  bindsNameToAddress: true,
   cannotLeave: true,
   probing: true,
   program: true,

@@ -5,6 +5,7 @@ import type { Claim } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
+import { unsupportedPartOf } from '../../clusters/common/container-support.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
@@ -143,7 +144,12 @@ export function managedSystem(
       const { probeHostKernel, detectPrivilege } = await import('../../clusters/netns/requirements.ts');
       // Only netns uses this host's kernel. A Docker engine may be remote; faults it cannot inject are rejected when the run starts.
       const privilege = cluster === 'netns' ? await detectPrivilege(process.env) : undefined;
-      return supportedBy(system, privilege === undefined ? undefined : await probeHostKernel(privilege));
+      const isSupported = supportedBy(system, privilege === undefined ? undefined : await probeHostKernel(privilege));
+      return (fault) =>
+        isSupported(fault) &&
+        (cluster === 'netns' || fault.type !== 'discovery') &&
+        (cluster !== 'docker' ||
+          unsupportedPartOf({ id: '', ...fault } as PlannedFault, '--cluster docker') === undefined);
     },
     async open(cluster, flags) {
       const { createOpenSystem } = await import('../../subjects/systems/driver/open-system.ts');
@@ -179,7 +185,14 @@ function systemInPods(
       const { supportedBy } = await import('../../subjects/systems/driver/supported-faults.ts');
       const { isSupportedInPods } = await import('../../clusters/kubernetes/systems-backend.ts');
       const isSupported = supportedBy(system, undefined);
-      return (fault) => isSupported(fault) && isSupportedInPods({ id: '', ...fault } as PlannedFault);
+      return (unnumbered) => {
+        const fault = { id: '', ...unnumbered } as PlannedFault;
+        return (
+          isSupported(fault) &&
+          isSupportedInPods(fault) &&
+          unsupportedPartOf(fault, '--cluster kubernetes') === undefined
+        );
+      };
     },
     async open() {
       const { createOpenSystem } = await import('../../subjects/systems/driver/open-system.ts');

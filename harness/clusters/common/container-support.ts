@@ -63,9 +63,17 @@ export function flagOf({ id, type }: Pick<PlannedFault, 'id' | 'type'>): string 
   return `--${/^(foreign-member|rollout|scale)-\d+$/.exec(id)?.[1] ?? type}`;
 }
 
+/** Returns the type or the first field of a fault that the backend does not support. */
+export function unsupportedPartOf(fault: PlannedFault, backend: ContainerBackend): string | undefined {
+  const { faults, faultFields } = SUPPORT[backend];
+  if (!faults.includes(fault.type)) return fault.type;
+  const startsOrEnds = endsProcesses(fault) || processOf(fault)?.action === 'add';
+  return startsOrEnds ? unknownField(fault, faultFields) : undefined;
+}
+
 /** Throws a UserError for the first part of the plan that the backend does not support. `hasNewBuild`: it runs the upgrade's new build. */
 export function checkContainerSupport(plan: Plan, backend: ContainerBackend, { hasNewBuild = false } = {}): void {
-  const { faults, planFields, memberFields, faultFields } = SUPPORT[backend];
+  const { planFields, memberFields } = SUPPORT[backend];
   const refuse = (name: string, given?: string): never => {
     const hint = `leave it out, or ${backend === '--attach' ? 'run without --attach' : 'use --cluster netns'}`;
     throw new UserError(`${backend} does not support ${DESCRIPTIONS[name] ?? `"${name}"`}`, given, hint);
@@ -75,10 +83,8 @@ export function checkContainerSupport(plan: Plan, backend: ContainerBackend, { h
   if (!hasNewBuild && plan.channels.some(({ upgrade }) => upgrade?.needsBuild === true))
     refuse('needsBuild', '--upgrade-to');
   for (const fault of plan.faults) {
-    if (!faults.includes(fault.type)) refuse(fault.type, flagOf(fault));
-    const startsOrEnds = endsProcesses(fault) || processOf(fault)?.action === 'add';
-    const field = startsOrEnds ? unknownField(fault, faultFields) : undefined;
-    if (field !== undefined) refuse(field, flagOf(fault));
+    const part = unsupportedPartOf(fault, backend);
+    if (part !== undefined) refuse(part, flagOf(fault));
   }
   for (const member of plan.members) {
     const field = unknownField(member, memberFields);

@@ -5,10 +5,11 @@ import { foreignMember } from '../../../nemesis/foreign-member.ts';
 import { operator } from '../../../nemesis/operator.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import { scale } from '../../../nemesis/scale.ts';
-import { hasAddresses, usesSeeds } from '../../model/declarations.ts';
+import { hasAddresses, isSystem, usesSeeds } from '../../model/declarations.ts';
 import type { RequestedNemesis } from '../../model/nemesis.ts';
 import type { RequestedFault } from '../../plan/make-plan.ts';
 import { split } from '../../util/rng.ts';
+import { isolationOf } from './isolation.ts';
 
 export interface DeploymentContext {
   readonly members: readonly string[];
@@ -33,6 +34,30 @@ const flagValue = (parts: readonly string[]): string | true => parts.filter((par
 const hasQuorums = (subjects: readonly AnyDeclaration[]): boolean =>
   subjects.some(({ role }) => role === 'reliable-broadcast' || role === 'consensus');
 
+/** Whether members of a real system have roles, such as master. Removing them without a handover loses a shard or a quorum by design. */
+const needsHandover = (subjects: readonly AnyDeclaration[]): boolean =>
+  subjects.some((subject) => isSystem(subject) && subject.memberRoles !== undefined);
+
+const bindsNames = (subjects: readonly AnyDeclaration[]): boolean =>
+  subjects.some(({ bindsNameToAddress }) => bindsNameToAddress === true);
+
+/** Returns the options of a rollout for names and addresses. */
+function identityOptions(subjects: readonly AnyDeclaration[]): string[] {
+  const mayRename = !hasQuorums(subjects) && !needsHandover(subjects);
+  if (bindsNames(subjects)) return ['same-address', 'same-address', mayRename ? 'new-names' : 'same-address'];
+  const addresses = subjects.some(hasAddresses) ? ['same-address', 'reuse-addresses'] : [''];
+  return ['', '', mayRename ? 'new-names' : '', ...addresses];
+}
+
+function scaleChanges(subjects: readonly AnyDeclaration[]): string[] {
+  if (needsHandover(subjects)) return ['+1', '+2', '+1,-1', '+2,-1', '+2,-2'];
+  return ['+1', '-1', '+1,-1', ...(hasQuorums(subjects) ? [] : ['+3', '-2', '+3,-2', '-2,+2'])];
+}
+
+/** Whether a system is given its seeds once, as addresses. It never recovers from wrong ones. */
+const hasFixedSeeds = (subject: AnyDeclaration): boolean =>
+  isSystem(subject) && !('discovery' in subject && subject.discovery === 'name');
+
 /** Returns the operator steps that need no other fault or setting. */
 const plainSteps = ({ operatorSteps = {} }: AnyDeclaration): string[] =>
   Object.entries(operatorSteps).flatMap(([name, { isGenerated, timing, whileDown }]) =>
@@ -48,12 +73,7 @@ const SAMPLERS: readonly DeploymentSampler[] = [
         pickOne(random, ['', '', '', '2', String(members.length)]),
         pickOne(random, ['', '', 'ungated', 'min-ready=500ms']),
         pickOne(random, ['', '', 'hold', 'hold,rollback']),
-        pickOne(random, [
-          '',
-          '',
-          hasQuorums(subjects) ? '' : 'new-names',
-          ...(subjects.some(hasAddresses) ? ['same-address', 'reuse-addresses'] : ['']),
-        ]),
+        pickOne(random, identityOptions(subjects)),
       ]),
   },
   {
@@ -61,7 +81,7 @@ const SAMPLERS: readonly DeploymentSampler[] = [
     probability: 0.4,
     sample: (random, { subjects }) =>
       flagValue([
-        pickOne(random, ['+1', '-1', '+1,-1', ...(hasQuorums(subjects) ? [] : ['+3', '-2', '+3,-2', '-2,+2'])]),
+        pickOne(random, scaleChanges(subjects)),
         pickOne(random, ['', 'parallel']),
         pickOne(random, ['', '', 'ungated']),
       ]),
@@ -70,7 +90,8 @@ const SAMPLERS: readonly DeploymentSampler[] = [
     nemesis: discovery,
     probability: 0.3,
     appliesTo: usesSeeds,
-    sample(random, _, hasRestarts) {
+    sample(random, { subjects }, hasRestarts) {
+      if (subjects.some(hasFixedSeeds)) return 'founder';
       const mode = pickOne(random, ['empty', 'late=2s', 'stale', 'failing', 'founder']);
       return flagValue([mode, hasRestarts && mode !== 'founder' ? pickOne(random, ['', 'restarts']) : '']);
     },
@@ -78,8 +99,12 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: foreignMember,
     probability: 0.15,
-    appliesTo: usesSeeds,
-    sample: (random) => pickOne(random, ['one', 'one,remove']),
+    appliesTo: (subject) => usesSeeds(subject) && isolationOf(subject) !== undefined,
+    sample(random, { members, subjects }) {
+      if (!needsHandover(subjects)) return bindsNames(subjects) ? 'one,remove' : pickOne(random, ['one', 'one,remove']);
+      // The last member is the least likely to have a role.
+      return bindsNames(subjects) ? `${members.at(-1)},remove` : 'one';
+    },
   },
   {
     nemesis: operator,
@@ -101,11 +126,15 @@ const DEPLOYMENT_FRACTION = 0.25;
 /** Whether the trial with this seed has a deployment by default. It has its own random stream, so other trials are unaffected. */
 export const isDeploymentTrial = (seed: string): boolean => split(seed, 'deploys').next() < DEPLOYMENT_FRACTION;
 
-/** Returns no deployment, or at least one. `kinds` are the fault kinds that the user chose; by default all. */
+/**
+ * Returns no deployment, or at least one. `kinds` are the fault kinds that the user chose; by default all. Each `attempt` is another
+ * sample for the same trial.
+ */
 export function sampleDeployments(
   seed: string,
   context: DeploymentContext,
   kinds: readonly string[] | undefined,
+  attempt = 0,
 ): RequestedFault[] {
   const samplers = SAMPLERS.filter(
     ({ nemesis, appliesTo }) =>
@@ -113,7 +142,7 @@ export function sampleDeployments(
       (appliesTo === undefined || context.subjects.some(appliesTo)),
   );
   if (samplers.length === 0) return [];
-  const random = split(seed, 'deployment');
+  const random = split(seed, attempt === 0 ? 'deployment' : `deployment ${attempt}`);
   const enabled = samplers.filter(({ probability }) => random.next() < probability);
   return (enabled.length > 0 ? enabled : [pickOne(random, samplers)]).map(({ nemesis, sample }) => ({
     nemesis,

@@ -21,6 +21,7 @@ export function planWithUpgrade(request: PlanRequest, catalog: PlanCatalog): Pla
     FACTORS.map((factor) => ({ [key]: Math.round(Number(channel.settings[key]) * factor) })).filter(
       (change) =>
         setting.unit === 'ms' &&
+        setting.variedIn !== 'none' &&
         change[key] !== channel.settings[key] &&
         settingAccepts(setting, change[key]) &&
         protocol.checkSettings?.({ ...channel.settings, ...change }, request.nodes) === undefined,

@@ -18,6 +18,8 @@ import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 
 export interface FaultSamplingContext {
   readonly members: readonly string[];
+  /** All members that ever run. One that a partition left out would connect its sides. Defaults to `members`. */
+  readonly planned?: readonly string[];
   readonly roles: readonly string[];
   /** The operator actions that the system supports. */
   readonly steps: NonNullable<AnyDeclaration['operatorSteps']>;
@@ -91,10 +93,10 @@ function planFault<Fault extends FaultBase, Argument>(
   argument: Argument,
   window: PlannedWindow,
   random: Random,
-  { members, roles, steps, endMs }: FaultSamplingContext,
+  { members, planned = members, roles, steps, endMs }: FaultSamplingContext,
 ): readonly SampledFault[] {
   return nemesis.plan(argument, {
-    members,
+    members: nemesis.family === 'partition' || nemesis.family === 'link' ? planned : members,
     roles,
     operatorSteps: steps,
     random,
@@ -264,7 +266,10 @@ export function sampleReplacement(
   const isSelected = kinds === undefined ? random.next() < REPLACEMENT_FRACTION : kinds.includes(replace.type);
   if (!isSelected) return [];
   const argument = replace.parse(pickOne(random, ['one', 'all']));
-  return planFault(replace, argument, anyWindow(random, context), random, context).filter(supports);
+  // The members are killed at once. Graceful restarts are left to rollouts.
+  return planFault(replace, argument, anyWindow(random, context), random, context)
+    .map((fault) => (fault.type === 'replace' ? { ...fault, graceMs: undefined } : fault))
+    .filter(supports);
 }
 
 /** All fault kinds that a search can generate. */

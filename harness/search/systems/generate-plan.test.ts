@@ -1,8 +1,9 @@
-import { expect, it } from 'vitest';
-import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { describe, expect, it } from 'vitest';
+import { changesAddress, type PlannedFault } from '../../../nemesis/registry.ts';
 import { workloads } from '../../../workloads/registry.ts';
 import { conditionsOf } from '../../model/conditions.ts';
 import { targetsOf } from '../../model/fault.ts';
+import { startsForeignMember } from '../../model/foreign-members.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { userErrorMessage } from '../../model/user-error.testkit.ts';
 import { checkPlan } from '../../plan/check-plan.ts';
@@ -10,7 +11,9 @@ import { redis } from '../../subjects/systems/adapters/redis.ts';
 import { serf } from '../../subjects/systems/adapters/serf.ts';
 import { supportedBy, unsupportedFaultError } from '../../subjects/systems/driver/supported-faults.ts';
 import { systems } from '../../subjects/systems/registry.ts';
+import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 import { generateSystemPlan, rescalePlan, type SystemSpace } from './generate-plan.ts';
+import { withoutFaults } from './triage.ts';
 
 const CATALOG = { protocols: [...systems.values()], workloads: [...workloads.values()] };
 
@@ -105,7 +108,9 @@ it('replaces one or all members in some plans, without changing their other faul
   const generate = (more: Partial<SystemSpace>) =>
     Array.from({ length: 60 }, (_, seed) => generateSystemPlan(spaceOf('redis', more), `s-${seed}`, CATALOG).faults);
   const isSupported = supportedBy(redis, undefined);
-  const without = generate({ supports: (fault) => fault.type !== 'replace' && isSupported(fault) });
+  const without = generate({
+    supports: (fault) => (fault.type !== 'replace' || 'foreignMember' in fault) && isSupported(fault),
+  });
   const replaced = generate({}).map((faults) => faults.filter(({ type }) => type === 'replace'));
   const counts = replaced.flat().map(({ targets }) => targets?.length);
   expect(counts.length).toBeGreaterThan(3);
@@ -175,4 +180,46 @@ it("stretches a plan for short timeouts to the system's defaults, with the same 
     });
     expect(rescalePlan(defaults, slow, CATALOG)).toBeUndefined();
   }
+});
+
+describe('deployments', () => {
+  const plansOf = (name: string, kinds = [...DEPLOYMENT_FLAGS, 'kill', 'leave', 'partition'], more = {}) =>
+    Array.from({ length: 25 }, (_, seed) =>
+      generateSystemPlan(spaceOf(name, { kinds, nodes: [6, 6], ...more }), `d-${seed}`, CATALOG),
+    );
+
+  it.each(['redis', 'serf'])('of %s are in every plan, and stay valid in triage and at default timeouts', (name) => {
+    for (const plan of plansOf(name)) {
+      checkPlan(plan, CATALOG, plan.seed);
+      checkPlan(rescalePlan(spaceOf(name, { profile: 'default' }), plan, CATALOG) as typeof plan, CATALOG, plan.seed);
+      for (const { id } of plan.faults) checkPlan(withoutFaults(plan, [id]), CATALOG, `${plan.seed} without ${id}`);
+      const removed = plan.faults.filter(({ type }) => type === 'remove').flatMap(targetsOf);
+      expect(targetsOf(plan.faults.at(-1) as PlannedFault).filter((one) => removed.includes(one))).toEqual([]);
+    }
+    expect(plansOf(name, ['rollout', 'discovery']).filter(({ faults }) => faults.length === 0)).toEqual([]);
+  });
+
+  it('never give a Serf agent a new address, and encrypt its gossip if a foreign member starts', () => {
+    const plans = plansOf('serf');
+    expect(plans.flatMap(({ faults }) => faults.filter(changesAddress))).toEqual([]);
+    const hasForeign = plans.map(({ faults }) => faults.some(startsForeignMember));
+    expect(hasForeign).toContain(true);
+    expect(plans.map(({ channels }) => channels[0]?.settings.encrypt === true)).toEqual(hasForeign);
+  });
+
+  it('start no foreign member if nothing keeps it out', () => {
+    const system = { ...serf, claims: serf.claims.filter(({ property }) => property !== 'cluster-isolation') };
+    expect(plansOf('serf', ['foreign-member'], { system }).flatMap(({ faults }) => faults)).toEqual([]);
+  });
+
+  it('remove only those members of Redis that they added', () => {
+    const removed = plansOf('redis').flatMap(({ faults }) => faults.filter(({ type }) => type === 'remove'));
+    expect(new Set(removed.flatMap(targetsOf))).toEqual(new Set(['n7', 'n8']));
+  });
+
+  it('lose an added member in triage together with the fault that adds it', () => {
+    const plan = plansOf('redis', ['scale'])[0] as ReturnType<typeof generateSystemPlan>;
+    const additions = plan.faults.filter(({ type }) => type === 'add').map(({ id }) => id);
+    expect(withoutFaults(plan, additions)).toMatchObject({ members: { length: 6 }, faults: [] });
+  });
 });

@@ -4,19 +4,19 @@
  */
 import type { AnyDeclaration, Bounds, Random } from '../../../impl/protocol.ts';
 import { kill } from '../../../nemesis/kill.ts';
-import { addedBy, endsProcesses, type PlannedFault } from '../../../nemesis/registry.ts';
+import { addedBy, endsProcesses, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import { conditionsOf } from '../../model/conditions.ts';
 import { rolesOf } from '../../model/declarations.ts';
-import { UserError } from '../../model/errors.ts';
 import { targetsOf } from '../../model/fault.ts';
+import { startsForeignMember } from '../../model/foreign-members.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
-import { deploymentTimeMs } from '../../plan/deployment-time.ts';
 import { deadlineOf, makePlan, type PlanRequest, type Profile, type SettingOverride } from '../../plan/make-plan.ts';
 import { split } from '../../util/rng.ts';
-import { sampleDeployments } from '../generate/deployment.ts';
+import { withIsolation } from '../generate/isolation.ts';
+import { planDeployments, withoutLostFounder } from './generate-deployments.ts';
 import { type FaultChoice, type SampledFault, sampleFaults, sampleReplacement } from './generate-faults.ts';
 
 export interface SystemSpace extends FaultChoice {
@@ -40,8 +40,11 @@ const GAP_MS = 1000;
 /** On real clusters a time bound is checked only if the plan outlasts it by this margin. */
 const MARGIN_MS = 2500;
 
+/** The smallest cluster for which every kind of fault can be sampled. */
+const MIN_TARGETS = 3;
+
 /** Makes a permanent leave rejoin if another fault also stops that member, whose restart would otherwise revive a removed member. */
-function rejoinIfTargetedAgain(fault: SampledFault, _: number, all: readonly SampledFault[]): SampledFault {
+function rejoinIfTargetedAgain(fault: SampledFault, all: readonly SampledFault[]): SampledFault {
   if (fault.type !== 'leave' || fault.rejoin) return fault;
   const stopsSameMember = (other: SampledFault): boolean =>
     other !== fault &&
@@ -77,12 +80,17 @@ function planner({ system, profile, overrides, ratePerSecond }: SystemSpace, cat
     planWith(faultFree: Plan, faults: readonly PlannedFault[], crashMs: number): Plan {
       const hasFinalCrash = faults.some(({ type, atMs }) => type === kill.type && atMs === crashMs);
       // Earlier faults can lengthen a system's detection bound, and the final crash is checked only if it outlasts that bound.
-      const { detectionMs = 0, failoverMs = 0, serviceMs = 0 } = boundsOf({ ...faultFree, faults });
+      const added = [...addedBy(faults)].map(([name, startAtMs]) => ({ name, startAtMs }));
+      const draft = { ...faultFree, members: [...faultFree.members, ...added], faults };
+      const { detectionMs = 0, failoverMs = 0, serviceMs = 0 } = boundsOf(draft);
       const boundsMs = [detectionMs, failoverMs, serviceMs <= MAX_PHASE_MS ? serviceMs : 0];
       const tailMs = hasFinalCrash ? Math.max(...boundsMs) + MARGIN_MS : 0;
       const endMs = Math.ceil(crashMs + tailMs);
       const extended = faults.map((fault) => (fault.untilMs >= crashMs ? { ...fault, untilMs: endMs } : fault));
-      const plan = planOf(faultFree.seed, faultFree.members.length, endMs, { plannedFaults: extended });
+      const plan = planOf(faultFree.seed, faultFree.members.length, endMs, {
+        plannedFaults: extended,
+        ...(faults.some(startsForeignMember) && { overrides: withIsolation([system], overrides) }),
+      });
       const deadlineMs = deadlineOf(withSingleKills({ ...plan, faults: extended }), catalog.protocols);
       return { ...plan, faults: extended, closing: { ...plan.closing, deadlineMs } };
     },
@@ -98,14 +106,34 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
   const faultFree = planOf(seed, nodes, MIN_PHASE_MS);
   const { detectionMs = 0 } = boundsOf(faultFree);
   const defaultMs = Math.round(Math.min(MAX_PHASE_MS, Math.max(MIN_PHASE_MS, detectionMs)));
-  const members = faultFree.members.map(({ name }) => name);
-  const deployments = sampleDeployments(seed, { members, subjects: [system] }, space.kinds);
+  const initial = faultFree.members.map(({ name }) => name);
   const sampledMs = sampleRange(space.timeMs ?? [defaultMs, defaultMs], random);
-  const faultPhaseMs = Math.max(sampledMs, deploymentTimeMs(deployments, nodes, system));
+  const { faults: deployed, timeMs: faultPhaseMs } = planDeployments(
+    seed,
+    space,
+    initial,
+    sampledMs,
+    (faults, timeMs) => planOf(seed, nodes, timeMs, { faults }),
+  );
+  const planned = [...initial, ...addedBy(deployed).keys()];
+  const removed = deployed.filter(isPermanent).flatMap(targetsOf);
+  const remaining = planned.filter((name) => !removed.includes(name));
+  // Other faults avoid members that come or go, unless too few would be left.
+  const staying = initial.filter((name) => remaining.includes(name));
+  const members = staying.length >= MIN_TARGETS ? staying : initial;
   const crashMs = faultPhaseMs + GAP_MS;
   const roles = rolesOf([system]);
   const { operatorSteps: steps = {} } = system;
-  const context = { members, roles, steps, fromMs: BEGIN_MS, untilMs: faultPhaseMs, endMs: crashMs, detectionMs };
+  const context = {
+    members,
+    planned,
+    roles,
+    steps,
+    fromMs: BEGIN_MS,
+    untilMs: faultPhaseMs,
+    endMs: crashMs,
+    detectionMs,
+  };
   const sampled = [
     ...sampleFaults(random, context, 2 + random.int(3), space).flat(),
     ...sampleReplacement(split(seed, 'replacement'), context, space),
@@ -114,26 +142,17 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
     const role = [undefined, ...roles][random.int(roles.length + 1)];
     const selector =
       role === undefined ? ({ type: 'one' } as const) : ({ type: 'role', role, howMany: 'one' } as const);
-    const target = resolveTargets(selector, { members, roles, random }, 'the last fault');
+    const target = resolveTargets(selector, { members: remaining, roles, random }, 'the last fault');
     sampled.push({ type: 'kill', ...target, restart: 'with-state', atMs: crashMs, untilMs: crashMs + 1 });
   }
-  const faults = sampled.map(rejoinIfTargetedAgain).map((fault, index) => {
+  const faults = sampled.map((fault, index) => {
     const before = sampled.slice(0, index).filter((other) => labelOf(other) === labelOf(fault)).length;
-    return { id: `${labelOf(fault)}-${before + 1}`, ...fault } as PlannedFault;
+    return {
+      id: `${labelOf(fault)}-${before + 1}`,
+      ...rejoinIfTargetedAgain(fault, [...deployed, ...sampled]),
+    } as PlannedFault;
   });
-  const deployed = plannedDeployments(() => planOf(seed, nodes, faultPhaseMs, { faults: deployments }), space);
-  return planWith(faultFree, [...deployed, ...faults], crashMs);
-}
-
-/** Returns the faults of a plan with only deployments, or none if the cluster is too small for them or does not support them. */
-function plannedDeployments(plan: () => Plan, { supports }: SystemSpace): readonly PlannedFault[] {
-  try {
-    const { faults } = plan();
-    return faults.every(supports) ? faults : [];
-  } catch (error) {
-    if (error instanceof UserError) return [];
-    throw error;
-  }
+  return planWith(faultFree, withoutLostFounder([...deployed, ...faults]), crashMs);
 }
 
 /** Faults up to this long, such as quick restarts, do not depend on the system's timeouts and are not stretched. */

@@ -68,5 +68,9 @@ export function outcomeOf(run: SystemRun | 'not started', property?: string): Sy
 export const isOverload = (run: SystemRun | 'not started' | undefined): boolean =>
   run === 'not started' || run?.isOverloaded === true;
 
+/** Returns the deployment that a fault is a step of, such as `rollout`. */
+export const deploymentOf = ({ id }: { readonly id: string }): string | undefined =>
+  DEPLOYMENT_FLAGS.find((flag) => id.startsWith(`${flag}-`));
+
 export const kindsOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] =>
-  [...new Set(faults.map(({ id, type }) => DEPLOYMENT_FLAGS.find((flag) => id.startsWith(`${flag}-`)) ?? type))].sort();
+  [...new Set(faults.map((fault) => deploymentOf(fault) ?? fault.type))].sort();

@@ -7,7 +7,7 @@ import type { SystemSearchEnv } from './search-environment.ts';
 import { emptyRecord, type SearchRecord } from './search-record.ts';
 import { searchSystem } from './search-system.ts';
 
-const plain = { operations: [], faults: [] } as unknown as Plan;
+const plain = { members: [], operations: [], faults: [] } as unknown as Plan;
 const ofType = (type: string, atMs: number) => ({ id: `${type}-1`, type, targets: ['n1'], atMs, untilMs: atMs + 100 });
 
 /** Creates a fake search environment. Each of `failures` names a property, the faults needed to violate it, and its failure rate. */

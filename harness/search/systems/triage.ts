@@ -1,9 +1,11 @@
 /** Triages a failure: reproduces it on fresh clusters, removes unnecessary faults, and measures its rate against a control plan. */
-import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
+import { targetsOf } from '../../model/fault.ts';
+import { donorsOf, freesAddresses } from '../../model/foreign-members.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AdaptiveLimiter } from '../../run/adaptive-limiter.ts';
-import { withFaults } from '../shrink/smaller-plan.ts';
-import { isOverload, occurrenceIn, outcomeOf, type SystemRun } from './outcome.ts';
+import { withFaults, withMembers } from '../shrink/smaller-plan.ts';
+import { deploymentOf, isOverload, occurrenceIn, outcomeOf, type SystemRun } from './outcome.ts';
 import { addRates, binomialTestFor, failureRateOf, type Rate, runsToExclude } from './rates.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
 import type { SearchFinding, SearchRecord } from './search-record.ts';
@@ -49,10 +51,11 @@ export async function triage(finding: SearchFinding, context: TriageContext): Pr
   best = { ...best, hasRepeated: true };
   keep(finding.plan, repro);
 
-  for (const { id } of finding.plan.faults) {
+  for (const [name, ids] of removalsOf(finding.plan)) {
     const { runs, needed } = binomialTestFor(failureRateOf(best.rate));
-    const without = withoutFault(best.plan, id);
-    const counted = await rerun(without, runs, needed, `is ${id} needed?`);
+    const without = withoutFaults(best.plan, ids);
+    if (without.faults.length === best.plan.faults.length) continue;
+    const counted = await rerun(without, runs, needed, `is ${name} needed?`);
     if (counted.rate.broken >= needed) keep(without, counted);
     else if (counted.witness !== undefined) env.drop(counted.witness);
     if (env.isOver()) return best;
@@ -60,7 +63,7 @@ export async function triage(finding: SearchFinding, context: TriageContext): Pr
 
   const { plan: small } = best;
   const omitted = faultToOmit(small);
-  const control = withoutFault(small, omitted?.id);
+  const control = withoutFaults(small, omitted === undefined ? [] : [omitted.id]);
   const missing = (plan: Plan): number => Math.max(0, runsToExclude(failureRateOf(rateOf(small))) - rateOf(plan).runs);
   for (let hasProgress = true; hasProgress && !env.isOver(); ) {
     // Run both concurrently, so that host load affects them equally.
@@ -99,11 +102,30 @@ export async function retryAtDefaults(finding: SearchFinding, context: TriageCon
 
 const idsOf = ({ faults }: Plan): string => faults.map(({ id }) => id).join();
 
-function withoutFault(plan: Plan, id: string | undefined): Plan {
-  return withFaults(
-    plan,
-    plan.faults.filter((fault) => fault.id !== id),
+/** Returns the sets of faults to try without, each with a name: every deployment as a whole, which saves many long runs, then each fault. */
+function removalsOf({ faults }: Plan): [name: string, ids: string[]][] {
+  const deployments = [...new Set(faults.flatMap((fault) => deploymentOf(fault) ?? []))].map(
+    (name): [string, string[]] => [name, faults.filter((fault) => deploymentOf(fault) === name).map(({ id }) => id)],
   );
+  const singles = faults.map(({ id }): [string, string[]] => [id, [id]]);
+  return [...deployments.filter(([, ids]) => ids.length > 1), ...singles];
+}
+
+/** Also removes the members that these faults add. If they started with the run instead, they would get other roles. */
+export function withoutFaults(plan: Plan, ids: readonly string[]): Plan {
+  const added = addedBy(plan.faults.filter(({ id }) => ids.includes(id)));
+  const kept = plan.faults.filter(({ id }) => !ids.includes(id));
+  const smaller = withFaults(plan, kept.map(withoutUnfreedAddresses));
+  if (added.size === 0) return smaller;
+  return withMembers(smaller, new Set(plan.members.map(({ name }) => name).filter((name) => !added.has(name))));
+}
+
+/** Gives the targets unused addresses if no fault frees those that they were to reuse. */
+function withoutUnfreedAddresses(fault: PlannedFault, _: number, all: readonly PlannedFault[]): PlannedFault {
+  const freed = all.filter((other) => other.atMs < fault.untilMs && freesAddresses(other)).flatMap(targetsOf);
+  if (!('addressOf' in fault) || [...donorsOf(fault).values()].every((donor) => freed.includes(donor))) return fault;
+  const { addressOf: __, ...rest } = fault;
+  return rest;
 }
 
 /** Picks the fault that the control omits. All are needed, so it avoids the last: the ordinary crash that a healthy cluster survives. */

@@ -86,6 +86,7 @@ const settings: SettingsSpec<LibrarySettings> = {
     min: 0,
     max: 3_600_000,
     alternatives: [1, 1000],
+    variedIn: 'deployments',
     isLater: true,
   },
   label: {
@@ -93,6 +94,7 @@ const settings: SettingsSpec<LibrarySettings> = {
     unit: 'flag',
     doc: 'Each cluster has its own label, and drops packets and streams with another.',
     source: 'memberlist Label',
+    variedIn: 'none',
     isLater: true,
   },
   tcpTimeoutMs: {
@@ -109,12 +111,22 @@ const settings: SettingsSpec<LibrarySettings> = {
     unit: 'flag',
     doc: "hearsay's wrapper keeps joining unknown seeds and, for memberlist, dead members. If false, it looks up the seeds and joins once.",
     source: 'hearsay; memberlist leaves rejoining to the application',
+    variedIn: 'none',
     isLater: true,
   },
 };
 
 const serfTimeout = (doc: string, source: string) =>
-  ({ default: SERF_RETENTION_MS, unit: 'ms', doc, source, min: 1000, max: 365 * 86_400_000, isLater: true }) as const;
+  ({
+    default: SERF_RETENTION_MS,
+    unit: 'ms',
+    doc,
+    source,
+    min: 1000,
+    max: 365 * 86_400_000,
+    variedIn: 'none',
+    isLater: true,
+  }) as const;
 
 const serfSettings: SettingsSpec<LibrarySettings> = {
   ...settings,
@@ -244,7 +256,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     bounds: boundsOf,
     retentionMs: library === 'serf' ? serfRetentionMs : memberlistRetentionMs,
     assistance: (given, { kinds }) => (rejoins(given) && kinds.length > 0 ? ASSISTANCE[library] : undefined),
-    ...(library === 'serf' ? { operatorSteps: SERF_STEPS } : { sharedState: {} }),
+    ...(library === 'serf' ? { operatorSteps: SERF_STEPS, bindsNameToAddress: true } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
     kindOf,
   };

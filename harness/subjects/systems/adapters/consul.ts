@@ -316,6 +316,7 @@ export const consul: System<ConsulSettings> = {
   leaveMs: LEAVE_MS,
   // A client takes about 4 s to leave, and the loss of the leader costs an election of up to 15 s.
   restartMs: 12_000,
+  bindsNameToAddress: true,
   readConfig: readConsulConfig,
   configFile: 'a consul agent JSON file, or a directory of them',
   discovery: 'name',

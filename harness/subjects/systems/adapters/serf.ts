@@ -226,6 +226,7 @@ export const serf: System<SerfSettings> = {
   readConfig: readSerfConfig,
   configFile: 'a serf agent JSON file, or a directory of them',
   discovery: 'name',
+  bindsNameToAddress: true,
   command(member) {
     const { name, address, settings: chosen, isBack: isRestart, config: imported = [] } = member;
     const { tombstoneTimeoutMs = SERF_RETENTION_MS } = chosen;
