@@ -62,7 +62,7 @@ describe("a real system's configuration file", () => {
     save('serf.d/1.json', '{"profile": "local", "log_level": "warn"}');
     const { stdout, stderr } = await plan('--system', 'serf', '--config', pathTo('serf.d'));
     expect(maskPaths(stderr)).toMatchInlineSnapshot(`
-      "serf.d: 2 settings applied; ignored as secrets: encrypt_key
+      "serf.d: 3 settings applied; ignored as secrets: encrypt_key
       seed x"
     `);
     const [channel] = (JSON.parse(stdout) as Plan).channels;

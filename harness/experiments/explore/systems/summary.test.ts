@@ -78,7 +78,7 @@ it('does not report a pass when no plan could be checked', () => {
     "Faults
       Only fault-free plans were tested.
       Not tested: clock-skew, partition, kill, pause, leave, operator, loss, delay, duplicate, reorder,
-      corrupt, bandwidth, mtu, clock-drift, replace.
+      corrupt, bandwidth, mtu, clock-drift, replace, rollout, scale, discovery, foreign-member.
       Verdict unknown in 3 plans: 
       Discarded: 2 plans (host overloaded).
 
