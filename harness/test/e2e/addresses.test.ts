@@ -1,5 +1,5 @@
 /** Reused addresses and foreign members in the simulator: planning, validation, effects, and `cluster-isolation` with a seeded bug. */
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -8,17 +8,6 @@ import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { checkPlan } from '../../plan/check-plan.ts';
 import { type FaultFlags, measureOnSim, planOf, propertyOf, type SimScenario } from './scenario.testkit.ts';
-
-const bug = vi.hoisted(() => ({ ignoresClusterId: false }));
-vi.mock('../../../impl/wire/frame.ts', async (original) => {
-  const frame = await original<typeof import('../../../impl/wire/frame.ts')>();
-  const decodeWithin: typeof frame.decodeWithin = (bytes, maxBytes, cluster, authOf) =>
-    frame.decodeWithin(bytes, maxBytes, bug.ignoresClusterId ? Buffer.from(bytes).readUInt32BE(12) : cluster, authOf);
-  return { ...frame, decodeWithin };
-});
-afterEach(() => {
-  bug.ignoresClusterId = false;
-});
 
 const planFor = (protocol: string, faults: FaultFlags): Plan =>
   planOf('addresses', faults, { protocols: [protocol], nodes: 4, timeMs: 12_000 });
@@ -110,10 +99,9 @@ describe('a foreign member', () => {
     },
   };
 
-  test('merges with a protocol that trusts senders only if the cluster id is ignored', () => {
+  test('merges with a protocol that trusts senders only if both have one cluster id', () => {
     expect(run(plan, { swap: { swim: trusting } }).invalid).toEqual([]);
-    bug.ignoresClusterId = true;
-    expect(run(plan, { swap: { swim: trusting } }).invalid).toEqual(['cluster-isolation']);
+    expect(run(plan, { swap: { swim: trusting }, sharesClusterId: true }).invalid).toEqual(['cluster-isolation']);
   });
 
   test('proves nothing if no message reaches it', () => {

@@ -5,7 +5,7 @@
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import type { ListedEntry, Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { flagValue } from './command-line.ts';
-import { unlessWorkload } from './ignored-settings.ts';
+import { unlessStarted, unlessWorkload } from './ignored-settings.ts';
 import { jvmProgramOf } from './jars.ts';
 import { namesByAddress } from './names-by-address.ts';
 import { type PekkoSettings, pekkoBounds, pekkoClaims, pekkoSettings } from './pekko-claims.ts';
@@ -194,7 +194,8 @@ export const pekko: System<PekkoSettings> = {
       : `actorSystem is ${JSON.stringify(actorSystem)}: use only letters, digits and hyphens`,
   memberRoles: { leader: 'admits and removes members', oldest: 'runs the cluster singletons' },
   operatorSteps: { down: { summary: 'the others remove a member that is down', whileDown: 'with-state', run: down } },
-  ignoredSettings: ({ downing }, workloads) => ({
+  ignoredSettings: ({ downing }, workloads, context) => ({
+    ...unlessStarted(['uniqueActorSystem'], context),
     writes: unlessWorkload('g-set', workloads),
     stableAfterMs: downing === 'off' ? 'it needs pekko.downing=split-brain-resolver' : undefined,
   }),

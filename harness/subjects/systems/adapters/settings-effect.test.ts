@@ -1,5 +1,8 @@
 /** Every setting of every built-in system changes the run, or is refused. */
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { faultFreeConditions } from '../../../../impl/protocol.testkit.ts';
 import { type Conditions, type Setting, settingsOf } from '../../../../impl/protocol.ts';
 import { callCli } from '../../../cli/call-cli.testkit.ts';
@@ -7,7 +10,16 @@ import type { AnySystem, Member } from '../../../model/system.ts';
 import { systems } from '../registry.ts';
 
 // The command of Cassandra's image copies an installed agent.
-vi.mock('./jars.ts', async (original) => ({ ...(await original<object>()), javaAgentPath: () => 'agent.jar' }));
+beforeAll(() => {
+  const home = mkdtempSync(join(tmpdir(), 'hearsay-home-'));
+  mkdirSync(join(home, '.hearsay/cassandra/agents'), { recursive: true });
+  writeFileSync(join(home, '.hearsay/cassandra/agents/jolokia.jar'), '');
+  vi.stubEnv('HOME', home);
+  return () => {
+    vi.unstubAllEnvs();
+    rmSync(home, { recursive: true });
+  };
+});
 
 type Settings = Record<string, unknown>;
 
@@ -56,10 +68,12 @@ const memberOf = (settings: Settings, more: Partial<Member> = {}): Member => {
   return { name: 'n1', place: 0, address: '127.0.0.2', others, settings, isBack: false, ...more };
 };
 
-/** What hearsay starts: every member's command, at its first start and at a restart, and the number of shards. */
+/** What hearsay starts: every member's command, at its first start, at a restart and as a foreign member, and the number of shards. */
 function clusterOf(system: AnySystem, settings: Settings, config?: readonly string[]): string {
   const commands = Array.from({ length: N }, (_, place) =>
-    [false, true].map((isBack) => system.command(memberOf(settings, { place, isBack, config }))),
+    [{}, { isBack: true }, { isForeign: true as const }].map((start) =>
+      system.command(memberOf(settings, { place, config, ...start })),
+    ),
   );
   return JSON.stringify([commands, system.probing ? system.probing.shards?.(settings, N) : undefined]);
 }
