@@ -3,6 +3,7 @@
 import type { Plan } from '../../model/plan.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../model/verdict.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
+import { EFFECT_PROPERTIES } from '../tally.ts';
 
 export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {
   /** The run's directory; null if it was not kept. */
@@ -57,9 +58,9 @@ export function outcomeOf(run: SystemRun | 'not started', property?: string): Sy
   if (run === 'not started') return 'void';
   if (hasViolation(run.properties, property)) return 'broken';
   if (run.isOverloaded === true) return 'void';
-  // Ignore an unknown `fault-effect`: a short fault may affect no packet, and the other faults were still tested.
+  // Ignore faults without an effect: a short fault may affect no packet, and the other faults were still tested.
   const isUnknown = run.properties.some(
-    ({ name, verdict }) => verdict === 'unknown' && name !== 'fault-effect' && (property ?? name) === name,
+    ({ name, verdict }) => verdict === 'unknown' && !EFFECT_PROPERTIES.includes(name) && (property ?? name) === name,
   );
   return isUnknown ? 'unknown' : 'held';
 }

@@ -6,6 +6,7 @@
 import type { Plan } from '../../model/plan.ts';
 import { AdaptiveLimiter } from '../../run/adaptive-limiter.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
+import { EFFECT_PROPERTIES } from '../tally.ts';
 import { tookEffect } from '../trial.ts';
 import { isOverload, kindsOf, occurrenceIn, outcomeOf, type SystemRun, violatedIn } from './outcome.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
@@ -85,7 +86,7 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
     addCoverage(record.coverage, { ...coverageOf(effective), sometimes: {} });
   }
   if (outcome === 'unknown' && record.unclear.length < MAX_UNKNOWN_REASONS) {
-    const why = run.properties.find(({ name, verdict }) => verdict === 'unknown' && name !== 'fault-effect');
+    const why = run.properties.find(({ name, verdict }) => verdict === 'unknown' && !EFFECT_PROPERTIES.includes(name));
     record.unclear.push(`plan ${number}: ${why?.name}: ${why?.reason}`);
   }
   const violated = violatedIn(run).map(({ name }) => name);
