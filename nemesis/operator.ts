@@ -6,7 +6,6 @@ import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis } from '../harness/model/nemesis.ts';
 import { plural } from '../harness/util/format.ts';
-import { entryOf } from '../impl/primitives/entries.ts';
 import type { OperatorStep } from '../impl/protocol.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { parseTargets, type ResolvedTargets, resolveTargets, type TargetSpec } from './targets.ts';
@@ -110,7 +109,9 @@ function planWindow(
   const targetsOf = (requested: RequestedStep): ResolvedTargets => {
     const source = named.find((one) => steps.indexOf(one) >= steps.indexOf(requested)) ?? named.at(-1);
     const at = source?.at ?? byDefault;
-    return entryOf(resolved, at, () => resolveTargets(at, context, '--operator'));
+    const targets = resolved.get(at) ?? resolveTargets(at, context, '--operator');
+    resolved.set(at, targets);
+    return targets;
   };
   const startOf = (stage: number): number => from + ((until - from) * stage) / stages.length;
   return stages.flatMap((stage, place) =>

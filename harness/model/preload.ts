@@ -3,12 +3,6 @@ import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { isSystem } from './declarations.ts';
 import { UserError } from './errors.ts';
 
-export interface PlannedPreload {
-  /** Each has a value of PRELOAD_VALUE_BYTES. */
-  readonly keys: number;
-  readonly channels: readonly string[];
-}
-
 export const PRELOAD_VALUE_BYTES = 512;
 /** As in memberlist's limit of 20 MB, units are powers of two. */
 const UNITS: Readonly<Record<string, number>> = {

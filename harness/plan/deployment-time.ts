@@ -2,7 +2,7 @@
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import type { RolloutDefaults } from '../model/nemesis.ts';
 import { defaultWindowOf } from './fault-windows.ts';
-import type { RequestedFault } from './make-plan.ts';
+import type { RequestedFault } from './plan-request.ts';
 
 /** The time allowed for one member to stop, start and become ready. */
 const STEP_MS = { protocol: 3000, system: 8000 } as const;

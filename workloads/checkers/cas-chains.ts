@@ -4,7 +4,7 @@
  */
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Data } from '../../impl/protocol.ts';
-import type { KeyOperation } from './key-linearizability.ts';
+import type { KeyOperation } from './key-operation.ts';
 
 interface Chain<Operation> {
   /** The chain's first operation to end, and its last to start. */

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { findOrderViolation, type KeyOperation } from './key-linearizability.ts';
+import { findOrderViolation } from './key-linearizability.ts';
+import type { KeyOperation } from './key-operation.ts';
 
 /** A compare-and-set that replaces `from` with `value`. */
 type Cas = Omit<KeyOperation, 'f'> & { readonly f: 'cas'; readonly from: KeyOperation['value'] };

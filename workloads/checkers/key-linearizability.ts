@@ -5,19 +5,7 @@
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../impl/protocol.ts';
 import { findNonAtomicCas } from './cas-chains.ts';
-
-export interface KeyOperation {
-  readonly f: 'read' | 'write' | 'delete';
-  /** The value written or read; null for an empty key. */
-  readonly value: Data;
-  readonly start: number;
-  /** Infinity for an indeterminate operation. Operations whose intervals touch may be ordered either way. */
-  readonly end: number;
-  /** Marks the read half of a compare-and-set. The new value is a separate write operation. */
-  readonly isCas?: true | undefined;
-  /** On the write half of a compare-and-set: the value that it expected. */
-  readonly replaces?: Data | undefined;
-}
+import type { KeyOperation } from './key-operation.ts';
 
 /**
  * - `unwritten`: a read returned a value that was never written. `early`: a value was read before its write began.

@@ -1,7 +1,7 @@
 /** Queries the configuration of members that are already running. Anything unreadable is omitted. */
 import type { WatchedCluster } from '../../clusters/common/backend.ts';
 import type { Access, AnySystem } from '../../model/system.ts';
-import type { SettingOverride } from '../../plan/make-plan.ts';
+import type { SettingOverride } from '../../plan/plan-request.ts';
 import type {
   DataDirectoriesCommand,
   DataDirectoriesResponse,

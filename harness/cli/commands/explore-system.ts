@@ -19,7 +19,8 @@ import { knownFailuresOf } from '../../experiments/reproduce/match-known-failure
 import { UnavailableError, UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
-import { checkLoadSize, type Profile } from '../../plan/make-plan.ts';
+import { checkLoadSize } from '../../plan/make-plan.ts';
+import type { Profile } from '../../plan/plan-request.ts';
 import { generateSystemPlan, rescalePlan, type SystemSpace } from '../../search/systems/generate-plan.ts';
 import type { SystemSearchEnv } from '../../search/systems/search-environment.ts';
 import { searchSystem } from '../../search/systems/search-system.ts';

@@ -11,7 +11,7 @@ import {
   parseScenario,
 } from '../../app/options/parse-options.ts';
 import { parsePreload } from '../../model/preload.ts';
-import type { RequestedFault } from '../../plan/make-plan.ts';
+import type { RequestedFault } from '../../plan/plan-request.ts';
 import { systems } from '../../subjects/systems/registry.ts';
 import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../common/attach-flags.ts';
 import { collectDockerHost, DOCKER_HOST_FLAG } from '../common/docker-host.ts';

@@ -1,4 +1,4 @@
-import type { PlanRequest } from '../../plan/make-plan.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 
 /** The base of the plans that commands build themselves: no faults, no changed settings, and the default load. */
 export const BASE_REQUEST: Omit<PlanRequest, 'seed' | 'nodes' | 'timeMs' | 'protocols'> = {

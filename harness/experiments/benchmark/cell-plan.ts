@@ -7,7 +7,7 @@ import type { DataFields } from '../../facts/data-fields.ts';
 import { targetsOf } from '../../model/fault.ts';
 import { type Plan, type PlannedOperation, planText } from '../../model/plan.ts';
 import { type Stratum, shiftOf } from '../../plan/fault-shift.ts';
-import type { SettingOverride } from '../../plan/make-plan.ts';
+import type { SettingOverride } from '../../plan/plan-request.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { split } from '../../util/rng.ts';
 import { type BenchmarkCell, type Column, columnsOf, settingsOf, systemRoleOf } from './cells.ts';

@@ -7,7 +7,7 @@ import { rollout } from '../../../nemesis/rollout.ts';
 import { scale } from '../../../nemesis/scale.ts';
 import { hasAddresses, isSystem, usesSeeds } from '../../model/declarations.ts';
 import type { RequestedNemesis } from '../../model/nemesis.ts';
-import type { RequestedFault } from '../../plan/make-plan.ts';
+import type { RequestedFault } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
 import { isolationOf } from './isolation.ts';
 

@@ -1,7 +1,7 @@
 /** A merge with a foreign member is always a violation, so a search starts one only if the subject is protected from it. */
 import { type AnyDeclaration, type Conditions, settingsOf } from '../../../impl/protocol.ts';
 import { isSystem } from '../../model/declarations.ts';
-import type { SettingOverride } from '../../plan/make-plan.ts';
+import type { SettingOverride } from '../../plan/plan-request.ts';
 
 /** Isolation depends on settings, and not on faults or load. */
 const CONDITIONS: Conditions = {

@@ -4,7 +4,8 @@ import { declarationOf } from '../../model/declarations.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { settingAccepts } from '../../plan/check-settings.ts';
-import { makePlan, type PlanRequest, withDeadline } from '../../plan/make-plan.ts';
+import { makePlan, withDeadline } from '../../plan/make-plan.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
 
 const UPGRADE_P = 0.4;

@@ -6,7 +6,7 @@ import { UserError } from '../../model/errors.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
 import { deploymentTimeMs } from '../../plan/deployment-time.ts';
-import type { RequestedFault } from '../../plan/make-plan.ts';
+import type { RequestedFault } from '../../plan/plan-request.ts';
 import { sampleDeployments } from '../generate/deployment.ts';
 import type { FaultChoice } from './generate-faults.ts';
 

@@ -6,7 +6,7 @@ import { createOpenSim } from '../../clusters/sim/sim.ts';
 import { compareRuns } from '../../experiments/multi-run/comparison.ts';
 import { comparisonOutcome, resultLineOf } from '../../experiments/multi-run/result-line.ts';
 import { combineVerdicts, EXIT } from '../../model/verdict.ts';
-import type { SettingOverride } from '../../plan/make-plan.ts';
+import type { SettingOverride } from '../../plan/plan-request.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { withSwaps } from '../../search/trial.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';

@@ -11,7 +11,7 @@ import { swim } from '../../../impl/swim/swim.ts';
 import { checkers } from '../../../workloads/registry.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PropertyResult } from '../../model/verdict.ts';
-import type { PlanRequest } from '../../plan/make-plan.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 import { neverHeals } from './broken-clusters.testkit.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import { type FaultFlags, planOf, propertyOf, runOnSim, type SimScenario } from './scenario.testkit.ts';

@@ -4,7 +4,7 @@ import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
 import type { AnyProtocol, Data } from '../../../impl/protocol.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import { parsePreload } from '../../model/preload.ts';
-import type { PlanRequest } from '../../plan/make-plan.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 import { failuresOf, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 
 const planWith = (options: Partial<PlanRequest>) =>

@@ -6,7 +6,8 @@ import { createRegistry } from '../../app/registry.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { settingAccepts } from '../../plan/check-settings.ts';
-import { makePlan, type PlanRequest } from '../../plan/make-plan.ts';
+import { makePlan } from '../../plan/make-plan.ts';
+import type { PlanRequest } from '../../plan/plan-request.ts';
 import { HistoryHash } from '../../run/store/history-hash.ts';
 import { type FaultFlags, requestOf, runOnSim } from './scenario.testkit.ts';
 

@@ -23,7 +23,9 @@ import { collectImageFiles } from '../image/image-files.ts';
 const SUBNET = '198.18.245';
 const GRACE_S = 11;
 /** The first member takes long enough to stop for a restoration to overtake it. */
-const script = (number: number): string => `trap 'echo stopping; sleep ${number === 1 ? 10 : 0}; kill $server; exit' USR1
+const script = (
+  number: number,
+): string => `trap 'echo stopping; sleep ${number === 1 ? 10 : 0}; kill $server; exit' USR1
 serf agent -node=serf-${number} -rpc-addr=0.0.0.0:7373 -retry-join=${SUBNET}.${number === 1 ? 3 : 2} -retry-interval=1s &
 server=$!; wait`;
 const WAIT_MS = 90_000;

@@ -8,7 +8,7 @@ import { readText } from '../../../app/execution/files.ts';
 import { createRunDirectory } from '../../../app/execution/run-directory.ts';
 import { UserError } from '../../../model/errors.ts';
 import { planText } from '../../../model/plan.ts';
-import type { Profile } from '../../../plan/make-plan.ts';
+import type { Profile } from '../../../plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../run/store/store.ts';
 import { emptyRecord, type SearchFinding, type SearchRecord } from '../../../search/systems/search-record.ts';
 

@@ -7,7 +7,7 @@ import { shellQuote } from '../../../app/execution/self-command.ts';
 import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { missingEvidence } from '../../../model/evidence.ts';
 import { EXIT } from '../../../model/verdict.ts';
-import type { Profile } from '../../../plan/make-plan.ts';
+import type { Profile } from '../../../plan/plan-request.ts';
 import { SAMPLED_KINDS } from '../../../search/systems/generate-faults.ts';
 import type { Rate } from '../../../search/systems/rates.ts';
 import type { SearchFinding, SearchRecord } from '../../../search/systems/search-record.ts';

@@ -1,0 +1,140 @@
+/** Plans the faults of a request. */
+import { addTo } from '../../impl/primitives/entries.ts';
+import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { faultId } from '../../nemesis/arguments.ts';
+import { addedBy, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
+import { hasAddresses, rolesOf, usesSeeds } from '../model/declarations.ts';
+import type { FaultBase } from '../model/fault.ts';
+import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
+import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
+import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plan-size.ts';
+import { split } from '../util/rng.ts';
+import { faultWindows, type PlannedWindow } from './fault-windows.ts';
+
+import type { PlanRequest, RequestedFault } from './plan-request.ts';
+
+/** Roles that take their peers from the membership protocol, if there is one. */
+export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
+
+/**
+ * Returns how many Byzantine members with this behaviour a protocol tolerates while keeping `all` or `some` of its claims. Zero for a
+ * membership protocol that other protocols take their peers from, since forged membership messages invalidate their claims.
+ */
+function toleratedByzantineMembers(
+  protocols: readonly AnyDeclaration[],
+  channels: readonly PlannedChannel[],
+  channel: string,
+  behaviour: string,
+  n: number,
+): { readonly all: number; readonly some: number } {
+  const settings = channels.find(({ name }) => name === channel)?.settings;
+  const protocol = protocols.find(({ name }) => name === channel);
+  if (protocol?.role === 'membership' && protocols.some(({ role }) => MEMBERSHIP_CONSUMERS.includes(role))) {
+    return { all: 0, some: 0 };
+  }
+  const tolerates = protocol?.tolerates ?? [];
+  const covering = tolerates.filter(({ behaviours }) => behaviours === 'all' || behaviours.includes(behaviour));
+  const claimed = (protocol?.claims ?? []).filter(({ strength }) => strength !== 'none');
+  const tolerated = claimed.map(({ property }) => {
+    const applicable = covering.filter(({ properties }) => properties.includes(property));
+    return Math.max(0, ...applicable.map(({ byzantineMembers }) => byzantineMembers(settings, n)));
+  });
+  return tolerated.length === 0 ? { all: 0, some: 0 } : { all: Math.min(...tolerated), some: Math.max(...tolerated) };
+}
+
+export function planFaults(
+  request: PlanRequest,
+  protocols: readonly AnyDeclaration[],
+  channels: readonly PlannedChannel[],
+  members: readonly PlannedMember[],
+): PlannedFault[] {
+  const behaviours = new Map<string, string[]>();
+  for (const protocol of protocols) {
+    for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
+      addTo(behaviours, behaviour, protocol.name);
+  }
+  const initial = members.map((member) => member.name);
+  /** The initial members, and those that the nemeses planned so far add. */
+  const everyone = [...initial];
+  const planIn = (
+    { nemesis, argument, at }: RequestedFault,
+    windows: readonly PlannedWindow[],
+    starts?: readonly PlannedWindow[],
+  ): PlannedFault[] => {
+    const context: NemesisContext = {
+      // An added member that a partition left out would connect its sides.
+      members:
+        nemesis.family === 'partition' || nemesis.family === 'link' || nemesis.followsStarts === true
+          ? [...everyone]
+          : initial,
+      takenNames: everyone,
+      starts,
+      ignoreSeeds: !protocols.some(usesSeeds),
+      graceMs: request.graceMs ?? request.rollout?.graceMs,
+      rollout: request.rollout,
+      isUpgrade: request.isUpgrade,
+      timeMs: request.timeMs,
+      random: split(request.seed, 'nemesis', nemesis.type),
+      windows,
+      behaviours,
+      tolerated: (channel, behaviour) =>
+        toleratedByzantineMembers(protocols, channels, channel, behaviour, members.length),
+      roles: rolesOf(protocols),
+      operatorSteps: Object.assign({}, ...protocols.map((protocol) => protocol.operatorSteps)),
+      withoutState: request.withoutState === true,
+      isVolatile: request.isVolatile,
+      cannotLeave: protocols.some((protocol) => protocol.cannotLeave === true),
+      haveAddresses: protocols.some(hasAddresses),
+    };
+    const all = nemesis.plan(argument, context);
+    const planned = at === undefined ? all : retarget(at, all, context, `--${nemesis.type}`);
+    return planned.map((fault, index) => ({ id: faultId(nemesis.type, index), ...fault }) as PlannedFault);
+  };
+  const windowsOf = ({ nemesis }: RequestedFault) =>
+    faultWindows(nemesis, request.timeMs, request.faultEveryMs, request.faultForMs);
+  const deployments = request.faults
+    .filter(({ nemesis }) => nemesis.addsMembers === true)
+    .flatMap((fault) => {
+      const windows = windowsOf(fault);
+      checkFaultCount(windows.length * (fault.nemesis.steps?.(fault.argument, initial.length) ?? 1));
+      const planned = planIn(fault, windows);
+      everyone.push(...addedBy(planned).keys());
+      return planned;
+    });
+  const scheduled = request.faults
+    .filter(({ nemesis }) => nemesis.addsMembers !== true && nemesis.followsStarts !== true)
+    .map((fault) => {
+      const windows = windowsOf(fault);
+      return { fault, windows, first: planIn(fault, windows.slice(0, 1)) };
+    });
+  // All windows of a nemesis are alike, so the first predicts the plan's size before the others are built.
+  checkFaultCount(scheduled.reduce((sum, { first, windows }) => sum + first.length * windows.length, 0));
+  checkFaultNameCount(scheduled.reduce((sum, { first, windows }) => sum + faultNameCount(first) * windows.length, 0));
+  const others = scheduled.flatMap(({ fault, windows, first }) =>
+    windows.length === 1 ? first : planIn(fault, windows),
+  );
+  const starts = [...others, ...deployments].filter(startsMembers);
+  const following = request.faults
+    .filter(({ nemesis }) => nemesis.followsStarts === true)
+    .flatMap((fault) => planIn(fault, windowsOf(fault), starts));
+  return [...others, ...deployments, ...following];
+}
+
+const startsMembers = (fault: PlannedFault): boolean =>
+  (processOf(fault)?.action ?? 'pause') !== 'pause' && !isPermanent(fault);
+
+/** Retargets faults at `at`. Of faults with the same start time, such as clocks skewed ahead and behind, only the first is kept. */
+function retarget(
+  at: TargetSpec,
+  planned: readonly FaultWithoutId<FaultBase>[],
+  context: NemesisContext,
+  what: string,
+) {
+  const starts = new Set<number>();
+  return planned
+    .filter(({ atMs }) => !starts.has(atMs) && starts.add(atMs))
+    .map(({ role: _, howMany: __, ...fault }) => {
+      return { ...fault, ...('links' in fault ? linksAt : resolveTargets)(at, context, what) };
+    });
+}

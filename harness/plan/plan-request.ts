@@ -1,0 +1,68 @@
+/** What a plan is built from. */
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import type { TargetSpec } from '../../nemesis/targets.ts';
+import type { NemesisContext, RequestedNemesis } from '../model/nemesis.ts';
+import type { Scenario } from '../model/scenario.ts';
+import type { Stratum } from './fault-shift.ts';
+import type { Region, RegionLatencies } from './regions.ts';
+
+export type Profile = 'quick' | 'default';
+
+/** `--set protocol.key=value`, with the value still as text. */
+export interface SettingOverride {
+  readonly protocol: string;
+  readonly key: string;
+  readonly text: string;
+  /** A search chose it, and not the user, so it is accepted even if it has no effect. */
+  readonly isSampled?: true;
+}
+
+export interface RequestedFault {
+  readonly nemesis: RequestedNemesis;
+  /** The result of the nemesis' `parse` or `sample`. */
+  readonly argument: unknown;
+  /** Targets these members, or their links to the others. By default the nemesis chooses. */
+  readonly at?: TargetSpec | undefined;
+}
+
+export interface PlanRequest {
+  readonly seed: string;
+  readonly nodes: number;
+  readonly timeMs: number;
+  readonly protocols: readonly string[];
+  readonly profile: Profile;
+  readonly overrides: readonly SettingOverride[];
+  /** Defaults to all that the protocols support. */
+  readonly workloads?: readonly string[] | undefined;
+  /** Per workload, summed over all members. Defaults to each workload's own rate. */
+  readonly ratePerSecond?: number | undefined;
+  readonly faults: readonly RequestedFault[];
+  /** Faults that are already planned, in place of `faults`. */
+  readonly plannedFaults?: readonly PlannedFault[] | undefined;
+  /** For one of several runs, whose faults are shifted. */
+  readonly stratum?: Stratum | undefined;
+  readonly faultEveryMs?: number | undefined;
+  readonly faultForMs?: number | undefined;
+  readonly withoutState?: boolean;
+  /** The time from SIGTERM to SIGKILL. */
+  readonly graceMs?: number | undefined;
+  readonly rollout?: NemesisContext['rollout'];
+  /** A rollout changes the members' version. */
+  readonly isUpgrade?: boolean | undefined;
+  /** Starts with a formed cluster, in which members know each other. By default, only if there are too many members to join. */
+  readonly hasFormed?: true | undefined;
+  /** The number of keys with which the shared state is filled before the faults. */
+  readonly preloadKeys?: number | undefined;
+  /** Members lose their state when they are replaced. */
+  readonly isVolatile?: boolean | undefined;
+  /** The number in the first member's name. Defaults to 1. */
+  readonly firstNumber?: number | undefined;
+  /** One name for each of the `nodes` members. Defaults to n1, n2, ... */
+  readonly names?: readonly string[] | undefined;
+  /** Defines members, settings, overlay, links and operations. Defaults to identical members n1, n2, ... */
+  readonly scenario?: Scenario | undefined;
+  /** The regions that members are in. Defaults to a single location. */
+  readonly regions?: readonly Region[] | undefined;
+  /** Round-trip times between regions. Defaults to published cloud latencies. */
+  readonly between?: RegionLatencies | undefined;
+}

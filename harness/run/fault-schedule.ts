@@ -1,0 +1,129 @@
+/** Decides when each fault starts and ends, and on whom: at its planned times or behind its gate, and with its role resolved. */
+import { hitsColdStart } from '../../nemesis/discovery.ts';
+import { isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
+import type { Cluster } from '../model/cluster.ts';
+import { targetsOf } from '../model/fault.ts';
+import type { HistorySink } from '../model/history.ts';
+import type { Plan } from '../model/plan.ts';
+import { FaultGates, type GateMembers } from './fault-gates.ts';
+import type { RoleHolders } from './role-holders.ts';
+
+const NS_PER_MS = 1e6;
+
+type Faults = readonly PlannedFault[];
+
+export interface FaultScheduleOptions {
+  readonly plan: Plan;
+  readonly record: HistorySink;
+  /** The active faults by ID, which the schedule keeps up to date. */
+  readonly active: Map<string, PlannedFault>;
+  readonly members: GateMembers & { isTerminating(member: string): boolean };
+  readonly roleHolders: RoleHolders;
+  /** Whether the load is still running. Afterwards nothing happens on schedule. */
+  isOpen(): boolean;
+  /** Carries out a change, which is already in `active` and in the history. */
+  apply(expiring: Faults, starting: Faults): void;
+}
+
+export class FaultSchedule {
+  readonly #options: FaultScheduleOptions;
+  readonly #gates: FaultGates;
+  /** Graceful stops whose time is over, but whose processes have not all exited. */
+  readonly #overdue = new Set<PlannedFault>();
+  #clock: Pick<Cluster, 'now' | 'at'> | undefined;
+
+  constructor(options: FaultScheduleOptions) {
+    this.#options = options;
+    this.#gates = new FaultGates(options.plan.faults, options.members);
+  }
+
+  /** Schedules the faults. `scheduleStarts` is called in between, so that those of the cold start precede the members. */
+  begin(clock: Pick<Cluster, 'now' | 'at'>, scheduleStarts: () => void): void {
+    this.#clock = clock;
+    const { plan } = this.#options;
+    const beforeStarts = plan.faults.filter(hitsColdStart);
+    if (beforeStarts.length > 0) clock.at(0, () => this.change([], beforeStarts));
+    scheduleStarts();
+    for (const atMs of faultBoundaries(plan)) clock.at(atMs * NS_PER_MS, () => this.#crossBoundary(atMs));
+  }
+
+  /** Call after a process has exited. */
+  exited(): void {
+    if (this.#options.isOpen() && this.#overdue.size > 0) this.#end([...this.#overdue], []);
+  }
+
+  /** Schedules the gated faults whose gates have opened. */
+  releaseGated(): void {
+    const { plan, active, isOpen } = this.#options;
+    for (const gated of this.#gates.release()) {
+      const { id, atMs, untilMs, minReadyMs = 0 } = gated;
+      const startNs = Math.max(atMs * NS_PER_MS, this.#now() + minReadyMs * NS_PER_MS);
+      const endNs = startNs + (untilMs - atMs) * NS_PER_MS;
+      if (endNs > plan.closing.healAtMs * NS_PER_MS) continue;
+      let isHeld = false;
+      this.#clock?.at(startNs, () => {
+        isHeld = minReadyMs > 0 && this.#gates.holdIfClosed(gated);
+        if (!isHeld && isOpen()) this.change([], [gated]);
+      });
+      this.#clock?.at(endNs, () => {
+        const started = active.get(id);
+        if (!isHeld && isOpen() && started !== undefined) this.#end([started], []);
+      });
+    }
+  }
+
+  /** Ends and starts faults now. */
+  change(expiring: Faults, planned: Faults): void {
+    if (expiring.length === 0 && planned.length === 0) return;
+    const { active, record, roleHolders, apply } = this.#options;
+    const time = this.#now();
+    for (const fault of expiring) {
+      active.delete(fault.id);
+      record({ type: 'fault', time, fault: fault.id, kind: fault.type, event: 'end' });
+    }
+    const starting = planned.map((plan) => {
+      const found = roleHolders.find(plan);
+      const fault = found === undefined ? plan : roleHolders.retarget(plan, found);
+      active.set(fault.id, fault);
+      record({ type: 'fault', time, fault: fault.id, kind: fault.type, event: 'start', found });
+      return fault;
+    });
+    apply(expiring, starting);
+  }
+
+  /** Applies all fault ends and starts at one time atomically, so that no member sees an intermediate state. */
+  #crossBoundary(atMs: number): void {
+    const { plan, active, isOpen } = this.#options;
+    if (!isOpen()) return;
+    const due = [...active.values()].filter((fault) => fault.after === undefined && fault.untilMs <= atMs);
+    const starting = plan.faults.filter(
+      (fault) => fault.after === undefined && fault.atMs === atMs && fault.untilMs > atMs && !hitsColdStart(fault),
+    );
+    this.#end(due, starting);
+  }
+
+  /** Ends faults whose time is over, and starts others. A graceful stop lasts until its processes have exited. */
+  #end(due: Faults, starting: Faults): void {
+    const { members } = this.#options;
+    for (const fault of due) {
+      if (isGraceful(fault) && targetsOf(fault).some((name) => members.isTerminating(name))) this.#overdue.add(fault);
+      else this.#overdue.delete(fault);
+    }
+    const expiring = due.filter((fault) => !this.#overdue.has(fault));
+    this.change(expiring, starting);
+    for (const fault of expiring) this.#gates.ended(fault);
+    this.releaseGated();
+  }
+
+  #now(): number {
+    return this.#clock?.now() ?? 0;
+  }
+}
+
+/** Returns the distinct times before the heal at which a fault starts or ends, sorted, in ms. */
+function faultBoundaries(plan: Plan): number[] {
+  const times = new Set(
+    plan.faults.flatMap(({ atMs, untilMs, after }) => (after === undefined ? [atMs, untilMs] : [])),
+  );
+  return [...times].filter((time) => time < plan.closing.healAtMs).sort((a, b) => a - b);
+}
