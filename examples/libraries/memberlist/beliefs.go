@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"os"
 	"reflect"
 	"slices"
 	"strconv"
@@ -83,6 +85,11 @@ func (w *watch) IncrCounterWithLabels(key []string, _ float32, _ []metrics.Label
 // Write receives the library's log lines.
 func (w *watch) Write(line []byte) (int, error) {
 	w.look()
+	// Serf shuts itself down after this line, and its agent exits. A goroutine that waits for that would change the histories of stored plans.
+	if bytes.Contains(line, []byte("minority in name conflict resolution")) {
+		stderr.Write(append(line, "error: Serf shut itself down after a name conflict\n"...))
+		os.Exit(1)
+	}
 	return stderr.Write(line)
 }
 

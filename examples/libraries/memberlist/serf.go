@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -35,12 +34,6 @@ func startSerf(made *memberlist.Config, member sim.Member, s settings, watch *wa
 	if err != nil {
 		return nil, err
 	}
-	// Serf shuts itself down when it loses the vote on a name conflict. Its agent then exits.
-	go func() {
-		<-agent.ShutdownCh()
-		fmt.Fprintln(stderr, "error: Serf shut itself down after a name conflict")
-		os.Exit(1)
-	}()
 	go func() {
 		for range events {
 			watch.look()
