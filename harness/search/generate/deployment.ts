@@ -54,7 +54,7 @@ function scaleChanges(subjects: readonly AnyDeclaration[]): string[] {
   return ['+1', '-1', '+1,-1', ...(hasQuorums(subjects) ? [] : ['+3', '-2', '+3,-2', '-2,+2'])];
 }
 
-/** Whether a system is given its seeds once, as addresses. It never recovers from wrong ones. */
+/** Whether a system has no seeds, or gets them once, as addresses. It never recovers from wrong ones. */
 const hasFixedSeeds = (subject: AnyDeclaration): boolean =>
   isSystem(subject) && !('discovery' in subject && subject.discovery === 'name');
 
@@ -68,13 +68,19 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: rollout,
     probability: 0.6,
-    sample: (random, { members, subjects }) =>
-      flagValue([
-        pickOne(random, ['', '', '', '2', String(members.length)]),
-        pickOne(random, ['', '', 'ungated', 'min-ready=500ms']),
-        pickOne(random, ['', '', 'hold', 'hold,rollback']),
-        pickOne(random, identityOptions(subjects)),
-      ]),
+    sample(random, { members, subjects }) {
+      const batch = pickOne(random, ['', '', '', '2', String(members.length)]);
+      const gate = pickOne(random, ['', '', 'ungated', 'min-ready=500ms']);
+      const extent = pickOne(random, ['', '', 'hold', 'hold,rollback']);
+      // If all move at once, only a lookup of seeds lets them find each other again.
+      const wouldBeLost = Number(batch) >= members.length && extent === '' && subjects.some(hasFixedSeeds);
+      return flagValue([
+        batch,
+        gate,
+        extent,
+        wouldBeLost ? 'same-address' : pickOne(random, identityOptions(subjects)),
+      ]);
+    },
   },
   {
     nemesis: scale,

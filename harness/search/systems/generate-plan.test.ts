@@ -217,6 +217,13 @@ describe('deployments', () => {
     expect(new Set(removed.flatMap(targetsOf))).toEqual(new Set(['n7', 'n8']));
   });
 
+  it('never move all members of Redis at once', () => {
+    const whole = plansOf('redis', ['rollout']).flatMap(({ faults }) =>
+      faults.filter((fault) => targetsOf(fault).length === 6),
+    );
+    expect(new Set(whole.map(changesAddress))).toEqual(new Set([false]));
+  });
+
   it('lose an added member in triage together with the fault that adds it', () => {
     const plan = plansOf('redis', ['scale'])[0] as ReturnType<typeof generateSystemPlan>;
     const additions = plan.faults.filter(({ type }) => type === 'add').map(({ id }) => id);

@@ -209,3 +209,32 @@ it('records that a failure needs short timeouts, and runs a pending retry at def
   await searchSystem({ ...quick, generate: () => ({ ...plain, seed: 'still' }) }, record, false);
   expect(record.finds[0]?.atDefaults?.rate).toMatchObject({ broken: 0 });
 });
+
+it('drops a needless rollout in one step, and counts it under its flag', async () => {
+  const { env } = fakeEnv([{ property: 'failover', needs: ['kill'], rate: 1 }]);
+  const steps = [1, 2, 3].map((step) => ({ ...ofType('restart', step), id: `rollout-${step}` }));
+  const sizes = new Set<number>();
+  const record = await search(
+    {
+      ...env,
+      generate: () => ({ ...plain, faults: [...steps, ofType('kill', 5000)] }) as Plan,
+      async run(plan, on) {
+        sizes.add(plan.faults.length);
+        const run = (await env.run(plan, on)) as SystemRun;
+        const details = { effects: plan.faults.map(({ id }) => ({ fault: id, hit: 1 })) };
+        const effect = {
+          name: 'fault-effect',
+          verdict: 'valid',
+          reason: '',
+          judged: 1,
+          violations: 0,
+          details,
+        } as const;
+        return { ...run, properties: [...run.properties, effect] };
+      },
+    },
+    false,
+  );
+  expect([...sizes]).toEqual([4, 1, 0]);
+  expect(Object.keys(record.coverage.kinds)).toEqual(['kill', 'rollout']);
+});

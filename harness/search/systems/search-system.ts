@@ -83,7 +83,9 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
   if (run === 'not started') return;
   if (outcome !== 'void') {
     const effective = plan.faults.filter(({ id }) => tookEffect(id, run.properties));
-    addCoverage(record.coverage, { ...coverageOf(effective), sometimes: {} });
+    // The summary lists deployments by their flags, as `--faults` does.
+    const kinds = Object.fromEntries(kindsOf({ faults: effective }).map((kind) => [kind, 1]));
+    addCoverage(record.coverage, { ...coverageOf(effective), kinds, sometimes: {} });
   }
   if (outcome === 'unknown' && record.unclear.length < MAX_UNKNOWN_REASONS) {
     const why = run.properties.find(({ name, verdict }) => verdict === 'unknown' && !EFFECT_PROPERTIES.includes(name));

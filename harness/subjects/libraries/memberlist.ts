@@ -231,7 +231,8 @@ function kindOf(datagram: Uint8Array): string {
 
 const SERF_STEPS: Readonly<Record<string, OperatorStep>> = {
   'force-leave': { summary: 'another member removes it, as if it had left', sentTo: 'peer', marks: 'left' },
-  prune: { summary: 'force-leave -prune: another member erases its entry', sentTo: 'peer' },
+  // A running member that is pruned stays in memberlist, so Serf never sees it join again.
+  prune: { summary: 'force-leave -prune: another member erases its entry', sentTo: 'peer', isGenerated: false },
 };
 
 const ASSISTANCE = {
