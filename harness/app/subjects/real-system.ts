@@ -35,6 +35,8 @@ export interface SystemFlags extends AttachSwitches {
   readonly context?: string | undefined;
   readonly namespace?: string | undefined;
   readonly strict?: true | undefined;
+  /** With `strict`: departed members may still stay listed for the system's own retention time. */
+  readonly keepsRetention?: boolean | undefined;
   readonly cluster?: ClusterName | 'auto' | undefined;
 }
 
@@ -53,7 +55,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   if (strict === true) {
     adapter = withOverrides(adapter, {
       claims: adapter.claims.map(withoutFaultModel),
-      retentionMs: strictRetention(adapter),
+      ...(options.keepsRetention !== true && { retentionMs: strictRetention(adapter) }),
     });
     flags.push('--strict');
   }
