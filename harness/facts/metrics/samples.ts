@@ -3,7 +3,7 @@
  * histogram, which makes ranks accurate to four digits. Count, sum, minimum and maximum are always exact.
  */
 import { InvariantError } from '../../model/errors.ts';
-import { build, type Histogram, type JsHistogram } from './histogram.ts';
+import { createHistogram, type Histogram, type JsHistogram } from './histogram.ts';
 
 const US_PER_MS = 1000;
 /** Above this many values, a histogram is used. */
@@ -43,7 +43,7 @@ export class Samples {
 
   #asHistogram(): Histogram {
     // Buckets of 8 or 16 bits would overflow silently.
-    this.#histogram ??= build({ bitBucketSize: 32, autoResize: true, numberOfSignificantValueDigits: DIGITS });
+    this.#histogram ??= createHistogram(DIGITS);
     for (const us of this.#values ?? []) this.#histogram.recordValue(us);
     this.#values = undefined;
     return this.#histogram;

@@ -227,10 +227,14 @@ describe.each(DEFECTS)('$defect, with $faults', ({ scenario, faults, options, mi
 /**
  * Properties whose violations are tested elsewhere. In workloads/checkers/: missing responses, and failover, service and survival, which
  * only real systems claim. In nodes.test.ts and logs-and-transactions.test.ts: responses of Maelstrom programs. In linearizability.test.ts:
- * the order of a key's operations. In public-reports.test.ts: leaves.
+ * the order of a key's operations. In public-reports.test.ts: leaves. In deployments.test.ts, ghosts.test.ts and addresses.test.ts: deployments.
  * A fault without effect only makes a run unknown (idle-faults.test.ts).
  */
 const TESTED_ELSEWHERE = [
+  'readiness',
+  'ghosts',
+  'cluster-isolation',
+  'preload',
   'linearizability',
   'answers',
   'log',
@@ -250,7 +254,7 @@ const TESTED_ELSEWHERE = [
 it('has a defect for every property that is not tested elsewhere', () => {
   const checked = checkers.flatMap((checker) => checker.properties.map((property) => property.name));
   const covered = new Set(DEFECTS.flatMap((defect) => Object.keys(defect.minInvalidRuns)));
-  expect(checked.filter((name) => !covered.has(name))).toEqual(TESTED_ELSEWHERE);
+  expect(checked.filter((name) => !covered.has(name)).sort()).toEqual(TESTED_ELSEWHERE.toSorted());
 });
 
 it('reports the member whose protocol throws, with the exception', () => {

@@ -44,7 +44,7 @@ createInterface({ input: process.stdin }).on('line', (line) => {
       if (kind === 'passes requests on' && me !== nodes[0]) return say({ src, dest: nodes[0], body });
       take(body.message, true);
       if (kind === 'speaks unasked') say({ src: me, dest: src, body: { type: 'hello' } });
-      return kind === 'has errors of its own' ? refuse(1001) : answer();
+      return kind === 'has errors of its own' && body.message % 2 === 1 ? refuse(1001) : answer();
     case 'read':
       reads++;
       if (!hasKey) {
