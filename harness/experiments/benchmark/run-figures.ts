@@ -2,6 +2,7 @@
 import { kindOf } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { finalViewsOf } from '../../facts/membership/final-views.ts';
+import { upAtEnd } from '../../facts/timeline.ts';
 import { targetsOf } from '../../model/fault.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { Outage, RunVerdict } from '../../model/verdict.ts';
@@ -58,13 +59,15 @@ export function summarizeForBenchmark(verdict: RunVerdict, context: CheckContext
   return { ...run, figures: { ...run.figures, ...Object.fromEntries(added) }, bounds };
 }
 
-/** Returns how long a rollout took or, if it did not finish, for how long it could go on. Undefined without one. */
+/** Returns how long a rollout took or, if it did not finish or lost a member, for how long it could go on. Undefined without one. */
 export function rolloutOf({ plan, timeline }: CheckContext): { ms: number; isFinished: boolean } | undefined {
   const first = timeline.faults.find(({ kind }) => kindOf({ type: kind }).isMaintenance);
   if (first === undefined) return undefined;
   const restarts = plan.faults.filter((fault) => kindOf(fault).isMaintenance).flatMap(targetsOf);
   const readyAt = [...timeline.uptimes.values()].flat().flatMap((uptime) => uptime.readyAt ?? []);
-  const isFinished = plan.skipped === undefined && readyAt.length >= restarts.length;
+  const up = upAtEnd(timeline);
+  const isFinished =
+    plan.skipped === undefined && readyAt.length >= restarts.length && restarts.every((name) => up.has(name));
   return { ms: (isFinished ? Math.max(...readyAt) / MS : plan.closing.healAtMs) - first.from / MS, isFinished };
 }
 
@@ -81,6 +84,8 @@ function membershipFigures({ facts }: CheckContext): Figures {
   if (detector === undefined) return {};
   const { falsePositives, markedDead } = detector.accuracy;
   const { entries, alive, lastAliveNs, watchedNs } = finalViewsOf(detector.source);
+  // Fewer than two members run at the end, so there is nothing to count.
+  if (entries === 0) return {};
   return {
     [FIGURES.falsePositives]: falsePositives,
     [FIGURES.markedDead]: markedDead,

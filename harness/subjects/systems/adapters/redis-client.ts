@@ -94,13 +94,14 @@ function viewOf(nodes: readonly RedisNode[]): MemberView {
 
 /**
  * Lists all nodes but those in handshake, whose ids are random. A node's own address is omitted: peers take it from their connections, so
- * the one that it shows for itself may be out of date without harm.
+ * the one that it shows for itself may be out of date without harm. A peer without an address cannot be reached, which is a wrong address too.
  */
 function entriesOf(nodes: readonly RedisNode[]): ListedEntry[] {
   return nodes
     .filter(({ flags }) => !flags.includes('handshake'))
     .map((node) => {
-      const address = isSelf(node) ? undefined : node.socket.replace(/:\d+$/, '') || undefined;
+      const listed = hasNoAddress(node) ? 'noaddr' : node.socket.replace(/:\d+$/, '') || undefined;
+      const address = isSelf(node) ? undefined : listed;
       return { id: node.id, member: node.name, status: statusOf(node), address };
     });
 }
