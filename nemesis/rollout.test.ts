@@ -72,6 +72,7 @@ test.each([
   [rollout, 'holt', /unknown option or member/],
   [rollout, 'same-address,new-names', /cannot combine/],
   [rollout, 'min-ready=1m', /do not fit into the run/],
+  [rollout, '2,3', /several batch sizes/],
   [rollout, 'n1,n1', /n1 twice/],
   [scale, '3', /malformed/],
   [scale, '+1,-5', /would remove every member/],

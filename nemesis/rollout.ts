@@ -51,6 +51,8 @@ function parseRollout(text: string | true): RolloutArgument {
   let [batch, minReadyMs] = [1, 0];
   const duplicate = parts.find((part, index) => parts.indexOf(part) !== index);
   if (duplicate !== undefined) throw new UserError(`--rollout has ${duplicate} twice`, String(text), 'write it once');
+  if (parts.filter((part) => /^\d+$/.test(part)).length > 1)
+    throw new UserError('--rollout has several batch sizes', String(text), 'write one, or member names such as n2,n3');
   for (const part of parts) {
     if (/^[1-9]\d{0,3}$/.test(part)) batch = Number(part);
     else if (part.startsWith('min-ready=')) {

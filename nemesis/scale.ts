@@ -36,7 +36,11 @@ export const add: FaultKind<AddFault> = {
     addressOf: addressOfField(schemas),
   }),
   strength: (fault) =>
-    [...(fault.version === undefined ? [] : [`${fault.version} version`]), ...describeAddresses(fault)].join(', '),
+    [
+      'first start',
+      ...(fault.version === undefined ? [] : [`${fault.version} version`]),
+      ...describeAddresses(fault),
+    ].join(', '),
   weaker: withoutAddressFields,
   process: ({ version, addressOf }) => ({ action: 'add', version, addressOf }),
 };
@@ -98,7 +102,7 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
     const isValid = (change: string): boolean =>
       /^[+-][1-9]\d*$/.test(change) && Math.abs(Number(change)) <= MAX_CHANGE;
     if (changes.length === 0 || !changes.every(isValid))
-      throw new UserError('--scale is malformed', String(text), USAGE);
+      throw new UserError('--scale is malformed', String(text), `${USAGE}; each change is at most ${MAX_CHANGE}`);
     if (parts.includes('ungated') && parts.includes('reuse-addresses'))
       throw new UserError('--scale cannot combine ungated and reuse-addresses', String(text), 'leave one of them out');
     return {
@@ -159,6 +163,6 @@ export function checkFits<Step extends { readonly untilMs: number }>(
   flag: string,
 ): readonly Step[] {
   if (steps.every(({ untilMs }) => untilMs <= timeMs)) return steps;
-  const hint = 'write a longer --time, or leave it out';
-  throw new UserError(`the ${steps.length} steps of ${flag} do not fit into the run`, `--time ${timeMs / 1000}s`, hint);
+  const what = `the ${steps.length} steps of ${flag} do not fit into the run of ${timeMs / 1000} s`;
+  throw new UserError(what, undefined, 'write a longer --time');
 }

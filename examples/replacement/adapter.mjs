@@ -1,5 +1,5 @@
 /**
- * An operator step that is part of a member's start. In plan.json, n3 dies for good, n4 is added to replace it, is killed halfway, and
+ * An operator step that is part of a member's start. In plan.json, n3 crashes permanently, n4 is added to replace it, is killed halfway, and
  * tries again:
  *
  *   npm run nemesis -- --system ./examples/replacement/adapter.mjs --plan examples/replacement/plan.json

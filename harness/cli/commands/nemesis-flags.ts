@@ -113,7 +113,7 @@ function addRunFlags(command: Command): void {
       once('--fault-shift', parseFaultShift),
     )
     .option(...SEED_OPTION)
-    .option('--plan <file>', 'run a saved plan; only --set can change it', textFlag('--plan'))
+    .option('--plan <file>', 'run a saved plan; only --set and --upgrade-to can change it', textFlag('--plan'))
     .option('--plan-only', 'write the plan to stdout or into --out, and exit')
     .optionsGroup('Gating and output:')
     .option('--slo <file>', 'exit with 3 if an SLO is missed', textFlag('--slo'))

@@ -91,6 +91,20 @@ describe('a rollout', () => {
     expect(propertyOf(properties, 'fault-effect').verdict).toBe('unknown');
   });
 
+  test('does not count a step on a member that is already down', () => {
+    const plan = swimPlan({ rollout: 'n4,n3' });
+    const kill = {
+      type: 'kill',
+      id: 'down',
+      targets: ['n3'],
+      restart: 'with-state',
+      atMs: 1500,
+      untilMs: 9000,
+    } as const;
+    const { properties } = run({ ...plan, faults: [kill, ...plan.faults] });
+    expect(propertyOf(properties, 'fault-effect').details?.effects).toMatchObject([{ hit: 1 }, { hit: 1 }, { hit: 0 }]);
+  });
+
   test('kills a member that outlasts the grace period', () => {
     const plan = swimPlan({ rollout: 'n4' }, { graceMs: 2500 });
     const pause = { type: 'pause', id: 'stuck', targets: ['n4'], atMs: 1500, untilMs: 9000 } as const;

@@ -314,8 +314,8 @@ export const consul: System<ConsulSettings> = {
   // Three servers and four clients.
   usualMembers: 7,
   leaveMs: LEAVE_MS,
-  // A client takes about 4 s to leave, and the loss of the leader costs an election of up to 15 s.
-  restartMs: 12_000,
+  // The mean over a cluster: a client takes about 4 s to leave, and a server at a new address is accepted after about 50 s.
+  restartMs: 30_000,
   bindsNameToAddress: true,
   readConfig: readConsulConfig,
   configFile: 'a consul agent JSON file, or a directory of them',
