@@ -9,9 +9,11 @@ export class Readiness {
   /** The members that are up and not yet ready. */
   readonly #waiting = new Set<string>();
   /** What members have reported so far, and every member must therefore report. */
-  #evidence: 'none' | 'peer' | 'probe' = 'none';
+  #evidence: 'none' | 'peer' | 'probe';
 
-  constructor(onReady: (member: string, time: number) => void) {
+  /** `mayAllBeAlone`: no member may have reported a peer yet, because none has found one. */
+  constructor(onReady: (member: string, time: number) => void, mayAllBeAlone = false) {
+    this.#evidence = mayAllBeAlone ? 'peer' : 'none';
     this.#onReady = onReady;
   }
 

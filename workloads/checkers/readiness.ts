@@ -30,6 +30,8 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): MaybeRe
     ({ member, isLast, readyAt }) => isLast && readyAt === undefined && up.has(member) && up.size > 1,
   );
   if (claimed === undefined || readyMs.length + unready.length === 0) return undefined;
+  // Without any status, nothing shows whether a member has joined.
+  if (readyMs.length === 0 && context.facts.detectors.get(channel.name)?.isObserved !== true) return undefined;
   const { convergenceMs = Number.POSITIVE_INFINITY } = channel.bounds;
   const waitedMs = (timeline.lastTime - faultFreeSince(context)) / MS;
   const [first] = unready;

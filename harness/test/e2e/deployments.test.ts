@@ -91,6 +91,11 @@ describe('a rollout', () => {
     expect(propertyOf(properties, 'fault-effect').verdict).toBe('unknown');
   });
 
+  test('waits for a peer even if no member has found one yet', () => {
+    const { events } = run(swimPlan({ rollout: 'n4', discovery: 'empty,for=6s' }));
+    expect(events.find(({ event }) => event === 'ready')?.time).toBeGreaterThanOrEqual(6e9);
+  });
+
   test('does not count a step on a member that is already down', () => {
     const plan = swimPlan({ rollout: 'n4,n3' });
     const kill = {
