@@ -62,9 +62,9 @@ describe('failover', () => {
 
 describe('needless failover', () => {
   /** Checks a run in which n1 to n3 each own a shard. n1 is partitioned from the members in `from`, and n4 takes its shard at 8 s. */
-  function checkNeedless(from: readonly string[], ...others: readonly PlannedFault[]) {
+  function checkNeedless(from: readonly string[], others: readonly PlannedFault[] = [], failoverMs = 2000) {
     const channels = [
-      { name: 'redis', role: 'membership', claims: [claim('needless-failover')], bounds: { failoverMs: 2000 } },
+      { name: 'redis', role: 'membership', claims: [claim('needless-failover')], bounds: { failoverMs } },
     ];
     const cuts = [{ from, to: ['n1'] }];
     const partition: PlannedFault = { id: 'p', type: 'partition', shape: 'few', cuts, atMs: 5000, untilMs: 9000 };
@@ -93,13 +93,17 @@ describe('needless failover', () => {
     );
   });
 
+  it('is flagged if the bound reaches back to before the run', () => {
+    expect(checkNeedless(['n3', 'n5'], [], 30_000)).toMatchObject({ verdict: 'invalid', violations: 1 });
+  });
+
   it('is not flagged if an operator had just promoted that same member', () => {
     const promote = (target: string, atMs: number): PlannedFault => {
       return { id: 'o', type: 'operator', step: 'promote', targets: [target], atMs, untilMs: atMs + 500 };
     };
-    expect(checkNeedless(['n3', 'n5'], promote('n4', 7000))).toMatchObject({ verdict: 'valid', judged: 3 });
-    expect(checkNeedless(['n3', 'n5'], promote('n2', 7000))).toMatchObject({ verdict: 'invalid' });
-    expect(checkNeedless(['n3', 'n5'], promote('n4', 5000))).toMatchObject({ verdict: 'invalid' });
+    expect(checkNeedless(['n3', 'n5'], [promote('n4', 7000)])).toMatchObject({ verdict: 'valid', judged: 3 });
+    expect(checkNeedless(['n3', 'n5'], [promote('n2', 7000)])).toMatchObject({ verdict: 'invalid' });
+    expect(checkNeedless(['n3', 'n5'], [promote('n4', 5000)])).toMatchObject({ verdict: 'invalid' });
   });
 
   it('is not flagged if a replaced owner restarts with stale state', () => {
