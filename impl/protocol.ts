@@ -580,7 +580,10 @@ export interface Declaration<Settings> {
    * and `value` is `{ member }`, its target. It replies `ok` once the step has taken effect, and `fail` to refuse it.
    */
   readonly operatorSteps?: { readonly [step: string]: OperatorStep };
-  /** How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a rollout. */
+  /**
+   * How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a rollout, and how
+   * long a restarted Go program is watched for a crash (default: 12 s).
+   */
   readonly restartMs?: number | undefined;
   /**
    * The members share state that `--preload` can fill, with up to `maxBytes` of values. Each member of a protocol receives the operation

@@ -7,6 +7,11 @@ export function isSystem(declaration: AnyDeclaration): boolean {
   return !('handle' in declaration);
 }
 
+/** Whether members run a foreign program that the simulator can run: a library, or a Go service. */
+export function isProgram(declaration: AnyDeclaration): boolean {
+  return 'inRun' in declaration || ('go' in declaration && declaration.go !== undefined);
+}
+
 /** Whether members identify each other by address, as in real systems and some libraries, and not by name. */
 export function hasAddresses(declaration: AnyDeclaration): boolean {
   return 'connect' in declaration || ('inRun' in declaration && declaration.hasAddresses === true);
