@@ -32,6 +32,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   cannotLeave: true,
   probing: true,
   program: true,
+  go: true,
   otherPrograms: true,
   install: true,
   inImage: true,

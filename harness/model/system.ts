@@ -201,9 +201,24 @@ export interface SystemStep<Settings = unknown> extends OperatorStep {
   run(member: Member<Settings>, context: StepContext): Promise<void>;
 }
 
+/** A Go program to build for the simulator. */
+export interface GoSource {
+  /** A directory with a main package, or `import/path@version`. */
+  readonly package: string;
+  /** A Go file that is compiled into that package. */
+  readonly glue?: string | undefined;
+  /** Contents of files that the module lacks, such as generated assets, by path in the module. The module itself is not changed. */
+  readonly files?: { readonly [path: string]: string } | undefined;
+}
+
 export interface System<Settings = unknown> extends Declaration<Settings> {
   /** The executable to start. `install` tells the user how to get it. */
   readonly program: string;
+  /**
+   * The program's Go source, for `--cluster sim`: a directory relative to the adapter's file, or `import/path@version`. The adapter must
+   * then reach members with `fetch` alone.
+   */
+  readonly go?: string | GoSource | undefined;
   /** Alternative names of the executable in other packages and images. */
   readonly otherPrograms?: readonly string[] | undefined;
   readonly install: string;

@@ -2,38 +2,23 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { AddedMember } from '../../../../impl/protocol.ts';
-import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import type { RunningProgram } from '../../../../nemesis/linux/shell.ts';
 import type { Backend, Launcher, NewBuild } from '../../../clusters/common/backend.ts';
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
 import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../clusters/common/deployment.ts';
-import { errorLineOfLog } from '../../../clusters/common/member-process.ts';
 import { RunQueueMonitor } from '../../../clusters/common/run-queue-monitor.ts';
-import { addedMembers } from '../../../model/added-members.ts';
 import type { Termination } from '../../../model/cluster.ts';
-import { SEEDS } from '../../../model/conditions.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../model/errors.ts';
-import { formatExitReason } from '../../../model/exit-reason.ts';
-import { foreignNamesOf } from '../../../model/foreign-members.ts';
-import type { Version } from '../../../model/nemesis.ts';
-import type { Plan, PlannedChannel } from '../../../model/plan.ts';
+import type { Plan } from '../../../model/plan.ts';
 import type { Discovery } from '../../../model/seeds.ts';
-import type { Access, AnySystem, Member, MemberCommand } from '../../../model/system.ts';
-import { channelAt } from '../../../model/upgrade.ts';
+import type { Access, AnySystem } from '../../../model/system.ts';
 import { toUserError } from '../adapter-errors.ts';
-import { commandOf } from '../member-command.ts';
-import type { DriverCommand, DriverReport } from './driver.ts';
 import { onReport } from './driver-lines.ts';
 import type { NameServerCommand, NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
-import { StartSteps } from './start-steps.ts';
-import { SystemSeeds } from './system-seeds.ts';
-import { toAdapterMember } from './watch-members.ts';
-
-/** Default time for a leaving member to exit by itself before it is killed. */
-const DEFAULT_LEAVE_MS = 5000;
+import type { DriverCommand, DriverReport } from './run-driver.ts';
+import { DEFAULT_LEAVE_MS, explainExit, SystemMembers } from './system-members.ts';
 
 interface SystemLauncherContext {
   readonly plan: Plan;
@@ -59,30 +44,21 @@ export class SystemLauncher implements Launcher {
   readonly #driver: RunningProgram;
   /** Listeners for the driver's reports, by boot. */
   readonly #listeners = new Map<string, BootListener>();
-  readonly #startSteps: StartSteps;
-  readonly #seeds: SystemSeeds;
+  readonly #members: SystemMembers;
   /** The events of each member's latest boot. */
   readonly #latestEvents = new Map<string, MemberEvents>();
   #onServingNames: () => void = () => undefined;
   #onPreloaded: () => void = () => undefined;
-  readonly #added: readonly AddedMember[];
-  /** The members that did not exist at the latest launch. */
-  #absent: ReadonlySet<string>;
-  /** The version of each member's latest process. */
-  readonly #versions = new Map<string, Version>();
   #isClosing = false;
 
   constructor(context: SystemLauncherContext) {
     this.#context = context;
     this.#driver = context.driver;
-    this.#added = addedMembers(context.plan);
-    this.#absent = new Set(this.#added.map(({ name }) => name));
-    this.#startSteps = new StartSteps(context.system);
-    this.#seeds = new SystemSeeds(context.plan, context.system, (name) => context.backend.addressOf(name).host);
+    this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access);
     onReport(this.#driver, (message: DriverReport | PreloadResponse | NameServerReport) => {
       if ('servesNames' in message) return this.#onServingNames();
       if ('lookedUp' in message)
-        return this.#countLookup(this.#seeds.memberNamed(message.lookedUp), message.fault, true);
+        return this.#countLookup(this.#members.seeds.memberNamed(message.lookedUp), message.fault, true);
       if ('isPreloaded' in message) return this.#onPreloaded();
       const listener = this.#listeners.get(message.boot);
       if ('adapterProblem' in message)
@@ -99,17 +75,10 @@ export class SystemLauncher implements Launcher {
   }
 
   launch(launch: Launch, events: MemberEvents): MemberHandle {
-    const { plan, system, backend, directory } = this.#context;
-    const { viewEveryMs } = plan;
-    const { member: name, life, boot, restore } = launch;
-    this.#absent = new Set(launch.options?.absent ?? this.#absent);
-    this.#versions.set(name, launch.version ?? 'old');
+    const { system, backend, directory } = this.#context;
+    const { member: name, life, boot } = launch;
     const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
-    if (restore && launch.options?.address === undefined && this.#channelOf(name)?.settings.newAddressAtReturn === true)
-      backend.replace?.(name, undefined);
-    const plain = this.#memberOf(name, restore);
-    const step = this.#startSteps.of(plain, launch.activeFaults);
-    const member = { ...plain, step };
+    const { member, command, seedFault, registration } = this.#members.launch(launch);
     const log = join(directory, 'members', `${name}.log`);
     // A restarted member appends to the same log.
     const offset = existsSync(log) ? statSync(log).size : 0;
@@ -123,10 +92,9 @@ export class SystemLauncher implements Launcher {
       ended: (exitReason, details) => {
         sendToDriver({ command: { type: 'stop' } });
         this.#listeners.delete(id);
-        const shutdownLine =
-          system.endsOnPurpose === undefined ? undefined : findLogLine(log, offset, system.endsOnPurpose);
-        const detail = shutdownLine ?? `${exitReason}; its log says: ${errorLineOfLog(log, offset)}`;
-        const why = formatExitReason({ cause: shutdownLine === undefined ? undefined : 'downed', detail });
+        // A run that is interrupted during startup removes its directory before the members have exited.
+        const output = existsSync(log) ? readFileSync(log).subarray(offset).toString() : undefined;
+        const why = explainExit(system, exitReason, output);
         events.ended(
           exitReason === 'SIGKILL' ? exitReason : why,
           fatalError === undefined ? details : { infraError: fatalError },
@@ -134,10 +102,10 @@ export class SystemLauncher implements Launcher {
       },
     };
     this.#latestEvents.set(name, events);
-    this.#seeds.launched(name);
+    if (seedFault !== undefined) this.#countLookup(name, seedFault.id, seedFault.isAffected);
     this.#publishSeeds();
     const state = join(directory, 'state', name);
-    const systemLaunch = { member, command: this.#commandOf(member), directory: state, newBuild };
+    const systemLaunch = { member, command, directory: state, newBuild };
     const program = newBuild?.program ?? system.program;
     const started = backend.start({ ...launch, program, log, system: systemLaunch }, wrappedEvents);
     const cpuWait = new RunQueueMonitor(started.pid);
@@ -162,14 +130,7 @@ export class SystemLauncher implements Launcher {
     });
     const register = (): void => {
       // The process may have exited before the backend located it.
-      if (this.#listeners.has(id))
-        sendToDriver({
-          member: { ...this.#memberOf(name, restore), step },
-          absent: this.#absentMembers(),
-          life,
-          viewEveryMs,
-          isColdStart: plan.faults.some(hitsColdStart),
-        });
+      if (this.#listeners.has(id)) sendToDriver(registration());
     };
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
@@ -187,26 +148,13 @@ export class SystemLauncher implements Launcher {
   }
 
   setDiscovery(discovery: Discovery): void {
-    this.#seeds.discovery = discovery;
+    this.#members.seeds.discovery = discovery;
     this.#publishSeeds();
   }
 
   #publishSeeds(): void {
-    if (this.#seeds.isByName)
-      this.#driver.write(JSON.stringify({ seedRecords: this.#seeds.records() } satisfies NameServerCommand));
-  }
-
-  /** Returns a member's start command. Wrong seeds have an effect only if the adapter makes another command of them. */
-  #commandOf(healthy: Member): MemberCommand {
-    const { system } = this.#context;
-    if (healthy.isForeign === true) return commandOf(system, { ...healthy, seeds: [] });
-    const { member, fault } = this.#seeds.atStart(healthy);
-    const command = commandOf(system, member);
-    if (fault !== undefined) {
-      const unaffected = commandOf(system, { ...healthy, seeds: healthy.others.slice(0, SEEDS) });
-      this.#countLookup(member.name, fault, JSON.stringify(command) !== JSON.stringify(unaffected));
-    }
-    return command;
+    if (this.#members.seeds.isByName)
+      this.#driver.write(JSON.stringify({ seedRecords: this.#members.seeds.records() } satisfies NameServerCommand));
   }
 
   #countLookup(member: string | undefined, fault: string, isAffected: boolean): void {
@@ -237,50 +185,11 @@ export class SystemLauncher implements Launcher {
     const response = new Promise<string | undefined>((resolve) => {
       onReport<DriverReport | RejoinResponse>(this.#driver, (line) => 'rejoined' in line && resolve(line.failure));
     });
-    const members = plan.members.map(({ name }) => this.#memberOf(name, true));
+    const members = plan.members.map(({ name }) => this.#members.memberOf(name, true));
     this.#driver.write(JSON.stringify({ rejoin: members } satisfies RejoinCommand));
     const lost = this.#driver.ended.then(() => 'not verified: lost the connection to them');
     const failure = await Promise.race([response, lost]);
     if (failure !== undefined) backend.rejoinFailed?.(failure);
-  }
-
-  /** Returns the system's channel with the settings and the configuration of the member's version. */
-  #channelOf(member: string): PlannedChannel | undefined {
-    const { plan, system } = this.#context;
-    const channel = plan.channels.find(({ protocol }) => protocol === system.name);
-    return channel && channelAt(channel, this.#versions.get(member) ?? 'old');
-  }
-
-  #absentMembers(): Member['others'] {
-    return [...this.#absent].map((name) => ({ name, address: this.#context.backend.addressOf(name).host }));
-  }
-
-  /** Builds the adapter's `Member`, with the current addresses of the members that exist. */
-  #memberOf(name: string, isRestart: boolean): Member {
-    const { plan, backend, access } = this.#context;
-    const members = plan.members.map((member) => {
-      const { host: address, remote } = backend.addressOf(member.name);
-      return { name: member.name, address, ...remote };
-    });
-    const { settings, config } = this.#channelOf(name) ?? {};
-    if (foreignNamesOf(plan).includes(name)) {
-      const alone = { members: [{ name, address: backend.addressOf(name).host }] };
-      return {
-        ...toAdapterMember(alone, name, settings, access),
-        config: config?.lines,
-        isBack: false,
-        isForeign: true,
-      };
-    }
-    const member = toAdapterMember({ members }, name, settings, access);
-    const added = this.#added.find((candidate) => candidate.name === name);
-    return {
-      ...member,
-      others: member.others.filter((other) => !this.#absent.has(other.name)),
-      config: config?.lines,
-      isBack: isRestart,
-      ...(added && { isAdded: true, replaces: added.replaces }),
-    };
   }
 }
 
@@ -292,16 +201,6 @@ export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor,
   const { since, time } = report.line;
   const programLateMs = cpuWait.take((time - since) / 1e6);
   return programLateMs === undefined ? report : { ...report, line: { ...report.line, programLateMs } };
-}
-
-const MAX_LINE_LENGTH = 200;
-
-/** Returns the first log line after `offset` that matches `pattern`, without the prefix (time, source location) before the match. */
-function findLogLine(log: string, offset: number, pattern: RegExp): string | undefined {
-  if (!existsSync(log)) return undefined;
-  const lines = readFileSync(log).subarray(offset).toString().split('\n');
-  const found = lines.find((line) => pattern.test(line));
-  return found?.slice(found.search(pattern)).slice(0, MAX_LINE_LENGTH);
 }
 
 function killOrRelease(handle: MemberHandle): void {
