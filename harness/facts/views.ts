@@ -96,7 +96,7 @@ export class ViewHistory {
     this.#reportsLives = isPreformed;
   }
 
-  /** Whether status lines name the life of their subject. */
+  /** Whether members name the lives of others in status lines. hearsay writes a library's line about itself, which always has one. */
   get reportsLives(): boolean {
     return this.#reportsLives;
   }
@@ -105,7 +105,7 @@ export class ViewHistory {
     this.#suspicionPeriods = undefined;
     const log = this.#logFor(line.member, line.subject, line.kind === 'recall');
     const { time, status, incarnation } = line;
-    this.#reportsLives ||= line.subjectLife > 0;
+    this.#reportsLives ||= line.subjectLife > 0 && line.member !== line.subject;
     // A status without a life refers to the subject's current life.
     const life = line.subjectLife || (this.#timeline.uptimes.get(line.subject)?.at(-1)?.life ?? 1);
     if (line.kind === 'recall') log.recalled = { time, life, status, incarnation };
@@ -190,6 +190,16 @@ export class ViewHistory {
       const next = this.#timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at);
       return { ...crash, until: next?.from ?? Number.POSITIVE_INFINITY };
     });
+  }
+
+  /**
+   * Whether an entry is about the life that crashed, or a later one. Without lives, a member that restarted before it was marked dead keeps
+   * its entry.
+   */
+  covers(entry: ViewEntry, crash: Crash): boolean {
+    return (
+      entry.life >= crash.life || (!this.#reportsLives && (entry.status === 'alive' || entry.status === 'suspect'))
+    );
   }
 
   /**
