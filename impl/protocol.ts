@@ -410,6 +410,8 @@ export interface DepartedEntry {
   readonly status: MemberStatus;
   /** The last operator step that was applied to the member while it was down, such as `forget`. */
   readonly step?: string | undefined;
+  /** The member left gracefully, and a process that still runs marked it `left`. The entry may have another status, if it is stale. */
+  readonly hasLeft?: boolean | undefined;
 }
 
 /** What a protocol guarantees about one property. */

@@ -103,19 +103,20 @@ function formatRetention(ms: number): string {
 }
 
 /** Returns the setting that brings the retention of this entry within what a run waits for. */
-function shorteningSetting({ plan, retentionMs }: CheckedChannel, { status, step }: RetainedGhost): string | undefined {
+function shorteningSetting({ plan, retentionMs }: CheckedChannel, ghost: RetainedGhost): string | undefined {
   return Object.entries(plan.settings)
     .filter(([key, value]) => key.endsWith('Ms') && typeof value === 'number')
     .map(([key]) => key)
-    .find((key) => (retentionMs?.({ status, step }, { ...plan.settings, [key]: 0 }) ?? Infinity) <= MAX_RETENTION_MS);
+    .find((key) => (retentionMs?.(ghost, { ...plan.settings, [key]: 0 }) ?? Infinity) <= MAX_RETENTION_MS);
 }
 
 function witnessOf(overdue: readonly RetainedGhost[], finalTime: number): Witness | undefined {
   const [first] = overdue;
   if (first === undefined) return undefined;
-  const { observer, id, subject, status, step } = first;
+  const { observer, id, subject, status, step, hasLeft } = first;
   const what = subject === undefined || subject === id ? truncate(id) : `${truncate(id)} (${subject})`;
-  const removed = step === undefined ? '' : `, although the operator step ${step} was applied to it`;
+  const left = hasLeft === true && status !== 'left' ? ', although it had left the cluster' : '';
+  const removed = step === undefined ? left : `, although the operator step ${step} was applied to it`;
   return {
     summary: `At ${formatTimestamp(finalTime)} ${observer} still listed ${what} as ${status}, since ${formatTimestamp(first.time)}${removed}.`,
     lines: overdue.slice(0, WITNESS_LINES).map(({ observer: member, time, id, subject, status, address }) => {

@@ -28,18 +28,38 @@ export function* ghostsAt(context: CheckContext, channel: CheckedChannel, time: 
   const entries = context.facts.entries.get(channel.name);
   if (entries?.source === undefined) return;
   const { convergenceMs = 0, detectionMs = 0 } = channel.bounds;
-  const observers = context.facts.correctAtEnd(channel.name).keys();
-  const retentions = new Map<string, Pick<RetainedGhost, 'step' | 'retentionMs' | 'boundMs'>>();
+  const observers = [...context.facts.correctAtEnd(channel.name).keys()];
+  const retentions = new Map<string, Pick<RetainedGhost, 'step' | 'hasLeft' | 'retentionMs' | 'boundMs'>>();
   for (const ghost of entries.source.ghostsAt(time, observers, upAtEnd(context.timeline))) {
     const { id, status } = ghost;
     const retention = entryOf(retentions, `${status} ${id}`, () => {
       const step = lastStepOn(ghost, entries, context);
-      const retentionMs = channel.retentionMs?.({ status, step }) ?? Infinity;
+      const hasLeft = isKnownToHaveLeft(ghost, observers, channel, context);
+      const retentionMs = channel.retentionMs?.({ status, step, hasLeft }) ?? Infinity;
       const boundMs = retentionMs > MAX_RETENTION_MS ? Infinity : Math.max(convergenceMs, detectionMs) + retentionMs;
-      return { step, retentionMs, boundMs };
+      return { step, hasLeft, retentionMs, boundMs };
     });
     yield { ...ghost, ...retention };
   }
+}
+
+/**
+ * Whether the last process of the entry's member left gracefully, and the current process of an observer saw that. If none did, the cluster
+ * cannot tell the leave from a crash.
+ */
+function isKnownToHaveLeft(
+  { subject = '' }: Ghost,
+  observers: readonly string[],
+  channel: CheckedChannel,
+  { facts, timeline }: CheckContext,
+): boolean {
+  const leftAt = timeline.uptimes.get(subject)?.at(-1)?.leftAt;
+  const views = facts.views.get(channel.name);
+  if (leftAt === undefined || views === undefined) return false;
+  return observers.some((observer) => {
+    const log = views.of(observer, subject, (timeline.uptimes.get(observer)?.length ?? 0) - 1);
+    return log?.entries.some(({ time, status }) => status === 'left' && time >= leftAt);
+  });
 }
 
 /** Returns the last operator step that was applied to the entry's member while it was down, unless the member has used that id since. */
