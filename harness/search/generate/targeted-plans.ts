@@ -1,0 +1,94 @@
+/**
+ * Plans that aim at a weakness which a membership protocol's declaration reveals. They need faults in a certain order, or far longer or
+ * larger than sampled ones. Protocols without such a weakness get none of them.
+ */
+import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
+import { conditionsOf } from '../../model/conditions.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { PlanCatalog } from '../../plan/check-plan.ts';
+import { makePlan } from '../../plan/make-plan.ts';
+import { split } from '../../util/rng.ts';
+import { bothDirections } from './link-subsets.ts';
+import type { PartitionSpace } from './long-partition.ts';
+
+/** The probability of each kind of plan. They fail reliably if they fail at all, and last longer than others. */
+const PROBABILITY = 0.03;
+/** Each kind needs two members with a part to play, and a third that watches. */
+const MIN_MEMBERS = 3;
+/** By this time every member has joined. */
+const EARLIEST_MS = 3000;
+/** Each step of a plan comes one to two times this long after the one before, so that a few rounds of gossip lie between. */
+const STEP_MS = 3000;
+const HOUR_MS = 3_600_000;
+
+interface Target {
+  readonly protocol: AnyDeclaration;
+  readonly settings: unknown;
+  /** The plan without faults. */
+  readonly plan: Plan;
+  /** The members, in random order. */
+  readonly members: readonly [string, string, ...string[]];
+  readonly random: Random;
+}
+
+const stepAfter = (atMs: number, random: Random): number => atMs + STEP_MS + random.int(STEP_MS);
+
+/**
+ * One member is paused or isolated while another leaves, and returns when the others have forgotten the leave. It matters for a protocol
+ * that keeps crashed members forever: nothing removes the stale entry that comes back.
+ */
+function absenceBeyondRetention({ protocol, settings, plan, members, random }: Target): PlannedFault[] | undefined {
+  const retention = (hasLeft: boolean): number =>
+    retentionOf(protocol, settings, { status: 'dead', hasLeft }, conditionsOf(plan, 'sim'));
+  if (protocol.cannotLeave || retention(false) < Infinity || retention(true) > MAX_RETENTION_MS) return undefined;
+  const [absent, ...others] = members;
+  const leaveAtMs = stepAfter(EARLIEST_MS, random);
+  // One step for the leave to take effect, and one for the others to clean up.
+  const untilMs = stepAfter(stepAfter(leaveAtMs, random) + Math.ceil(retention(true)), random);
+  const window = { id: 'long-absence', atMs: EARLIEST_MS, untilMs };
+  const absence: PlannedFault =
+    random.int(2) === 0
+      ? { type: 'pause', ...window, targets: [absent] }
+      : { type: 'partition', ...window, shape: 'one', cuts: bothDirections([absent], others) };
+  return [absence, { type: 'leave', id: 'leave-1', targets: [others[0]], rejoin: false, atMs: leaveAtMs, untilMs }];
+}
+
+/**
+ * A member's clock is far ahead and is corrected, and then the member crashes. It matters for a protocol whose detection relies on wall
+ * clocks: the member's old timestamps are still in the future.
+ */
+function crashAfterClockAhead({ protocol, settings, plan, members, random }: Target): PlannedFault[] | undefined {
+  const claim = protocol.claims.find(({ property }) => property === 'detection');
+  const holdsWith = (wallErrorMs: number): boolean =>
+    claim?.beyond?.(settings, { ...conditionsOf(plan, 'sim'), wallErrorMs }) === undefined;
+  if (!holdsWith(0) || holdsWith(HOUR_MS)) return undefined;
+  const targets = [members[0]];
+  const correctedAtMs = stepAfter(EARLIEST_MS, random);
+  const atMs = stepAfter(correctedAtMs, random);
+  return [
+    { type: 'clock-skew', id: 'clock-ahead', targets, skewMs: HOUR_MS, atMs: EARLIEST_MS, untilMs: correctedAtMs },
+    { type: 'kill', id: 'kill-1', targets, restart: 'never', atMs, untilMs: atMs + STEP_MS },
+  ];
+}
+
+const KINDS = [absenceBeyondRetention, crashAfterClockAhead] as const;
+
+/** Returns such a plan for some seeds. It has its own random stream, so the plans of other seeds are unaffected. */
+export function targetedPlan(space: PartitionSpace, seed: string, catalog: PlanCatalog): Plan | undefined {
+  const { protocols, ratePerSecond } = space;
+  const random = split(seed, 'targeted');
+  const planFaults = KINDS[Math.floor(random.next() / PROBABILITY)];
+  const protocol = catalog.protocols.find(({ name, role }) => role === 'membership' && protocols.includes(name));
+  const nodes = Math.max(MIN_MEMBERS, space.nodes[0]);
+  if (planFaults === undefined || protocol === undefined || nodes > space.nodes[1]) return undefined;
+  const request = { seed, protocols, ratePerSecond, nodes, overrides: [], faults: [], profile: 'quick' } as const;
+  const plan = makePlan({ ...request, timeMs: EARLIEST_MS }, catalog);
+  const settings = plan.channels.find((channel) => channel.protocol === protocol.name)?.settings;
+  const members = random.shuffle(plan.members.map(({ name }) => name)) as [string, string, ...string[]];
+  const plannedFaults = planFaults({ protocol, settings, plan, members, random });
+  if (plannedFaults === undefined) return undefined;
+  const timeMs = Math.max(...plannedFaults.map(({ untilMs }) => untilMs));
+  return makePlan({ ...request, timeMs, plannedFaults }, catalog);
+}

@@ -1,0 +1,75 @@
+/** `detection`, `ghosts` and the search on a protocol without lives: they pass the correct one, and find each seeded bug. */
+import { describe, expect, it } from 'vitest';
+import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
+import { createProtocolSet } from '../../app/protocol-registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.ts';
+import type { Plan } from '../../model/plan.ts';
+import { makePlan } from '../../plan/make-plan.ts';
+import { createAnalyzer } from '../../run/analyzer.ts';
+import { DEFAULT_SPACE, generateTrial } from '../../search/generate/generate-trial.ts';
+import { targetedPlan } from '../../search/generate/targeted-plans.ts';
+import { runTrial } from '../../search/trial.ts';
+import { heartbeatRing, type RingBug } from './heartbeat-ring.testkit.ts';
+import { failuresOf, propertyOf, requestOf } from './scenario.testkit.ts';
+
+const setOf = (bug?: RingBug) => createProtocolSet(new Map([['ring', heartbeatRing(bug)]]), { files: [] });
+const { catalog, analyzerDeps } = setOf();
+const run = (plan: Plan, bug?: RingBug) => runTrial(plan, setOf(bug).analyzerDeps).properties;
+const planWith = (...plannedFaults: PlannedFault[]): Plan =>
+  makePlan(requestOf('ring', {}, { protocols: ['ring'], nodes: 3, timeMs: 12_000, plannedFaults }), catalog);
+const SEEDS = Array.from({ length: 150 }, (_, index) => `ring-${index}`);
+
+describe('detection without lives', () => {
+  const kill = { type: 'kill', targets: ['n3'] } as const;
+  const restart: PlannedFault = { ...kill, id: 'restart', restart: 'without-state', atMs: 2000, untilMs: 6500 };
+  const crash: PlannedFault = { ...kill, id: 'crash', restart: 'never', atMs: 10_000, untilMs: 12_000 };
+
+  it('requires nothing if the member is back within the timeout', () => {
+    const properties = run(planWith(restart));
+    expect(failuresOf(properties)).toEqual([]);
+    expect(propertyOf(properties, 'detection')).toMatchObject({ verdict: 'not-applicable', isOpen: true });
+  });
+
+  it.each([
+    [undefined, 'valid'],
+    ['blind', 'invalid'],
+  ] as const)('checks a crash after such a restart: with the bug %s it is %s', (bug, verdict) => {
+    expect(propertyOf(run(planWith(restart, crash), bug), 'detection')).toMatchObject({ verdict, judged: 2 });
+  });
+});
+
+it('ghosts does not require the removal of a member whose leave nobody heard', () => {
+  const cuts = [{ from: ['n3'], to: ['n1', 'n2'] }];
+  const plan = planWith(
+    { type: 'partition', id: 'mute', shape: 'one-way', cuts, atMs: 2000, untilMs: 12_000 },
+    { type: 'leave', id: 'leave', targets: ['n3'], rejoin: false, atMs: 4000, untilMs: 12_000 },
+  );
+  expect(propertyOf(run(plan), 'ghosts')).toMatchObject({ verdict: 'not-applicable', details: { remaining: 2 } });
+});
+
+describe('a search', () => {
+  const space = { ...DEFAULT_SPACE, protocols: ['ring'] };
+  const plans = SEEDS.flatMap((seed) => generateTrial(space, seed, catalog, NEMESES) ?? []);
+
+  it.each([
+    ['long-absence', 'forgets', 'ghosts', /as dead, .* although it had left/],
+    ['clock-ahead', 'wall-clock', 'detection', /after its wall clock had been 3,600 s ahead/],
+  ] as const)('has plans with %s, which find the bug %s', (id, bug, property, witness) => {
+    const targeted = plans.filter(({ faults }) => faults[0]?.id === id);
+    expect(targeted.length).toBeGreaterThan(1);
+    for (const plan of targeted) expect(propertyOf(run(plan), property).verdict).toBe('valid');
+    const results = targeted.map((plan) => propertyOf(run(plan, bug), property));
+    expect(results.find(({ verdict }) => verdict === 'invalid')?.witness?.summary).toMatch(witness);
+  });
+
+  it('has no such plans for protocols that do not declare these weaknesses', () => {
+    for (const name of ['swim', 'consul', 'cassandra', 'akka', 'memberlist', 'serf-library'])
+      expect(SEEDS.flatMap((seed) => targetedPlan({ ...space, protocols: [name] }, seed, PLAN_CATALOG) ?? [])).toEqual(
+        [],
+      );
+  });
+});
+
+it("a protocol's caveat is part of each analysis", () => {
+  expect(createAnalyzer(planWith(), 'sim', analyzerDeps).end().caveats).toEqual(['it is only a model']);
+});
