@@ -599,6 +599,8 @@ export interface Declaration<Settings> {
   readonly bindsNameToAddress?: true;
   /** Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not credit it with that. */
   readonly assistance?: (settings: Settings, conditions: Conditions) => string | undefined;
+  /** What limits the meaning of all its results, such as a dependency that had to be replaced. Shown with each of them. */
+  readonly caveat?: string;
   /** The protocol has no graceful leave. */
   readonly cannotLeave?: true;
   /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */

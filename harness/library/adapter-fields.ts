@@ -46,6 +46,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   startsTogether: true,
   discovery: true,
   assistance: true,
+  caveat: true,
   endsOnPurpose: true,
   hasClientTls: true,
   leaveSignal: true,

@@ -161,6 +161,7 @@ export function createVerdictSchema(z: typeof Zod) {
     serving: serving.optional(),
     members: members.optional(),
     unpromised: z.array(z.string()).optional(),
+    caveats: z.array(z.string()).optional(),
     product: z.string().optional(),
   });
 }

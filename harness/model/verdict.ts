@@ -273,6 +273,8 @@ export interface RunVerdict extends Measurements {
   readonly members?: MembershipAnomalies | undefined;
   /** Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. Undefined if none. */
   readonly unpromised?: readonly string[] | undefined;
+  /** What limits the meaning of all results of the subjects, as they declare it. Undefined if nothing does. */
+  readonly caveats?: readonly string[] | undefined;
   /** The version that the system under test reports, as in the history. Undefined for protocols, or if it reports none. */
   readonly product?: string | undefined;
 }

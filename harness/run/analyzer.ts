@@ -30,6 +30,8 @@ export interface Analysis extends Measurements {
   readonly members?: MembershipAnomalies | undefined;
   /** Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. */
   readonly unpromised?: readonly string[] | undefined;
+  /** The caveats that the subjects declare. */
+  readonly caveats?: readonly string[] | undefined;
   /** The version that the system under test reports. */
   readonly product?: string | undefined;
   /** The host overload that turned missed time bounds into `unknown`; see RunVerdict. */
@@ -120,6 +122,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         return discountOverload(isGuaranteed ? { ...property, isPromised: isGuaranteed } : property, overload);
       });
       const withoutGuarantees = channels.filter(hasDefaultClaims).map(({ name }) => name);
+      const caveats = channels.flatMap(({ caveat }) => caveat ?? []);
       const hasMissedBound = overload !== undefined && properties.some(({ isLate }) => isLate === true);
       return {
         properties,
@@ -128,6 +131,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(serving === undefined ? {} : { serving }),
         ...(members === undefined ? {} : { members }),
         ...(withoutGuarantees.length === 0 ? {} : { unpromised: withoutGuarantees }),
+        ...(caveats.length === 0 ? {} : { caveats }),
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
         ...(hasMissedBound ? { overrun: overload } : {}),
         ...(overload === undefined ? {} : { isOverloaded: true as const }),

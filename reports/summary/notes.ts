@@ -33,6 +33,7 @@ export function notesOf(run: NoteSource, workloads: Workloads, faults: readonly 
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('host', run.overrun ?? overload, stall),
+    ...notes('setup', ...(run.caveats ?? [])),
   ];
 }
 

@@ -112,6 +112,7 @@ function notesOfRuns({ runs, totals }: Summary): Note[] {
       totals === undefined && 'this summary has no pooled samples: hearsay check computes them from the runs',
     ),
     ...notes('host', ...uncountedLines(runs)),
+    ...notes('setup', ...(runs[0]?.caveats ?? [])),
   ];
 }
 
