@@ -9,7 +9,7 @@ import { SYSTEMS_CLUSTER, type SystemFlags } from '../../app/subjects/real-syste
 import { UserError, unknownName } from '../../model/errors.ts';
 import { DEPLOYMENT_FLAGS } from '../../search/generate/deployment.ts';
 import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
-import { choiceFlag, durationFlag, once } from '../common/flags.ts';
+import { choiceFlag, once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
 import { BINARY_OPTION, imageOption, STRICT_OPTION } from '../common/system-flags.ts';
 
@@ -42,14 +42,12 @@ export function addSystemSearchFlags(command: Command): void {
       'netns, docker, or kubernetes with --image (default: netns; docker with --image)',
       choiceFlag('--cluster', [...clustersFor('system', SYSTEMS_CLUSTER), 'kubernetes']),
     )
-    .option('--for <duration>', 'how long to search (default: 30m)', durationFlag('--for'))
     .optionsGroup('Plans:')
     .option(
       '--faults <kinds>',
       `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all)`,
       once('--faults', parseKinds),
     )
-    .optionsGroup('With --system or --program:')
     .option(...setOption('override a setting; repeatable'));
 }
 
@@ -65,8 +63,7 @@ function checkKinds(kinds: readonly string[], known: readonly string[]): readonl
   throw unknownName('unknown fault in --faults', unknown, known, `use none, or any of ${known.join(', ')}`);
 }
 
-const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster', 'for', 'set'];
-const PROGRAM_FLAGS = ['set'];
+const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster'];
 const PROTOCOL_ONLY_FLAGS = ['runs', 'protocol', 'program', 'workload', 'shard', 'job'];
 /** Flags that a Kubernetes Job determines itself. */
 const NON_JOB_FLAGS = ['program', 'parallel', 'shard', 'out', 'json'];
@@ -97,8 +94,7 @@ export function rejectIncompatibleFlags(options: object): void {
   if (isSystem && given.profile === 'random') {
     throw new UserError('--profile random cannot be combined with --system', undefined, 'use quick or production');
   }
-  const programFlags = given.program === undefined ? [] : PROGRAM_FLAGS;
-  const allowed = isJob ? ['image'] : programFlags;
+  const allowed = isJob ? ['image'] : [];
   const disallowed = isSystem ? PROTOCOL_ONLY_FLAGS : SYSTEM_ONLY_FLAGS.filter((flag) => !allowed.includes(flag));
   const conflict = disallowed.find((flag) => given[flag] !== undefined);
   if (conflict === undefined) return;
