@@ -124,10 +124,10 @@ export class CorrectionChecker {
   }
 
   checkCorrections(rules: CorrectionRules): void {
-    const { timeline, plan, cluster } = this.context;
+    const { timeline, plan } = this.context;
     const { refutationMs, convergenceMs = 0 } = this.channel.bounds;
     if (refutationMs === undefined) return;
-    const disturbed = disturbances(plan, timeline, timingMarginMs(cluster));
+    const disturbed = disturbances(plan, timeline, timingMarginMs(this.context));
     for (const { log, first, end } of this.views.suspicionPeriods()) {
       if (this.isChecked(log)) this.#checkSuspicion(log, first, end?.time, disturbed, refutationMs * MS, rules);
     }

@@ -17,9 +17,9 @@ export function createGracefulLeaveChecker(context: CheckContext): Checker {
 function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
   const claimed = claimOf(context, channel, 'graceful-leave');
   if (claimed === undefined) return undefined;
-  const { plan, timeline, facts, cluster } = context;
+  const { plan, timeline, facts } = context;
   const views = facts.views.get(channel.name);
-  const disturbed = disturbances(plan, timeline, timingMarginMs(cluster));
+  const disturbed = disturbances(plan, timeline, timingMarginMs(context));
   const leaves = [...timeline.uptimes].flatMap(([member, uptimes]) =>
     uptimes.flatMap(({ leftAt, endedBy, life, until }, index) =>
       leftAt !== undefined && endedBy === 'stop' && uptimes[index + 1]?.life !== life

@@ -2,10 +2,12 @@
  * Checks `join-before-serving`: a process reports that it serves clients only once it knows another member. One that serves earlier takes
  * itself for the whole cluster, so it owns every key and applies every cluster-wide limit to itself alone.
  */
+
 import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
 import { Violations } from '../../harness/facts/violations.ts';
 import { initialSize } from '../../harness/model/added-members.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import { hasExactTimes } from '../../harness/model/conditions.ts';
 import type { ObserveLine } from '../../harness/model/history.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
 import { entryOf } from '../../impl/primitives/entries.ts';
@@ -45,7 +47,7 @@ function check(context: CheckContext, channel: CheckedChannel, all: readonly Fir
   const violations = new Violations();
   for (const { line, uptimeIndex } of firsts) {
     const { member, time } = line;
-    const byNs = time + (cluster === 'sim' ? 0 : READ_MARGIN_NS);
+    const byNs = time + (hasExactTimes({ plan, cluster }) ? 0 : READ_MARGIN_NS);
     const knows = (other: string): boolean =>
       views.some((history) => {
         const log = history.of(member, other, uptimeIndex);

@@ -1,5 +1,5 @@
 /** `--upgrade-to`: tells settings, a configuration file and a build apart by their form. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
 import { UserError } from '../../model/errors.ts';
@@ -16,11 +16,12 @@ export interface UpgradeRequest {
 
 const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.*)$/s;
 
-/** Whether this is a configuration: a directory, a file that cannot be executed or has a typical suffix, or `FILE#KEY`. */
+/** Whether this is a configuration: a directory without Go files, a file that cannot be executed or has a typical suffix, or `FILE#KEY`. */
 function isConfig(text: string): boolean {
   if (/\.(conf|json|ya?ml)(#.*)?$/.test(text)) return true;
   if (!existsSync(text) || /\.[cm]?[jt]s$/.test(text)) return false;
-  return isDirectory(text) || findProgram(process.env, resolve(text)) === undefined;
+  if (isDirectory(text)) return !readdirSync(text).some((name) => name.endsWith('.go'));
+  return findProgram(process.env, resolve(text)) === undefined;
 }
 
 /** Each value may list several parts, separated by commas. Throws a UserError. */

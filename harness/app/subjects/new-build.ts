@@ -12,7 +12,7 @@ import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.t
 import { isModule } from '../options/parse-options.ts';
 import { BUILTIN_PROTOCOLS, createProtocolSet, type ProtocolSet } from '../protocol-registry.ts';
 
-const sameBuildError = (given: string): UserError =>
+export const sameBuildError = (given: string): UserError =>
   new UserError('--upgrade-to names the build that members start with', given, 'name another one, or leave it out');
 
 function areSameFiles(a: string, b: string): boolean {

@@ -19,6 +19,7 @@ import type { AttachSwitches } from './attached-system.ts';
 import { managedPods, type PodFlags } from './managed-pods.ts';
 import { resolveNewBuild } from './new-build.ts';
 import { settingsText } from './settings-text.ts';
+import { simulatedSystem } from './simulated-system.ts';
 import type { SystemSubject } from './subject.ts';
 
 /** The default backend for real systems. */
@@ -40,13 +41,15 @@ export interface SystemFlags extends AttachSwitches {
   readonly cluster?: ClusterName | 'auto' | undefined;
 }
 
+const ADAPTER_FILE_HINT = "pass the adapter's file: system: new URL('./my-system.mjs', import.meta.url)";
+
 /** Resolves the real system that `name`, the `--system` argument, refers to. Rejects with a UserError. */
 export async function resolveSystem(name: string, options: SystemFlags = {}): Promise<SystemSubject> {
   const { inProcessAdapter, binary, image, attach, partitionClients, dockerHost, context, strict, cluster } = options;
   const remoteFlag = Object.entries({ image, attach }).find(([, value]) => value !== undefined);
   if (inProcessAdapter !== undefined && remoteFlag !== undefined) {
-    const hint = "pass the adapter's file: system: new URL('./my-system.mjs', import.meta.url)";
-    throw new UserError(`an adapter given as an object cannot be used with ${remoteFlag[0]}`, remoteFlag[1], hint);
+    const what = `an adapter given as an object cannot be used with ${remoteFlag[0]}`;
+    throw new UserError(what, remoteFlag[1], ADAPTER_FILE_HINT);
   }
   let adapter = inProcessAdapter ?? (await loadSystem(name));
   // Make an adapter's path absolute, since the run's processes may have other working directories.
@@ -58,6 +61,12 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
       ...(options.keepsRetention !== true && { retentionMs: strictRetention(adapter) }),
     });
     flags.push('--strict');
+  }
+  if (cluster === 'sim' && remoteFlag === undefined && partitionClients !== true) {
+    if (inProcessAdapter !== undefined)
+      throw new UserError('an adapter given as an object cannot run in the simulator', undefined, ADAPTER_FILE_HINT);
+    const otherBuilds = { binary, upgradeTo: options.upgrade?.build };
+    return simulatedSystem(managedSystem(adapter, systemSpec, flags), systemSpec, otherBuilds);
   }
   if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, adapter.inImage ?? {});
   if (binary !== undefined) {
@@ -122,12 +131,13 @@ export function managedSystem(
     cachedVersion ??= versionsOf(system, location, newBuild);
     return cachedVersion;
   };
-  return {
+  const subject: SystemSubject = {
     only: system,
     choices: registry.catalog,
     registry,
     clusters: clustersFor(image === undefined ? 'system' : 'image', defaultCluster),
     isSimulated: false,
+    simulated: image === undefined ? () => simulatedSystem(subject, systemSpec) : undefined,
     flags,
     readConfig: system.readConfig?.bind(system),
     configFile: system.configFile,
@@ -161,6 +171,7 @@ export function managedSystem(
       return createOpenSystem(system, systemSpec, backend, { hasImages: subjectKinds.includes('image'), newBuild });
     },
   };
+  return subject;
 }
 
 /** Returns a subject whose members run `image` in pods that hearsay manages. */
@@ -180,6 +191,7 @@ function systemInPods(
   return {
     ...subject,
     clusters: ['kubernetes'],
+    simulated: undefined,
     version: async () => version,
     describe: async (plan) => `${settingsText(plan, system, version)}; ${await pods.describe()}`,
     defaults: { ...subject.defaults, cluster: 'kubernetes' },

@@ -13,6 +13,7 @@ type DistProgram =
   | 'sidecar.cjs'
   | 'queue.js'
   | 'driver.js'
+  | 'sim-driver.cjs'
   | 'worker.js'
   | 'library-worker.js'
   | 'part.js'

@@ -37,6 +37,8 @@ export const PRELUDE = `(host) => {
     }
   };
 
+  globalThis.queueMicrotask = (action) => void Promise.resolve().then(() => action());
+
   class EventEmitter {
     #listeners = new Map();
     on(name, listener) {
@@ -111,7 +113,12 @@ export const PRELUDE = `(host) => {
   };
   const timers = { setTimeout: setTimer(false), setInterval: setTimer(true), setImmediate };
   Object.assign(timers, { clearTimeout: clear, clearInterval: clear, clearImmediate: clear });
-  const sleep = (delayMs, value) => new Promise((resolve) => timers.setTimeout(resolve, delayMs, value));
+  const sleep = (delayMs, value, { signal } = {}) =>
+    new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
+      signal?.addEventListener('abort', () => reject(signal.reason));
+      timers.setTimeout(resolve, delayMs, value);
+    });
   const timerPromises = { setTimeout: sleep, setImmediate: (value) => sleep(0, value) };
   timerPromises.scheduler = { wait: sleep };
   timerPromises.setInterval = async function* (delayMs, value) {

@@ -1,5 +1,5 @@
 /** Opens the simulator for a system whose adapter has `go`: the unchanged program, read over HTTP by the same adapter as real processes. */
-import type { SimOptions } from '../../../clusters/sim/sim.ts';
+import type { SimCluster, SimOptions } from '../../../clusters/sim/sim.ts';
 import type { Cluster, ClusterOptions } from '../../../model/cluster.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { AnySystem, GoSource } from '../../../model/system.ts';
@@ -21,6 +21,6 @@ export function createOpenSimSystem(
   system: AnySystem,
   builds: SystemBuilds,
   _options: Pick<SimOptions, 'traffic' | 'createLogger'> = {},
-): (options: ClusterOptions) => Cluster {
+): (options: ClusterOptions) => Cluster & Pick<SimCluster, 'runSome'> {
   throw new UserError(`${system.name} cannot run in the simulator yet`, builds.spec, 'use --cluster netns');
 }

@@ -365,6 +365,11 @@ export const alertmanager: System<AlertmanagerSettings> = {
   retentionMs: 0,
   words: { data: { item: 'silence', done: { write: 'set', delete: 'ended' }, there: 'active', answer: '"200 OK"' } },
   program: 'prometheus-alertmanager',
+  go: {
+    package: 'github.com/prometheus/alertmanager/cmd/alertmanager@v0.35.0',
+    // The module embeds its web UI, which only a release build generates.
+    files: { 'ui/app/dist/index.html': '<!doctype html>\n' },
+  },
   otherPrograms: ['alertmanager'],
   install: 'apt-get install prometheus-alertmanager',
   // Debian's build reads its templates from this directory.

@@ -1,5 +1,5 @@
 /** Opens a cluster that runs an unmodified real system. The run's clock starts when all members list each other as alive. */
-import { hitsColdStart, isDiscovery } from '../../../../nemesis/discovery.ts';
+import { isDiscovery } from '../../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../../nemesis/linux/shell.ts';
 import { kindOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
 import type { Backend, NewBuild, OpenBackend } from '../../../clusters/common/backend.ts';
@@ -9,10 +9,9 @@ import { netnsBackend } from '../../../clusters/netns/netns.ts';
 import { hasProgram } from '../../../clusters/requirements.ts';
 import type { OpenCluster } from '../../../model/cluster.ts';
 import { StartError, UnavailableError, UserError } from '../../../model/errors.ts';
-import type { Plan, PlannedConfig } from '../../../model/plan.ts';
 import type { Access, AnySystem } from '../../../model/system.ts';
 import { commandOf } from '../member-command.ts';
-import { unsupportedFaultError } from './supported-faults.ts';
+import { checkSystemPlan, startFailure } from './check-system-plan.ts';
 import { SystemLauncher } from './system-programs.ts';
 import { formTimeoutMs } from './timeouts.ts';
 
@@ -66,9 +65,7 @@ export function createOpenSystem(
     },
   });
   return async (options) => {
-    checkFaults(options.plan, system);
-    const channel = options.plan.channels.find(({ protocol }) => protocol === system.name);
-    for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
+    checkSystemPlan(options.plan, system);
     if ((hasImages || attached !== undefined) && options.plan.faults.some(isDiscovery)) {
       const hint = 'use --cluster netns, or leave it out';
       throw new UserError("this backend cannot change a real system's seeds", '--discovery', hint);
@@ -86,7 +83,7 @@ export function createOpenSystem(
           : 'fix the cluster first, or add --allow-unconverged';
         throw new UnavailableError(`the members' views differ before the run: ${error.message}`, undefined, hint);
       }
-      throw new UnavailableError(`${system.name} failed to start: ${error.message}`, undefined, 'fix that, then retry');
+      throw startFailure(system, error.message);
     }
   };
 }
@@ -106,36 +103,4 @@ function checkInjectable(faults: readonly PlannedFault[], backend: Backend): voi
   if (unsupported === undefined) return;
   const what = `--cluster ${backend.kind} cannot inject this fault into a real system`;
   throw new UnavailableError(what, `--${unsupported.type}`, 'remove it, or use another --cluster');
-}
-
-/** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */
-function checkConfig(config: PlannedConfig | undefined, system: AnySystem): void {
-  if (config === undefined) return;
-  let allowed: readonly string[] = [];
-  try {
-    allowed = system.readConfig?.(config.lines.join('\n')).lines ?? [];
-  } catch {
-    // No line is allowed, so the error below names the first one.
-  }
-  const forbidden = config.lines.find((line) => !allowed.includes(line));
-  if (forbidden === undefined) return;
-  const what = `the plan has a ${config.file} line that hearsay does not allow for ${system.name}`;
-  throw new UserError(what, forbidden, 'remove it from the plan');
-}
-
-/** Throws if the plan has a fault or link setting that the system does not support. */
-function checkFaults({ faults, network, preload }: Plan, system: AnySystem): void {
-  if (preload !== undefined && faults.some(hitsColdStart)) {
-    const hint = 'add the option restarts to --discovery, or leave one of them out';
-    throw new UserError('--preload needs a cluster that has formed before the run', '--discovery', hint);
-  }
-  if (network.links !== undefined) {
-    const hint = 'remove network.links from the plan, and use a delay fault instead';
-    const what = `${system.name} does not support per-link latency, which is injected in-process`;
-    throw new UserError(what, undefined, hint);
-  }
-  for (const fault of faults) {
-    const error = unsupportedFaultError(fault, system);
-    if (error !== undefined) throw error;
-  }
 }

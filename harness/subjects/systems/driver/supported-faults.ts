@@ -13,14 +13,14 @@ import type { AnySystem } from '../../../model/system.ts';
 /** Returns a predicate for the faults that a system supports. `kernel` lists the available packet faults; undefined if unknown. */
 export function supportedBy(
   system: AnySystem,
-  kernel: KernelCapabilities | undefined,
+  kernel: KernelCapabilities | 'sim' | undefined,
 ): (fault: FaultWithoutId<PlannedFault>) => boolean {
   const mayLeave = canLeave(system);
   return (unnumbered) => {
     const fault = { id: '', ...unnumbered } as PlannedFault;
-    if (unsupportedFaultError(fault, system) !== undefined) return false;
+    if (unsupportedFaultError(fault, system, kernel === 'sim' ? kernel : undefined) !== undefined) return false;
     if (processOf(fault)?.action === 'leave' && !mayLeave) return false;
-    return kernel === undefined || unsupportedFaults([fault], kernel).length === 0;
+    return typeof kernel !== 'object' || unsupportedFaults([fault], kernel).length === 0;
   };
 }
 
@@ -35,10 +35,11 @@ function canLeave(system: AnySystem): boolean {
 }
 
 /** Returns an error if the fault cannot be injected into this system on this machine, and undefined otherwise. */
-export function unsupportedFaultError(fault: PlannedFault, system: AnySystem): UserError | undefined {
+export function unsupportedFaultError(fault: PlannedFault, system: AnySystem, where?: 'sim'): UserError | undefined {
   const { name, program } = system;
   if (isDiscovery(fault)) return unsupportedDiscoveryError(fault, system);
   if (shiftsWallClock(fault)) {
+    if (where === 'sim') return undefined;
     if (program === '') {
       const message = `clock faults affect only a container's first process, and your image may start ${name} as a child process`;
       return new UnavailableError(

@@ -1,0 +1,102 @@
+/** The subject for a system in the simulator: members run its Go source, and the same adapter as for real processes reads them. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
+import { UserError } from '../../model/errors.ts';
+import type { AnySystem, GoSource } from '../../model/system.ts';
+import type { SystemBuilds } from '../../subjects/services/system/open-sim-system.ts';
+import { systems } from '../../subjects/systems/registry.ts';
+import { isDirectory } from '../execution/files.ts';
+import { sameBuildError } from './new-build.ts';
+import { settingsText } from './settings-text.ts';
+import type { SystemSubject } from './subject.ts';
+
+/** The values of `--binary` and `--upgrade-to`. */
+export interface OtherBuilds {
+  readonly binary?: string | undefined;
+  readonly upgradeTo?: string | undefined;
+}
+
+const PUBLISHED = /^([^./@][^@]*)@([^@/]+)$/;
+const VERSION = /^@?(v\d+\.\d+\.\d\S*)$/;
+
+/** Returns the simulated counterpart of a subject whose members are real processes. Throws a UserError. */
+export function simulatedSystem(
+  real: SystemSubject,
+  spec: string,
+  { binary, upgradeTo }: OtherBuilds = {},
+): SystemSubject {
+  const { only: system } = real;
+  const declared = declaredSource(system, spec);
+  const go = binary === undefined ? declared : otherSource(declared, binary, '--binary');
+  const newGo = upgradeTo === undefined ? undefined : otherSource(go, upgradeTo, '--upgrade-to');
+  if (newGo?.package === go.package) throw sameBuildError(go.package);
+  const builds: SystemBuilds = { spec, go, newGo };
+  const version = versionOf(system, builds);
+  return {
+    ...real,
+    builds,
+    simulated: undefined,
+    clusters: ['sim'],
+    isSimulated: true,
+    defaults: { ...real.defaults, cluster: 'sim' },
+    startMs: undefined,
+    flags: [
+      ...real.flags,
+      ...(binary === undefined ? [] : ['--binary', go.package]),
+      ...(newGo === undefined ? [] : ['--upgrade-to', newGo.package]),
+    ],
+    version: async () => version,
+    describe: async (plan) => settingsText(plan, system, version),
+    async supportedFaults() {
+      const { supportedBy } = await import('../../subjects/systems/driver/supported-faults.ts');
+      return supportedBy(system, 'sim');
+    },
+    async open() {
+      const { createOpenSimSystem } = await import('../../subjects/services/system/open-sim-system.ts');
+      const { createMemberLog } = await import('../../subjects/maelstrom/member-log.ts');
+      const { makeInterruptible } = await import('./interruptible-sim.ts');
+      const open = createOpenSimSystem(system, builds, { createLogger: createMemberLog });
+      return (options) => makeInterruptible(open(options));
+    },
+  };
+}
+
+/** Returns the adapter's `go`, with absolute paths. */
+function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
+  if (go === undefined) {
+    const hint = systems.has(spec)
+      ? 'use --cluster netns or docker'
+      : "add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to the adapter, or use --cluster netns";
+    throw new UserError(`${name} has no Go source for the simulator`, '--cluster sim', hint);
+  }
+  const source = typeof go === 'string' ? { package: go } : go;
+  if (typeof source?.package !== 'string' || !['string', 'undefined'].includes(typeof source.glue)) {
+    const hint = "write go: './DIRECTORY', go: 'IMPORT/PATH@VERSION' or go: { package }";
+    throw new UserError("the adapter's go names no package", JSON.stringify(go), hint);
+  }
+  const base = dirname(spec);
+  return {
+    ...source,
+    package: PUBLISHED.test(source.package) ? source.package : resolve(base, source.package),
+    ...(source.glue !== undefined && { glue: resolve(base, source.glue) }),
+  };
+}
+
+/** Returns `source` with the directory, the published package or the version that a flag names. */
+function otherSource(source: GoSource, given: string, flag: string): GoSource {
+  if (existsSync(given) && isDirectory(given)) return { ...source, package: resolve(given) };
+  const [, path] = PUBLISHED.exec(source.package) ?? [];
+  const [, version] = VERSION.exec(given) ?? [];
+  if (path !== undefined && version !== undefined) return { ...source, package: `${path}@${version}` };
+  if (PUBLISHED.test(given)) return { ...source, package: given };
+  const hint = `pass a directory, IMPORT/PATH@VERSION${path === undefined ? '' : ' or a version such as v1.2.3'}`;
+  throw new UserError(`in the simulator, ${flag} must name a Go package`, given, hint);
+}
+
+function versionOf({ name }: AnySystem, { go, newGo }: SystemBuilds): string {
+  const short = (path: string): string => PUBLISHED.exec(path)?.[2]?.replace(/^v/, '') ?? `from ${basename(path)}/`;
+  if (newGo === undefined) return `${name} ${short(go.package)}`;
+  const paths = [go.package, newGo.package];
+  return (new Set(paths.map(short)).size === 2 ? paths.map(short) : paths).join(UPGRADE_ARROW);
+}

@@ -1,0 +1,48 @@
+/** Refuses a plan that a system cannot run. The simulator refuses the same, so that real processes can repeat each of its runs. */
+import { hitsColdStart } from '../../../../nemesis/discovery.ts';
+import { UnavailableError, UserError } from '../../../model/errors.ts';
+import type { Plan, PlannedConfig } from '../../../model/plan.ts';
+import type { AnySystem } from '../../../model/system.ts';
+import { unsupportedFaultError } from './supported-faults.ts';
+
+/** Throws a UserError. `where` is undefined for real processes. */
+export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): void {
+  checkFaults(plan, system, where);
+  const channel = plan.channels.find(({ protocol }) => protocol === system.name);
+  for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
+}
+
+export const startFailure = ({ name }: AnySystem, reason: string): UnavailableError =>
+  new UnavailableError(`${name} failed to start: ${reason}`, undefined, 'fix that, then retry');
+
+/** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */
+function checkConfig(config: PlannedConfig | undefined, system: AnySystem): void {
+  if (config === undefined) return;
+  let allowed: readonly string[] = [];
+  try {
+    allowed = system.readConfig?.(config.lines.join('\n')).lines ?? [];
+  } catch {
+    // No line is allowed, so the error below names the first one.
+  }
+  const forbidden = config.lines.find((line) => !allowed.includes(line));
+  if (forbidden === undefined) return;
+  const what = `the plan has a ${config.file} line that hearsay does not allow for ${system.name}`;
+  throw new UserError(what, forbidden, 'remove it from the plan');
+}
+
+/** Throws if the plan has a fault or link setting that the system does not support. */
+function checkFaults({ faults, network, preload }: Plan, system: AnySystem, where: 'sim' | undefined): void {
+  if (preload !== undefined && faults.some(hitsColdStart)) {
+    const hint = 'add the option restarts to --discovery, or leave one of them out';
+    throw new UserError('--preload needs a cluster that has formed before the run', '--discovery', hint);
+  }
+  if (network.links !== undefined) {
+    const hint = 'remove network.links from the plan, and use a delay fault instead';
+    const what = `${system.name} does not support per-link latency, which is injected in-process`;
+    throw new UserError(what, undefined, hint);
+  }
+  for (const fault of faults) {
+    const error = unsupportedFaultError(fault, system, where);
+    if (error !== undefined) throw error;
+  }
+}
