@@ -3,8 +3,11 @@
  * are not members.
  */
 import type { AnyProtocol } from '../../../impl/protocol.ts';
-import type { Cluster } from '../../model/cluster.ts';
+import type { Cluster, Termination } from '../../model/cluster.ts';
+import type { Effects } from '../../model/effects.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { Discovery } from '../../model/seeds.ts';
+import type { KernelPacket } from './opaque-message.ts';
 import type { SimAddresses } from './sim-addresses.ts';
 
 /** The receiver of a message to an address that no member has. The message counts as sent, and vanishes. */
@@ -16,6 +19,8 @@ export type StderrLogger = (member: string, text: string) => void;
 export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   readonly plan: Plan;
   readonly addresses: Pick<SimAddresses, 'of' | 'holderOf' | 'changes'>;
+  readonly discovery: Discovery;
+  readonly faultEffects: Effects;
   /** Undefined if programs' stderr is discarded. */
   readonly log: StderrLogger | undefined;
   /**
@@ -23,6 +28,10 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
    * if the message is lost.
    */
   pass(from: string, to: string, bytes: number, arrive: () => void): void;
+  /** Sends a packet over the link between two members, whether or not their processes run. */
+  transmit(from: string, to: string, packet: KernelPacket): void;
+  /** Reads a member's wall clock, with fractions of a millisecond. */
+  wallMs(member: string): number;
   /** Returns whether the member's process is running, paused or not. */
   isUp(member: string): boolean;
   /** Terminates a member's program from outside its event handlers. */
@@ -47,6 +56,12 @@ export interface RunProtocol extends AnyProtocol {
   drive(next: () => boolean): void;
   /** Called when a member's process has exited or was killed. */
   onExit?(member: string): void;
+  /** The IPv4 address that stands for address 0. */
+  readonly firstIp?: number;
+  /** Sends SIGTERM, after which the process ends by itself. By default the simulator ends it. */
+  terminate?(member: string, termination: Termination): void;
+  /** Called to stop a process. If it is left to end by itself, returns how long it may take, in ms. */
+  stop?(member: string): number | undefined;
 }
 
 export function isProgramProtocol(protocol: AnyProtocol): protocol is ProgramProtocol {

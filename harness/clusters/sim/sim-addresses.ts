@@ -1,13 +1,12 @@
 /** The addresses of simulated members. An address is a 16-bit number; a member begins with its index. */
 const COUNT = 2 ** 16;
 
-/** The same notation as in examples/libraries/sim. */
-export const formatAddress = (address: number): string => `198.18.${address >> 8}.${address & 255}`;
+export const formatIp = (ip: number): string => [24, 16, 8, 0].map((shift) => (ip >>> shift) & 255).join('.');
 
-export function parseAddress(text: string): number {
-  const [, , high = 0, low = 0] = text.split('.').map(Number);
-  return (high << 8) | low;
-}
+export const parseIp = (text: string): number => text.split('.').reduce((ip, part) => ip * 256 + Number(part), 0);
+
+/** The IPv4 address that stands for address 0, as in examples/libraries/sim. */
+export const DEFAULT_FIRST_IP = parseIp('198.18.0.0');
 
 export class SimAddresses {
   readonly #addresses: Map<string, number>;

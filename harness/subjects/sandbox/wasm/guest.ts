@@ -52,8 +52,7 @@ export class Guest implements SandboxedProgram {
   get isDue(): boolean {
     if (this.exitReason !== undefined) return false;
     if (this.#wait === undefined) return true;
-    // Input does not wake a program that is only sleeping.
-    return (this.#wait.wantsInput && !this.#input.isEmpty) || this.#wait.untilNs <= this.#machine.monotonicNs();
+    return this.#wait.isReady() || this.#wait.untilNs <= this.#machine.monotonicNs();
   }
 
   dispose(): void {

@@ -4,7 +4,8 @@ import { SEEDS } from '../../../model/conditions.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { type Discovery, discoveryFaultOn, HEALTHY_DISCOVERY, seedsOf } from '../../../model/seeds.ts';
 import type { AnySystem, Member } from '../../../model/system.ts';
-import type { SeedRecord, SeedRecords } from './name-server.ts';
+import type { DnsRecord } from '../../dns-response.ts';
+import type { SeedRecords } from './name-server.ts';
 
 type Seeds = Member['others'];
 
@@ -19,12 +20,12 @@ export class SystemSeeds {
   /** Members resolve a name in this run. */
   readonly isByName: boolean;
   readonly #names: readonly string[];
-  readonly #system: AnySystem;
+  readonly #system: Pick<AnySystem, 'discovery'>;
   readonly #addressOf: (member: string) => string;
   /** Where each process was launched, the latest first. */
   readonly #launches: Seeds[number][] = [];
 
-  constructor({ faults, members }: Plan, system: AnySystem, addressOf: (member: string) => string) {
+  constructor({ faults, members }: Plan, system: Pick<AnySystem, 'discovery'>, addressOf: (member: string) => string) {
     this.isByName = system.discovery === 'name' && faults.some(isDiscovery);
     this.#names = members.map(({ name }) => name);
     this.#system = system;
@@ -47,14 +48,14 @@ export class SystemSeeds {
   }
 
   records(): SeedRecords {
-    return Object.fromEntries(this.#names.map((name) => [seedNameOf(name), this.#recordOf(name)]));
+    return Object.fromEntries(this.#names.map((name) => [seedNameOf(name), this.recordOf(name)]));
   }
 
   memberNamed(seedName: string): string | undefined {
     return this.#names.find((name) => seedNameOf(name) === seedName);
   }
 
-  #recordOf(member: string): SeedRecord {
+  recordOf(member: string): DnsRecord {
     const fault = discoveryFaultOn(this.discovery, member);
     const addresses = this.#seedsOf(member).map(({ address }) => address);
     return { addresses, isFailing: fault?.mode === 'failing', delayMs: fault?.delayMs, fault: fault?.id };

@@ -1,0 +1,3 @@
+module hearsay.example/hearsay
+
+go 1.21

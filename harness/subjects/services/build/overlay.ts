@@ -1,0 +1,75 @@
+/** The changes to Go's standard library, for `go build -overlay`, that put a program on the simulated kernel. */
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { programPath } from '../../../clusters/common/program-path.ts';
+import { UnavailableError } from '../../../model/errors.ts';
+
+export interface Overlay {
+  /** New contents by absolute path. Undefined deletes the file. */
+  readonly files: ReadonlyMap<string, string | undefined>;
+  readonly tags: readonly string[];
+}
+
+/** Returns a path in hearsay's directory of Go code. */
+export const goPath = (...parts: readonly string[]): string =>
+  join(dirname(dirname(programPath('cli.js'))), 'go', ...parts);
+
+/** Files of the standard library, and those in go/overlay that replace them. */
+const REPLACED = {
+  'net/net_fake.go': 'net',
+  'os/signal/signal_unix.go': 'signal',
+  'syscall/hearsay_wasip1.go': 'syscall',
+};
+const DELETED = ['net/interface_stub.go', 'net/sockopt_fake.go', 'net/tcpsockopt_stub.go'];
+
+type Edit = readonly [pattern: RegExp, replace: (found: string) => string];
+
+const bodyOf = (name: string, statement: string): Edit => [
+  new RegExp(`^func ${name}\\(.*\\{\\n\\treturn .*$`, 'm'),
+  (found) => found.replace(/\treturn .*/, `\t${statement}`),
+];
+
+const EDITS: Readonly<Record<string, readonly Edit[]>> = {
+  'net/fd_fake.go': [[/^func \(fd \*netFD\) accept\(/m, (found) => found.replace('accept', 'acceptPreopened')]],
+  // This call would wait for the runtime's own delivery of signals, which never runs.
+  'os/signal/signal.go': [[/^\tsignalWaitUntilIdle\(\)$/m, () => '']],
+  'syscall/net_wasip1.go': [bodyOf('SetsockoptInt', 'return nil')],
+  'syscall/syscall_wasip1.go': [
+    [/return "wasip1", nil/, () => 'name, _ := Getenv("HOSTNAME"); return name, nil'],
+    [/ProcExit\(128 \+ int32\(signum\)\)/, () => 'simRaise(uint32(signum))'],
+    bodyOf('StartProcess', 'return 0, 0, simStartProcess(argv0)'),
+    bodyOf('Getrlimit', '*lim = Rlimit{Cur: 1 << 16, Max: 1 << 16}; return nil'),
+    [
+      /^type SysProcAttr struct \{/m,
+      (found) => `${found} Setpgid, Setsid, Foreground bool; Pgid int; Pdeathsig Signal; Credential *Credential`,
+    ],
+    [/^type Rusage struct \{/m, (found) => `${found} Maxrss int64`],
+  ],
+  // Programs look for "connection refused" in errors, as Linux spells it.
+  'syscall/tables_wasip1.go': [
+    [/^\tE\w+: +"[A-Z][a-z]/gm, (line) => line.replace(/"./, (start) => start.toLowerCase())],
+  ],
+};
+
+/** Throws an UnavailableError if the Go in `goRoot` differs from what the overlay expects. */
+export function serviceOverlay(goRoot: string): Overlay {
+  const pathOf = (name: string): string => join(goRoot, 'src', name);
+  const edited = (name: string, edits: readonly Edit[]): string => {
+    let source = existsSync(pathOf(name)) ? readFileSync(pathOf(name), 'utf8') : '';
+    for (const [pattern, replace] of edits) {
+      if (source.search(pattern) < 0) {
+        const what = `the simulator cannot run package ${dirname(name)} of this version of Go`;
+        throw new UnavailableError(what, goRoot, 'use Go 1.22 to 1.26');
+      }
+      source = source.replace(pattern, replace);
+    }
+    return source;
+  };
+  const files = new Map<string, string | undefined>();
+  for (const [name, edits] of Object.entries(EDITS)) files.set(pathOf(name), edited(name, edits));
+  for (const [name, own] of Object.entries(REPLACED))
+    files.set(pathOf(name), readFileSync(goPath('overlay', `${own}.go.in`), 'utf8'));
+  for (const name of DELETED) files.set(pathOf(name), undefined);
+  // With this tag, go-sockaddr uses its implementation for systems without a routing table.
+  return { files, tags: ['nacl'] };
+}

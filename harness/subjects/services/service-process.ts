@@ -1,0 +1,159 @@
+/** One process of a Go service in the simulator: its command, files, descriptors and signals. It runs only in its member's timer events. */
+import { readFileSync } from 'node:fs';
+import type { Context, Data } from '../../../impl/protocol.ts';
+import { errorLineOf } from '../../clusters/common/member-process.ts';
+import { ProgramExit } from '../../clusters/sim/program-environment.ts';
+import type { MemberCommand } from '../../model/system.ts';
+import { createMachine, type MemberMachine, ROUNDING_MS } from '../maelstrom/drive.ts';
+import type { DiskFile, MemoryDisk } from '../sandbox/memory-disk.ts';
+import type { ProcessInterface, SandboxedProgram, StartProgram } from '../sandbox/program.ts';
+import { Descriptors } from './descriptors.ts';
+import { NAME_SERVER } from './network/sim-network.ts';
+import type { ServiceRun } from './service-run.ts';
+import { socketCalls } from './socket-calls.ts';
+
+const NS_PER_MS = 1e6;
+const STDERR = 2;
+const WORKING_DIRECTORY = '/srv';
+/** Timer data. The timer of a sleeping program has its deadline instead. */
+const [START, WAKE] = ['start', 'wake'];
+
+const SIGNALS = { SIGHUP: 1, SIGINT: 2, SIGQUIT: 3, SIGABRT: 6, SIGKILL: 9, SIGTERM: 15 } as const;
+export type SignalName = keyof typeof SIGNALS;
+/** The actions of `signal_action`. */
+const [DEFAULT_ACTION, HANDLED] = [0, 1];
+
+export interface ProcessOptions {
+  /** The program's own name, its first argument. */
+  readonly name: string;
+  readonly start: StartProgram;
+  readonly command: MemberCommand;
+  /** The time until the program's first instruction. */
+  readonly delayMs: number;
+  /** Receives what the program's glue reports (go/hearsay). */
+  onMessage?(message: unknown): void;
+}
+
+export class ServiceProcess {
+  readonly #run: ServiceRun;
+  readonly #ctx: Context<unknown>;
+  readonly #options: ProcessOptions;
+  readonly #descriptors = new Descriptors(() => this.#wake());
+  readonly #signalActions = new Map<number, number>();
+  /** Created after the start delay: in a restart storm most processes are killed before that. */
+  #running: { readonly program: SandboxedProgram; readonly machine: MemberMachine } | undefined;
+  #fatalSignal: string | undefined;
+  #isAwake = false;
+  #wakeAt = Number.POSITIVE_INFINITY;
+  /** The program's first attempt to start a child process, with the Go stack of the call. */
+  spawned: { readonly program: string; readonly stack: string } | undefined;
+
+  /** Call in a step of the member, and pass it all timer events from then on. */
+  constructor(run: ServiceRun, ctx: Context<unknown>, options: ProcessOptions) {
+    this.#run = run;
+    this.#ctx = ctx;
+    this.#options = options;
+    run.names.seeds.launched(ctx.self);
+    ctx.setTimer(options.delayMs, START);
+  }
+
+  /** Sends a message to the program's glue. */
+  tell(message: object): void {
+    this.#descriptors.control.push(Buffer.from(`${JSON.stringify(message)}\n`));
+  }
+
+  /** A paused process gets the signal when it resumes. */
+  signal(name: SignalName): void {
+    this.#raise(SIGNALS[name]);
+    this.#wake();
+  }
+
+  /** Call when the process has ended, for whatever reason. */
+  dispose(): void {
+    this.#descriptors.closeAll();
+    this.#running?.program.dispose?.();
+  }
+
+  /** Runs the program until it blocks. Throws ProgramExit if it has ended. */
+  onTimer(timer: Data): void {
+    if (timer === WAKE) this.#isAwake = false;
+    else if (timer === this.#wakeAt) this.#wakeAt = Number.POSITIVE_INFINITY;
+    this.#throwIfSignalled();
+    if (timer === START) this.#running = this.#start();
+    if (this.#running === undefined) return;
+    const { program, machine } = this.#running;
+    while (program.isDue) {
+      this.#run.running = this.#ctx.self;
+      program.run();
+      this.#run.running = undefined;
+      for (const line of this.#descriptors.control.takeLines()) this.#options.onMessage?.(JSON.parse(line));
+      this.#throwIfSignalled();
+    }
+    if (program.exitReason !== undefined)
+      throw new ProgramExit(`${program.exitReason}; its log says: ${errorLineOf(machine.stderr)}`);
+    // An earlier timer that is still pending sets the next one.
+    if (program.wakeAt >= this.#wakeAt) return;
+    this.#wakeAt = program.wakeAt;
+    this.#ctx.setTimer(Math.max(0, this.#wakeAt / NS_PER_MS - this.#ctx.monotonic()) + ROUNDING_MS, this.#wakeAt);
+  }
+
+  #wake(): void {
+    if (this.#isAwake) return;
+    this.#isAwake = true;
+    this.#ctx.setTimer(0, WAKE);
+  }
+
+  /** As in any Go program, a signal without a handler is ignored unless it is one of SIGNALS. */
+  #raise(signal: number): void {
+    const action = signal === SIGNALS.SIGKILL ? DEFAULT_ACTION : (this.#signalActions.get(signal) ?? DEFAULT_ACTION);
+    if (action === HANDLED) this.#descriptors.signals.push(Uint8Array.of(signal));
+    else if (action === DEFAULT_ACTION)
+      this.#fatalSignal ??= Object.entries(SIGNALS).find(([, number]) => number === signal)?.[0];
+  }
+
+  #throwIfSignalled(): void {
+    if (this.#fatalSignal !== undefined) throw new ProgramExit(this.#fatalSignal);
+  }
+
+  #start(): { program: SandboxedProgram; machine: MemberMachine } {
+    const { self, life } = this.#ctx;
+    const disk = this.#run.diskOf(self, life);
+    this.#writeFiles(disk);
+    const machine: MemberMachine = createMachine(this.#run, this.#ctx, disk, (bytes) => machine.write(STDERR, bytes));
+    Object.assign(machine, { process: this.#interface(), wallNs: () => this.#run.env.wallMs(self) * NS_PER_MS });
+    return { program: this.#options.start(machine), machine };
+  }
+
+  #writeFiles(disk: MemoryDisk): void {
+    const { self } = this.#ctx;
+    const { files = {}, copies = {} } = this.#options.command;
+    const write = (path: string, content: string | Uint8Array): void =>
+      disk.write(disk.open(path, { creates: true, truncates: true }) as DiskFile, 0, Buffer.from(content));
+    if (disk.find(WORKING_DIRECTORY) === undefined) disk.makeDirectory(WORKING_DIRECTORY);
+    write('/etc/hosts', `127.0.0.1 localhost\n${this.#run.network.addressOf(self)} ${self}\n`);
+    write('/etc/resolv.conf', `nameserver ${NAME_SERVER}\n`);
+    for (const [name, content] of Object.entries(files)) write(`${WORKING_DIRECTORY}/${name}`, content);
+    for (const [name, path] of Object.entries(copies)) write(`${WORKING_DIRECTORY}/${name}`, readFileSync(path));
+  }
+
+  #interface(): ProcessInterface {
+    const { name, command } = this.#options;
+    const descriptors = this.#descriptors;
+    const host = this.#run.network.hostOf(this.#ctx.self);
+    const own = { HOME: WORKING_DIRECTORY, PWD: WORKING_DIRECTORY, USER: 'hearsay', HOSTNAME: this.#ctx.self };
+    return {
+      args: [name, ...command.args.map(String)],
+      environment: Object.entries({ ...own, ...command.environment }).map(([key, value]) => `${key}=${value}`),
+      isReady: (fd, isWrite) => descriptors.get(fd)?.[isWrite ? 'isWritable' : 'isReadable'] ?? true,
+      calls: (memory, wasi) => ({
+        ...socketCalls(host, descriptors, memory, wasi),
+        signal_action: (signal: number, action: number) => void this.#signalActions.set(signal, action),
+        signal_raise: (signal: number) => void this.#raise(signal),
+        process_spawn: (at: number, length: number, stackAt: number, stackLength: number) => {
+          this.spawned ??= { program: memory.text(at, length), stack: memory.text(stackAt, stackLength) };
+          return undefined;
+        },
+      }),
+    };
+  }
+}

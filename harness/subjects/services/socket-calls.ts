@@ -1,0 +1,117 @@
+/** The system calls behind go/overlay/net.go.in, and WASI's calls on descriptors that are sockets or pipes. Each returns an errno. */
+import { ALL_RIGHTS, EBADF, OK } from '../sandbox/wasm/files.ts';
+import type { GuestMemory } from '../sandbox/wasm/memory.ts';
+import type { WasmFunction } from '../sandbox/wasm/web-assembly.ts';
+import { CONTROL_FD, type Descriptors } from './descriptors.ts';
+import type { SimHost } from './network/sim-host.ts';
+import { type Endpoint, ERRNO, type Socket } from './network/socket.ts';
+import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
+import { UdpSocket } from './network/udp-socket.ts';
+
+type Calls = Readonly<Record<string, WasmFunction>>;
+
+const SOCKET_STREAM = 6;
+const NON_BLOCKING = 4;
+const [SHUT_READ, SHUT_WRITE] = [1, 2];
+/** The options of `socket_option`, by number. */
+const OPTIONS = ['isOn', 'idle', 'interval', 'count', 'linger'] as const;
+const NOWHERE: Endpoint = { ip: 0, port: 0 };
+
+/** WebAssembly passes an address as a signed number. */
+const endpointOf = (ip: number, port: number): Endpoint => ({ ip: ip >>> 0, port });
+
+/** `wasi` has the calls that serve other descriptors. */
+export function socketCalls(host: SimHost, descriptors: Descriptors, memory: GuestMemory, wasi: Calls): Calls {
+  /** Fills in a `simSocket`. */
+  const result = (at: number, value: number, local: Endpoint, peer = NOWHERE): number => {
+    const { view } = memory;
+    view.setUint32(at, value, true);
+    view.setUint32(at + 4, local.port, true);
+    view.setUint32(at + 8, peer.port, true);
+    view.setUint32(at + 12, local.ip);
+    view.setUint32(at + 16, peer.ip);
+    return OK;
+  };
+  const opened = (at: number, socket: TcpListener | TcpSocket | UdpSocket | number): number =>
+    typeof socket === 'number'
+      ? socket
+      : result(at, descriptors.add(socket), socket.local, socket instanceof TcpListener ? undefined : socket.peer);
+  /** Go passes one buffer at a time. */
+  const transfer =
+    (call: 'read' | 'write') =>
+    (socket: Socket, list: number, _count: number, countAt: number): number => {
+      const { view } = memory;
+      const count = socket[call](memory.bytes(view.getUint32(list, true), view.getUint32(list + 4, true)));
+      if (count < 0) return -count;
+      memory.setU32(countAt, count);
+      return OK;
+    };
+  const onSockets: Readonly<Record<string, (socket: Socket, a: number, b: number, c: number) => number>> = {
+    fd_read: transfer('read'),
+    fd_write: transfer('write'),
+    fd_fdstat_set_flags: () => OK,
+    fd_fdstat_get(_, at) {
+      memory.clear(at, 24);
+      memory.view.setUint8(at, SOCKET_STREAM);
+      memory.view.setUint16(at + 2, NON_BLOCKING, true);
+      memory.setU64(at + 8, ALL_RIGHTS);
+      return OK;
+    },
+    sock_shutdown(socket, how) {
+      if (!(socket instanceof TcpSocket)) return ERRNO.EINVAL;
+      if ((how & SHUT_READ) !== 0) socket.shutRead();
+      if ((how & SHUT_WRITE) !== 0) socket.shutWrite();
+      return OK;
+    },
+    socket_connected: (socket) => (socket instanceof TcpSocket ? -socket.connectResult() : ERRNO.EINVAL),
+    socket_accept: (socket, at) =>
+      opened(at, socket instanceof TcpListener ? (socket.accept() ?? ERRNO.EAGAIN) : ERRNO.EINVAL),
+    socket_receive(socket, to, length, at) {
+      const datagram = socket instanceof UdpSocket ? socket.receive() : undefined;
+      if (datagram === undefined) return ERRNO.EAGAIN;
+      const bytes = datagram.bytes.subarray(0, length);
+      memory.bytes(to, length).set(bytes);
+      return result(at, bytes.length, NOWHERE, datagram.from);
+    },
+    socket_option(socket, number, value) {
+      const option = OPTIONS[number];
+      if (!(socket instanceof TcpSocket) || option === undefined) return ERRNO.EINVAL;
+      if (option === 'linger') socket.abortsOnClose = value === 0;
+      else Object.assign(socket.keepAlive, { [option]: option === 'isOn' ? value !== 0 : value });
+      if (option === 'isOn' || option === 'idle') socket.restartKeepAlive();
+      return OK;
+    },
+  };
+  const dispatched = Object.entries(onSockets).map(([name, call]): [string, WasmFunction] => {
+    const forFiles = wasi[name];
+    return [
+      name,
+      (fd: number, a: never, b: never, c: never) => {
+        if (fd < CONTROL_FD) return forFiles?.(fd as never, a, b, c) ?? EBADF;
+        const socket = descriptors.get(fd);
+        return socket === undefined ? EBADF : call(socket, a, b, c);
+      },
+    ];
+  });
+  return {
+    ...Object.fromEntries(dispatched),
+    fd_close(fd: number) {
+      if (fd < CONTROL_FD) return wasi.fd_close?.(fd as never);
+      descriptors.close(fd);
+      return OK;
+    },
+    host_address: () => host.ip(),
+    socket_listen: (isStream: number, ip: number, port: number, at: number) =>
+      opened(at, host.listen(isStream === 1 ? 'tcp' : 'udp', endpointOf(ip, port))),
+    socket_dial(isStream: number, port: number, ip: number, peerPort: number, at: number) {
+      if (peerPort === 0) return ERRNO.ECONNREFUSED;
+      const peer = endpointOf(ip, peerPort);
+      return opened(at, isStream === 1 ? host.connect(peer, port) : host.associate(peer, port));
+    },
+    socket_send(fd: number, from: number, length: number, ip: number, port: number) {
+      const socket = descriptors.get(fd);
+      if (!(socket instanceof UdpSocket)) return EBADF;
+      return Math.max(OK, -socket.send(memory.bytes(from, length), endpointOf(ip, port)));
+    },
+  };
+}
