@@ -1,34 +1,55 @@
-/** Builds a Go service for the simulator. */
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+/** Builds a Go service for the simulator, in a directory of the cache that belongs to its source. */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { cacheDirectory, markUsed, trimCache } from '../../sandbox/build-cache.ts';
+import { readBuilt, runGo } from '../../sandbox/go-command.ts';
 import { loadProgram } from '../../sandbox/load-program.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
-import type { GoSource } from './go-source.ts';
-import { serviceOverlay } from './overlay.ts';
+import { withLock } from './build-lock.ts';
+import { compileService } from './compile-service.ts';
+import { type GoSource, isPublished } from './go-source.ts';
+import { goPath } from './overlay.ts';
 
+const COMMAND_START = 'hearsay.commandStartMs';
+/** In a worker thread, when its command started. A build that began later is current, so the threads of a search share one. */
+const commandStartMs = getEnvironmentData(COMMAND_START) as number | undefined;
+if (commandStartMs === undefined) setEnvironmentData(COMMAND_START, Date.now());
+
+/** Returns the compiled program. Throws a UserError that names the package and the way out if it cannot be built. */
 export function buildService(source: GoSource): Uint8Array {
-  const options = {
-    cwd: source.package,
-    encoding: 'utf8',
-    env: { ...process.env, GOOS: 'wasip1', GOARCH: 'wasm' },
-  } as const;
-  const { files, tags } = serviceOverlay(execFileSync('go', ['env', 'GOROOT'], options).trim());
-  const dir = mkdtempSync(join(tmpdir(), 'hearsay-go-'));
-  try {
-    const replaced = [...files].map(([path, content], index) => {
-      if (content !== undefined) writeFileSync(join(dir, `${index}.go`), content);
-      return [path, content === undefined ? '' : join(dir, `${index}.go`)];
-    });
-    if (source.glue !== undefined) replaced.push([join(source.package, 'hearsay_glue.go'), source.glue]);
-    writeFileSync(join(dir, 'overlay.json'), JSON.stringify({ Replace: Object.fromEntries(replaced) }));
-    const flags = ['-trimpath', '-overlay', join(dir, 'overlay.json'), '-tags', tags.join(), '-o', join(dir, 'module')];
-    execFileSync('go', ['build', ...flags, '.'], options);
-    return readFileSync(join(dir, 'module'));
-  } finally {
-    rmSync(dir, { recursive: true, force: true });
-  }
+  return inBuildDirectory(source, (directory) => {
+    const [output, stamp] = [join(directory, 'service.wasm'), join(directory, 'checked')];
+    const checkedMs = existsSync(stamp) ? Number(readFileSync(stamp, 'utf8')) : 0;
+    if (commandStartMs !== undefined && checkedMs >= commandStartMs) return readBuilt(output);
+    if (!existsSync(output))
+      process.stderr.write(`building ${source.package} with Go (first run only, up to a few minutes)\n`);
+    const fileId = (): number | undefined => statSync(output, { throwIfNoEntry: false })?.ino;
+    const [startMs, before] = [Date.now(), fileId()];
+    rmSync(stamp, { force: true });
+    // Go would take a truncated file, left by an interrupted build or a full disk, as up to date.
+    if (checkedMs === 0) rmSync(output, { force: true });
+    compileService(source, directory, output);
+    const built = readBuilt(output);
+    writeFileSync(stamp, String(startMs));
+    if (fileId() !== before) trimCache();
+    return built;
+  });
 }
 
-export const loadService = (source: GoSource): StartProgram => loadProgram(buildService(source), source.package);
+export function loadService(source: GoSource): StartProgram {
+  return loadProgram(buildService(source), source.package);
+}
+
+/** Calls `use` with the source's directory in the cache, which no other thread or process uses meanwhile. */
+export function inBuildDirectory<T>(source: GoSource, use: (directory: string) => T): T {
+  const cache = cacheDirectory();
+  const { stdout: go } = runGo(['env', 'GOROOT', 'GOVERSION', 'GOFLAGS'], { given: source.package, cwd: cache });
+  const paths = [isPublished(source.package) || resolve(source.package), source.glue && resolve(source.glue)];
+  const key = createHash('sha256').update(JSON.stringify([source, paths, go, goPath()]));
+  const directory = join(cache, `${key.digest('hex')}.build`);
+  mkdirSync(directory, { recursive: true });
+  markUsed(directory);
+  return withLock(directory, () => use(directory));
+}

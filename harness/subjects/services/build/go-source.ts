@@ -1,21 +1,79 @@
-/** Where a Go service's code comes from. */
-import { dirname, resolve } from 'node:path';
+/** What a declaration says about its Go program. */
+import { dirname, isAbsolute, normalize, resolve } from 'node:path';
+import { UserError, unknownName } from '../../../model/errors.ts';
+
+/** A file's new content, or replacements in it. Each old text must occur in the file, and is replaced wherever it does. */
+export type FilePatch = string | readonly (readonly [old: string, replacement: string])[];
+
+/** By module path, then by path within the module. */
+export type Patches = Readonly<Record<string, Readonly<Record<string, FilePatch>>>>;
 
 export interface GoSource {
-  /** A directory with a main package, or `import/path@version`. */
+  /** A main package: a directory, or `import/path@version`. It is built with its own module's go.mod and go.sum. */
   readonly package: string;
-  /** A Go file that is compiled into that package. */
+  /** The path of a Go file that is compiled into the main package. */
   readonly glue?: string | undefined;
+  /** The content of files to add to the main module, by their path within it. */
+  readonly files?: Readonly<Record<string, string>> | undefined;
+  /** Changes to modules of the build. The originals are not written to. */
+  readonly patches?: Patches | undefined;
+  /** Build tags. The tag `hearsay` is always set. */
+  readonly tags?: readonly string[] | undefined;
 }
 
-/** Reads the field `go` of the declaration in `file`, to which its paths are relative. */
+/** Whether a package is given as `import/path@version`, rather than as a directory. */
+export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);
+
+const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
+const isInside = (path: string): boolean => !isAbsolute(path) && !/^\.\.?(\/|$)/.test(normalize(path));
+const isListOf = (value: unknown, isItem: (item: unknown) => boolean) => Array.isArray(value) && value.every(isItem);
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value));
+const isFiles = (value: unknown, isContent: (content: unknown) => boolean): boolean =>
+  isRecord(value) && Object.entries(value).every(([path, content]) => isInside(path) && isContent(content));
+const isReplacement = (pair: unknown): boolean =>
+  Array.isArray(pair) && pair.length === 2 && isText(pair[0]) && typeof pair[1] === 'string';
+const isFilePatch = (patch: unknown): boolean => typeof patch === 'string' || isListOf(patch, isReplacement);
+
+type Field = readonly [isValid: (value: unknown) => boolean, expected: string, example: string];
+
+const FIELDS: Readonly<Record<keyof GoSource, Field>> = {
+  package: [isText, 'a directory or import/path@version', "'./cmd/server'"],
+  glue: [(value) => isText(value) && value.endsWith('.go'), 'the path of a .go file', "'./glue.go'"],
+  files: [
+    (value) => isFiles(value, (content) => typeof content === 'string'),
+    'an object of contents by path within the module',
+    "{ 'ui/index.html': '' }",
+  ],
+  patches: [
+    (value) => isRecord(value) && Object.values(value).every((files) => isFiles(files, isFilePatch)),
+    'an object of changes by module and by path within it',
+    "{ 'example.com/dep': { 'a.go': 'content', 'b.go': [['old', 'new']] } }",
+  ],
+  tags: [
+    (value) => isListOf(value, (tag) => isText(tag) && /^[\w.]+$/.test(tag)),
+    'a list of build tags',
+    "['purego']",
+  ],
+};
+
+/** Validates the field `go` of the declaration in `file`, to which its paths are relative. Throws a UserError. */
 export function resolveGoSource(go: unknown, file: string): GoSource {
-  const source = (typeof go === 'string' ? { package: go } : go) as GoSource;
+  const fields = isRecord(go) ? go : { package: go };
+  const known = Object.keys(FIELDS);
+  const unknown = Object.keys(fields).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw unknownName('go has an unknown field', unknown, known, `fields: ${known.join(', ')}`);
+  for (const [name, [isValid, expected, example]] of Object.entries(FIELDS)) {
+    if (isValid(fields[name]) || (fields[name] === undefined && name !== 'package')) continue;
+    const [field, key] = fields === go ? [`go.${name}`, name] : ['go', 'go'];
+    throw new UserError(`${field} must be ${expected}`, file, `for example, ${key}: ${example}`);
+  }
+  const source = fields as unknown as GoSource;
   const pathOf = (path: string): string => resolve(dirname(file), path);
-  const isPublished = /^\w.*@/.test(source.package);
   return {
     ...source,
-    package: isPublished ? source.package : pathOf(source.package),
+    package: isPublished(source.package) ? source.package : pathOf(source.package),
     glue: source.glue && pathOf(source.glue),
   };
 }

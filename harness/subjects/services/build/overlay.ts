@@ -31,6 +31,14 @@ const bodyOf = (name: string, statement: string): Edit => [
 
 const EDITS: Readonly<Record<string, readonly Edit[]>> = {
   'net/fd_fake.go': [[/^func \(fd \*netFD\) accept\(/m, (found) => found.replace('accept', 'acceptPreopened')]],
+  // These would fail before they reach StartProcess, which reports the attempt: for lack of the program, or of a pipe.
+  'os/exec/exec.go': [
+    [/^func \(c \*Cmd\) (Start|Std\w+Pipe)\(.*\{$/gm, (found) => `${found} syscall.StartProcess(c.Path, nil, nil);`],
+    [
+      /^func \(c \*Cmd\) Start\(.*$/m,
+      (found) => `${found} c.Err = &Error{c.Path, errors.New("the simulator cannot start child processes")}`,
+    ],
+  ],
   // This call would wait for the runtime's own delivery of signals, which never runs.
   'os/signal/signal.go': [[/^\tsignalWaitUntilIdle\(\)$/m, () => '']],
   'syscall/net_wasip1.go': [bodyOf('SetsockoptInt', 'return nil')],

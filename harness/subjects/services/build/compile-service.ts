@@ -1,0 +1,92 @@
+/** Compiles a Go main package for the simulator. Go's own cache decides what must be compiled or linked again. */
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { basename, dirname, join, posix, resolve } from 'node:path';
+import { UserError } from '../../../model/errors.ts';
+import { runGo, SIMULATOR_TARGET } from '../../sandbox/go-command.ts';
+import { applyPatches } from './apply-patches.ts';
+import { BuildDirectory } from './build-directory.ts';
+import type { GoSource } from './go-source.ts';
+import { type GoPackage, listPackages, type RunInBuild } from './list-packages.ts';
+import { type LocatedPackage, locatePackage } from './locate-package.ts';
+import { HEARSAY_MODULE, type ModuleSetup, setUpModule } from './module-setup.ts';
+import { goPath, serviceOverlay } from './overlay.ts';
+import { compileRefusal, loadRefusal, notMainRefusal } from './package-refusals.ts';
+import { PORTS } from './ports.ts';
+
+export interface ServiceBuild {
+  readonly located: LocatedPackage;
+  readonly build: BuildDirectory;
+  readonly setup: ModuleSetup;
+  readonly run: RunInBuild;
+}
+
+/** Sets up everything but the patches in `directory`, which the caller must have locked. */
+export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
+  const located = locatePackage(source.package);
+  const { root, call } = located.toolchain;
+  const overlay = serviceOverlay(root);
+  const build = new BuildDirectory(directory);
+  const setup = setUpModule(located, build);
+  for (const [path, content] of overlay.files) build.overlay(path, content);
+  for (const [name, content] of Object.entries(source.files ?? {})) build.overlay(join(setup.root, name), content);
+  const flags = [
+    ...setup.flags,
+    '-trimpath',
+    '-buildvcs=false',
+    `-tags=${['hearsay', ...overlay.tags, ...(source.tags ?? [])].join(',')}`,
+    `-gcflags=${HEARSAY_MODULE}=-lang=go${hearsayLanguage()}`,
+  ];
+  const env = { ...call.env, ...setup.env, ...SIMULATOR_TARGET, CGO_ENABLED: '0', GOWASM: '' };
+  const run: RunInBuild = (subcommand, args) =>
+    runGo([subcommand, ...flags, build.overlayFlag(), ...args], { ...call, cwd: setup.root, env });
+  return { located, build, setup, run };
+}
+
+/** The language version of hearsay's Go package, which the build does not take from its go.mod. */
+function hearsayLanguage(): string | undefined {
+  return /^go (\d+\.\d+)/m.exec(readFileSync(goPath('hearsay', 'go.mod'), 'utf8'))?.[1];
+}
+
+/** Writes the program to `output`, unless that is up to date. Throws a UserError if it cannot be built. */
+export function compileService(source: GoSource, directory: string, output: string): void {
+  const service = setUpBuild(source, directory);
+  const { located, build, setup, run } = service;
+  const { given, subdirectory, toolchain } = located;
+  const target = `./${subdirectory}`;
+  const list = (): GoPackage[] => listPackages(run, ['-deps', target], given);
+  const [own] = listPackages(run, ['-find', target], given);
+  if (own?.Name !== 'main') refuseOtherPackage(own, service);
+  if (source.glue !== undefined) addGlue(source.glue, service);
+  const patched = applyPatches({ build, setup, list }, PORTS, source.patches ?? {});
+  const { isOk, stderr } = run('build', ['-o', output, target]);
+  if (!isOk) throw compileRefusal(stderr, { given, goVersion: toolchain.version, packages: list(), patched });
+}
+
+function refuseOtherPackage(own: GoPackage | undefined, service: ServiceBuild): never {
+  const { given, toolchain } = service.located;
+  const isUnreadable = own?.Name === undefined && (own?.IgnoredGoFiles ?? own?.InvalidGoFiles) !== undefined;
+  const refusal =
+    isUnreadable &&
+    own !== undefined &&
+    loadRefusal({ given, goVersion: toolchain.version, packages: [own], patched: [] });
+  throw refusal || notMainRefusal(given, mainPackages(service));
+}
+
+/** The main packages of the module, each in the form of `GoSource.package`. */
+export function mainPackages({ located, run }: ServiceBuild): string[] {
+  const { given, subdirectory, published } = located;
+  const mains = listPackages(run, ['-find', './...'], given).filter(({ Name }) => Name === 'main');
+  return mains.map(({ ImportPath, Module }) => {
+    if (published !== undefined) return `${ImportPath}@${published.Version}`;
+    const path = posix.relative(posix.join(Module?.Path ?? '', subdirectory), ImportPath);
+    return given.startsWith('./') ? `./${join(given, path)}` : join(given, path);
+  });
+}
+
+function addGlue(glue: string, { located, build, setup }: ServiceBuild): void {
+  if (!existsSync(glue)) throw new UserError('go.glue: no such file', glue, 'specify a Go file of package main');
+  const { moduleRoot, subdirectory } = located;
+  if (realpathSync(dirname(glue)) === join(moduleRoot, subdirectory)) return;
+  // Files are initialized in the order of their names, so the glue's init runs after the program's own.
+  build.mount(join(setup.root, subdirectory, `zz_hearsay_${basename(glue)}`), resolve(glue));
+}

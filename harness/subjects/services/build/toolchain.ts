@@ -1,0 +1,40 @@
+/** The Go that builds a module: the installed one, or the one that it switches to by GOTOOLCHAIN. */
+import { existsSync } from 'node:fs';
+import { join, sep } from 'node:path';
+import { type GoCall, runGo } from '../../sandbox/go-command.ts';
+import { copyModule } from './module-copies.ts';
+import { moduleRefusal } from './module-refusals.ts';
+
+export interface Toolchain {
+  /** Such as `go1.26.8`. */
+  readonly version: string;
+  readonly root: string;
+  readonly moduleCache: string;
+  /** The go.mod and go.work that govern the directory. */
+  readonly goMod: string | undefined;
+  readonly goWork: string | undefined;
+  /** Makes `runGo` use exactly this Go. */
+  readonly call: Omit<GoCall, 'cwd'>;
+}
+
+type GoEnv = Readonly<Record<'GOVERSION' | 'GOROOT' | 'GOMODCACHE' | 'GOMOD' | 'GOWORK', string>>;
+
+/** `given` names the program in errors. */
+export function toolchainIn(directory: string, given: string | undefined, env: GoCall['env'] = {}): Toolchain {
+  const args = ['env', '-json', 'GOVERSION', 'GOROOT', 'GOMODCACHE', 'GOMOD', 'GOWORK'];
+  const { isOk, stdout, stderr } = runGo(args, { given, cwd: directory, env });
+  if (!isOk) throw moduleRefusal(stderr, given);
+  const { GOVERSION, GOROOT, GOMODCACHE, GOMOD, GOWORK } = JSON.parse(stdout) as GoEnv;
+  const isDownloaded = GOROOT.startsWith(`${GOMODCACHE}${sep}`);
+  const platform = `${GOVERSION}.${process.platform}-${process.arch}`;
+  const root = isDownloaded ? copyModule({ Path: 'golang.org/toolchain', Version: platform }, GOROOT) : GOROOT;
+  const go = join(root, 'bin', 'go');
+  return {
+    version: GOVERSION,
+    root,
+    moduleCache: GOMODCACHE,
+    goMod: GOMOD.endsWith('go.mod') ? GOMOD : undefined,
+    goWork: GOWORK === '' || GOWORK === 'off' ? undefined : GOWORK,
+    call: { given, env: { GOROOT: root, GOTOOLCHAIN: 'local' }, ...(existsSync(go) && { go }) },
+  };
+}
