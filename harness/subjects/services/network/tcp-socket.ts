@@ -70,6 +70,8 @@ export class TcpSocket implements Socket {
   readonly #sender: TcpSender;
   #state: keyof typeof RETRIES;
   #other: TcpSocket | undefined;
+  /** The end that this socket's SYN created. A duplicate of the SYN goes there. */
+  #accepted: TcpSocket | undefined;
   readonly #listener: TcpListener | undefined;
   readonly #received = new ByteQueue();
   /** Segments that arrived after a gap, by index. */
@@ -120,7 +122,7 @@ export class TcpSocket implements Socket {
   /** Returns 0 once the connection is established, and otherwise a negated errno. */
   connectResult(): number {
     if (this.#state === 'connecting') return -ERRNO.EAGAIN;
-    return this.#other === undefined || this.#error === ERRNO.ECONNREFUSED ? -this.#error : 0;
+    return this.#other === undefined ? -this.#error : 0;
   }
 
   /** Returns 0 at the end of the stream. */
@@ -187,9 +189,6 @@ export class TcpSocket implements Socket {
     else this.#host.send(this.local.ip, this.peer.ip, 'tcp', NO_BYTES, (host) => this.#synArrives(host));
     this.#setTimer(SECOND * 2 ** this.#retries, false);
   }
-
-  /** The end that this socket's SYN created. A duplicate of the SYN goes there. */
-  #accepted: TcpSocket | undefined;
 
   #synArrives(host: PacketPort): void {
     const accepted = this.#accepted;
@@ -313,8 +312,8 @@ export class TcpSocket implements Socket {
     }
   }
 
-  /** Call after a change of `keepAlive`. */
-  restartKeepAlive(delayNs = this.keepAlive.idle * SECOND): void {
+  /** Call after a change of `keepAlive`. The first check comes early, so that no timer keeps a closed socket in memory for hours. */
+  restartKeepAlive(delayNs = Math.min(this.keepAlive.idle, 15) * SECOND): void {
     const timer = ++this.#keepAliveTimer;
     if (!this.keepAlive.isOn || !this.#isLossy) return;
     this.#host.after(delayNs, () => timer === this.#keepAliveTimer && this.#onKeepAlive());
