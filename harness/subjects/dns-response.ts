@@ -1,9 +1,11 @@
-/** Answers a DNS query for IPv4 addresses (RFC 1035), for the name servers of real and of simulated members. */
+/** Answers a DNS query for IPv4 addresses or their names (RFC 1035), for the name servers of real and of simulated members. */
 
 /** What one name resolves to. */
 export interface DnsRecord {
   /** Without any, the name does not exist, as for a headless Service without ready pods. */
   readonly addresses: readonly string[];
+  /** The name in the PTR record of a reverse lookup. */
+  readonly pointer?: string | undefined;
   readonly isFailing?: boolean | undefined;
   readonly delayMs?: number | undefined;
   /** The id of the fault that makes the response wrong or late. */
@@ -19,27 +21,35 @@ export interface DnsAnswer {
 }
 
 const HEADER_BYTES = 12;
-const TYPE_A = 1;
+const [TYPE_A, TYPE_PTR] = [1, 12];
 const CODES = { ok: 0, serverFailure: 2, noSuchName: 3 } as const;
 /** A response that is authoritative, with recursion desired and available. */
 const RESPONSE_FLAGS = 0x8580;
-/** An answer up to its address: a pointer to the question's name, type A, class IN, a TTL of 0, and a length of 4. */
-const ANSWER_PREFIX = [0xc0, HEADER_BYTES, 0, TYPE_A, 0, 1, 0, 0, 0, 0, 0, 4];
+
+/** Encodes an answer: a pointer to the question's name, the type, class IN, a TTL of 0, and the data with its length. */
+const answerOf = (type: number, data: readonly number[]): Buffer =>
+  Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, data.length, ...data]);
+
+const encodeName = (name: string): number[] =>
+  [...name.split('.'), ''].flatMap((label) => [label.length, ...Buffer.from(label, 'latin1')]);
 
 /** Returns undefined if the query is truncated. `recordOf` gets the name in lower case. */
 export function answerQuery(query: Buffer, recordOf: (name: string) => DnsRecord): DnsAnswer | undefined {
   const question = questionOf(query);
   if (question === undefined) return undefined;
   const { name, type, end } = question;
-  const { addresses, isFailing = false, delayMs = 0, fault } = recordOf(name);
-  const code = isFailing ? CODES.serverFailure : addresses.length === 0 ? CODES.noSuchName : CODES.ok;
-  const answers = code === CODES.ok && type === TYPE_A ? addresses : [];
+  const { addresses, pointer, isFailing = false, delayMs = 0, fault } = recordOf(name);
+  const records = [
+    ...addresses.map((address) => ({ type: TYPE_A, data: address.split('.').map(Number) })),
+    ...(pointer === undefined ? [] : [{ type: TYPE_PTR, data: encodeName(pointer) }]),
+  ];
+  const code = isFailing ? CODES.serverFailure : records.length === 0 ? CODES.noSuchName : CODES.ok;
+  const answers = records.filter((record) => !isFailing && record.type === type);
   const head = Buffer.from(query.subarray(0, end)).fill(0, 2, HEADER_BYTES);
   head.writeUInt16BE(RESPONSE_FLAGS | code, 2);
   head.writeUInt16BE(1, 4);
   head.writeUInt16BE(answers.length, 6);
-  const body = answers.flatMap((address) => [...ANSWER_PREFIX, ...address.split('.').map(Number)]);
-  const response = Buffer.concat([head, Buffer.from(body)]);
+  const response = Buffer.concat([head, ...answers.map(({ data }) => answerOf(type, data))]);
   return { name, response, delayMs, fault: type === TYPE_A ? fault : undefined };
 }
 

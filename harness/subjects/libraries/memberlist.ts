@@ -1,5 +1,5 @@
 /**
- * HashiCorp's real memberlist and Serf as simulator protocols. Both run unmodified, inside the program in examples/libraries/memberlist.
+ * HashiCorp's real memberlist and Serf as simulator protocols. Both run unmodified, inside the program in go/memberlist.
  * `consul` is hearsay's built-in model of them, with the same settings and time bounds.
  */
 import { consulBounds } from '../../../impl/consul/bounds.ts';
@@ -18,8 +18,8 @@ import {
   settingsOf,
 } from '../../../impl/protocol.ts';
 import { MAX_RETENTION_MS } from '../../model/channel-claims.ts';
+import type { Service } from '../services/service-protocol.ts';
 import { SERF_RETENTION_MS, serfRetentionMs, whyForgottenEarly } from '../systems/adapters/serf-retention.ts';
-import type { Library } from './library.ts';
 
 const MESSAGE_TYPES = [
   'ping',
@@ -241,7 +241,7 @@ const ASSISTANCE = {
   serf: "hearsay's wrapper keeps looking up and joining unknown seeds; to test Serf alone, add --set serf-library.rejoin=false",
 };
 
-function libraryOf(library: 'memberlist' | 'serf', version: string): Library<LibrarySettings> {
+function libraryOf(library: 'memberlist' | 'serf', version: string): Service<LibrarySettings> {
   return {
     name: library === 'serf' ? 'serf-library' : library,
     summary: `HashiCorp's ${library} ${version}, unmodified, in the simulator; needs Go`,
@@ -250,7 +250,6 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     workloads: ['membership'],
     settings: library === 'serf' ? serfSettings : settings,
     converges: true,
-    hasAddresses: true,
     checkSettings: (given) => probeTimeoutProblem(effectiveSettings(given)),
     ignoredSettings,
     claims,
@@ -259,11 +258,12 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Library<Lib
     assistance: (given, { kinds }) => (rejoins(given) && kinds.length > 0 ? ASSISTANCE[library] : undefined),
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS, bindsNameToAddress: true } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
-    kindOf,
+    kindOfDatagram: kindOf,
+    kindOfSegments: 'stream',
   };
 }
 
-export const LIBRARIES: readonly Library<LibrarySettings>[] = [
+export const LIBRARIES: readonly Service<LibrarySettings>[] = [
   libraryOf('memberlist', 'v0.7.0'),
   libraryOf('serf', 'v0.11.0'),
 ];

@@ -1,6 +1,8 @@
 /** The gossip libraries that run in the simulator, by name. */
-import { createLibrary } from './library.ts';
-import { loadLibrary } from './load-library.ts';
+import { goPath } from '../services/build/overlay.ts';
+import { createService } from '../services/service-protocol.ts';
 import { LIBRARIES } from './memberlist.ts';
 
-export const libraries = new Map(LIBRARIES.map((library) => [library.name, createLibrary(library, loadLibrary)]));
+export const libraries = new Map(
+  LIBRARIES.map((library) => [library.name, createService(library, () => ({ package: goPath('memberlist') }))]),
+);

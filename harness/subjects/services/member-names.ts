@@ -6,6 +6,7 @@ import { SystemSeeds } from '../systems/driver/system-seeds.ts';
 
 /** Each name also resolves with this suffix, for clients that insist on a dot. */
 const DOMAIN = /\.hearsay\.test$/;
+const REVERSE = /^([\d.]+)\.in-addr\.arpa$/;
 const UNKNOWN: DnsRecord = { addresses: [] };
 
 export class MemberNames {
@@ -19,7 +20,7 @@ export class MemberNames {
     this.#addressOf = addressOf;
   }
 
-  /** Resolves a member's name, `members`, `seeds`, or an adapter's `seedName`, for the member `asker`. */
+  /** Resolves a member's name, `members`, `seeds`, an adapter's `seedName`, or a member's address in reverse, for the member `asker`. */
   resolve(fullName: string, asker: string, discovery: Discovery): DnsRecord {
     // A member of another cluster knows none of ours.
     if (!this.#names.includes(asker)) return UNKNOWN;
@@ -29,6 +30,11 @@ export class MemberNames {
     if (name === 'seeds' || this.seeds.memberNamed(fullName) === asker) return seeds;
     const mode = discoveryFaultOn(discovery, asker)?.mode;
     const present = this.#names.filter((member) => !discovery.absent.includes(member));
+    const reversed = REVERSE.exec(name)?.[1]?.split('.').reverse().join('.');
+    if (reversed !== undefined) {
+      const holder = present.find((member) => this.#addressOf(member) === reversed);
+      return { addresses: [], pointer: holder && `${holder}.hearsay.test` };
+    }
     if (name === 'members')
       return mode === undefined || mode === 'late' ? { ...seeds, addresses: present.map(this.#addressOf) } : seeds;
     const member = present.find((candidate) => candidate.toLowerCase() === name);

@@ -131,7 +131,8 @@ export class ServiceProcess {
       disk.write(disk.open(path, { creates: true, truncates: true }) as DiskFile, 0, Buffer.from(content));
     if (disk.find(WORKING_DIRECTORY) === undefined) disk.makeDirectory(WORKING_DIRECTORY);
     write('/etc/hosts', `127.0.0.1 localhost\n${this.#run.network.addressOf(self)} ${self}\n`);
-    write('/etc/resolv.conf', `nameserver ${NAME_SERVER}\n`);
+    // With the default timeout of 5 s, a late response would be a failed lookup.
+    write('/etc/resolv.conf', `nameserver ${NAME_SERVER}\noptions timeout:30\n`);
     for (const [name, content] of Object.entries(files)) write(`${WORKING_DIRECTORY}/${name}`, content);
     for (const [name, path] of Object.entries(copies)) write(`${WORKING_DIRECTORY}/${name}`, readFileSync(path));
   }

@@ -22,6 +22,8 @@ export interface Service<Settings> extends Omit<Declaration<Settings>, 'byzantin
   settingsFor?(settings: Settings): object;
   /** Returns a datagram's kind, such as `ping`. */
   kindOfDatagram?(datagram: Uint8Array): string;
+  /** The kind of its TCP segments. Defaults to `tcp`. */
+  readonly kindOfSegments?: string | undefined;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: the type of its settings stays inside each service
@@ -39,7 +41,7 @@ export function createService<Settings>(service: Service<Settings>, source: () =
     // A member whose views must converge has not responded until its glue reports one.
     view: (member: ServiceMember) => (member.view === undefined && !service.converges ? null : member.view),
     decode: (raw: unknown) => raw,
-    kindOf: ({ kind }: OpaqueMessage) => kind,
+    kindOf: ({ kind, segment }: OpaqueMessage) => (segment && service.kindOfSegments) ?? kind,
     prepare() {
       loaded ??= loadService(source());
       return loaded;

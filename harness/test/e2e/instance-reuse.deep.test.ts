@@ -19,18 +19,18 @@ import { requestOf } from './scenario.testkit.ts';
 const PROGRAM = fileURLToPath(new URL('../../../examples/libraries/heartbeats', import.meta.url));
 const hasGo = spawnSync('go', ['version']).status === 0;
 
-const HEARTBEATS: Library<object> = {
+const duration = (ms: number) => ({ default: ms, unit: 'ms', doc: 'A time.', source: 'own', min: 1, max: ms }) as const;
+
+const HEARTBEATS: Library<{ intervalMs: number; silenceMs: number }> = {
   name: 'heartbeats',
   summary: 'the example library',
   source: 'own',
   role: 'membership',
   workloads: ['membership'],
-  settings: {},
+  settings: { intervalMs: duration(100), silenceMs: duration(1000) },
   converges: true,
   claims: [],
   bounds: () => ({ detectionMs: 2000, convergenceMs: 3000 }),
-  settingsFor: () => ({ intervalMs: 100, silenceMs: 1000 }),
-  kindOf: () => 'packet',
 };
 
 /** Returns the library as a protocol, and a list that collects the instance used by each boot. */

@@ -7,6 +7,7 @@ it('a real resolver gets addresses, no such name, a failure or a late response, 
   const server = new NameServer((name, fault) => counted.push(`${name} ${fault}`));
   server.records = {
     'good.test': { addresses: ['198.18.1.1', '198.18.1.2'] },
+    '1.1.18.198.in-addr.arpa': { addresses: [], pointer: 'n1.good.test' },
     'empty.test': { addresses: [], fault: 'f1' },
     'failing.test': { addresses: [], isFailing: true, fault: 'f2' },
     'late.test': { addresses: ['198.18.1.3'], delayMs: 200, fault: 'f3' },
@@ -17,6 +18,7 @@ it('a real resolver gets addresses, no such name, a failure or a late response, 
   try {
     expect(await resolver.resolve4('good.test')).toEqual(['198.18.1.1', '198.18.1.2']);
     await expect(resolver.resolve6('good.test')).rejects.toMatchObject({ code: 'ENODATA' });
+    expect(await resolver.resolvePtr('1.1.18.198.in-addr.arpa')).toEqual(['n1.good.test']);
     await expect(resolver.resolve4('other.test')).rejects.toMatchObject({ code: 'ENOTFOUND' });
     await expect(resolver.resolve4('empty.test')).rejects.toMatchObject({ code: 'ENOTFOUND' });
     await expect(resolver.resolve6('empty.test')).rejects.toMatchObject({ code: 'ENOTFOUND' });

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"hearsay.example/sim"
+	"hearsay.example/hearsay"
 )
 
 // operate handles a client's read of the view, an operator step, or the request to preload the state.
-func operate(operation sim.Operation, node *node, watch *watch) {
+func operate(operation hearsay.Operation, node *node, watch *watch) (any, error) {
 	var arguments struct {
 		Member     string `json:"member"`
 		Keys       int    `json:"keys"`
@@ -19,34 +19,30 @@ func operate(operation sim.Operation, node *node, watch *watch) {
 	json.Unmarshal(operation.Value, &arguments)
 	switch operation.F {
 	case "preload":
-		sim.Reply(operation.Id, watch.state.preload(arguments.Keys, arguments.ValueBytes))
+		return watch.state.preload(arguments.Keys, arguments.ValueBytes), nil
 	case "force-leave", "prune":
-		if problem := forceLeave(node, arguments.Member, operation.F == "prune"); problem != "" {
-			sim.Refuse(operation.Id, problem)
-		} else {
-			sim.Reply(operation.Id, nil)
-		}
+		return nil, forceLeave(node, arguments.Member, operation.F == "prune")
 	default:
-		sim.Reply(operation.Id, watch.view())
+		return watch.view(), nil
 	}
 }
 
-// forceLeave returns why the step did not take effect, or nothing. Serf accepts any name, and erases an entry in the background.
-func forceLeave(node *node, name string, prune bool) string {
+// forceLeave fails unless the step took effect. Serf accepts any name, and erases an entry in the background.
+func forceLeave(node *node, name string, prune bool) error {
 	isListed := func() bool {
 		return slices.ContainsFunc(node.beliefs(), func(held belief) bool { return held.Subject == name })
 	}
 	wasListed := isListed()
 	if err := node.forceLeave(name, prune); err != nil {
-		return err.Error()
+		return hearsay.Failed(err.Error())
 	}
 	if !wasListed {
-		return "serf does not list " + name
+		return hearsay.Failed("serf does not list " + name)
 	}
 	for deadline := time.Now().Add(10 * time.Second); prune && isListed(); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			return "serf still lists " + name
+			return hearsay.Failed("serf still lists " + name)
 		}
 	}
-	return ""
+	return nil
 }

@@ -6,7 +6,7 @@ require (
 	github.com/hashicorp/go-metrics v0.7.0
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/hashicorp/serf v0.11.0
-	hearsay.example/sim v0.0.0
+	hearsay.example/hearsay v0.0.0
 )
 
 require (
@@ -23,7 +23,4 @@ require (
 	golang.org/x/sys v0.48.0 // indirect
 )
 
-// The original reads the host's routing table, which WebAssembly does not have.
-replace github.com/hashicorp/go-sockaddr => ./sockaddr
-
-replace hearsay.example/sim => ../sim
+replace hearsay.example/hearsay => ../hearsay

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"os"
 	"reflect"
 	"slices"
@@ -14,7 +13,7 @@ import (
 	"github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
 
-	"hearsay.example/sim"
+	"hearsay.example/hearsay"
 )
 
 type belief struct {
@@ -85,12 +84,7 @@ func (w *watch) IncrCounterWithLabels(key []string, _ float32, _ []metrics.Label
 // Write receives the library's log lines.
 func (w *watch) Write(line []byte) (int, error) {
 	w.look()
-	// Serf shuts itself down after this line, and its agent exits. A goroutine that waits for that would change the histories of stored plans.
-	if bytes.Contains(line, []byte("minority in name conflict resolution")) {
-		stderr.Write(append(line, "error: Serf shut itself down after a name conflict\n"...))
-		os.Exit(1)
-	}
-	return stderr.Write(line)
+	return os.Stderr.Write(line)
 }
 
 // failed returns the addresses of the dead members.
@@ -115,7 +109,7 @@ func (w *watch) run(node *node) {
 	for ; ; <-w.dirty {
 		beliefs := node.beliefs()
 		if w.learn(beliefs) {
-			sim.View(w.view())
+			hearsay.View(w.view())
 		}
 		if w.entries != nil {
 			w.entries.report(beliefs)
@@ -135,7 +129,7 @@ func (w *watch) learn(beliefs []belief) bool {
 		w.known[now.Subject] = now
 		hasChanged = true
 		if now.Subject != w.self {
-			sim.Observe(now)
+			hearsay.Observe(now)
 		}
 	}
 	return hasChanged

@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"github.com/hashicorp/memberlist"
 	"github.com/hashicorp/serf/serf"
 
-	"hearsay.example/sim"
+	"hearsay.example/hearsay"
 )
 
 var serfStatus = map[serf.MemberStatus]string{
@@ -18,7 +19,7 @@ var serfStatus = map[serf.MemberStatus]string{
 }
 
 // startSerf runs Serf over memberlist. It reconnects by itself.
-func startSerf(made *memberlist.Config, member sim.Member, s settings, watch *watch) (*node, error) {
+func startSerf(made *memberlist.Config, member hearsay.Member, s settings, watch *watch) *node {
 	events := make(chan serf.Event, 64)
 	config := serf.DefaultConfig()
 	config.NodeName = member.Name
@@ -30,10 +31,13 @@ func startSerf(made *memberlist.Config, member sim.Member, s settings, watch *wa
 	// Stored plans may omit these settings.
 	config.ReconnectTimeout = cmp.Or(ms(s.ReconnectTimeoutMs), config.ReconnectTimeout)
 	config.TombstoneTimeout = cmp.Or(ms(s.TombstoneTimeoutMs), config.TombstoneTimeout)
-	agent, err := serf.Create(config)
-	if err != nil {
-		return nil, err
-	}
+	agent := hearsay.Must(serf.Create(config))
+	// Serf shuts itself down if it loses a name conflict, and its agent then exits.
+	go func() {
+		<-agent.ShutdownCh()
+		fmt.Fprintln(os.Stderr, "error: Serf shut itself down after a name conflict")
+		os.Exit(1)
+	}()
 	go func() {
 		for range events {
 			watch.look()
@@ -63,5 +67,5 @@ func startSerf(made *memberlist.Config, member sim.Member, s settings, watch *wa
 			}
 			return agent.RemoveFailedNode(name)
 		},
-	}, nil
+	}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"hearsay.example/sim"
+	"hearsay.example/hearsay"
 )
 
 // entry is an element of the library's member list, whatever its status.
@@ -35,12 +35,12 @@ func (r *entryReporter) report(beliefs []belief) {
 	slices.SortFunc(listed, byId)
 	for _, before := range r.listed {
 		if _, isListed := slices.BinarySearchFunc(listed, before, byId); !isListed {
-			sim.Observe(entry{"entry", before.Id, before.Subject, "removed", ""})
+			hearsay.Observe(entry{"entry", before.Id, before.Subject, "removed", ""})
 		}
 	}
 	for _, now := range listed {
 		if index, wasListed := slices.BinarySearchFunc(r.listed, now, byId); !wasListed || r.listed[index] != now {
-			sim.Observe(now)
+			hearsay.Observe(now)
 		}
 	}
 	r.listed = listed
