@@ -59,6 +59,15 @@ const EDITS: Readonly<Record<string, readonly Edit[]>> = {
   ],
 };
 
+/**
+ * For speed only, so a version of Go that they do not fit runs without them. A trial is short, and would spend a fifth of its time on
+ * collecting a tiny heap and on growing stacks. Above 24 MiB of live data the heap is as large as usual; GOGC and GOMEMLIMIT still apply.
+ */
+const TUNING: Readonly<Record<string, readonly [pattern: RegExp, replacement: string]>> = {
+  'runtime/mgcpacer.go': [/(?<=c\.heapMinimum = )defaultHeapMinimum(?= \*)/, '(48 << 20)'],
+  'runtime/stack.go': [/(?<=^\tstackMin = )2048$/m, '16384'],
+};
+
 /** Throws an UnavailableError if the Go in `goRoot` differs from what the overlay expects. */
 export function serviceOverlay(goRoot: string): Overlay {
   const pathOf = (name: string): string => join(goRoot, 'src', name);
@@ -75,6 +84,10 @@ export function serviceOverlay(goRoot: string): Overlay {
   };
   const files = new Map<string, string | undefined>();
   for (const [name, edits] of Object.entries(EDITS)) files.set(pathOf(name), edited(name, edits));
+  for (const [name, [pattern, replacement]] of Object.entries(TUNING)) {
+    const source = edited(name, []);
+    if (pattern.test(source)) files.set(pathOf(name), source.replace(pattern, replacement));
+  }
   for (const [name, own] of Object.entries(REPLACED))
     files.set(pathOf(name), readFileSync(goPath('overlay', `${own}.go.in`), 'utf8'));
   for (const name of DELETED) files.set(pathOf(name), undefined);
