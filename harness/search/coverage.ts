@@ -79,15 +79,19 @@ export class SometimesTracker {
   }
 }
 
+type Coverable = Readonly<Record<keyof Coverage, readonly string[]>>;
+
 /** Returns everything that a search over these protocols could cover. */
-export function coverable(
-  protocols: readonly AnyProtocol[],
-  deploys = false,
-): Readonly<Record<keyof Coverage, readonly string[]>> {
+export function coverable(protocols: readonly AnyProtocol[], deploys = false): Coverable {
   const canBeByzantine = protocols.some((protocol) => protocol.byzantineBehaviours !== undefined);
   const kinds = [...PROTOCOL_FAULT_KINDS, ...(deploys ? DEPLOYMENT_KINDS : [])]
     .map(({ type }) => type)
     .filter((kind) => canBeByzantine || !isByzantineBehaviour(kind));
+  return coverableBy(kinds, protocols);
+}
+
+/** Returns everything that a search with these fault kinds could cover. */
+export function coverableBy(kinds: readonly string[], protocols: readonly AnyProtocol[] = []): Coverable {
   return {
     kinds,
     overlaps: kinds.flatMap((kind, index) => kinds.slice(index + 1).map((other) => pairOf(kind, other))),

@@ -3,6 +3,7 @@
 import type { Command } from '@commander-js/extra-typings';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { type ClusterName, clustersFor } from '../../app/cluster-registry.ts';
+import { flagOf } from '../../app/options/aliases.ts';
 import { parseList } from '../../app/options/parse-options.ts';
 import type { PlanOptions } from '../../app/options/plan-from-options.ts';
 import { SYSTEMS_CLUSTER, type SystemFlags } from '../../app/subjects/real-system.ts';
@@ -11,12 +12,13 @@ import { DEPLOYMENT_FLAGS } from '../../search/generate/deployment.ts';
 import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
 import { choiceFlag, once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
-import { BINARY_OPTION, imageOption, STRICT_OPTION } from '../common/system-flags.ts';
+import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../common/system-flags.ts';
 
 type SearchLoadOptions = Pick<PlanOptions, 'set' | 'rate' | 'seed'>;
 
 export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
   readonly cluster?: ClusterName | undefined;
+  readonly upgradeTo?: readonly string[] | undefined;
   readonly for?: number | undefined;
   readonly faults?: readonly string[] | undefined;
   readonly profile?: 'quick' | 'production' | 'random' | undefined;
@@ -38,9 +40,14 @@ export function addSystemSearchFlags(command: Command): void {
     .option(...imageOption('run members in this container image; with --job, the image of its pods'))
     .option(...STRICT_OPTION)
     .option(
+      UPGRADE_OPTION[0],
+      'with --cluster sim: every plan has a rollout to this Go source, configuration file or NAME=VALUE',
+      UPGRADE_OPTION[2],
+    )
+    .option(
       '--cluster <kind>',
-      'netns, docker, or kubernetes with --image (default: netns; docker with --image)',
-      choiceFlag('--cluster', [...clustersFor('system', SYSTEMS_CLUSTER), 'kubernetes']),
+      'netns, docker, kubernetes with --image, or sim for a Go service (default: netns; docker with --image)',
+      choiceFlag('--cluster', [...new Set([...clustersFor('system', SYSTEMS_CLUSTER), 'kubernetes', 'sim'] as const)]),
     )
     .optionsGroup('Plans:')
     .option(
@@ -63,8 +70,10 @@ function checkKinds(kinds: readonly string[], known: readonly string[]): readonl
   throw unknownName('unknown fault in --faults', unknown, known, `use none, or any of ${known.join(', ')}`);
 }
 
-const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster'];
-const PROTOCOL_ONLY_FLAGS = ['runs', 'protocol', 'program', 'workload', 'shard', 'job'];
+const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster', 'upgradeTo'];
+const PROTOCOL_ONLY_FLAGS = ['protocol', 'program', 'workload', 'job'];
+const SIMULATOR_ONLY_FLAGS = ['runs', 'shard', 'upgradeTo'];
+const REAL_ONLY_FLAGS = ['image'];
 /** Flags that a Kubernetes Job determines itself. */
 const NON_JOB_FLAGS = ['program', 'parallel', 'shard', 'out', 'json'];
 
@@ -88,7 +97,14 @@ export function rejectIncompatibleFlags(options: object): void {
     throw new UserError('--job cannot be combined with this flag', `--${jobConflict}`, 'leave it out');
   const kinds = given.faults as readonly string[] | undefined;
   if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? SAMPLED_KINDS : SIMULATED_KINDS);
-  if (isSystem && Number(given.parallel) > MAX_CLUSTERS) {
+  const isSimulated = given.cluster === 'sim';
+  const misplaced = (isSimulated ? REAL_ONLY_FLAGS : SIMULATOR_ONLY_FLAGS).find((flag) => given[flag] !== undefined);
+  if (isSystem && misplaced !== undefined) {
+    throw isSimulated
+      ? new UserError('--cluster sim cannot be combined with this flag', flagOf(misplaced), 'leave one of them out')
+      : new UserError('with --system, this flag needs --cluster sim', flagOf(misplaced), 'add that, or leave it out');
+  }
+  if (isSystem && !isSimulated && Number(given.parallel) > MAX_CLUSTERS) {
     throw new UserError('--parallel is too high for --system', String(given.parallel), `use at most ${MAX_CLUSTERS}`);
   }
   if (isSystem && given.profile === 'random') {
@@ -98,6 +114,7 @@ export function rejectIncompatibleFlags(options: object): void {
   const disallowed = isSystem ? PROTOCOL_ONLY_FLAGS : SYSTEM_ONLY_FLAGS.filter((flag) => !allowed.includes(flag));
   const conflict = disallowed.find((flag) => given[flag] !== undefined);
   if (conflict === undefined) return;
-  if (!isSystem) throw new UserError('this flag needs --system', `--${conflict}`, 'add --system NAME, or leave it out');
+  if (!isSystem)
+    throw new UserError('this flag needs --system', flagOf(conflict), 'add --system NAME, or leave it out');
   throw new UserError('--system cannot be combined with this flag', `--${conflict}`, 'leave one of them out');
 }

@@ -126,10 +126,10 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
 }
 
 /** Number of plans sampled before a search to check that the requested faults occur at all. */
-const SAMPLED_PLANS = 20;
+export const SAMPLED_PLANS = 20;
 
 /** Throws a UserError if the system supports none of the requested faults here, which would make every plan fault-free. */
-function rejectFaultFreeSearch(space: SystemSpace, seed: string, catalog: PlanCatalog): void {
+export function rejectFaultFreeSearch(space: SystemSpace, seed: string, catalog: PlanCatalog): void {
   const { kinds = [] } = space;
   const plans = Array.from({ length: SAMPLED_PLANS }, (_, i) => generateSystemPlan(space, `${seed}-${i + 1}`, catalog));
   if (kinds.length === 0 || plans.some(({ faults }) => faults.length > 0)) return;

@@ -2,6 +2,7 @@
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { changesAddress, isPermanent, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
+import { rollout } from '../../../nemesis/rollout.ts';
 import { UserError } from '../../model/errors.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -13,18 +14,32 @@ import type { FaultChoice } from './generate-faults.ts';
 /** How often deployments are sampled again if they do not fit the system, its backend or each other. */
 const MAX_ATTEMPTS = 20;
 
+/** In the simulator a process starts at once, so a step is given this fraction of the system's `restartMs`. Later steps still wait for it. */
+const SIMULATED_STEP_FRACTION = 1 / 3;
+
+export interface DeploymentChoice extends FaultChoice {
+  readonly system: AnyDeclaration;
+  /** Plans are for the simulator, where each virtual second costs CPU time, and are kept short. Real processes accept them too. */
+  readonly isSimulated?: boolean | undefined;
+  /** Every plan has a rollout to a new version. */
+  readonly isUpgrade?: boolean | undefined;
+}
+
 /** Returns the faults of the deployments, if any, and the length of the fault phase, which is at least `minTimeMs`. */
 export function planDeployments(
   seed: string,
-  { system, kinds, supports }: FaultChoice & { readonly system: AnyDeclaration },
+  { system, kinds: chosen, supports, isSimulated, isUpgrade }: DeploymentChoice,
   members: readonly string[],
   minTimeMs: number,
   planOf: (faults: readonly RequestedFault[], timeMs: number) => Plan,
 ): { readonly faults: readonly PlannedFault[]; readonly timeMs: number } {
+  const kinds = isUpgrade === true ? [...(chosen ?? []), rollout.type] : chosen;
+  const fraction = isSimulated === true ? SIMULATED_STEP_FRACTION : 1;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const requested = sampleDeployments(seed, { members, subjects: [system] }, kinds, attempt);
     if (requested.length === 0) break;
-    const timeMs = Math.max(minTimeMs, deploymentTimeMs(requested, members.length, system));
+    if (isUpgrade === true && !requested.some(({ nemesis }) => nemesis.type === rollout.type)) continue;
+    const timeMs = Math.max(minTimeMs, Math.ceil(fraction * deploymentTimeMs(requested, members.length, system)));
     try {
       const { faults } = planOf(requested, timeMs);
       if (faults.every(supports) && !targetsRemovedMember(faults)) return { faults, timeMs };

@@ -8,7 +8,14 @@ import { type KillFault, kill } from '../../../nemesis/kill.ts';
 import { loss } from '../../../nemesis/loss.ts';
 import { type PartitionShape, partition, supportsShape } from '../../../nemesis/partition.ts';
 import { pause } from '../../../nemesis/pause.ts';
-import { isByzantineBehaviour, kindOf, NEMESES, needsLoad, type PlannedFault } from '../../../nemesis/registry.ts';
+import {
+  DEPLOYMENT_KINDS,
+  isByzantineBehaviour,
+  kindOf,
+  NEMESES,
+  needsLoad,
+  type PlannedFault,
+} from '../../../nemesis/registry.ts';
 import { replace } from '../../../nemesis/replace.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
 import type { FaultBase } from '../../model/fault.ts';
@@ -271,6 +278,11 @@ export function sampleReplacement(
     .map((fault) => (fault.type === 'replace' ? { ...fault, graceMs: undefined } : fault))
     .filter(supports);
 }
+
+/** The types that faults have in a system's plans. */
+export const PLANNED_TYPES: readonly string[] = [
+  ...new Set([...GENERATORS, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type)),
+];
 
 /** All fault kinds that a search can generate. */
 export const SAMPLED_KINDS: readonly string[] = [

@@ -2,7 +2,7 @@
  * Generates a random plan for a real system: a few faults, followed by an ordinary crash of one member. Many bugs show only then: all views
  * were correct, but the crash is never detected or no failover happens.
  */
-import type { AnyDeclaration, Bounds, Random } from '../../../impl/protocol.ts';
+import type { Bounds, Random } from '../../../impl/protocol.ts';
 import { kill } from '../../../nemesis/kill.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
@@ -17,11 +17,10 @@ import { deadlineOf, makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest, Profile, SettingOverride } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
 import { withIsolation } from '../generate/isolation.ts';
-import { planDeployments, withoutLostFounder } from './generate-deployments.ts';
-import { type FaultChoice, type SampledFault, sampleFaults, sampleReplacement } from './generate-faults.ts';
+import { type DeploymentChoice, planDeployments, withoutLostFounder } from './generate-deployments.ts';
+import { type SampledFault, sampleFaults, sampleReplacement } from './generate-faults.ts';
 
-export interface SystemSpace extends FaultChoice {
-  readonly system: AnyDeclaration;
+export interface SystemSpace extends DeploymentChoice {
   /** Inclusive range of the number of members. */
   readonly nodes: readonly [number, number];
   readonly profile: Profile;
@@ -40,6 +39,12 @@ const BEGIN_MS = 500;
 const GAP_MS = 1000;
 /** On real clusters a time bound is checked only if the plan outlasts it by this margin. */
 const MARGIN_MS = 2500;
+
+/** In the simulator: the shortest fault phase, and the rates of operations, which cost more than the members' own traffic. */
+const MIN_SIMULATED_PHASE_MS = 3000;
+const SIMULATED_RATES = [1, 1, 3] as const;
+/** In the simulator: the fraction of plans with a final crash. The others test guarantees that no crash leaves intact, as of unsaved data. */
+const FINAL_CRASH_FRACTION = 0.5;
 
 /** The smallest cluster for which every kind of fault can be sampled. */
 const MIN_TARGETS = 3;
@@ -79,14 +84,16 @@ function planner({ system, profile, overrides, ratePerSecond }: SystemSpace, cat
     boundsOf,
     /** Builds a plan long enough to check the final crash. Faults still active at `crashMs` are extended to the end. */
     planWith(faultFree: Plan, faults: readonly PlannedFault[], crashMs: number): Plan {
-      const hasFinalCrash = faults.some(({ type, atMs }) => type === kill.type && atMs === crashMs);
+      const hasFinalCrash = faults.some(
+        (fault) => fault.type === kill.type && fault.atMs === crashMs && !isPermanent(fault),
+      );
       // Earlier faults can lengthen a system's detection bound, and the final crash is checked only if it outlasts that bound.
       const added = [...addedBy(faults)].map(([name, startAtMs]) => ({ name, startAtMs }));
       const draft = { ...faultFree, members: [...faultFree.members, ...added], faults };
       const { detectionMs = 0, failoverMs = 0, serviceMs = 0 } = boundsOf(draft);
       const boundsMs = [detectionMs, failoverMs, serviceMs <= MAX_PHASE_MS ? serviceMs : 0];
       const tailMs = hasFinalCrash ? Math.max(...boundsMs) + MARGIN_MS : 0;
-      const endMs = Math.ceil(crashMs + tailMs);
+      const endMs = Math.ceil(Math.max(crashMs + tailMs, ...faults.map(({ atMs }) => atMs + 1)));
       const extended = faults.map((fault) => (fault.untilMs >= crashMs ? { ...fault, untilMs: endMs } : fault));
       const plan = planOf(faultFree.seed, faultFree.members.length, endMs, {
         plannedFaults: extended,
@@ -98,14 +105,36 @@ function planner({ system, profile, overrides, ratePerSecond }: SystemSpace, cat
   };
 }
 
+/** Returns the default range of the fault phase in the simulator: up to the detection bound, of which a typical detection needs a part. */
+export function simulatedPhaseMs(space: SystemSpace, catalog: PlanCatalog): readonly [number, number] {
+  const { planOf, boundsOf } = planner(space, catalog);
+  const { detectionMs = MIN_PHASE_MS } = boundsOf(planOf('phase', space.nodes[0], MIN_PHASE_MS));
+  const maxMs = Math.round(Math.min(MAX_PHASE_MS, Math.max(2 * MIN_SIMULATED_PHASE_MS, detectionMs)));
+  return [Math.round(maxMs / 2), maxMs];
+}
+
+/** Returns how many members run at the end. A fault that targets a role lists all members, but removes one. */
+function survivorsOf(members: number, faults: readonly PlannedFault[]): number {
+  return (
+    members -
+    new Set(faults.filter(isPermanent).flatMap((fault) => (fault.role === undefined ? targetsOf(fault) : fault.id)))
+      .size
+  );
+}
+
+/** Whether at least two members run at the end, so that there are views to compare. */
+export const hasSurvivors = ({ members, faults }: Plan): boolean => survivorsOf(members.length, faults) >= 2;
+
 /** Generates a plan. The same space and seed yield the same plan. */
 export function generateSystemPlan(space: SystemSpace, seed: string, catalog: PlanCatalog): Plan {
-  const { system } = space;
-  const { planOf, boundsOf, planWith } = planner(space, catalog);
+  const { system, isSimulated = false, isUpgrade } = space;
+  const [lightRate] = isSimulated ? split(seed, 'rate').sample(SIMULATED_RATES, 1) : [];
+  const ratePerSecond = space.ratePerSecond ?? lightRate;
+  const { planOf, boundsOf, planWith } = planner({ ...space, ratePerSecond }, catalog);
   const random = split(seed, 'product plan');
   const nodes = sampleRange(space.nodes, random);
   const faultFree = planOf(seed, nodes, MIN_PHASE_MS);
-  const { detectionMs = 0 } = boundsOf(faultFree);
+  const { detectionMs = 0, failoverMs, serviceMs } = boundsOf(faultFree);
   const defaultMs = Math.round(Math.min(MAX_PHASE_MS, Math.max(MIN_PHASE_MS, detectionMs)));
   const initial = faultFree.members.map(({ name }) => name);
   const sampledMs = sampleRange(space.timeMs ?? [defaultMs, defaultMs], random);
@@ -114,7 +143,7 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
     space,
     initial,
     sampledMs,
-    (faults, timeMs) => planOf(seed, nodes, timeMs, { faults }),
+    (faults, timeMs) => planOf(seed, nodes, timeMs, { faults, isUpgrade }),
   );
   const planned = [...initial, ...addedBy(deployed).keys()];
   const removed = deployed.filter(isPermanent).flatMap(targetsOf);
@@ -139,12 +168,22 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
     ...sampleFaults(random, context, 2 + random.int(3), space).flat(),
     ...sampleReplacement(split(seed, 'replacement'), context, space),
   ];
-  if (space.kinds === undefined || space.kinds.includes(kill.type)) {
+  const survivors = survivorsOf(planned.length, [...deployed, ...sampled.map((fault) => ({ id: '', ...fault }))]);
+  const isSpared = isSimulated && (survivors <= 2 || split(seed, 'final crash').next() >= FINAL_CRASH_FRACTION);
+  if (!isSpared && (space.kinds === undefined || space.kinds.includes(kill.type))) {
+    // If only its detection is checked, the member stays down: the run then ends once all have detected it, and not after the bound.
+    const staysDown = isSimulated && roles.length === 0 && (failoverMs ?? serviceMs) === undefined;
     const role = [undefined, ...roles][random.int(roles.length + 1)];
     const selector =
       role === undefined ? ({ type: 'one' } as const) : ({ type: 'role', role, howMany: 'one' } as const);
     const target = resolveTargets(selector, { members: remaining, roles, random }, 'the last fault');
-    sampled.push({ type: 'kill', ...target, restart: 'with-state', atMs: crashMs, untilMs: crashMs + 1 });
+    sampled.push({
+      type: 'kill',
+      ...target,
+      restart: staysDown ? 'never' : 'with-state',
+      atMs: crashMs,
+      untilMs: crashMs + 1,
+    });
   }
   const faults = sampled.map((fault, index) => {
     const before = sampled.slice(0, index).filter((other) => labelOf(other) === labelOf(fault)).length;

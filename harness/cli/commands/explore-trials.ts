@@ -1,0 +1,138 @@
+import { join } from 'node:path';
+import { type OutputDirectory, writeOutputFiles } from '../../app/execution/files.ts';
+import { createRunDirectory } from '../../app/execution/run-directory.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { HEARSAY_VERSION } from '../../app/version.ts';
+import { openSearchPool, openSystemPool, type SearchPool, type SystemPool } from '../../experiments/explore/pool.ts';
+import { formatTrialProgress, searchSummary } from '../../experiments/explore/summary.ts';
+import type { ShrunkFailure } from '../../experiments/explore/systems/shrunk-failures.ts';
+import { failureName, shrinkFailures } from '../../experiments/explore/systems/shrunk-failures.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { type ExploreOptions, explore, shardSize } from '../../search/explore.ts';
+import { type ExploreFile, exploreExitCode, exploreFile } from '../../search/explore-file.ts';
+import type { FailureGroup } from '../../search/tally.ts';
+import { DEFINITIONS } from '../../slo/definitions.ts';
+import { TRIAL_METRIC_NAMES } from '../../slo/paired.ts';
+import { formatDuration, plural } from '../../util/format.ts';
+import type { CliIo } from '../common/io.ts';
+import { createSearchLine } from '../common/search-progress.ts';
+
+/** The search's result file in the `--out` directory. */
+export const EXPLORE_FILE = 'explore.json';
+
+interface Search extends Pick<ExploreOptions, 'space' | 'seed' | 'seeds' | 'budgetMs' | 'shard' | 'all' | 'threads'> {
+  readonly protocols: ProtocolSet;
+  readonly json: boolean;
+  readonly outDir: OutputDirectory | undefined;
+}
+
+/** Returns the exit code. */
+export async function exploreAndShow(search: Search, io: CliIo): Promise<number> {
+  const { protocols, space, seed, seeds, budgetMs, shard, all, threads, outDir } = search;
+  const count = seeds === undefined ? 'trials' : plural(seeds, 'trial');
+  const time = budgetMs === undefined ? '' : ` for ${seeds === undefined ? '' : 'at most '}${formatDuration(budgetMs)}`;
+  io.stderr.write(`seed ${seed}: ${count} of ${space.protocols.join(', ')}${time} on ${plural(threads, 'thread')}\n`);
+  // Collecting metrics takes 20% longer, and only `compare` reads them. A system's trials would wait out every bound.
+  const collectsMetrics = all && outDir !== undefined && space.system === undefined;
+  const controller = new AbortController();
+  const interrupt = (): void => controller.abort();
+  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, interrupt);
+  const progress = createSearchLine(io);
+  const startMs = performance.now();
+  const spentMs = (): number => performance.now() - startMs;
+  const limits = { total: seeds && shardSize(seeds, shard), budgetMs };
+  let pool: SearchPool | SystemPool | undefined;
+  let isStored = false;
+  try {
+    const opened =
+      space.system === undefined ? openSearchPool(threads, protocols.sources) : openSystemPool(threads, space.system);
+    pool = opened;
+    const exploration = await explore({
+      ...search,
+      elapsedMs: spentMs,
+      measures: collectsMetrics,
+      run: (task) => opened.run(task),
+      onProgress: (sum) => progress.update(() => formatTrialProgress(sum, limits, spentMs(), space, protocols)),
+      signal: controller.signal,
+    });
+    progress.clear();
+    const { tally } = exploration;
+    const elapsedMs = Math.round(spentMs());
+    const file = exploreFile({
+      hearsay: HEARSAY_VERSION,
+      seed,
+      all,
+      space,
+      shards: [shard],
+      elapsedMs,
+      ...exploration,
+      ...(collectsMetrics ? { measured: TRIAL_METRIC_NAMES, definitions: DEFINITIONS } : {}),
+    });
+    // Save failures even without --out.
+    const resultDir = outDir ?? (tally.groups.length > 0 ? createRunDirectory(undefined, seed, new Date()) : undefined);
+    io.stderr.write(`finished in ${formatDuration(elapsedMs)}\n`);
+    const paths = storeExploration(file, resultDir);
+    isStored = true;
+    let shrunk: ReadonlyMap<FailureGroup, ShrunkFailure> | undefined;
+    if ('shrink' in opened && resultDir !== undefined && tally.groups.length > 0 && !controller.signal.aborted) {
+      io.stderr.write(`shrinking ${plural(tally.groups.length, 'failure')}; Ctrl-C skips this\n`);
+      shrunk = await shrinkFailures(tally.groups, {
+        pool: opened,
+        threads,
+        directory: resultDir.path,
+        signal: controller.signal,
+      });
+    }
+    const exitCode = controller.signal.aborted ? EXIT.interrupted : exploreExitCode(tally);
+    print(
+      file,
+      searchSummary(file, (group) => paths.get(group), protocols, exitCode, shrunk),
+      search.json,
+      io,
+    );
+    return exitCode;
+  } catch (error) {
+    if (!isStored) outDir?.discard();
+    throw error;
+  } finally {
+    progress.clear();
+    for (const name of ['SIGINT', 'SIGTERM'] as const) process.off(name, interrupt);
+    await pool?.end();
+  }
+}
+
+/** Prints the summary, and stores the result if there is an output directory. */
+export function showExploration(
+  file: ExploreFile,
+  outDir: OutputDirectory | undefined,
+  json: boolean,
+  io: CliIo,
+  protocols: ProtocolSet,
+): void {
+  const paths = storeExploration(file, outDir);
+  print(
+    file,
+    searchSummary(file, (group) => paths.get(group), protocols),
+    json,
+    io,
+  );
+}
+
+/** Writes explore.json and one plan per kind of failure, and returns the paths of the plans. */
+function storeExploration(file: ExploreFile, outDir: OutputDirectory | undefined): ReadonlyMap<FailureGroup, string> {
+  const paths = new Map<FailureGroup, string>();
+  if (outDir !== undefined) {
+    const plans = file.tally.groups.map((group, index) => {
+      const name = `${failureName(group, index)}.plan.json`;
+      paths.set(group, join(outDir.path, name));
+      return [name, `${JSON.stringify(group.plan, null, 1)}\n`];
+    });
+    writeOutputFiles(outDir, { ...Object.fromEntries(plans), [EXPLORE_FILE]: `${JSON.stringify(file)}\n` });
+  }
+  return paths;
+}
+
+function print(file: ExploreFile, summary: string, json: boolean, io: CliIo): void {
+  (json ? io.stderr : io.stdout).write(summary);
+  if (json) io.stdout.write(`${JSON.stringify(file)}\n`);
+}

@@ -1,0 +1,125 @@
+/** What `hearsay shrink` runs its plans on: protocols, a Maelstrom program, or a system in the simulator. */
+import { formatCommand } from '../../app/execution/artifacts.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import { flagOf } from '../../app/options/aliases.ts';
+import { checkUpgradeTarget, withUpgrade } from '../../app/options/plan-upgrade.ts';
+import { readPlanOrRun } from '../../app/options/read-plan-argument.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { subjectOf } from '../../app/subjects/choose-subject.ts';
+import { nodeProgram } from '../../app/subjects/program.ts';
+import { asProtocolPlan, withProgram } from '../../app/subjects/program-as-protocol.ts';
+import { protocolSubject } from '../../app/subjects/protocols.ts';
+import { resolveSystem } from '../../app/subjects/real-system.ts';
+import type { Subject } from '../../app/subjects/subject.ts';
+import { needsNewBuild, runCommand } from '../../experiments/explore/systems/shrunk-failures.ts';
+import { SystemTrials } from '../../experiments/explore/systems/system-trials.ts';
+import { isProgram } from '../../model/declarations.ts';
+import { UserError } from '../../model/errors.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { PropertyResult } from '../../model/verdict.ts';
+import type { SearchedSystem } from '../../search/generate/generate-trial.ts';
+import { behaviourLookup, quickSettings, violationsBy } from '../../search/shrink/oracle.ts';
+import { FEW_REGENERATED, type ShrinkOptions } from '../../search/shrink/shrink.ts';
+import { runTrial, violatedProperties } from '../../search/trial.ts';
+import { nodes } from '../../subjects/maelstrom/declaration.ts';
+
+export interface ShrinkTargetFlags extends Partial<SearchedSystem> {
+  readonly program?: string | undefined;
+}
+
+export interface ShrinkTarget extends Awaited<ReturnType<typeof readPlanOrRun>> {
+  readonly subject: Subject;
+  /** Resolves to the subject on real processes. Rejects with a UserError if that is unknown. */
+  realSubject(): Promise<Subject>;
+  /** The violations in a full run of the given plan. */
+  readonly violations: readonly PropertyResult[];
+  readonly options: Pick<ShrinkOptions, 'defaultSettings' | 'behavioursOf' | 'maxRegenerated'>;
+  violationsBy(plan: Plan, isFull: boolean): readonly PropertyResult[];
+  /** Returns the commands to run next on the stored plan, by label. `cluster` is where it is known to fail. */
+  commands(plan: Plan, path: string, property: string, cluster: string): Readonly<Record<string, string>>;
+}
+
+/** Reads the plan at `path`, and runs it once. Rejects with a UserError if the simulator cannot. */
+export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loaded: ProtocolSet): Promise<ShrinkTarget> {
+  const { program, system, binary, strict, upgradeTo } = flags;
+  const systemFlags = { binary, strict, upgradeTo };
+  if (system !== undefined && program !== undefined)
+    throw new UserError('--system and --program cannot be combined', program, 'leave one of them out');
+  if (system !== undefined) return systemTarget(path, { system, ...systemFlags });
+  const protocols = withProgram(loaded, program);
+  const simulated = protocolSubject(protocols);
+  const read = await readPlanOrRun(path, simulated.registry.catalog);
+  const plan = program === undefined ? read.plan : asProtocolPlan(read.plan);
+  const { only } = subjectOf(plan, simulated);
+  if (only !== undefined && isProgram(only)) return systemTarget(path, { system: only.name, ...systemFlags }, read);
+  if (only !== undefined) throw notSimulatedError(only.name, path);
+  const [unused] = Object.entries(systemFlags).find(([, value]) => value !== undefined) ?? [];
+  if (unused !== undefined) throw new UserError('this flag needs a plan of a system', flagOf(unused), 'leave it out');
+  const subject = program === undefined ? simulated : nodeProgram(program);
+  const { analyzerDeps, catalog, byName } = protocols;
+  const isSlow = catalog.protocols.some(
+    (one) => isProgram(one) && one.name !== nodes.name && plan.channels.some(({ protocol }) => protocol === one.name),
+  );
+  return {
+    ...read,
+    plan,
+    subject,
+    realSubject: async () => subject,
+    violations: violationsBy(plan, analyzerDeps, catalog, true),
+    options: {
+      defaultSettings: quickSettings(byName),
+      behavioursOf: behaviourLookup(byName),
+      maxRegenerated: isSlow ? FEW_REGENERATED : undefined,
+    },
+    violationsBy: (candidate, isFull) => violationsBy(candidate, analyzerDeps, catalog, isFull),
+    commands(_, planPath, property, cluster) {
+      const replayWith = (flag: string): string =>
+        formatCommand(`replay ${shellQuote(planPath)} ${flag} --property ${property}`, protocols);
+      return { replay: replayWith(`--cluster ${cluster}`), 'violating step': replayWith('--break') };
+    },
+  };
+}
+
+async function systemTarget(
+  path: string,
+  flags: SearchedSystem,
+  alreadyRead?: Awaited<ReturnType<typeof readPlanOrRun>>,
+): Promise<ShrinkTarget> {
+  const simulated = await SystemTrials.load(flags);
+  const { subject, system } = simulated;
+  const read = alreadyRead ?? (await readPlanOrRun(path, subject.registry.catalog));
+  const other = read.plan.channels.find(({ protocol }) => protocol !== system.name);
+  if (other !== undefined)
+    throw new UserError(`the plan has a protocol that ${system.name} does not run`, other.name, 'leave out --system');
+  const plan = withUpgrade(read.plan, subject);
+  checkUpgradeTarget(plan, subject);
+  return {
+    ...read,
+    plan,
+    subject,
+    async realSubject() {
+      if (flags.binary === undefined && !needsNewBuild(plan))
+        return resolveSystem(flags.system, { strict: flags.strict });
+      const hint = 'leave it out, and run the printed command with your binaries';
+      throw new UserError('--confirm-on cannot build the Go source of --binary or --upgrade-to', undefined, hint);
+    },
+    violations: violatedProperties(runTrial(plan, simulated.deps, { isFull: true }).properties),
+    options: { maxRegenerated: FEW_REGENERATED },
+    violationsBy: (candidate, isFull) => simulated.violationsBy(candidate, isFull),
+    commands: (shrunk, planPath) => ({
+      replay: runCommand(shrunk, planPath, flags, 'sim'),
+      'confirm on real processes': runCommand(shrunk, planPath, flags),
+    }),
+  };
+}
+
+function notSimulatedError(name: string, path: string): UserError {
+  const isNodes = name === nodes.name;
+  return new UserError(
+    `a plan that runs ${isNodes ? 'a custom program' : name} cannot be shrunk, because shrinking takes thousands of runs in the simulator`,
+    path,
+    isNodes
+      ? 'add --program with a program that the simulator can run: a directory with a go.mod, or a .wasm file'
+      : 'remove faults from the plan by hand, and use hearsay replay',
+  );
+}

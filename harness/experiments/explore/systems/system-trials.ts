@@ -1,0 +1,75 @@
+/** A system in the simulator, as searches and `shrink` use it: it generates plans that real processes accept too, and runs them as trials. */
+import { withUpgrade } from '../../../app/options/plan-upgrade.ts';
+import { chooseSubject } from '../../../app/subjects/choose-subject.ts';
+import type { SystemSubject } from '../../../app/subjects/subject.ts';
+import { invariant } from '../../../model/errors.ts';
+import type { Plan } from '../../../model/plan.ts';
+import type { AnySystem } from '../../../model/system.ts';
+import { startsNewVersion } from '../../../model/upgrade.ts';
+import type { PropertyResult } from '../../../model/verdict.ts';
+import type { SearchedSystem, TrialSpace } from '../../../search/generate/generate-trial.ts';
+import { violationsBy } from '../../../search/shrink/oracle.ts';
+import { generateSystemPlan, hasSurvivors, type SystemSpace } from '../../../search/systems/generate-plan.ts';
+import type { SystemTrialDependencies } from '../../../search/trial.ts';
+import { createOpenSimSystem } from '../../../subjects/services/system/open-sim-system.ts';
+import { supportedBy } from '../../../subjects/systems/driver/supported-faults.ts';
+
+export class SystemTrials {
+  readonly subject: SystemSubject;
+  readonly system: AnySystem;
+  readonly deps: SystemTrialDependencies;
+  readonly #supports: SystemSpace['supports'];
+
+  /** Rejects with a UserError if the simulator cannot run the system. */
+  static async load(flags: SearchedSystem): Promise<SystemTrials> {
+    return new SystemTrials((await chooseSubject({ ...flags, cluster: 'sim' })) as SystemSubject);
+  }
+
+  /** The programs are built when the first trial runs. */
+  private constructor(subject: SystemSubject) {
+    const { only: system, builds } = subject;
+    invariant(builds !== undefined, `${system.name} is not simulated`);
+    this.subject = subject;
+    this.system = system;
+    this.#supports = supportedBy(system, 'sim');
+    let open: SystemTrialDependencies['open'] | undefined;
+    this.deps = {
+      ...subject.registry.analyzerDeps,
+      open(options) {
+        open ??= createOpenSimSystem(system, builds, { traffic: false });
+        return open(options);
+      },
+    };
+  }
+
+  spaceOf({ nodes, timeMs, settings, overrides = [], faults, ratePerSecond }: SystemTrialSpace): SystemSpace {
+    return {
+      system: this.system,
+      nodes,
+      timeMs,
+      profile: settings === 'production' ? 'default' : 'quick',
+      overrides,
+      ratePerSecond,
+      kinds: faults,
+      supports: this.#supports,
+      isSimulated: true,
+      isUpgrade: this.subject.upgrade !== undefined,
+    };
+  }
+
+  /** Generates a trial's plan. Undefined if it would leave no two views to compare, or lacks the requested upgrade. */
+  generate(trials: SystemTrialSpace, seed: string): Plan | undefined {
+    const space = this.spaceOf(trials);
+    const plan = generateSystemPlan(space, seed, this.subject.registry.catalog);
+    if (!hasSurvivors(plan) || (space.isUpgrade === true && !startsNewVersion(plan))) return undefined;
+    return withUpgrade(plan, this.subject, space.profile);
+  }
+
+  /** Returns the violated properties; none if the plan is malformed, or if real processes would not accept it. */
+  violationsBy(plan: Plan, isFull = false): readonly PropertyResult[] {
+    if (!plan.faults.every(this.#supports)) return [];
+    return violationsBy(plan, this.deps, this.subject.registry.catalog, isFull);
+  }
+}
+
+type SystemTrialSpace = Omit<TrialSpace, 'timeMs'> & Partial<Pick<TrialSpace, 'timeMs'>>;

@@ -1,0 +1,26 @@
+/** Worker thread for a search of a system in the simulator. The pool calls its functions by name. */
+import { Tinypool } from 'tinypool';
+import { type BatchTask, runTrials } from '../../../search/batch.ts';
+import { FEW_REGENERATED, type ShrinkResult, shrink as shrinkPlan } from '../../../search/shrink/shrink.ts';
+import type { SearchTally } from '../../../search/tally.ts';
+import { sendConsoleToStderr } from '../../../subjects/protocols/console-to-stderr.ts';
+import type { ShrinkTask } from '../pool.ts';
+import { SystemTrials } from './system-trials.ts';
+
+sendConsoleToStderr();
+const system = await SystemTrials.load(Tinypool.workerData);
+
+export function search(task: BatchTask): SearchTally {
+  return runTrials(task, (seed) => system.generate(task.space, seed), system.deps);
+}
+
+export function shrink({ plan, property, timeoutMs }: ShrinkTask): ShrinkResult {
+  const endAt = performance.now() + timeoutMs;
+  return shrinkPlan({
+    plan,
+    fails: (candidate) => system.violationsBy(candidate).some(({ name }) => name === property),
+    maxRuns: Infinity,
+    maxRegenerated: FEW_REGENERATED,
+    isOver: () => performance.now() >= endAt,
+  });
+}
