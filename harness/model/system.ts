@@ -201,14 +201,24 @@ export interface SystemStep<Settings = unknown> extends OperatorStep {
   run(member: Member<Settings>, context: StepContext): Promise<void>;
 }
 
+/** A file's new content, or replacements in it. Each old text must occur in the file, and is replaced wherever it does. */
+export type FilePatch = string | readonly (readonly [old: string, replacement: string])[];
+
+/** By module path, then by path within the module. */
+export type Patches = Readonly<Record<string, Readonly<Record<string, FilePatch>>>>;
+
 /** A Go program to build for the simulator. */
 export interface GoSource {
-  /** A directory with a main package, or `import/path@version`. */
+  /** A main package: a directory, or `import/path@version`. It is built with its own module's go.mod and go.sum. */
   readonly package: string;
-  /** A Go file that is compiled into that package. */
+  /** The path of a Go file that is compiled into the main package. */
   readonly glue?: string | undefined;
-  /** Contents of files that the module lacks, such as generated assets, by path in the module. The module itself is not changed. */
-  readonly files?: { readonly [path: string]: string } | undefined;
+  /** The content of files to add to the main module, by their path within it. */
+  readonly files?: Readonly<Record<string, string>> | undefined;
+  /** Changes to modules of the build. The originals are not written to. */
+  readonly patches?: Patches | undefined;
+  /** Build tags. The tag `hearsay` is always set. */
+  readonly tags?: readonly string[] | undefined;
 }
 
 export interface System<Settings = unknown> extends Declaration<Settings> {

@@ -1,9 +1,11 @@
 /** The subject for a system in the simulator: members run its Go source, and the same adapter as for real processes reads them. */
 import { existsSync } from 'node:fs';
-import { basename, dirname, resolve } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
+import type { OpenCluster } from '../../model/cluster.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem, GoSource } from '../../model/system.ts';
+import { isPublished, resolveGoSource } from '../../subjects/services/build/go-source.ts';
 import type { SystemBuilds } from '../../subjects/services/system/open-sim-system.ts';
 import { systems } from '../../subjects/systems/registry.ts';
 import { isDirectory } from '../execution/files.ts';
@@ -17,7 +19,6 @@ export interface OtherBuilds {
   readonly upgradeTo?: string | undefined;
 }
 
-const PUBLISHED = /^([^./@][^@]*)@([^@/]+)$/;
 const VERSION = /^@?(v\d+\.\d+\.\d\S*)$/;
 
 /** Returns the simulated counterpart of a subject whose members are real processes. Throws a UserError. */
@@ -33,6 +34,8 @@ export function simulatedSystem(
   if (newGo?.package === go.package) throw sameBuildError(go.package);
   const builds: SystemBuilds = { spec, go, newGo };
   const version = versionOf(system, builds);
+  /** Loading a large program takes seconds, so runs share it. */
+  let open: ReturnType<typeof openerOf> | undefined;
   return {
     ...real,
     builds,
@@ -52,14 +55,19 @@ export function simulatedSystem(
       const { supportedBy } = await import('../../subjects/systems/driver/supported-faults.ts');
       return supportedBy(system, 'sim');
     },
-    async open() {
-      const { createOpenSimSystem } = await import('../../subjects/services/system/open-sim-system.ts');
-      const { createMemberLog } = await import('../../subjects/maelstrom/member-log.ts');
-      const { makeInterruptible } = await import('./interruptible-sim.ts');
-      const open = createOpenSimSystem(system, builds, { createLogger: createMemberLog });
-      return (options) => makeInterruptible(open(options));
+    open() {
+      open ??= openerOf(system, builds);
+      return open;
     },
   };
+}
+
+async function openerOf(system: AnySystem, builds: SystemBuilds): Promise<OpenCluster> {
+  const { createOpenSimSystem } = await import('../../subjects/services/system/open-sim-system.ts');
+  const { createMemberLog } = await import('../../subjects/maelstrom/member-log.ts');
+  const { makeInterruptible } = await import('./interruptible-sim.ts');
+  const open = createOpenSimSystem(system, builds, { createLogger: createMemberLog });
+  return (options) => makeInterruptible(open(options));
 }
 
 /** Returns the adapter's `go`, with absolute paths. */
@@ -70,32 +78,25 @@ function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
       : "add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to the adapter, or use --cluster netns";
     throw new UserError(`${name} has no Go source for the simulator`, '--cluster sim', hint);
   }
-  const source = typeof go === 'string' ? { package: go } : go;
-  if (typeof source?.package !== 'string' || !['string', 'undefined'].includes(typeof source.glue)) {
-    const hint = "write go: './DIRECTORY', go: 'IMPORT/PATH@VERSION' or go: { package }";
-    throw new UserError("the adapter's go names no package", JSON.stringify(go), hint);
-  }
-  const base = dirname(spec);
-  return {
-    ...source,
-    package: PUBLISHED.test(source.package) ? source.package : resolve(base, source.package),
-    ...(source.glue !== undefined && { glue: resolve(base, source.glue) }),
-  };
+  return resolveGoSource(go, spec);
 }
 
 /** Returns `source` with the directory, the published package or the version that a flag names. */
 function otherSource(source: GoSource, given: string, flag: string): GoSource {
   if (existsSync(given) && isDirectory(given)) return { ...source, package: resolve(given) };
-  const [, path] = PUBLISHED.exec(source.package) ?? [];
+  const [path] = partsOf(source.package);
   const [, version] = VERSION.exec(given) ?? [];
   if (path !== undefined && version !== undefined) return { ...source, package: `${path}@${version}` };
-  if (PUBLISHED.test(given)) return { ...source, package: given };
+  if (isPublished(given)) return { ...source, package: given };
   const hint = `pass a directory, IMPORT/PATH@VERSION${path === undefined ? '' : ' or a version such as v1.2.3'}`;
   throw new UserError(`in the simulator, ${flag} must name a Go package`, given, hint);
 }
 
+/** Returns the import path and the version, or nothing for a directory. */
+const partsOf = (name: string): string[] => (isPublished(name) ? name.split('@') : []);
+
 function versionOf({ name }: AnySystem, { go, newGo }: SystemBuilds): string {
-  const short = (path: string): string => PUBLISHED.exec(path)?.[2]?.replace(/^v/, '') ?? `from ${basename(path)}/`;
+  const short = (path: string): string => partsOf(path)[1]?.replace(/^v/, '') ?? `from ${basename(path)}/`;
   if (newGo === undefined) return `${name} ${short(go.package)}`;
   const paths = [go.package, newGo.package];
   return (new Set(paths.map(short)).size === 2 ? paths.map(short) : paths).join(UPGRADE_ARROW);

@@ -57,6 +57,11 @@ export class ServiceProcess {
     ctx.setTimer(options.delayMs, START);
   }
 
+  /** The end of what the program has logged. */
+  get output(): string {
+    return this.#running?.machine.stderr ?? '';
+  }
+
   /** Sends a message to the program's glue. */
   tell(message: object): void {
     this.#descriptors.control.push(Buffer.from(`${JSON.stringify(message)}\n`));

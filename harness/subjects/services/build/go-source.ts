@@ -1,25 +1,9 @@
 /** What a declaration says about its Go program. */
 import { dirname, isAbsolute, normalize, resolve } from 'node:path';
 import { UserError, unknownName } from '../../../model/errors.ts';
+import type { FilePatch, GoSource, Patches } from '../../../model/system.ts';
 
-/** A file's new content, or replacements in it. Each old text must occur in the file, and is replaced wherever it does. */
-export type FilePatch = string | readonly (readonly [old: string, replacement: string])[];
-
-/** By module path, then by path within the module. */
-export type Patches = Readonly<Record<string, Readonly<Record<string, FilePatch>>>>;
-
-export interface GoSource {
-  /** A main package: a directory, or `import/path@version`. It is built with its own module's go.mod and go.sum. */
-  readonly package: string;
-  /** The path of a Go file that is compiled into the main package. */
-  readonly glue?: string | undefined;
-  /** The content of files to add to the main module, by their path within it. */
-  readonly files?: Readonly<Record<string, string>> | undefined;
-  /** Changes to modules of the build. The originals are not written to. */
-  readonly patches?: Patches | undefined;
-  /** Build tags. The tag `hearsay` is always set. */
-  readonly tags?: readonly string[] | undefined;
-}
+export type { FilePatch, GoSource, Patches };
 
 /** Whether a package is given as `import/path@version`, rather than as a directory. */
 export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);

@@ -10,6 +10,7 @@ import type { Cluster } from '../../../model/cluster.ts';
 import type { UserError } from '../../../model/errors.ts';
 import { split } from '../../../util/rng.ts';
 import { PRELUDE } from '../../sandbox/js/prelude.ts';
+import { StalledError } from '../../sandbox/watchdog.ts';
 import { adapterProblemOf, toUserError } from '../../systems/adapter-errors.ts';
 import type { PreloadCommand, PreloadResponse } from '../../systems/driver/preload.ts';
 import type { DriverCommand, DriverReport } from '../../systems/driver/run-driver.ts';
@@ -36,7 +37,7 @@ export interface AdapterSandboxOptions {
 /** An event of the adapter throws a UserError, which ends the simulation, if the adapter needs what the simulator lacks. */
 export class AdapterSandbox {
   /** Stays set if the watchdog has terminated an event of the adapter. */
-  isExecuting = false;
+  #isExecuting = false;
   readonly #options: AdapterSandboxOptions;
   readonly #context = createContext({}, { microtaskMode: 'afterEvaluate' });
   readonly #http: HttpClient;
@@ -60,6 +61,13 @@ export class AdapterSandbox {
     this.#later(() => this.#guest?.handle(text));
   }
 
+  /** Returns the error to show for one that ended the simulation. */
+  explain(error: unknown): unknown {
+    if (!this.#isExecuting || error instanceof StalledError) return error;
+    const what = 'the adapter ran for seconds without waiting, probably in an infinite loop';
+    return toUserError(this.#options.system, { what, hint: 'wait with timers: time is virtual in the simulator' });
+  }
+
   #later(action: () => void): void {
     const { clock } = this.#options;
     clock.at(clock.now(), () => this.#run(action));
@@ -75,9 +83,9 @@ export class AdapterSandbox {
         errors.push(error);
       }
     };
-    this.isExecuting = true;
+    this.#isExecuting = true;
     step.runInContext(this.#context);
-    this.isExecuting = false;
+    this.#isExecuting = false;
     // The adapter may have caught it.
     if (this.#refusal !== undefined) throw this.#refusal;
     for (const { error, isHandled } of this.#rejected.splice(0)) if (!isHandled()) errors.push(error);

@@ -1,8 +1,11 @@
 /** Opens the simulator for a system whose adapter has `go`: the unchanged program, read over HTTP by the same adapter as real processes. */
-import type { SimCluster, SimOptions } from '../../../clusters/sim/sim.ts';
-import type { Cluster, ClusterOptions } from '../../../model/cluster.ts';
-import { UserError } from '../../../model/errors.ts';
+import type { SimOptions } from '../../../clusters/sim/sim.ts';
+import type { ClusterOptions } from '../../../model/cluster.ts';
 import type { AnySystem, GoSource } from '../../../model/system.ts';
+import { checkSystemPlan } from '../../systems/driver/check-system-plan.ts';
+import { loadService } from '../build/build-service.ts';
+import { compileAdapter } from './adapter-scripts.ts';
+import { SystemCluster } from './system-cluster.ts';
 
 /** What a system's members run in the simulator. It is plain data with absolute paths, so it can be sent to a worker thread. */
 export interface SystemBuilds {
@@ -14,13 +17,19 @@ export interface SystemBuilds {
 }
 
 /**
- * Builds the programs, once for each thread. The result forms a cluster in virtual time and returns it at time zero; call it inside
- * `rerunIfStalled`. Both throw a UserError for what cannot run.
+ * Builds and loads the programs, so keep the result for further runs. It forms a cluster in virtual time and returns it at time zero; call
+ * it inside `rerunIfStalled`. Both throw a UserError for what cannot run.
  */
 export function createOpenSimSystem(
   system: AnySystem,
-  builds: SystemBuilds,
-  _options: Pick<SimOptions, 'traffic' | 'createLogger'> = {},
-): (options: ClusterOptions) => Cluster & Pick<SimCluster, 'runSome'> {
-  throw new UserError(`${system.name} cannot run in the simulator yet`, builds.spec, 'use --cluster netns');
+  { spec, go, newGo }: SystemBuilds,
+  simOptions: Pick<SimOptions, 'traffic' | 'createLogger'> = {},
+): (options: ClusterOptions) => SystemCluster {
+  const scripts = compileAdapter(spec);
+  const old = loadService(go);
+  const programs = { old, new: newGo === undefined ? old : loadService(newGo) };
+  return (options) => {
+    checkSystemPlan(options.plan, system, 'sim');
+    return new SystemCluster({ system, scripts, programs }, options, simOptions);
+  };
 }
