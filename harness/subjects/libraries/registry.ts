@@ -1,8 +1,9 @@
 /** The gossip libraries that run in the simulator, by name. */
 import { goPath } from '../services/build/overlay.ts';
+import { dskit } from '../services/dskit/dskit.ts';
 import { createService } from '../services/service-protocol.ts';
 import { LIBRARIES } from './memberlist.ts';
 
-export const libraries = new Map(
-  LIBRARIES.map((library) => [library.name, createService(library, () => ({ package: goPath('memberlist') }))]),
-);
+const hashicorp = LIBRARIES.map((library) => createService(library, () => ({ package: goPath('memberlist') })));
+
+export const libraries = new Map([...hashicorp, dskit].map((library) => [library.name, library]));
