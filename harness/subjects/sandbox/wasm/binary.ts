@@ -2,6 +2,8 @@
 
 export const SECTION = { custom: 0, imports: 2, memory: 5, globals: 6, exports: 7, code: 10 } as const;
 
+const HEADER_BYTES = 8;
+
 export interface Section {
   readonly id: number;
   /** Byte offsets: `from` is the section's header, `start` its content. */
@@ -24,7 +26,7 @@ export function isTruncated(bytes: Uint8Array): boolean {
 
 export function sectionsOf(bytes: Uint8Array): Section[] {
   const sections: Section[] = [];
-  for (let from = 8; from < bytes.length; ) {
+  for (let from = HEADER_BYTES; from < bytes.length; ) {
     const [size, start] = readLeb128(bytes, from + 1);
     const end = start + size;
     sections.push({ id: bytes[from] as number, from, start, end });
@@ -49,10 +51,19 @@ export function encodeLeb128(value: number): number[] {
   return rest === 0 ? [value] : [(value & 127) | 128, ...encodeLeb128(rest)];
 }
 
-/** Returns a copy of the module with the section's content replaced. */
-export function withContent(bytes: Uint8Array, { id, from, end }: Section, content: readonly number[]): Uint8Array {
-  const section = Buffer.from([id, ...encodeLeb128(content.length), ...content]);
-  return Buffer.concat([bytes.subarray(0, from), section, bytes.subarray(end)]);
+/** Encodes a number that is not negative as the operand of a constant, which is signed. */
+export function encodeConstant(value: number): number[] {
+  return value < 64 ? [value] : [(value & 127) | 128, ...encodeConstant(Math.floor(value / 128))];
+}
+
+/** Returns a copy of the module in which the sections with these ids have new contents. */
+export function withContents(bytes: Uint8Array, contents: ReadonlyMap<number, Uint8Array>): Uint8Array {
+  const sections = sectionsOf(bytes).flatMap(({ id, from, end }) => {
+    const content = contents.get(id);
+    if (content === undefined) return [bytes.subarray(from, end)];
+    return [Uint8Array.from([id, ...encodeLeb128(content.length)]), content];
+  });
+  return Buffer.concat([bytes.subarray(0, HEADER_BYTES), ...sections]);
 }
 
 export function readText(bytes: Uint8Array, at: number): readonly [text: string, next: number] {
@@ -86,7 +97,7 @@ export function exportedFunction(bytes: Uint8Array, { start }: Section, wanted: 
   return undefined;
 }
 
-/** Returns the function bodies as views of `bytes`, so that they can be patched in place. */
+/** Returns the function bodies as views of `bytes`. */
 export function functionBodies(bytes: Uint8Array, { start }: Section): Buffer[] {
   const bodies: Buffer[] = [];
   let [count, at] = readLeb128(bytes, start);

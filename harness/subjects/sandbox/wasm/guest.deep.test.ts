@@ -18,6 +18,7 @@ const SOURCE = `package main
 
 import (
 	"bufio"
+	"bytes"
 	"fmt"
 	"math/rand"
 	"os"
@@ -27,6 +28,32 @@ import (
 
 var commands int
 var retained []byte
+
+// Each of these is resumed in another way: after a panic with either kind of defer, after its stack grew, and inside loops.
+func openCoded(pointer *int) (result int) {
+	defer func() { recover(); result = 1 }()
+	return *pointer
+}
+
+func inLoop(list []int) (result int) {
+	for i := 0; i < 2; i++ {
+		defer func() { recover(); result++ }()
+	}
+	return list[3]
+}
+
+func nested(depth int) (sum int) {
+	for i := 0; i < 3; i++ {
+		for j := 0; j <= i; j++ {
+			runtime.Gosched()
+			sum += j
+		}
+		if i == 1 && depth > 1 {
+			sum += nested(depth - 1)
+		}
+	}
+	return sum
+}
 
 func main() {
 	for input := bufio.NewScanner(os.Stdin); input.Scan(); commands++ {
@@ -44,6 +71,12 @@ func main() {
 			runtime.GC()
 		case "grow":
 			retained = make([]byte, 32<<20)
+			fmt.Println("zeros:", bytes.Count(retained[31<<20:], []byte{0}))
+			copy(retained[31<<20:], "used")
+		case "hoard":
+			retained = make([]byte, 300<<20)
+		case "resume":
+			fmt.Println("resumed:", openCoded(nil), inLoop(nil), nested(300))
 		case "trap":
 			*(*byte)(unsafe.Add(unsafe.Pointer(&commands), 1<<31)) = 1
 		case "exit":
@@ -92,7 +125,7 @@ describe.skipIf(!hasGo)('a reused instance of a Go program (needs go)', () => {
     return { guest, instance, send };
   }
 
-  const SCRIPT = ['report', 'collect', 'report'];
+  const SCRIPT = ['report', 'collect', 'report', 'grow', 'report'];
 
   beforeAll(() => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-guest-'));
@@ -104,14 +137,21 @@ describe.skipIf(!hasGo)('a reused instance of a Go program (needs go)', () => {
       rmSync(directory, { recursive: true, force: true });
     }
     expected = start().send(...SCRIPT);
-    expect(expected).toMatch(/^0 0x\w+ [a-e]{5} \d+ \d+\n2 0x/);
+    expect(expected).toMatch(/^0 0x\w+ [a-e]{5} \d+ \d+\n2 0x.*\nzeros: 1048576\n/);
+  });
+
+  it('resumes optimized functions wherever Go does', () => {
+    const { guest, send } = start();
+    expect(send('resume')).toBe('resumed: 1 2 1200\n');
+    guest.dispose();
   });
 
   it.each([
     { last: 'collect', exitReason: /^disposed$/, isReused: true },
     { last: 'trap', exitReason: /out of bounds/, isReused: true },
     { last: 'exit', exitReason: /^exit code 2$/, isReused: true },
-    { last: 'grow', exitReason: /^disposed$/, isReused: false },
+    { last: 'grow', exitReason: /^disposed$/, isReused: true },
+    { last: 'hoard', exitReason: /^disposed$/, isReused: false },
   ])('starts in the initial state after $last', ({ last, exitReason, isReused }) => {
     const previous = start();
     previous.send('report', last);
@@ -154,6 +194,6 @@ describe.skipIf(!hasGo)('a reused instance of a Go program (needs go)', () => {
     previous.guest.push(Buffer.from('report\n'));
     previous.guest.run();
     expect(memory.equals(before)).toBe(true);
-    expect(next.send('collect', 'report')).toBe(expected);
+    expect(next.send(...SCRIPT.slice(1))).toBe(expected);
   });
 });

@@ -7,11 +7,12 @@ interface Exports {
   readonly memory: { readonly buffer: ArrayBuffer; grow(pages: number): void };
   readonly small: { value: number };
   readonly large: { value: bigint };
+  readonly pages: { value: number };
   /** Returns the result of the import `host`. */
   callHost(): number;
 }
 
-/** A module with two pages of memory that start with `data`, and two mutable globals initialized to 5 and 6. */
+/** A module with two pages of memory that start with `data`, two mutable globals initialized to 5 and 6, and one with its size. */
 const module = new Module(
   assemble({
     1: [[0x60, 0, 1, I32]],
@@ -21,11 +22,13 @@ const module = new Module(
     6: [
       [I32, 1, 0x41, 5, 0x0b],
       [I64, 1, 0x42, 6, 0x0b],
+      [I32, 1, 0x41, 2, 0x0b],
     ],
     7: [
       [...name('memory'), 2, 0],
       [...name('small'), 3, 0],
       [...name('large'), 3, 1],
+      [...name('pages'), 3, 2],
       [...name('callHost'), 0, 1],
     ],
     10: [sized([0, 0x10, 0, 0x0b])],
@@ -33,7 +36,8 @@ const module = new Module(
   }),
 );
 
-const createPool = (): InstancePool => new InstancePool(module, ['small', 'large']);
+const createPool = (): InstancePool =>
+  new InstancePool(module, { globals: ['small', 'large', 'pages'], pages: 'pages', writableFrom: () => 0 });
 const acquire = (pool: InstancePool, owner = 0): Lease => pool.acquire(() => () => owner);
 const exportsOf = (lease: Lease): Exports => lease.exports as unknown as Exports;
 
@@ -57,13 +61,26 @@ it('resets the memory and globals of a reused instance', () => {
   expect(stateOf(second)).toEqual(initial);
 });
 
-it('does not reuse an instance whose memory has grown', () => {
+it('resets the size and the added pages of an instance that has grown', () => {
   const pool = createPool();
   const first = acquire(pool);
-  const initial = stateOf(first);
-  exportsOf(first).memory.grow(1);
+  const { memory, pages } = exportsOf(first);
+  const initial = Buffer.concat([Buffer.from(memory.buffer), Buffer.alloc(65_536)]);
+  memory.grow(1);
+  pages.value = 3;
+  new Uint8Array(memory.buffer).fill(0xff);
   first.release();
-  expect(stateOf(acquire(pool))).toEqual(initial);
+  expect(acquire(pool).exports).toBe(first.exports);
+  expect(pages.value).toBe(2);
+  expect(initial.equals(Buffer.from(memory.buffer))).toBe(true);
+});
+
+it('does not keep a very large instance', () => {
+  const pool = createPool();
+  const first = acquire(pool);
+  exportsOf(first).memory.grow(4096);
+  first.release();
+  expect(acquire(pool).exports).not.toBe(first.exports);
 });
 
 it('routes imports to the current owner only', () => {

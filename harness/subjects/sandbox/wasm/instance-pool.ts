@@ -9,12 +9,28 @@ import { type ImportResolver, instantiate, type WasmExports, type WasmFunction }
 const CHUNK_BYTES = 32_768;
 /** Enough for the default cluster sizes of generated plans. Each idle instance holds several MB while the program is loaded. */
 const MAX_IDLE = 16;
+/** A larger instance is not kept. */
+const MAX_IDLE_BYTES = 256 * 2 ** 20;
+const PAGE_BYTES = 65_536;
+const ZEROS = Buffer.alloc(CHUNK_BYTES);
+
+/** Where the instances of a module keep their state. */
+export interface StateLayout {
+  /** The export names of all its globals. */
+  readonly globals: readonly string[];
+  /** The global that holds the memory size in pages as the program sees it. The program touches nothing beyond. */
+  readonly pages: string;
+  /** Returns the address below which the program never writes, given its initial memory. */
+  writableFrom(memory: Buffer): number;
+}
 
 interface Global {
   value: number | bigint;
 }
 
 interface Snapshot {
+  /** The address at which `memory` starts. */
+  readonly from: number;
   readonly memory: Buffer;
   readonly globals: readonly Global['value'][];
 }
@@ -32,16 +48,18 @@ const unbound: WasmFunction = () => {
 /** An instance whose imports can be rebound for each owner. */
 class PooledInstance {
   readonly exports: WasmExports;
+  readonly #layout: StateLayout;
   readonly #globals: readonly Global[];
   readonly #imports: { readonly name: string; target: WasmFunction }[] = [];
 
-  constructor(module: object, globals: readonly string[]) {
+  constructor(module: object, layout: StateLayout) {
+    this.#layout = layout;
     this.exports = instantiate(module, (name) => {
       const slot = { name, target: unbound };
       this.#imports.push(slot);
       return (...args) => slot.target(...args);
     });
-    this.#globals = globals.map((name) => this.exports[name] as Global);
+    this.#globals = layout.globals.map((name) => this.exports[name] as Global);
   }
 
   bind(resolve: ImportResolver): void {
@@ -49,16 +67,19 @@ class PooledInstance {
   }
 
   snapshot(): Snapshot {
-    const memory = Buffer.from(this.exports.memory.buffer.slice(0));
-    return { memory, globals: this.#globals.map(({ value }) => value) };
+    const { buffer } = this.exports.memory;
+    const address = this.#layout.writableFrom(Buffer.from(buffer));
+    const from = address - (address % CHUNK_BYTES);
+    return { from, memory: Buffer.from(buffer.slice(from)), globals: this.#globals.map(({ value }) => value) };
   }
 
   /** Writes only the chunks that differ, so that the kernel need not allocate pages that the program never touched. */
-  restore({ memory, globals }: Snapshot): void {
-    const current = Buffer.from(this.exports.memory.buffer);
+  restore({ from, memory, globals }: Snapshot): void {
+    const usedBytes = Number((this.exports[this.#layout.pages] as Global).value) * PAGE_BYTES;
+    const current = Buffer.from(this.exports.memory.buffer, from, usedBytes - from);
     for (let at = 0; at < current.length; at += CHUNK_BYTES) {
-      const end = at + CHUNK_BYTES;
-      if (memory.compare(current, at, end, at, end) !== 0) memory.copy(current, at, at, end);
+      const initial = at < memory.length ? memory.subarray(at, at + CHUNK_BYTES) : ZEROS;
+      if (initial.compare(current, at, at + CHUNK_BYTES) !== 0) current.set(initial, at);
     }
     for (const [index, global] of this.#globals.entries()) global.value = globals[index] as Global['value'];
   }
@@ -66,23 +87,21 @@ class PooledInstance {
 
 export class InstancePool {
   readonly #module: object;
-  readonly #globals: readonly string[];
+  readonly #layout: StateLayout;
   readonly #idle: PooledInstance[] = [];
   /** The state of a new instance; taken from the first one. */
   #initial: Snapshot | undefined;
 
-  /** `globals`: the export names of all the module's globals. */
-  constructor(module: object, globals: readonly string[]) {
+  constructor(module: object, layout: StateLayout) {
     this.#module = module;
-    this.#globals = globals;
+    this.#layout = layout;
   }
 
   acquire(resolve: ImportResolver): Lease {
     const reused = this.#idle.pop();
-    const instance = reused ?? new PooledInstance(this.#module, this.#globals);
+    const instance = reused ?? new PooledInstance(this.#module, this.#layout);
     this.#initial ??= instance.snapshot();
-    const initial = this.#initial;
-    reused?.restore(initial);
+    reused?.restore(this.#initial);
     instance.bind(resolve);
     let isReleased = false;
     const release = (): void => {
@@ -90,9 +109,8 @@ export class InstancePool {
       isReleased = true;
       // Unbind the host functions, which would keep the owner's entire run from being garbage collected.
       instance.bind(() => unbound);
-      // Do not reuse a grown instance: memory cannot shrink, and a program can observe its size.
-      const hasGrown = instance.exports.memory.buffer.byteLength > initial.memory.length;
-      if (!hasGrown && this.#idle.length < MAX_IDLE) this.#idle.push(instance);
+      const isSmall = instance.exports.memory.buffer.byteLength <= MAX_IDLE_BYTES;
+      if (isSmall && this.#idle.length < MAX_IDLE) this.#idle.push(instance);
     };
     return { exports: instance.exports, release };
   }

@@ -2,8 +2,9 @@
 import { UserError } from '../../../model/errors.ts';
 import { asyncify } from './asyncify.ts';
 import { exportedFunction, isWasm, SECTION, sectionsOf } from './binary.ts';
+import { writableFrom } from './go-memory.ts';
 import { InstancePool } from './instance-pool.ts';
-import { exportedGlobals, isGo, prepareGo } from './prepare-go.ts';
+import { GLOBALS, isGo, PAGES, prepareGo } from './prepare-go.ts';
 import { type ImportResolver, instantiate, Module, type WasmExports } from './web-assembly.ts';
 
 export interface PreparedModule {
@@ -21,10 +22,7 @@ export function prepare(bytes: Uint8Array, file: string): PreparedModule {
       const hint = 'build it with Go 1.26, or use --cluster local';
       throw new UserError('the simulator cannot suspend this program at its blocking calls', file, hint);
     }
-    const module = new Module(prepared);
-    const globals = exportedGlobals(prepared);
-    if (globals === undefined) return { isGo: true, acquire: unpooled(module) };
-    const pool = new InstancePool(module, globals);
+    const pool = new InstancePool(new Module(prepared), { globals: GLOBALS, pages: PAGES, writableFrom });
     return { isGo: true, acquire: (resolve) => pool.acquire(resolve) };
   }
   const exported = sectionsOf(bytes).find(({ id }) => id === SECTION.exports);
@@ -32,9 +30,6 @@ export function prepare(bytes: Uint8Array, file: string): PreparedModule {
     const hint = 'build an executable for WASI preview 1, not a library';
     throw new UserError('cannot start this WebAssembly module: it has no _start function', file, hint);
   }
-  return { isGo: false, acquire: unpooled(new Module(asyncify(bytes, file))) };
-}
-
-function unpooled(module: object): PreparedModule['acquire'] {
-  return (resolve) => ({ exports: instantiate(module, resolve) });
+  const module = new Module(asyncify(bytes, file));
+  return { isGo: false, acquire: (resolve) => ({ exports: instantiate(module, resolve) }) };
 }
