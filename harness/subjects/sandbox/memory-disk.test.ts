@@ -2,7 +2,11 @@ import { expect, it } from 'vitest';
 import { type DiskFile, MemoryDisk } from './memory-disk.ts';
 
 const open = (disk: MemoryDisk, path: string): DiskFile => disk.open(path, { creates: true }) as DiskFile;
-const textOf = ({ bytes, length }: DiskFile): string => Buffer.from(bytes.subarray(0, length)).toString();
+
+function textOf(file: DiskFile, at = 0): string {
+  const buffer = Buffer.alloc(10, '?');
+  return buffer.toString('utf8', 0, new MemoryDisk().read(file, at, buffer));
+}
 
 it('zero-fills when writing past the end, and when growing after a truncation', () => {
   const disk = new MemoryDisk();
@@ -46,5 +50,16 @@ it('rename replaces an existing file', () => {
 it('limits the total size to 64 MiB', () => {
   const disk = new MemoryDisk();
   const file = open(disk, '/a');
-  expect(() => disk.resize(file, 65 * 1024 * 1024)).toThrow('64 MiB');
+  expect(() => disk.write(file, 64 * 1024 * 1024, Buffer.from('a'))).toThrow('64 MiB');
+});
+
+it('does not count space that a file only reserves', () => {
+  const disk = new MemoryDisk();
+  const file = open(disk, '/wal');
+  disk.resize(file, 2 ** 30);
+  disk.write(file, 0, Buffer.from('record'));
+  expect(file.length).toBe(2 ** 30);
+  expect(textOf(file)).toBe('record\0\0\0\0');
+  expect(textOf(file, 2 ** 30 - 2)).toBe('\0\0');
+  expect(textOf(file, 2 ** 30 + 1)).toBe('');
 });

@@ -41,7 +41,8 @@ export function scriptFiles(disk: MemoryDisk) {
   return {
     readFile(path: string, encoding?: Encoding): Content {
       const file = fileAt(resolvePath(path), {});
-      const bytes = Buffer.from(file.bytes.subarray(0, file.length));
+      const bytes = Buffer.alloc(file.length);
+      disk.read(file, 0, bytes);
       const wanted = encodingOf(encoding);
       return wanted == null ? bytes : bytes.toString(wanted);
     },
