@@ -1,5 +1,5 @@
 /** Applies the built-in ports and a declaration's patches to the modules that a program uses. */
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import type { BuildDirectory } from './build-directory.ts';
 import type { Patches } from './go-source.ts';
@@ -26,7 +26,9 @@ export function applyPatches({ build, setup, list }: PatchTarget, ports: Patches
     for (const { Module: module } of packages) {
       if (module === undefined || seen.has(module.Path)) continue;
       seen.add(module.Path);
-      const changed = patchedFiles(build, module, ports[module.Path] ?? {}, patches[module.Path] ?? {});
+      const port = ports[module.Path] ?? {};
+      const isNeeded = Object.keys(port).some((name) => listed.has(posix.dirname(`${module.Path}/${name}`)));
+      const changed = patchedFiles(build, module, isNeeded ? port : {}, patches[module.Path] ?? {});
       if (changed.size === 0) continue;
       const directory = changeableDirectory(module, setup);
       for (const [name, content] of changed) build.overlay(join(directory, name), content);

@@ -11,7 +11,7 @@ import { type LocatedPackage, locatePackage } from './locate-package.ts';
 import { HEARSAY_MODULE, type ModuleSetup, setUpModule } from './module-setup.ts';
 import { goPath, serviceOverlay } from './overlay.ts';
 import { compileRefusal, loadRefusal, notMainRefusal } from './package-refusals.ts';
-import { PORTS } from './ports.ts';
+import { builtInPorts } from './ports.ts';
 
 export interface ServiceBuild {
   readonly located: LocatedPackage;
@@ -57,7 +57,7 @@ export function compileService(source: GoSource, directory: string, output: stri
   const [own] = listPackages(run, ['-find', target], given);
   if (own?.Name !== 'main') refuseOtherPackage(own, service);
   if (source.glue !== undefined) addGlue(source.glue, service);
-  const patched = applyPatches({ build, setup, list }, PORTS, source.patches ?? {});
+  const patched = applyPatches({ build, setup, list }, builtInPorts(), source.patches ?? {});
   const { isOk, stderr } = run('build', ['-o', output, target]);
   if (!isOk) throw compileRefusal(stderr, { given, goVersion: toolchain.version, packages: list(), patched });
 }
