@@ -597,6 +597,8 @@ export interface Declaration<Settings> {
   readonly hasAddresses?: true;
   /** By design, peers reject a known name at another address. Deployments in a search then keep addresses, or use new names. */
   readonly bindsNameToAddress?: true;
+  /** Its members are a fixed set that must keep their state, as in Raft without reconfiguration. A search in the simulator respects that. */
+  readonly hasFixedMembers?: true;
   /** Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not credit it with that. */
   readonly assistance?: (settings: Settings, conditions: Conditions) => string | undefined;
   /** What limits the meaning of all its results, such as a dependency that had to be replaced. Shown with each of them. */

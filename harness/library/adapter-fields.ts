@@ -29,6 +29,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   sharedState: true,
   hasAddresses: true,
   bindsNameToAddress: true,
+  hasFixedMembers: true,
   cannotLeave: true,
   probing: true,
   program: true,

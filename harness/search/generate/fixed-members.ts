@@ -1,0 +1,21 @@
+/** Keeps a trial within what a protocol with `hasFixedMembers` is made for. */
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { PlanCatalog } from '../../plan/check-plan.ts';
+import { withDeadline } from '../../plan/make-plan.ts';
+
+/** Restarts every member with its state. Undefined if the plan adds or removes a member. */
+export function withFixedMembers(plan: Plan, catalog: PlanCatalog): Plan | undefined {
+  const names = plan.channels.map(({ protocol }) => protocol);
+  if (!catalog.protocols.some(({ name, hasFixedMembers }) => hasFixedMembers && names.includes(name))) return plan;
+  if (plan.faults.some(({ type }) => type === 'add' || type === 'remove')) return undefined;
+  return withDeadline({ ...plan, faults: plan.faults.map(keepingState) }, catalog.protocols);
+}
+
+function keepingState(fault: PlannedFault): PlannedFault {
+  if (fault.type === 'leave') {
+    const { id, targets, atMs, untilMs, rejoin } = fault;
+    return { type: 'kill', id, targets, atMs, untilMs, restart: rejoin ? 'with-state' : 'never' };
+  }
+  return 'restart' in fault && fault.restart === 'without-state' ? { ...fault, restart: 'with-state' } : fault;
+}
