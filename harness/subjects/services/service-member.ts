@@ -5,6 +5,7 @@ import type { Member, MemberCommand } from '../../model/system.ts';
 import { withoutForeign } from '../libraries/foreign-entries.ts';
 import { MAX_START_DELAY_MS } from '../libraries/library-member.ts';
 import type { StartProgram } from '../sandbox/program.ts';
+import { commandOf } from '../systems/member-command.ts';
 import { ServiceProcess } from './service-process.ts';
 import type { ServiceRun } from './service-run.ts';
 
@@ -83,7 +84,7 @@ export class ServiceMember {
     const own = { ...located(name), place: roster.indexOf(name), settings, isBack };
     const identity = { ...own, ...(this.#isForeign && { isForeign: true as const }) };
     const others = roster.filter((other) => other !== name && !env.discovery.absent.includes(other)).map(located);
-    const command = this.#build.command({ ...identity, others, seeds: seeds.map(located) });
+    const command = commandOf(this.#build, { ...identity, others, seeds: seeds.map(located) }, 'protocol');
     const forGlue = { ...identity, life, members: roster, seeds, tracksRetention: env.plan.tracksRetention };
     this.#ctx.emit({ kind: 'status', subject: name, subjectLife: life, status: 'alive', incarnation: 0 });
     this.#process = new ServiceProcess(this.#run, this.#ctx, {

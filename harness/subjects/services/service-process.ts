@@ -7,6 +7,7 @@ import type { MemberCommand } from '../../model/system.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../maelstrom/drive.ts';
 import type { DiskFile, MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { ProcessInterface, SandboxedProgram, StartProgram } from '../sandbox/program.ts';
+import { childProcessRefusal, type SpawnAttempt } from './child-process.ts';
 import { Descriptors } from './descriptors.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
 import type { ServiceRun } from './service-run.ts';
@@ -45,8 +46,8 @@ export class ServiceProcess {
   #fatalSignal: string | undefined;
   #isAwake = false;
   #wakeAt = Number.POSITIVE_INFINITY;
-  /** The program's first attempt to start a child process, with the Go stack of the call. */
-  spawned: { readonly program: string; readonly stack: string } | undefined;
+  #lastSpawn: SpawnAttempt | undefined;
+  #isStopping = false;
 
   /** Call in a step of the member, and pass it all timer events from then on. */
   constructor(run: ServiceRun, ctx: Context<unknown>, options: ProcessOptions) {
@@ -69,6 +70,7 @@ export class ServiceProcess {
 
   /** A paused process gets the signal when it resumes. */
   signal(name: SignalName): void {
+    this.#isStopping ||= name !== 'SIGHUP';
     this.#raise(SIGNALS[name]);
     this.#wake();
   }
@@ -79,7 +81,7 @@ export class ServiceProcess {
     this.#running?.program.dispose?.();
   }
 
-  /** Runs the program until it blocks. Throws ProgramExit if it has ended. */
+  /** Runs the program until it blocks. Throws ProgramExit if it has ended, or a UserError if it cannot run in the simulator. */
   onTimer(timer: Data): void {
     if (timer === WAKE) this.#isAwake = false;
     else if (timer === this.#wakeAt) this.#wakeAt = Number.POSITIVE_INFINITY;
@@ -94,12 +96,18 @@ export class ServiceProcess {
       for (const line of this.#descriptors.control.takeLines()) this.#options.onMessage?.(JSON.parse(line));
       this.#throwIfSignalled();
     }
-    if (program.exitReason !== undefined)
-      throw new ProgramExit(`${program.exitReason}; its log says: ${errorLineOf(machine.stderr)}`);
+    if (program.exitReason !== undefined) throw this.#exitError(program.exitReason, machine.stderr);
     // An earlier timer that is still pending sets the next one.
     if (program.wakeAt >= this.#wakeAt) return;
     this.#wakeAt = program.wakeAt;
     this.#ctx.setTimer(Math.max(0, this.#wakeAt / NS_PER_MS - this.#ctx.monotonic()) + ROUNDING_MS, this.#wakeAt);
+  }
+
+  #exitError(reason: string, log: string): Error {
+    // Go's errors name the platform, as in "not implemented on wasip1".
+    const line = errorLineOf(log).replace(/\bwasip1(\/wasm)?\b/g, 'the simulator');
+    const refusal = this.#isStopping ? undefined : childProcessRefusal(this.#lastSpawn, this.#ctx.monotonic(), line);
+    return refusal ?? new ProgramExit(`${reason}; its log says: ${line}`);
   }
 
   #wake(): void {
@@ -156,7 +164,8 @@ export class ServiceProcess {
         signal_action: (signal: number, action: number) => void this.#signalActions.set(signal, action),
         signal_raise: (signal: number) => void this.#raise(signal),
         process_spawn: (at: number, length: number, stackAt: number, stackLength: number) => {
-          this.spawned ??= { program: memory.text(at, length), stack: memory.text(stackAt, stackLength) };
+          const [program, stack] = [memory.text(at, length), memory.text(stackAt, stackLength)];
+          this.#lastSpawn = { program, stack, atMs: this.#ctx.monotonic() };
           return undefined;
         },
       }),

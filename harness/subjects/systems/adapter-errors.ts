@@ -8,9 +8,9 @@ export interface AdapterProblem {
 }
 
 /** Describes an exception from an adapter. `method` is the adapter function that threw, such as `command()`. */
-export function adapterProblemOf(method: string, error: unknown): AdapterProblem {
+export function adapterProblemOf(method: string, error: unknown, owner = 'adapter'): AdapterProblem {
   const message = excerpt(error instanceof Error ? error.message : String(error));
-  return { what: `the adapter's ${method} failed: ${message}`, hint: `fix it${sourceLocationOf(error)}` };
+  return { what: `the ${owner}'s ${method} failed: ${message}`, hint: `fix it${sourceLocationOf(error)}` };
 }
 
 export function toUserError(system: string, { what, hint }: AdapterProblem, given?: string): UserError {

@@ -5,17 +5,21 @@ import { UserError } from '../../model/errors.ts';
 import type { AnySystem, Member, MemberCommand } from '../../model/system.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
-/** Calls the adapter's `command`. Throws a UserError if it fails or returns something invalid. */
-export function commandOf(system: AnySystem, member: Member): MemberCommand {
+/** Calls the `command` of an adapter, or of a protocol that is a Go service. Throws a UserError if it fails or returns something invalid. */
+export function commandOf(
+  system: Pick<AnySystem, 'name' | 'command'>,
+  member: Member,
+  owner = 'adapter',
+): MemberCommand {
   let command: MemberCommand;
   try {
     command = system.command(member);
   } catch (error) {
-    throw error instanceof UserError ? error : toUserError(system.name, adapterProblemOf('command()', error));
+    throw error instanceof UserError ? error : toUserError(system.name, adapterProblemOf('command()', error, owner));
   }
   const [what, given, hint] = commandProblem(command) ?? [];
   if (what === undefined || hint === undefined) return command;
-  throw toUserError(system.name, { what: `the adapter's command() ${what}`, hint }, given);
+  throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
 }
 
 function commandProblem(command: unknown): [what: string, given: string | undefined, hint: string] | undefined {

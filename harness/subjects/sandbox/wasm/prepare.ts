@@ -1,5 +1,6 @@
 /** Makes a WebAssembly module suspendable, so that the simulator can pause the program wherever it blocks. */
-import { UserError } from '../../../model/errors.ts';
+import { excerpt, UserError } from '../../../model/errors.ts';
+import { INSTALL_GO } from '../go-command.ts';
 import { asyncify } from './asyncify.ts';
 import { exportedFunction, isWasm, SECTION, sectionsOf } from './binary.ts';
 import { writableFrom } from './go-memory.ts';
@@ -19,10 +20,10 @@ export function prepare(bytes: Uint8Array, file: string): PreparedModule {
   if (isGo(bytes)) {
     const prepared = prepareGo(bytes);
     if (prepared === undefined) {
-      const hint = 'build it with Go 1.26, or use --cluster local';
-      throw new UserError('the simulator cannot suspend this program at its blocking calls', file, hint);
+      const hint = `${INSTALL_GO}; a Maelstrom program also runs with --cluster local`;
+      throw new UserError('the simulator cannot run what this version of Go builds', file, hint);
     }
-    const pool = new InstancePool(new Module(prepared), { globals: GLOBALS, pages: PAGES, writableFrom });
+    const pool = new InstancePool(compileGo(prepared, file), { globals: GLOBALS, pages: PAGES, writableFrom });
     return { isGo: true, acquire: (resolve) => pool.acquire(resolve) };
   }
   const exported = sectionsOf(bytes).find(({ id }) => id === SECTION.exports);
@@ -32,4 +33,15 @@ export function prepare(bytes: Uint8Array, file: string): PreparedModule {
   }
   const module = new Module(asyncify(bytes, file));
   return { isGo: false, acquire: (resolve) => ({ exports: instantiate(module, resolve) }) };
+}
+
+/** V8 limits the size of a function and their number, and Go's compiler does not. */
+function compileGo(bytes: Uint8Array, file: string): object {
+  try {
+    return new Module(bytes);
+  } catch (error) {
+    const cause = excerpt((error as Error).message.replace(/^WebAssembly\S* /, ''));
+    const hint = 'leave out its largest packages with build tags, or run real processes';
+    throw new UserError(`the simulator cannot load this program: ${cause}`, file, hint);
+  }
 }

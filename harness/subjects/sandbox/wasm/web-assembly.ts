@@ -1,4 +1,5 @@
 /** Types for the parts of the WebAssembly API used here. TypeScript ships them only with its browser library. */
+import { UnavailableError } from '../../../model/errors.ts';
 
 export interface WasmExports {
   readonly memory: { readonly buffer: ArrayBuffer };
@@ -30,5 +31,12 @@ export function instantiate(module: object, resolve: ImportResolver): WasmExport
     imports[namespace] ??= {};
     imports[namespace][name] = resolve(name);
   }
-  return new wasm.Instance(module, imports).exports;
+  try {
+    return new wasm.Instance(module, imports).exports;
+  } catch (error) {
+    // That is no crash of the member. V8 reserves several GB of address space for each instance.
+    if (!(error instanceof RangeError && /out of memory/i.test(error.message))) throw error;
+    const hint = 'use fewer --members or a lower --parallel, and raise ulimit -v if it is set';
+    throw new UnavailableError('the simulator has no memory for another member', undefined, hint);
+  }
 }
