@@ -67,7 +67,10 @@ export function socketCalls(host: SimHost, descriptors: Descriptors, memory: Gue
     socket_accept: (socket, at) =>
       opened(at, socket instanceof TcpListener ? (socket.accept() ?? ERRNO.EAGAIN) : ERRNO.EINVAL),
     socket_receive(socket, to, length, at) {
-      const datagram = socket instanceof UdpSocket ? socket.receive() : undefined;
+      if (!(socket instanceof UdpSocket)) return ERRNO.EINVAL;
+      const errno = socket.takeError();
+      if (errno !== OK) return errno;
+      const datagram = socket.receive();
       if (datagram === undefined) return ERRNO.EAGAIN;
       const bytes = datagram.bytes.subarray(0, length);
       memory.bytes(to, length).set(bytes);

@@ -22,6 +22,8 @@ export class UdpSocket implements Socket {
   readonly #sourceFor: (to: number) => number;
   readonly #received: Datagram[] = [];
   #usedBytes = 0;
+  /** The peer's port was found closed. The next read or write reports that. */
+  #isRefused = false;
 
   /** `sourceFor` returns the source address of a packet. */
   constructor(
@@ -38,7 +40,7 @@ export class UdpSocket implements Socket {
   }
 
   get isReadable(): boolean {
-    return this.#received.length > 0;
+    return this.#received.length > 0 || this.#isRefused;
   }
 
   receive(): Datagram | undefined {
@@ -47,7 +49,15 @@ export class UdpSocket implements Socket {
     return datagram;
   }
 
+  /** Returns and clears the pending error; 0 if there is none. */
+  takeError(): number {
+    const errno = this.#isRefused ? ERRNO.ECONNREFUSED : 0;
+    this.#isRefused = false;
+    return errno;
+  }
+
   read(buffer: Uint8Array): number {
+    if (this.#isRefused) return -this.takeError();
     const bytes = this.receive()?.bytes.subarray(0, buffer.length);
     if (bytes === undefined) return -ERRNO.EAGAIN;
     buffer.set(bytes);
@@ -60,12 +70,21 @@ export class UdpSocket implements Socket {
 
   send(bytes: Uint8Array, to: Endpoint): number {
     if (bytes.length > MAX_PAYLOAD_BYTES) return -ERRNO.EMSGSIZE;
+    if (this.#isRefused) return -this.takeError();
     const datagram = { from: { ip: this.#sourceFor(to.ip), port: this.local.port }, bytes: Buffer.from(bytes) };
     this.#host.send(datagram.from.ip, to.ip, 'udp', datagram.bytes, (host) => {
       const socket = host.bound('udp', to);
       if (socket instanceof UdpSocket) socket.#arrive(datagram);
+      // ICMP's "port unreachable", which only a connected socket notices.
+      else if (this.peer !== undefined)
+        host.send(to.ip, datagram.from.ip, 'udp', new Uint8Array(), () => this.#refuse());
     });
     return bytes.length;
+  }
+
+  #refuse(): void {
+    this.#isRefused = true;
+    this.onChange();
   }
 
   #arrive(datagram: Datagram): void {

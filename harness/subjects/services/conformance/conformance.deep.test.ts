@@ -1,0 +1,162 @@
+/** Go services meet the same network and process in the simulator as on Linux. program/ reports what it sees in both. */
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { checkers, workloads } from '../../../../workloads/registry.ts';
+import { createOpenSim } from '../../../clusters/sim/sim.ts';
+import type { Plan } from '../../../model/plan.ts';
+import { makePlan } from '../../../plan/make-plan.ts';
+import { runPlanSync } from '../../../run/run-plan.ts';
+import { type FaultFlags, propertyOf, requestOf } from '../../../test/e2e/scenario.testkit.ts';
+import { rerunIfStalled } from '../../sandbox/watchdog.ts';
+import { hasGo } from '../build/go-modules.testkit.ts';
+import { createService } from '../service-protocol.ts';
+
+const PROGRAM = fileURLToPath(new URL('program', import.meta.url));
+const [PEER, PEER_ADDRESS] = [['peer', ':7000'], 'n2:7000'];
+
+/** The arguments of n1 in the current run. All other members are peers. */
+let firstArgs: readonly string[] = [];
+const service = createService(
+  {
+    name: 'conformance',
+    summary: 'reports on its network',
+    source: 'own',
+    role: 'membership',
+    workloads: [],
+    settings: {},
+    converges: false,
+    claims: [],
+    bounds: () => ({}),
+    command: ({ place }) => ({ args: place === 0 ? firstArgs : PEER }),
+  },
+  () => ({ package: PROGRAM }),
+);
+const protocols = new Map([[service.name, service]]);
+
+function planOf(timeMs: number, seed = 'a', faults: FaultFlags = {}): Plan {
+  const request = requestOf(seed, faults, { protocols: [service.name], nodes: 2, timeMs });
+  return makePlan(request, { protocols: [service], workloads: [...workloads.values()] });
+}
+
+function simulate(args: readonly string[], plan: Plan) {
+  firstArgs = args;
+  return rerunIfStalled(() => {
+    const logs = { n1: '', n2: '' };
+    const hash = createHash('sha256');
+    const log = (member: string, text: string): void => {
+      logs[member as keyof typeof logs] += text;
+      hash.update(text);
+    };
+    const open = createOpenSim(protocols, { createLogger: () => log });
+    const record = (line: object): void => void hash.update(JSON.stringify(line));
+    const { properties } = runPlanSync({ plan, cluster: 'sim', open, deps: { protocols, checkers }, record });
+    return { ...logs, noCrash: propertyOf(properties, 'no-crash'), hash: hash.digest('hex') };
+  });
+}
+
+const resultsIn = (log: string): string[] => [...log.matchAll(/^result (.*)$/gm)].map(([, result = '']) => result);
+
+/** Runs a client and its peer natively. The peer is killed, started again, sent SIGTERM, and started again. */
+async function runNatively(): Promise<{ readonly client: string; readonly peer: string }> {
+  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-conformance-'));
+  const children: ChildProcess[] = [];
+  onTestFinished(() => {
+    for (const child of children) child.kill('SIGKILL');
+    rmSync(cwd, { recursive: true, force: true });
+  });
+  execFileSync('go', ['build', '-o', join(cwd, 'program'), '.'], { cwd: PROGRAM });
+  const logs = { client: '', peer: '' };
+  const printed = (role: keyof typeof logs, pattern: RegExp) =>
+    vi.waitUntil(() => pattern.exec(logs[role]), { timeout: 120_000 });
+  const start = (role: keyof typeof logs, address: string): ChildProcess => {
+    const child = spawn(join(cwd, 'program'), [role, address], { cwd, stdio: ['ignore', 'pipe', 'inherit'] });
+    child.stdout.on('data', (text) => (logs[role] += text));
+    children.push(child);
+    return child;
+  };
+  const listening = (count: number) => printed('peer', new RegExp(`(?:listening on (\\S+)\\n[^]*?){${count}}`));
+  const first = start('peer', '127.0.0.1:0');
+  const [, address = ''] = await listening(1);
+  start('client', address);
+  await printed('client', /waiting for the kill/);
+  first.kill('SIGKILL');
+  await printed('client', /result done.*\n/);
+  const second = start('peer', '127.0.0.1:0');
+  await listening(2);
+  second.kill('SIGTERM');
+  await once(second, 'exit');
+  start('peer', '127.0.0.1:0');
+  await listening(3);
+  return logs;
+}
+
+describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
+  const onPeer = { targets: ['n2'], restart: 'with-state' } as const;
+
+  it("passes nettest's TestConn over loopback, and relayed by another member", () => {
+    const { n1 } = simulate(['nettest', PEER_ADDRESS], planOf(60_000));
+    expect(n1).toMatch(/^PASS$/m);
+    for (const path of ['loopback', 'relayed'])
+      expect(n1.match(new RegExp(`--- PASS: ${path}/`, 'g'))).toHaveLength(11);
+  });
+
+  it.skipIf(process.platform !== 'linux')('sees the same errors, signals and files as on Linux', async () => {
+    const faults: Plan['faults'] = [
+      { id: 'f1', type: 'kill', atMs: 20_000, untilMs: 22_000, ...onPeer },
+      { id: 'f2', type: 'restart', atMs: 25_000, untilMs: 26_000, graceMs: 1000, ...onPeer },
+    ];
+    const simulated = simulate(['client', PEER_ADDRESS], { ...planOf(30_000), faults });
+    const native = await runNatively();
+    expect(resultsIn(native.client)).toHaveLength(25);
+    // The one known difference: errors name the system calls fd_read and fd_write.
+    expect(resultsIn(simulated.n1.replaceAll(': fd_', ': '))).toEqual(resultsIn(native.client));
+    expect(resultsIn(native.peer).at(-1)).toBe('journal: start;start;terminated;start;');
+    expect(resultsIn(simulated.n2)).toEqual(resultsIn(native.peer));
+  });
+
+  it('loses its files in a restart without state', () => {
+    const kill = { id: 'f1', type: 'kill', atMs: 2000, untilMs: 3000, ...onPeer, restart: 'without-state' } as const;
+    const { n2 } = simulate(PEER, { ...planOf(6000), faults: [kill] });
+    expect(resultsIn(n2)).toEqual(['journal: start;', 'journal: start;']);
+  });
+
+  it('resolves the names of members, and no others', () => {
+    const { n1 } = simulate(['names', 'localhost', 'n1', 'n2', 'members', 'n3', 'other.test'], planOf(5000));
+    expect(resultsIn(n1)).toEqual([
+      'hostname: n1',
+      'lookup of localhost: [127.0.0.1] false',
+      'lookup of n1: [10.0.0.1] false',
+      'lookup of n2: [10.0.0.2] false',
+      'lookup of members: [10.0.0.1 10.0.0.2] false',
+      'lookup of n3: [] true',
+      'lookup of other.test: [] true',
+      'done: yes',
+    ]);
+  });
+
+  it('has the same history and log in two runs of one seed, and others with another seed', () => {
+    const faults = { loss: '0.05', delay: '5ms,2ms', pause: 'n2', kill: 'n2' } as const;
+    const hashes = ['a', 'b', 'c', 'd', 'e'].map((seed) => {
+      const [first, second] = [1, 2].map(() => simulate(['client', PEER_ADDRESS], planOf(20_000, seed, faults)));
+      expect(first?.n1).toContain('result remote');
+      expect(second?.hash).toBe(first?.hash);
+      return first?.hash;
+    });
+    expect(new Set(hashes).size).toBe(hashes.length);
+  });
+
+  it('is refused only if it gives up for lack of a child process', () => {
+    const run = (outcome: string) => simulate(['spawn', outcome], planOf(15_000));
+    expect(() => run('gives-up')).toThrow(/^package main tried to run helper, .*panic: no helper.*; avoid the call/);
+    const carriedOn = run('carries-on');
+    expect(carriedOn.n1).toContain('the simulator cannot start child processes');
+    expect(carriedOn.noCrash.verdict).toBe('valid');
+    expect(run('crashes-later').noCrash.verdict).toBe('invalid');
+  });
+});
