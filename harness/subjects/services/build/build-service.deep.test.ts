@@ -25,6 +25,7 @@ const textsIn = (source: GoSource): string[] =>
   ].sort();
 const outputOf = (source: GoSource): string => inBuildDirectory(source, (path) => join(path, 'service.wasm'));
 
+const GLUE = 'package main\n\nimport _ "hearsay.example/hearsay"\n\nfunc init() { println("<<glue>>") }\n';
 const PATCH = { 'example.test/dep': { 'dep.go': [['<<published>>', '<<patched>>']] } } as const;
 const APP: Files = {
   'app/go.mod': goMod(
@@ -40,7 +41,6 @@ const APP: Files = {
 
 describe.skipIf(!hasGo)('building a Go service (needs go)', () => {
   let go: GoSandbox;
-  let glue: string;
   const progress: unknown[] = [];
   const app = (name: string): string => {
     const directory = join(go.write(name, APP), 'app');
@@ -53,8 +53,6 @@ describe.skipIf(!hasGo)('building a Go service (needs go)', () => {
     for (const [name, value] of Object.entries(go.env)) vi.stubEnv(name, value);
     vi.spyOn(process.stderr, 'write').mockImplementation((line) => progress.push(line) > 0);
     go.publish('example.test/dep', 'v1.0.0', library('dep', '<<published>>'));
-    const text = 'package main\n\nimport _ "hearsay.example/hearsay"\n\nfunc init() { println("<<glue>>") }\n';
-    glue = join(go.write('glue', { 'glue.go': text }), 'glue.go');
   });
   afterAll(() => {
     vi.unstubAllEnvs();
@@ -82,6 +80,9 @@ describe.skipIf(!hasGo)('building a Go service (needs go)', () => {
   it.each(Object.keys(LAYOUTS))('adds glue, files and patches to %s, and writes to no source', (layout) => {
     const directory = app(layout.replace(/\W+/g, ' '));
     LAYOUTS[layout]?.(directory);
+    // `hearsay new` may be run in the package's own directory.
+    const glue = join(directory, 'glue.go');
+    writeFileSync(glue, GLUE);
     const sources = [join(directory, '..'), join(go.env.GOMODCACHE, 'example.test')];
     const before = sources.map(stateOf);
     const files = { 'added.go': 'package main\n\nfunc init() { println("<<added>>") }\n' };

@@ -1,6 +1,6 @@
 /** Compiles a Go main package for the simulator. Go's own cache decides what must be compiled or linked again. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
-import { basename, dirname, join, posix, resolve } from 'node:path';
+import { basename, join, posix, relative, resolve } from 'node:path';
 import { UserError } from '../../../model/errors.ts';
 import { runGo, SIMULATOR_TARGET } from '../../sandbox/go-command.ts';
 import { applyPatches } from './apply-patches.ts';
@@ -29,6 +29,9 @@ export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
   const setup = setUpModule(located, build);
   for (const [path, content] of overlay.files) build.overlay(path, content);
   for (const [name, content] of Object.entries(source.files ?? {})) build.overlay(join(setup.root, name), content);
+  // Glue that lies in the module would otherwise also be part of the package in its directory.
+  const glue = source.glue && existsSync(source.glue) ? relative(located.moduleRoot, realpathSync(source.glue)) : '../';
+  if (!glue.startsWith('../')) build.overlay(join(setup.root, glue), undefined);
   const flags = [
     ...setup.flags,
     '-trimpath',
@@ -51,25 +54,43 @@ function hearsayLanguage(): string | undefined {
 export function compileService(source: GoSource, directory: string, output: string): void {
   const service = setUpBuild(source, directory);
   const { located, build, setup, run } = service;
-  const { given, subdirectory, toolchain } = located;
-  const target = `./${subdirectory}`;
-  const list = (): GoPackage[] => listPackages(run, ['-deps', target], given);
-  const [own] = listPackages(run, ['-find', target], given);
-  if (own?.Name !== 'main') refuseOtherPackage(own, service);
-  if (source.glue !== undefined) addGlue(source.glue, service);
+  const target = `./${setUpMainPackage(source.glue, service)}`;
+  const list = (): GoPackage[] => listPackages(run, ['-deps', target], located.given);
   const patched = applyPatches({ build, setup, list }, builtInPorts(), source.patches ?? {});
   const { isOk, stderr } = run('build', ['-o', output, target]);
-  if (!isOk) throw compileRefusal(stderr, { given, goVersion: toolchain.version, packages: list(), patched });
+  if (isOk) return;
+  throw compileRefusal(stderr, {
+    given: located.given,
+    goVersion: located.toolchain.version,
+    packages: list(),
+    patched,
+  });
 }
 
-function refuseOtherPackage(own: GoPackage | undefined, service: ServiceBuild): never {
-  const { given, toolchain } = service.located;
-  const isUnreadable = own?.Name === undefined && (own?.IgnoredGoFiles ?? own?.InvalidGoFiles) !== undefined;
-  const refusal =
-    isUnreadable &&
-    own !== undefined &&
-    loadRefusal({ given, goVersion: toolchain.version, packages: [own], patched: [] });
-  throw refusal || notMainRefusal(given, mainPackages(service));
+/** Adds the glue, and returns the main package's directory in the module. For a library, the glue is the main package. */
+function setUpMainPackage(glue: string | undefined, service: ServiceBuild): string {
+  const { located, build, setup } = service;
+  if (glue !== undefined && !existsSync(glue))
+    throw new UserError('go.glue: no such file', glue, 'specify a Go file of package main');
+  const isMain = ownPackage(service)?.Name === 'main';
+  if (!isMain && (glue === undefined || !/^func main\(/m.test(readFileSync(glue, 'utf8'))))
+    throw notMainRefusal(located.given, mainPackages(service));
+  const directory = isMain ? located.subdirectory : join(located.subdirectory, 'hearsay_main');
+  // Files are initialized in the order of their names, so the glue's init runs after the program's own.
+  if (glue !== undefined) build.mount(join(setup.root, directory, `zz_hearsay_${basename(glue)}`), resolve(glue));
+  return directory;
+}
+
+/** Returns the package that the source names, or undefined if there is none in that directory. */
+export function ownPackage({ located, run }: ServiceBuild): GoPackage | undefined {
+  const { given, subdirectory, toolchain } = located;
+  const packages = listPackages(run, ['-find', `./${subdirectory}`], given);
+  const [own] = packages;
+  if (own?.Name !== undefined) return own;
+  const isUnreadable = (own?.IgnoredGoFiles ?? own?.InvalidGoFiles) !== undefined;
+  const refusal = isUnreadable && loadRefusal({ given, goVersion: toolchain.version, packages, patched: [] });
+  if (refusal) throw refusal;
+  return undefined;
 }
 
 /** The main packages of the module, each in the form of `GoSource.package`. */
@@ -81,12 +102,4 @@ export function mainPackages({ located, run }: ServiceBuild): string[] {
     const path = posix.relative(posix.join(Module?.Path ?? '', subdirectory), ImportPath);
     return given.startsWith('./') ? `./${join(given, path)}` : join(given, path);
   });
-}
-
-function addGlue(glue: string, { located, build, setup }: ServiceBuild): void {
-  if (!existsSync(glue)) throw new UserError('go.glue: no such file', glue, 'specify a Go file of package main');
-  const { moduleRoot, subdirectory } = located;
-  if (realpathSync(dirname(glue)) === join(moduleRoot, subdirectory)) return;
-  // Files are initialized in the order of their names, so the glue's init runs after the program's own.
-  build.mount(join(setup.root, subdirectory, `zz_hearsay_${basename(glue)}`), resolve(glue));
 }

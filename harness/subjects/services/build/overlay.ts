@@ -10,6 +10,9 @@ export interface Overlay {
   readonly tags: readonly string[];
 }
 
+/** The versions with which the conformance tests pass. */
+export const GO_VERSIONS = '1.22 to 1.26';
+
 /** Returns a path in hearsay's directory of Go code. */
 export const goPath = (...parts: readonly string[]): string =>
   join(dirname(dirname(programPath('cli.js'))), 'go', ...parts);
@@ -76,7 +79,7 @@ export function serviceOverlay(goRoot: string): Overlay {
     for (const [pattern, replace] of edits) {
       if (source.search(pattern) < 0) {
         const what = `the simulator cannot run package ${dirname(name)} of this version of Go`;
-        throw new UnavailableError(what, goRoot, 'use Go 1.22 to 1.26');
+        throw new UnavailableError(what, goRoot, `use Go ${GO_VERSIONS}`);
       }
       source = source.replace(pattern, replace);
     }

@@ -1,8 +1,10 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { UserError } from '../../../model/errors.ts';
+import { INSTALL_GO } from '../../sandbox/go-command.ts';
 import { buildService } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting } from './go-modules.testkit.ts';
+import { goRequirement } from './go-requirement.ts';
 import type { GoSource } from './go-source.ts';
 
 const USES_PART = mainPrinting('part.Text()', 'example.test/app/part');
@@ -149,6 +151,17 @@ describe.skipIf(!hasGo)('a Go program that cannot be built (needs go)', () => {
 
   it('refuses a directory outside a module', () => {
     expect(refusalOf({ package: go.write('loose', { 'main.go': mainPrinting('1') }) })).toMatch(/go mod init/);
+  });
+
+  it('refuses a Go whose standard library differs, and so does doctor', () => {
+    expect(goRequirement(process.env)).toMatchObject({ found: true, name: expect.stringMatching(/^Go 1\.\d+/) });
+    expect(goRequirement({ PATH: join(go.root, 'empty') })).toMatchObject({ found: false, hint: INSTALL_GO });
+    const directory = go.write('other-go', { 'go.mod': goMod('example.test/app'), 'main.go': mainPrinting('1') });
+    vi.stubEnv('GOROOT', go.write('goroot', { 'src/net/net.go': 'package net\n' }));
+    const [message, requirement] = [refusalOf({ package: directory }), goRequirement(process.env)];
+    vi.stubEnv('GOROOT', undefined);
+    expect(message).toMatch(/cannot run package net of this version of Go .*; use Go 1\.\d+ to/);
+    expect(requirement).toMatchObject({ found: false, hint: expect.stringContaining('does not support Go 1.') });
   });
 
   it('says that Go is missing', () => {
