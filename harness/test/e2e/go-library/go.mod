@@ -1,0 +1,7 @@
+module hearsay.example/greeter
+
+go 1.26.0
+
+require hearsay.example/sim v0.0.0
+
+replace hearsay.example/sim => ../../../../examples/libraries/sim
