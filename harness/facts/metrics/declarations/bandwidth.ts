@@ -23,7 +23,7 @@ const HEADERS =
 const WIRE_LIMITS =
   '. Ethernet is left out. For a real system this is the IP length as the kernel counts it, with TCP options, handshakes, ' +
   'acknowledgements and retransmissions; in containers, segmentation offload makes several segments count as one packet. ' +
-  'Otherwise headers are modelled, without IP fragments: a stream has a segment for each 1,448 bytes and no handshake or acknowledgements, and the messages of Maelstrom ' +
+  'Otherwise headers are modelled, without IP fragments: a stream has a segment for each 1,448 bytes and no handshake or acknowledgements (a simulated Go service sends those too), and the messages of Maelstrom ' +
   'programs, and all those in a history without `streamed`, count as datagrams';
 const PAYLOAD_LIMITS =
   ". A real system's payload is the IP length minus 28 bytes for each UDP packet and 52 for each TCP packet. That includes " +
