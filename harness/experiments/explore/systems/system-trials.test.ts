@@ -34,6 +34,13 @@ describe('plans of a system in the simulator', async () => {
     }
   });
 
+  it('read views less often than a single run, but in time for each poll', () => {
+    for (const { viewEveryMs = 100, closing } of plans) {
+      expect(viewEveryMs).toBeGreaterThan(100);
+      expect(viewEveryMs).toBeLessThan(closing.pollEveryMs);
+    }
+  });
+
   it('include deployments and writes, with and without a final crash', () => {
     const types = new Set(plans.flatMap(({ faults }) => faults.map(({ type }) => type)));
     expect([...types]).toEqual(expect.arrayContaining(['restart', 'add', 'remove', 'discovery', 'partition']));
