@@ -80,7 +80,8 @@ export function socketCalls(host: SimHost, descriptors: Descriptors, memory: Gue
       const option = OPTIONS[number];
       if (!(socket instanceof TcpSocket) || option === undefined) return ERRNO.EINVAL;
       if (option === 'linger') socket.abortsOnClose = value === 0;
-      else Object.assign(socket.keepAlive, { [option]: option === 'isOn' ? value !== 0 : value });
+      else if (option === 'isOn') socket.keepAlive.isOn = value !== 0;
+      else socket.keepAlive[option] = value;
       if (option === 'isOn' || option === 'idle') socket.restartKeepAlive();
       return OK;
     },

@@ -57,7 +57,8 @@ class PooledInstance {
     this.exports = instantiate(module, (name) => {
       const slot = { name, target: unbound };
       this.#imports.push(slot);
-      return (...args) => slot.target(...args);
+      // No system call has more arguments, and spreading them would be slower.
+      return (a, b, c, d, e, f, g, h, i) => slot.target(a, b, c, d, e, f, g, h, i);
     });
     this.#globals = layout.globals.map((name) => this.exports[name] as Global);
   }
@@ -79,7 +80,9 @@ class PooledInstance {
     const current = Buffer.from(this.exports.memory.buffer, from, usedBytes - from);
     for (let at = 0; at < current.length; at += CHUNK_BYTES) {
       const initial = at < memory.length ? memory.subarray(at, at + CHUNK_BYTES) : ZEROS;
-      if (initial.compare(current, at, at + CHUNK_BYTES) !== 0) current.set(initial, at);
+      if (initial.compare(current, at, at + CHUNK_BYTES) === 0) continue;
+      if (initial === ZEROS) current.fill(0, at, at + CHUNK_BYTES);
+      else current.set(initial, at);
     }
     for (const [index, global] of this.#globals.entries()) global.value = globals[index] as Global['value'];
   }
