@@ -14,7 +14,7 @@ import { rejectFaultFreeSearch, SAMPLED_PLANS } from './explore-system.ts';
 import type { SystemSearchFlags } from './explore-system-flags.ts';
 
 /** Starting a process is a large part of a trial's cost, and few failures need more members. */
-const DEFAULT_MEMBERS = [3, 5] as const;
+const DEFAULT_MEMBERS = [3, 4] as const;
 
 /** Returns the search's space, once the system is built and a cluster of it has formed. Rejects with a UserError. */
 export async function simulatedSystemSpace(name: string, flags: SystemSearchFlags, seed: string): Promise<TrialSpace> {

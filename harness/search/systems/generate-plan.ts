@@ -43,6 +43,9 @@ const MARGIN_MS = 2500;
 /** In the simulator: the shortest fault phase, and the rates of operations, which cost more than the members' own traffic. */
 const MIN_SIMULATED_PHASE_MS = 3000;
 const SIMULATED_RATES = [1, 1, 3] as const;
+/** In the simulator: the intervals of reads and polls of views. At the default, responding to them is most of a service's work. */
+const SIMULATED_VIEW_EVERY_MS = 400;
+const SIMULATED_POLL_EVERY_MS = 500;
 /** In the simulator: the fraction of plans with a final crash. The others test guarantees that no crash leaves intact, as of unsaved data. */
 const FINAL_CRASH_FRACTION = 0.5;
 
@@ -165,7 +168,7 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
     detectionMs,
   };
   const sampled = [
-    ...sampleFaults(random, context, 2 + random.int(3), space).flat(),
+    ...sampleFaults(random, context, (isSimulated ? 1 : 2) + random.int(3), space).flat(),
     ...sampleReplacement(split(seed, 'replacement'), context, space),
   ];
   const survivors = survivorsOf(planned.length, [...deployed, ...sampled.map((fault) => ({ id: '', ...fault }))]);
@@ -192,7 +195,13 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
       ...rejoinIfTargetedAgain(fault, [...deployed, ...sampled]),
     } as PlannedFault;
   });
-  return planWith(faultFree, withoutLostFounder([...deployed, ...faults]), crashMs);
+  const plan = planWith(faultFree, withoutLostFounder([...deployed, ...faults]), crashMs);
+  if (!isSimulated) return plan;
+  return {
+    ...plan,
+    viewEveryMs: SIMULATED_VIEW_EVERY_MS,
+    closing: { ...plan.closing, pollEveryMs: SIMULATED_POLL_EVERY_MS },
+  };
 }
 
 /** Faults up to this long, such as quick restarts, do not depend on the system's timeouts and are not stretched. */
