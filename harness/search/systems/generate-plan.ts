@@ -40,9 +40,9 @@ const GAP_MS = 1000;
 /** On real clusters a time bound is checked only if the plan outlasts it by this margin. */
 const MARGIN_MS = 2500;
 
-/** In the simulator: the shortest fault phase, and the rates of operations, which cost more than the members' own traffic. */
+/** In the simulator: the shortest fault phase, and the rates of operations, which are low because each costs CPU time. */
 const MIN_SIMULATED_PHASE_MS = 3000;
-const SIMULATED_RATES = [1, 1, 3] as const;
+const SIMULATED_RATES = [2, 2, 4] as const;
 /** In the simulator: the intervals of reads and polls of views. At the default, responding to them is most of a service's work. */
 const SIMULATED_VIEW_EVERY_MS = 400;
 const SIMULATED_POLL_EVERY_MS = 500;

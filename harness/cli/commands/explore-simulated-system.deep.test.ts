@@ -1,0 +1,67 @@
+/** Searches and shrinks the example Go service in the simulator. Skipped if Go is not installed. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { programPath } from '../../clusters/common/program-path.ts';
+import type { Plan } from '../../model/plan.ts';
+import { EXIT } from '../../model/verdict.ts';
+import type { ExploreFile } from '../../search/explore-file.ts';
+
+const EXAMPLE = fileURLToPath(new URL('../../../examples/go-service', import.meta.url));
+const workDir = mkdtempSync(join(tmpdir(), 'hearsay-system-search-'));
+afterAll(() => rmSync(workDir, { recursive: true, force: true }));
+
+/** The seeded bug: members get a timeout of an hour, whatever the settings say. */
+const MUTANT = `
+import example from ${JSON.stringify(join(EXAMPLE, 'adapter.mjs'))};
+export default {
+  ...example,
+  go: ${JSON.stringify(EXAMPLE)},
+  command: (member) => example.command({ ...member, settings: { ...member.settings, timeoutMs: 3_600_000 } }),
+};`;
+const SEARCH = ['explore', '--cluster', 'sim', '--seed', 'a', '--parallel', '1', '--faults', 'kill', '--members', '3'];
+const SHORT = ['--time', '2s', '--rate', '1/s', '--set', 'go-service.timeoutMs=1000'];
+
+const hearsay = (...args: string[]) =>
+  spawnSync(process.execPath, [programPath('cli.js'), ...args], { encoding: 'utf8', cwd: workDir });
+
+describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simulator (needs go)', () => {
+  it('passes if it is correct', () => {
+    const result = hearsay(...SEARCH, ...SHORT, '--system', join(EXAMPLE, 'adapter.mjs'), '--runs', '3', '--json');
+    expect(result, result.stderr).toMatchObject({ status: EXIT.ok });
+    expect((JSON.parse(result.stdout) as ExploreFile).tally).toMatchObject({ valid: 3, counted: 3 });
+  });
+
+  it('has its failure shrunk, with a command for real processes', () => {
+    writeFileSync(join(workDir, 'mutant.mjs'), MUTANT);
+    const system = ['--system', './mutant.mjs'];
+    const found = hearsay(...SEARCH, ...SHORT, ...system, '--runs', '10', '--out', 'found');
+    expect(found, found.stderr).toMatchObject({ status: EXIT.invalid });
+    const [, path = ''] =
+      /--plan (found\/detection-\d\.shrunk\.json) --system \S+ --cluster netns\n/.exec(found.stdout) ?? [];
+    const plan = JSON.parse(readFileSync(join(workDir, path), 'utf8')) as Plan;
+    expect(plan).toMatchObject({ faults: [{ type: 'kill' }], operations: [] });
+
+    const again = hearsay(
+      'shrink',
+      path,
+      ...system,
+      '--cluster',
+      'sim',
+      '--property',
+      'detection',
+      '--max-runs',
+      '2',
+      '--out',
+      'small',
+    );
+    expect(again, again.stderr).toMatchObject({ status: EXIT.ok });
+    expect(again.stdout).toMatch(/^confirm on real processes: .* --plan small\/plan.json .* --cluster netns$/m);
+    expect(JSON.parse(readFileSync(join(workDir, 'small', 'verdict.json'), 'utf8'))).toMatchObject({
+      verdict: 'invalid',
+    });
+  });
+});
