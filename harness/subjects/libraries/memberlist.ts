@@ -18,7 +18,6 @@ import {
   settingsOf,
 } from '../../../impl/protocol.ts';
 import { MAX_RETENTION_MS } from '../../model/channel-claims.ts';
-import type { Member, MemberCommand } from '../../model/system.ts';
 import type { Service } from '../services/service-protocol.ts';
 import { SERF_RETENTION_MS, serfRetentionMs, whyForgottenEarly } from '../systems/adapters/serf-retention.ts';
 
@@ -242,15 +241,6 @@ const ASSISTANCE = {
   serf: "hearsay's wrapper keeps looking up and joining unknown seeds; to test Serf alone, add --set serf-library.rejoin=false",
 };
 
-/**
- * NetTransport allocates 64 KiB for each datagram, so every member soon fills its minimum heap, which GOGC scales (build/overlay.ts). The
- * members of a large cluster therefore collect garbage earlier.
- */
-function commandOf({ others }: Member<LibrarySettings>): MemberCommand {
-  const percent = Math.min(100, Math.max(10, Math.round(800 / (others.length + 1))));
-  return { args: [], environment: { GOGC: String(percent) } };
-}
-
 function libraryOf(library: 'memberlist' | 'serf', version: string): Service<LibrarySettings> {
   return {
     name: library === 'serf' ? 'serf-library' : library,
@@ -268,7 +258,6 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Service<Lib
     assistance: (given, { kinds }) => (rejoins(given) && kinds.length > 0 ? ASSISTANCE[library] : undefined),
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS, bindsNameToAddress: true } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
-    command: commandOf,
     kindOfDatagram: kindOf,
     kindOfSegments: 'stream',
   };

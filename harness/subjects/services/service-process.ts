@@ -9,6 +9,7 @@ import type { DiskFile, MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { ProcessInterface, SandboxedProgram, StartProgram } from '../sandbox/program.ts';
 import { childProcessRefusal, type SpawnAttempt } from './child-process.ts';
 import { Descriptors } from './descriptors.ts';
+import { heapEnvironment } from './heap-size.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
 import type { ServiceRun } from './service-run.ts';
 import { socketCalls } from './socket-calls.ts';
@@ -155,9 +156,10 @@ export class ServiceProcess {
     const descriptors = this.#descriptors;
     const host = this.#run.network.hostOf(this.#ctx.self);
     const own = { HOME: WORKING_DIRECTORY, PWD: WORKING_DIRECTORY, USER: 'hearsay', HOSTNAME: this.#ctx.self };
+    const environment = { ...own, ...heapEnvironment(this.#run.env.plan.members.length), ...command.environment };
     return {
       args: [name, ...command.args.map(String)],
-      environment: Object.entries({ ...own, ...command.environment }).map(([key, value]) => `${key}=${value}`),
+      environment: Object.entries(environment).map(([key, value]) => `${key}=${value}`),
       isReady: (fd, isWrite) => descriptors.get(fd)?.[isWrite ? 'isWritable' : 'isReadable'] ?? true,
       calls: (memory, wasi) => ({
         ...socketCalls(host, descriptors, memory, wasi),
