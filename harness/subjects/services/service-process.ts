@@ -7,8 +7,8 @@ import type { MemberCommand } from '../../model/system.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../maelstrom/drive.ts';
 import type { DiskFile, MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { ProcessInterface, SandboxedProgram, StartProgram } from '../sandbox/program.ts';
-import { childProcessRefusal, type SpawnAttempt } from './child-process.ts';
 import { Descriptors } from './descriptors.ts';
+import { cgoStubRefusal, childProcessRefusal, type SpawnAttempt } from './exit-refusals.ts';
 import { heapEnvironment } from './heap-size.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
 import type { ServiceRun } from './service-run.ts';
@@ -107,8 +107,9 @@ export class ServiceProcess {
   #exitError(reason: string, log: string): Error {
     // Go's errors name the platform, as in "not implemented on wasip1".
     const line = errorLineOf(log).replace(/\bwasip1(\/wasm)?\b/g, 'the simulator');
-    const refusal = this.#isStopping ? undefined : childProcessRefusal(this.#lastSpawn, this.#ctx.monotonic(), line);
-    return refusal ?? new ProgramExit(`${reason}; its log says: ${line}`);
+    const exit = new ProgramExit(`${reason}; its log says: ${line}`);
+    if (this.#isStopping) return exit;
+    return cgoStubRefusal(line) ?? childProcessRefusal(this.#lastSpawn, this.#ctx.monotonic(), line) ?? exit;
   }
 
   #wake(): void {

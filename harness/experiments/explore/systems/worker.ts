@@ -1,5 +1,6 @@
 /** Worker thread for a search of a system in the simulator. The pool calls its functions by name. */
 import { Tinypool } from 'tinypool';
+import { keepingUserError } from '../../../model/errors.ts';
 import { type BatchTask, runTrials } from '../../../search/batch.ts';
 import { FEW_REGENERATED, type ShrinkResult, shrink as shrinkPlan } from '../../../search/shrink/shrink.ts';
 import type { SearchTally } from '../../../search/tally.ts';
@@ -11,7 +12,7 @@ sendConsoleToStderr();
 const system = await SystemTrials.load(Tinypool.workerData);
 
 export function search(task: BatchTask): SearchTally {
-  return runTrials(task, (seed) => system.generate(task.space, seed), system.deps);
+  return keepingUserError(() => runTrials(task, (seed) => system.generate(task.space, seed), system.deps));
 }
 
 export function shrink({ plan, property, timeoutMs }: ShrinkTask): ShrinkResult {

@@ -1,7 +1,7 @@
 /** Builds a Go service for the simulator, in a directory of the cache that belongs to its source. */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { cacheDirectory, markUsed, trimCache } from '../../sandbox/build-cache.ts';
 import { readBuilt, runGo } from '../../sandbox/go-command.ts';
@@ -24,7 +24,7 @@ export function buildService(source: GoSource): Uint8Array {
     const checkedMs = existsSync(stamp) ? Number(readFileSync(stamp, 'utf8')) : 0;
     if (commandStartMs !== undefined && checkedMs >= commandStartMs) return readBuilt(output);
     if (!existsSync(output))
-      process.stderr.write(`building ${source.package} with Go (first run only, up to a few minutes)\n`);
+      process.stderr.write(`building ${basename(source.package)} with Go (first run only, up to a few minutes)\n`);
     const fileId = (): number | undefined => statSync(output, { throwIfNoEntry: false })?.ino;
     const [startMs, before] = [Date.now(), fileId()];
     rmSync(stamp, { force: true });

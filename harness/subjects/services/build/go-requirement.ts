@@ -2,19 +2,27 @@
 import type { EnvironmentVariables, Requirement } from '../../../clusters/requirements.ts';
 import { UserError } from '../../../model/errors.ts';
 import { INSTALL_GO, runGo } from '../../sandbox/go-command.ts';
-import { GO_VERSIONS, serviceOverlay } from './overlay.ts';
+import { GO_VERSIONS, NEWEST_GO, OLDEST_GO, serviceOverlay } from './overlay.ts';
+import { minorOf } from './toolchain.ts';
 
 export function goRequirement({ PATH = '' }: EnvironmentVariables): Requirement {
-  let installed: string | undefined;
+  const missing = { name: `Go ${GO_VERSIONS}, for Go programs`, found: false, optional: true, hint: INSTALL_GO };
+  const call = { given: undefined, cwd: '/', env: { PATH } };
+  const [version, root = ''] =
+    unlessRefused(() => runGo(['env', 'GOVERSION', 'GOROOT'], call).stdout.split('\n')) ?? [];
+  if (!version) return missing;
+  const installed = version.replace(/^go(\S+).*/, 'Go $1');
+  if (minorOf(version) < OLDEST_GO || unlessRefused(() => serviceOverlay(root)) === undefined)
+    return { ...missing, hint: `the simulator does not support ${installed}; ${INSTALL_GO}` };
+  const untested = minorOf(version) > NEWEST_GO ? ` (tested up to 1.${NEWEST_GO})` : '';
+  return { ...missing, name: `${installed}, for Go programs${untested}`, found: true };
+}
+
+function unlessRefused<T>(attempt: () => T): T | undefined {
   try {
-    const { stdout } = runGo(['env', 'GOVERSION', 'GOROOT'], { given: undefined, cwd: '/', env: { PATH } });
-    const [version = '', root = ''] = stdout.split('\n');
-    installed = /\d[\w.]*/.exec(version)?.[0];
-    serviceOverlay(root);
-    return { name: `Go ${installed}, for Go programs`, found: true, optional: true, hint: INSTALL_GO };
+    return attempt();
   } catch (error) {
-    if (!(error instanceof UserError)) throw error;
-    const hint = installed === undefined ? INSTALL_GO : `the simulator does not support Go ${installed}; ${INSTALL_GO}`;
-    return { name: `Go ${GO_VERSIONS}, for Go programs`, found: false, optional: true, hint };
+    if (error instanceof UserError) return undefined;
+    throw error;
   }
 }

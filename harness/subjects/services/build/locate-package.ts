@@ -1,9 +1,10 @@
 /** Finds the sources of a package, and downloads them if it is a published one. */
-import { existsSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { UserError } from '../../../model/errors.ts';
-import { cacheDirectory, markUsed } from '../../sandbox/build-cache.ts';
-import { runGo } from '../../sandbox/go-command.ts';
+import { markUsed } from '../../sandbox/build-cache.ts';
+import { type GoResult, runGo } from '../../sandbox/go-command.ts';
 import { isPublished } from './go-source.ts';
 import { copyModule, copyPath, type ModuleVersion } from './module-copies.ts';
 import { downloadRefusal } from './module-refusals.ts';
@@ -52,8 +53,7 @@ function locatePublished(given: string): LocatedPackage {
   }
   const errors: string[] = [];
   for (const path of candidates) {
-    const call = { given, cwd: cacheDirectory(), env: { GOWORK: 'off' } };
-    const { stdout, stderr } = runGo(['mod', 'download', '-json', `${path}@${version}`], call);
+    const { stdout, stderr } = download(`${path}@${version}`, given);
     const module = JSON.parse(stdout || '{}') as ModuleVersion & Partial<Record<'Dir' | 'Error', string>>;
     if (module.Dir !== undefined && module.Error === undefined) return within(module, copyModule(module, module.Dir));
     errors.push(module.Error ?? stderr);
@@ -61,4 +61,15 @@ function locatePublished(given: string): LocatedPackage {
     if (/requires go >=/.test(errors.at(-1) ?? '')) break;
   }
   throw downloadRefusal(errors, given);
+}
+
+/** Runs in a module of its own, because Go would record the download in the go.sum of any module around the working directory. */
+function download(module: string, given: string): GoResult {
+  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-go-'));
+  try {
+    writeFileSync(join(cwd, 'go.mod'), 'module download\n');
+    return runGo(['mod', 'download', '-json', module], { given, cwd, env: { GOWORK: 'off' } });
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
 }

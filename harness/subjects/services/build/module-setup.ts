@@ -6,6 +6,7 @@ import type { BuildDirectory } from './build-directory.ts';
 import type { LocatedPackage } from './locate-package.ts';
 import { moduleRefusal } from './module-refusals.ts';
 import { goPath } from './overlay.ts';
+import { minorOf } from './toolchain.ts';
 
 /** The module through which glue reports. */
 export const HEARSAY_MODULE = 'hearsay.example/hearsay';
@@ -55,7 +56,7 @@ class Setup {
   }
 
   module(): ModuleSetup {
-    const { moduleRoot, published } = this.#located;
+    const { moduleRoot, published, toolchain } = this.#located;
     const root = this.#build.link('main', moduleRoot);
     const goMod = this.#copy(join(moduleRoot, 'go.mod'), 'main.mod');
     this.#copy(join(moduleRoot, 'go.sum'), 'main.sum');
@@ -74,9 +75,11 @@ class Setup {
     ]);
     // Go may complete the copies of a published module's go.mod and go.sum, because the user cannot.
     const isIncomplete = local.some(({ directory }) => isDropped(directory)) || !manifest.Require;
+    // Go before 1.24 makes an absolute path relative to the link, and then opens it from the link's target.
+    const modFile = minorOf(toolchain.version) < 24 ? relative(moduleRoot, goMod) : goMod;
     return {
       root,
-      flags: [`-modfile=${goMod}`, `-mod=${published !== undefined && isIncomplete ? 'mod' : 'readonly'}`],
+      flags: [`-modfile=${modFile}`, `-mod=${published !== undefined && isIncomplete ? 'mod' : 'readonly'}`],
       env: { GOWORK: 'off' },
       replace: (module, directory) => this.#replace('mod', goMod, root, module, directory),
     };

@@ -10,8 +10,9 @@ export interface Overlay {
   readonly tags: readonly string[];
 }
 
-/** The versions with which the conformance tests pass. */
-export const GO_VERSIONS = '1.22 to 1.26';
+/** The minor versions of Go 1 with which the conformance tests pass. A later one is tried. */
+export const [OLDEST_GO, NEWEST_GO] = [22, 27];
+export const GO_VERSIONS = `1.${OLDEST_GO} to 1.${NEWEST_GO}`;
 
 /** Returns a path in hearsay's directory of Go code. */
 export const goPath = (...parts: readonly string[]): string =>

@@ -36,7 +36,7 @@ export function loadRefusal(build: FailedBuild): UserError | undefined {
   const { Err: message, Pos: position = '' } = failed.Error;
   if (/^build constraints exclude all|^C\S* source files not allowed/.test(message)) {
     const isCgo = message.startsWith('C') || excludedSources(failed).some(importsC);
-    return isCgo ? cgoRefusal(failed, build) : platformRefusal(failed, build, undefined);
+    return isCgo ? cgoError(describe(failed, build)) : platformRefusal(failed, build, undefined);
   }
   const [, pattern] = /^pattern (.+): no matching files found/.exec(message) ?? [];
   if (pattern !== undefined) {
@@ -63,7 +63,7 @@ export function compileRefusal(stderr: string, build: FailedBuild): UserError {
   // A name that only excluded files have is no typo.
   const sources = name === undefined ? [] : excludedSources(owner).filter((source) => declares(source, name));
   const isSystemCall = owner.Standard === true || owner.ImportPath.startsWith('golang.org/x/sys/');
-  if (!isSystemCall && sources.some(importsC)) return cgoRefusal(owner, build);
+  if (!isSystemCall && sources.some(importsC)) return cgoError(describe(owner, build));
   if (sources.length > 0) return platformRefusal(isSystemCall ? failed : owner, build, error);
   const { Version, Path = '' } = failed.Module?.Replace ?? failed.Module ?? {};
   // A released version compiles on Linux.
@@ -99,9 +99,10 @@ function describe({ ImportPath, Module }: GoPackage, { packages }: FailedBuild):
   return `package ${ImportPath}${importer === undefined ? '' : ` (imported by ${importer.ImportPath})`}`;
 }
 
-function cgoRefusal(failed: GoPackage, build: FailedBuild): UserError {
+/** `subject` names the package. */
+export function cgoError(subject: string): UserError {
   const hint = 'select a pure Go variant with go.tags or go.patches, or run real processes (hearsay new system)';
-  return new UserError(`${describe(failed, build)} needs cgo, which the simulator cannot run`, undefined, hint);
+  return new UserError(`${subject} needs cgo, which the simulator cannot run`, undefined, hint);
 }
 
 function platformRefusal(failed: GoPackage, build: FailedBuild, error: string | undefined): UserError {

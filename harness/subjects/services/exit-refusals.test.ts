@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { childProcessRefusal } from './child-process.ts';
+import { cgoStubRefusal, childProcessRefusal } from './exit-refusals.ts';
 
 it.each([
   ['example.test/app/sub.(*Pool).start(0xc0, {0x1, 0x2})', 'example.test/app/sub'],
@@ -10,4 +10,10 @@ it.each([
   const stack = `goroutine 1 [running]:\n${frames.map((line) => `${line}\n\tsome/file.go:1 +0x2\n`).join('')}`;
   const refusal = childProcessRefusal({ program: 'helper', stack, atMs: 0 }, 1, 'failed');
   expect(refusal?.message).toContain(`package ${name} tried to run helper`);
+});
+
+it('recognizes the stub of a package that needs cgo', () => {
+  const line = "fatal: Binary was compiled with 'CGO_ENABLED=0', go-sqlite3 requires cgo to work";
+  expect(cgoStubRefusal(line)?.message).toMatch(/^package go-sqlite3 needs cgo/);
+  expect(cgoStubRefusal('fatal: cannot open the database')).toBeUndefined();
 });

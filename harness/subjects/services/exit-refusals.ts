@@ -1,5 +1,6 @@
-/** The simulator cannot start child processes. Many programs try and carry on, so only one that gives up is refused. */
+/** Exits that are no crash of the program: it has given up on something that the simulator lacks. Many programs try and carry on. */
 import { excerpt, UserError } from '../../model/errors.ts';
+import { cgoError } from './build/package-refusals.ts';
 
 /** An exit this soon after a failed attempt is attributed to it. A later one is a crash. */
 const GIVES_UP_WITHIN_MS = 5000;
@@ -31,4 +32,10 @@ export function childProcessRefusal(
   const what = `${tried}, and the program exited (its log says: ${excerpt(logLine)})`;
   const hint = 'avoid the call with a flag or go.patches, or run real processes (hearsay new system)';
   return new UserError(what, undefined, hint);
+}
+
+/** Some packages, such as go-sqlite3, compile to a stub without cgo, and say so only when they are used. */
+export function cgoStubRefusal(logLine: string): UserError | undefined {
+  const [, name] = /CGO_ENABLED=0\W+([\w./-]+) requires cgo/.exec(logLine) ?? [];
+  return name === undefined ? undefined : cgoError(`package ${name}`);
 }
