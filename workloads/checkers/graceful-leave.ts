@@ -1,6 +1,7 @@
 /**
  * Checks `graceful-leave`: others learn that a member has left, and do not have to detect a crash. It applies to a process that exits by
- * itself after a planned leave, or after a SIGTERM that ends its life, and to observers that could reach it until then.
+ * itself after a planned leave, or after a SIGTERM that ends its life, and to observers that could reach it until then. In views without
+ * lives, a member that is still joining counts too: it is listed as suspect.
  */
 import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
 import { entryAt, statusLineOf } from '../../harness/facts/views.ts';
@@ -20,10 +21,11 @@ function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
   const { plan, timeline, facts } = context;
   const views = facts.views.get(channel.name);
   const disturbed = disturbances(plan, timeline, timingMarginMs(context));
+  const hasLives = views?.reportsLives !== false;
   const leaves = [...timeline.uptimes].flatMap(([member, uptimes]) =>
     uptimes.flatMap(({ leftAt, endedBy, life, until }, index) =>
       leftAt !== undefined && endedBy === 'stop' && uptimes[index + 1]?.life !== life
-        ? { member, life, leftAt, until }
+        ? { member, life, leftAt, until, previous: uptimes[index - 1], returns: index + 1 < uptimes.length }
         : [],
     ),
   );
@@ -32,12 +34,22 @@ function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
   );
   const violations = new Violations();
   let checked = 0;
-  for (const { member, life, leftAt, until } of undisturbed) {
+  /** Whether an observer had to mark a member one way or the other. */
+  let isMarkDue = hasLives;
+  const detectionNs = (channel.bounds.detectionMs ?? Infinity) * 1e6;
+  for (const { member, life, leftAt, until, previous, returns } of undisturbed) {
+    // Without lives, a mark may be about the process that crashed just before.
+    if (!hasLives && previous?.endedBy === 'crash' && leftAt - previous.until < detectionNs) continue;
     for (const [observer, uptimes] of timeline.uptimes) {
       if (observer === member || !timeline.ranThroughout(observer, leftAt, until)) continue;
       const uptimeIndex = uptimes.findLastIndex(({ from }) => from <= leftAt);
       const entries = views?.of(observer, member, uptimeIndex)?.entries ?? [];
-      if (entryAt(entries, leftAt - 1)?.status !== 'alive') continue;
+      const status = entryAt(entries, leftAt - 1)?.status;
+      if (status !== 'alive' && (hasLives || status !== 'suspect')) continue;
+      isMarkDue ||= !returns;
+      const joining = entries.some((entry) => entry.time < leftAt && entry.status === 'alive')
+        ? ''
+        : ' while it was joining';
       const first = entries.find(
         (entry) => entry.time >= leftAt && entry.life === life && (entry.status === 'left' || entry.status === 'dead'),
       );
@@ -46,16 +58,17 @@ function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
       if (first.status === 'left') continue;
       violations.add(
         () =>
-          `${member} left at ${formatTimestamp(leftAt)}, but ${observer} marked it dead at ${formatTimestamp(first.time)}.`,
+          `${member} left at ${formatTimestamp(leftAt)}${joining}, but ${observer} marked it dead at ${formatTimestamp(first.time)}.`,
         () => [statusLineOf(observer, member, first)],
       );
     }
   }
   const whyNone = leaves.length === 0 ? 'no member left' : 'other faults overlapped every leave';
+  const whyNotDue = checked === 0 && !isMarkDue ? 'the members that left were not listed yet, or soon back' : undefined;
   return conclude(claimed, {
     checked,
     ...violations.findings,
-    inapplicable: undisturbed.length === 0 ? whyNone : undefined,
+    inapplicable: undisturbed.length === 0 ? whyNone : whyNotDue,
     hasUncheckedCases: leaves.length > 0,
     missing: checked === 0 ? 'no observer marked a member that left as left or dead' : whyIncomplete(context),
     validReason: `members that left were marked left, and not dead (${plural(checked, 'observation')})`,

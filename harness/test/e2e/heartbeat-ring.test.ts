@@ -38,6 +38,28 @@ describe('detection without lives', () => {
   });
 });
 
+describe('graceful-leave without lives', () => {
+  const leave: PlannedFault = {
+    type: 'leave',
+    id: 'leave',
+    targets: ['n3'],
+    rejoin: false,
+    atMs: 700,
+    untilMs: 12_000,
+  };
+
+  it.each([
+    [undefined, 'valid'],
+    ['hasty', 'invalid'],
+  ] as const)('checks a member that is still joining: with the bug %s it is %s', (bug, verdict) => {
+    expect(propertyOf(run(planWith(leave), bug), 'graceful-leave')).toMatchObject({ verdict, judged: 2 });
+  });
+
+  it('requires nothing of observers that did not list the member yet', () => {
+    expect(propertyOf(run(planWith({ ...leave, atMs: 100 })), 'graceful-leave').verdict).toBe('not-applicable');
+  });
+});
+
 it('ghosts does not require the removal of a member whose leave nobody heard', () => {
   const cuts = [{ from: ['n3'], to: ['n1', 'n2'] }];
   const plan = planWith(

@@ -5,10 +5,15 @@
 import { guaranteed } from '../../../impl/primitives/common-claims.ts';
 import type { Conditions, Context, MemberStatus, Protocol } from '../../../impl/protocol.ts';
 
-/** `wall-clock`: heartbeats are wall-clock times. `forgets`: tombstones expire. `blind`: nobody is ever marked dead. */
-export type RingBug = 'wall-clock' | 'forgets' | 'blind';
+/**
+ * `wall-clock`: heartbeats are wall-clock times. `forgets`: tombstones expire. `blind`: nobody is ever marked dead. `hasty`: a
+ * member that is still joining leaves without a word.
+ */
+export type RingBug = 'wall-clock' | 'forgets' | 'blind' | 'hasty';
 
 const ROUND_MS = 500;
+/** A member is joining, and listed as suspect, for its first few heartbeats. */
+const JOINING_BEATS = 3;
 const TIMEOUT_MS = 6000;
 const TOMBSTONE_MS = 10_000;
 
@@ -35,7 +40,8 @@ export function heartbeatRing(bug?: RingBug): Protocol<State, Table, { alive: st
     for (const [subject, { beat, leftAt }] of Object.entries(table)) {
       const hasLeft = leftAt !== undefined;
       const ageMs = bug === 'wall-clock' ? ctx.now() - beat : ctx.monotonic() - (changedAt[subject] ?? 0);
-      const status = hasLeft ? 'left' : ageMs > TIMEOUT_MS && bug !== 'blind' ? 'dead' : 'alive';
+      const healthy = beat <= JOINING_BEATS ? 'suspect' : 'alive';
+      const status = hasLeft ? 'left' : ageMs > TIMEOUT_MS && bug !== 'blind' ? 'dead' : healthy;
       if (hasLeft && bug === 'forgets' && ctx.now() - leftAt > TOMBSTONE_MS) delete table[subject];
       if (statuses[subject] === status) continue;
       statuses[subject] = status;
@@ -53,13 +59,17 @@ export function heartbeatRing(bug?: RingBug): Protocol<State, Table, { alive: st
     workloads: ['membership'],
     settings: {},
     converges: true,
-    claims: [guaranteed('detection', { statement: 'Crashes are detected.', source: 'own', beyond })],
+    claims: [
+      guaranteed('detection', { statement: 'Crashes are detected.', source: 'own', beyond }),
+      guaranteed('graceful-leave', { statement: 'Leaves are announced.', source: 'own' }),
+    ],
     bounds: () => ({ detectionMs: TIMEOUT_MS + 3000, convergenceMs: TIMEOUT_MS + 3000 }),
     retentionMs: (_, { hasLeft }) => (hasLeft === true ? TOMBSTONE_MS : Infinity),
     init: () => ({ table: {}, changedAt: {}, statuses: {} }),
     handle(state, event, ctx) {
       if (event.type === 'message') merge(state, event.message, ctx);
       else if (event.type === 'operation') ctx.reply(event.id, { type: 'ok', value: null });
+      else if (event.type === 'leave' && bug === 'hasty' && state.statuses[ctx.self] === 'suspect') return;
       else if (state.table[ctx.self]?.leftAt === undefined) {
         const beat = bug === 'wall-clock' ? ctx.now() : (state.table[ctx.self]?.beat ?? 0) + 1;
         merge(state, { [ctx.self]: { beat, leftAt: event.type === 'leave' ? ctx.now() : undefined } }, ctx);

@@ -75,7 +75,11 @@ export const dskitClaims: readonly Claim<DskitSettings>[] = [
     beyond(settings, conditions) {
       if (!withDefaults(settings).unregisterOnShutdown)
         return 'members stay in the ring (setting: unregisterOnShutdown)';
-      return maySeparate(conditions) ? 'the member may be out of touch when it leaves' : undefined;
+      if (maySeparate(conditions)) return 'the member may be out of touch when it leaves';
+      // Gossip may miss a member, which must then learn of the leave before the heartbeat times out.
+      if (settings.heartbeatTimeoutMs < 2 * settings.pushPullMs)
+        return 'the heartbeat timeout is shorter than 2 full state exchanges';
+      return whyHeartbeatsAreRare(settings, conditions);
     },
   }),
   guaranteed('ghosts', {
