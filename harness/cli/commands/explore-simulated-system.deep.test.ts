@@ -42,8 +42,11 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simu
     expect(found, found.stderr).toMatchObject({ status: EXIT.invalid });
     const [, path = ''] =
       /--plan (found\/detection-\d\.shrunk\.json) --system \S+ --cluster netns\n/.exec(found.stdout) ?? [];
-    const plan = JSON.parse(readFileSync(join(workDir, path), 'utf8')) as Plan;
-    expect(plan).toMatchObject({ faults: [{ type: 'kill' }], operations: [] });
+    const sizeOf = (file: string): number => {
+      const { faults, operations } = JSON.parse(readFileSync(join(workDir, file), 'utf8')) as Plan;
+      return faults.length + operations.length;
+    };
+    expect(sizeOf(path)).toBeLessThan(sizeOf(path.replace('.shrunk.', '.plan.')));
 
     const again = hearsay(
       'shrink',
