@@ -14,11 +14,6 @@ import type { SystemTrialDependencies } from '../../../search/trial.ts';
 import { createOpenSimSystem } from '../../../subjects/services/system/open-sim-system.ts';
 import { supportedBy } from '../../../subjects/systems/driver/supported-faults.ts';
 
-/** Reading each view every 100 ms would take almost half of a trial's time. Checkers allow for the delay (`timingMarginMs`). */
-const VIEW_EVERY_MS = 400;
-/** A poll of all members waits for the next read of each. */
-const POLL_EVERY_MS = 500;
-
 export class SystemTrials {
   readonly subject: SystemSubject;
   readonly system: AnySystem;
@@ -67,8 +62,7 @@ export class SystemTrials {
     const space = this.spaceOf(trials);
     const plan = generateSystemPlan(space, seed, this.subject.registry.catalog);
     if (!hasSurvivors(plan) || (space.isUpgrade === true && !startsNewVersion(plan))) return undefined;
-    const polling = { viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: POLL_EVERY_MS } };
-    return withUpgrade({ ...plan, ...polling }, this.subject, space.profile);
+    return withUpgrade(plan, this.subject, space.profile);
   }
 
   /** Returns the violated properties; none if the plan is malformed, or if real processes would not accept it. */
