@@ -39,10 +39,10 @@ test('--binary finds a program on the PATH', async () => {
 test('nemesis and replay accept --binary without --system', async () => {
   const planned = await callCli('nemesis', '--plan', planOf('redis'), '--binary', program, '--plan-only');
   expect(planned.code, planned.stderr).toBe(0);
-  // This error comes after the system is resolved and before anything starts.
+  // This error comes before anything starts, and only once the plan has named the system.
   const replayed = await callCli('replay', join(root, 'redis'), '--binary', program, '--cluster', 'sim');
   expect(errorLine(replayed.stderr)).toMatchInlineSnapshot(
-    `"hearsay: redis cannot run on this backend (given: --cluster sim); use --cluster netns or docker"`,
+    `"hearsay: redis has no Go source for the simulator (given: --cluster sim); use --cluster netns or docker"`,
   );
 });
 

@@ -96,8 +96,9 @@ function otherSource(source: GoSource, given: string, flag: string): GoSource {
 const partsOf = (name: string): string[] => (isPublished(name) ? name.split('@') : []);
 
 function versionOf({ name }: AnySystem, { go, newGo }: SystemBuilds): string {
-  const short = (path: string): string => partsOf(path)[1]?.replace(/^v/, '') ?? `from ${basename(path)}/`;
-  if (newGo === undefined) return `${name} ${short(go.package)}`;
+  const short = (path: string): string => partsOf(path)[1]?.replace(/^v/, '') ?? `${basename(path)}/`;
+  if (newGo === undefined)
+    return `${name} ${isPublished(go.package) ? short(go.package) : `(source: ${short(go.package)})`}`;
   const paths = [go.package, newGo.package];
   return (new Set(paths.map(short)).size === 2 ? paths.map(short) : paths).join(UPGRADE_ARROW);
 }

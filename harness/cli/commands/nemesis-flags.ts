@@ -72,7 +72,11 @@ function addSubjectFlags(command: Command): void {
   command
     .optionsGroup('What to test (default: --protocol suite):')
     .option(...protocolOption())
-    .option(...systemOption(`${[...systems.keys()].join(', ')}, or your adapter; needs root or user namespaces`))
+    .option(
+      ...systemOption(
+        `${[...systems.keys()].join(', ')}, or your adapter; needs root or user namespaces, except in sim`,
+      ),
+    )
     .option(...programOption("a program that speaks Maelstrom's protocol"))
     .option('--scenario <name>', 'a preset of members, protocols, links and load', once('--scenario', parseScenario))
     .option(...profileOption('quick'))

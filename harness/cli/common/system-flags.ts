@@ -11,7 +11,11 @@ export const programOption = (help: string) => ['--program <command>', help, tex
 export const imageOption = (help = 'run members in this container image') =>
   ['--image <name>', help, textFlag('--image')] as const;
 
-export const BINARY_OPTION = ['--binary <file>', 'run this build of the system', textFlag('--binary')] as const;
+export const BINARY_OPTION = [
+  '--binary <file>',
+  'run this build of the system; in sim, a Go package or version',
+  textFlag('--binary'),
+] as const;
 
 export const UPGRADE_OPTION = [
   '--upgrade-to <what>',

@@ -7,6 +7,9 @@ import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { runIntoDirectory } from '../../app/execution/run-once.ts';
+import { readPlanOrRun } from '../../app/options/read-plan-argument.ts';
+import { resolveSystem } from '../../app/subjects/real-system.ts';
 import { programPath } from '../../clusters/common/program-path.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
@@ -35,7 +38,7 @@ const FAULTS = [
   '--replace one --scale +1',
 ];
 const CLUSTERS = ['sim', 'netns'] as const;
-const CONCURRENCY = { sim: 1, netns: 5 };
+const REAL_CLUSTERS = 5;
 const METRICS = {
   detection: 'detection_ms.mean',
   payload: 'bytes_per_member_second',
@@ -60,20 +63,31 @@ function nemesis(directory: string, file: string, args: readonly string[]): Prom
   });
 }
 
-async function runAll(cluster: (typeof CLUSTERS)[number]): Promise<void> {
-  const waiting = [...cases];
+const planPathOf = (number: number): string => pathOf(number, 'plan', 'plan.json');
+
+/** Each cluster has a controller process of its own, so that they do not delay each other's timers. */
+async function runReal(): Promise<void> {
+  const waiting = cases.map(({ number }) => number);
   const work = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const args = ['--plan', pathOf(next.number, 'plan', 'plan.json'), '--cluster', cluster];
-      await nemesis(
-        pathOf(next.number, cluster),
-        'verdict.json',
-        cluster === 'sim' ? args : [...args, '--binary', binary],
-      );
-      process.stderr.write(`plan ${next.number} done on ${cluster}\n`);
+    for (let number = waiting.shift(); number !== undefined; number = waiting.shift()) {
+      const args = ['--plan', planPathOf(number), '--cluster', 'netns', '--binary', binary];
+      await nemesis(pathOf(number, 'netns'), 'verdict.json', args);
+      process.stderr.write(`plan ${number} done on netns\n`);
     }
   };
-  await Promise.all(Array.from({ length: CONCURRENCY[cluster] }, work));
+  await Promise.all(Array.from({ length: REAL_CLUSTERS }, work));
+}
+
+/** Runs in this process, which loads the program only once. */
+async function runSimulated(): Promise<void> {
+  const subject = await resolveSystem('alertmanager', { cluster: 'sim' });
+  for (const { number } of cases) {
+    if (existsSync(pathOf(number, 'sim', 'verdict.json'))) continue;
+    const { plan } = await readPlanOrRun(planPathOf(number), subject.registry.catalog);
+    const run = { plan, subject, cluster: 'sim', signal: new AbortController().signal } as const;
+    await runIntoDirectory(run, pathOf(number, 'sim'));
+    process.stderr.write(`plan ${number} done on sim\n`);
+  }
 }
 
 type Pair = readonly [sim: RunVerdict, real: RunVerdict];
@@ -134,5 +148,6 @@ for (const { number, members, faults } of cases) {
   const options = `--members ${members} --workload membership,register --seed ${seed}-${number} --plan-only`;
   await nemesis(pathOf(number, 'plan'), 'plan.json', `${faults} ${options}`.split(' '));
 }
-for (const cluster of CLUSTERS) if ((only ?? cluster) === cluster) await runAll(cluster);
+if (only !== 'netns') await runSimulated();
+if (only !== 'sim') await runReal();
 if (only === undefined && !compare()) process.exitCode = 1;

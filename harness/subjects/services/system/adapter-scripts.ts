@@ -35,6 +35,5 @@ export function compileAdapter(spec: string): AdapterScripts {
   );
   const refusal = (problem: string): UserError =>
     new UserError(`the adapter cannot run in the simulator: ${problem}`, spec, 'change that, or use --cluster netns');
-  // The bundle's lines are not those of the file, so its name must not look like a path.
   return { driver, custom: compile(Buffer.from(buildScript(spec, refusal, define)).toString(), 'adapter') };
 }

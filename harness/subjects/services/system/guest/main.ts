@@ -17,6 +17,8 @@ export const startGuest: StartGuest = (host, adapter) => {
     AbortController: VirtualAbortController,
     AbortSignal: VirtualAbortSignal,
   });
+  // Stacks have the lines of bundles, which would send an adapter's author to the wrong place.
+  Error.stackTraceLimit = 0;
   const isCustomAdapter = typeof adapter !== 'string';
   const system = (isCustomAdapter ? adapter() : SIMULATED_SYSTEMS.find(({ name }) => name === adapter)) as AnySystem;
   const driver = new RunDriver({ system, isCustomAdapter, send: (report) => host.send(JSON.stringify(report)) });
