@@ -7,6 +7,8 @@ import { readFileSync } from 'node:fs';
 import type { Patches } from './go-source.ts';
 import { goPath } from './overlay.ts';
 
+const OLD_SOCKADDR = 'package sockaddr\n\n// RouteInterface';
+
 const read = (name: string): string => readFileSync(goPath('ports', `${name}.go.in`), 'utf8');
 
 export function builtInPorts(): Patches {
@@ -21,6 +23,11 @@ export function builtInPorts(): Patches {
     'github.com/boltdb/bolt': { 'bolt_unix.go': withFileMode.replace('package bbolt', 'package bolt') },
     // The build has the tag `nacl`, with which every operation in this file fails.
     'github.com/syndtr/goleveldb': { 'leveldb/storage/file_storage_nacl.go': read('goleveldb') },
+    // memberlist 0.5.3 requires 1.0.0. The replacement changes nothing: it selects the versions that lack this code.
+    'github.com/hashicorp/go-sockaddr': {
+      'route_info.go': [[OLD_SOCKADDR, OLD_SOCKADDR]],
+      'route_info_wasip1.go': read('sockaddr'),
+    },
     'github.com/go-kit/log': { 'term/terminal_wasip1.go': read('go-kit-term') },
     'golang.org/x/sys': { 'unix/syscall_wasip1.go': read('unix') },
   };
