@@ -41,9 +41,11 @@ const needsHandover = (subjects: readonly AnyDeclaration[]): boolean =>
 const bindsNames = (subjects: readonly AnyDeclaration[]): boolean =>
   subjects.some(({ bindsNameToAddress }) => bindsNameToAddress === true);
 
+const mayChangeMembers = ({ hasFixedMembers }: AnyDeclaration): boolean => hasFixedMembers !== true;
+
 /** Returns the options of a rollout for names and addresses. */
 function identityOptions(subjects: readonly AnyDeclaration[]): string[] {
-  const mayRename = !hasQuorums(subjects) && !needsHandover(subjects);
+  const mayRename = !hasQuorums(subjects) && !needsHandover(subjects) && subjects.every(mayChangeMembers);
   if (bindsNames(subjects)) return ['same-address', 'same-address', mayRename ? 'new-names' : 'same-address'];
   const addresses = subjects.some(hasAddresses) ? ['same-address', 'reuse-addresses'] : [''];
   return ['', '', mayRename ? 'new-names' : '', ...addresses];
@@ -85,6 +87,7 @@ const SAMPLERS: readonly DeploymentSampler[] = [
   {
     nemesis: scale,
     probability: 0.4,
+    appliesTo: mayChangeMembers,
     sample: (random, { subjects }) =>
       flagValue([
         pickOne(random, scaleChanges(subjects)),
