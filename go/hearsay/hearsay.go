@@ -43,6 +43,9 @@ type Failed string
 
 func (f Failed) Error() string { return string(f) }
 
+// Mismatch is the error of a compare-and-set that found another value. Unlike other failures, it does not count as an outage.
+const Mismatch = Failed("the key held another value")
+
 // CONTROL_FD in harness/subjects/services/descriptors.ts. It carries JSON lines in both directions.
 const controlFD = 1 << 20
 
@@ -107,7 +110,9 @@ func operate(operation Operation) {
 		value, err = handle(operation)
 	}
 	outcome := map[string]any{"type": "ok", "value": value}
-	if errors.As(err, new(Failed)) {
+	if errors.Is(err, Mismatch) {
+		outcome = map[string]any{"type": "fail", "error": err.Error(), "nothingToDo": true}
+	} else if errors.As(err, new(Failed)) {
 		outcome = map[string]any{"type": "fail", "error": err.Error()}
 	} else if err != nil {
 		outcome = map[string]any{"type": "info", "error": err.Error()}

@@ -28,7 +28,7 @@ func init() {
 			matches := etcd.Compare(etcd.Value(in.Key), "=", string(in.From))
 			result, err := client.Txn(ctx).If(matches).Then(etcd.OpPut(in.Key, string(in.To))).Commit()
 			if err == nil && !result.Succeeded {
-				err = hearsay.Failed("the key has another value")
+				err = hearsay.Mismatch
 			}
 			return nil, err
 		}

@@ -43,13 +43,13 @@ func operate(ctx context.Context, store jetstream.KeyValue, operation hearsay.Op
 		return nil, hearsay.Failed(err.Error())
 	}
 	if operation.F == "cas" && string(value) != string(in.From) {
-		return nil, hearsay.Failed("the key has another value")
+		return nil, hearsay.Mismatch
 	} else if operation.F == "cas" {
 		value = in.To
 	}
 	_, err := store.Update(ctx, in.Key, value, revision)
 	if errors.Is(err, jetstream.ErrKeyRevisionMismatch) {
-		return nil, hearsay.Failed("the key has another revision")
+		return nil, hearsay.Mismatch
 	}
 	return map[string]any{"value": value}, err
 }

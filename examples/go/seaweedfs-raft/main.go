@@ -23,7 +23,7 @@ func (*command) CommandName() string { return "kv" }
 
 func (c *command) Apply(raft.Context) (any, error) {
 	if c.F == "cas" && values[c.Key] != c.From {
-		return nil, hearsay.Failed("the key has another value")
+		return nil, hearsay.Mismatch
 	} else if c.F != "read" {
 		values[c.Key] = map[string]any{"write": c.Value, "cas": c.To}[c.F]
 		hearsay.View(values)

@@ -1,5 +1,6 @@
 /** The Raft library of SeaweedFS's masters, without snapshots. Only the leader serves clients. */
 const claim = (property, statement) => ({ property, strength: 'guaranteed', statement, source: 'Raft' });
+const beyond = (_, { n, livesLost }) => (2 * livesLost.length >= n ? 'no majority is left' : undefined);
 
 export default {
   name: 'seaweedfs-raft',
@@ -10,7 +11,7 @@ export default {
   converges: true,
   claims: [
     claim('linearizability', 'Each key behaves like one copy.'),
-    claim('convergence', 'After the heal, all members have applied the same commands.'),
+    { ...claim('convergence', 'After the heal, all members have applied the same commands.'), beyond },
   ],
   // gRPC waits up to 144 s before it dials again, and TCP up to 120 s before it retransmits.
   bounds: () => ({ convergenceMs: 300_000 }),
