@@ -12,7 +12,7 @@ import { createOpenSim } from '../../../clusters/sim/sim.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { makePlan } from '../../../plan/make-plan.ts';
 import { runPlanSync } from '../../../run/run-plan.ts';
-import { type FaultFlags, propertyOf, requestOf } from '../../../test/e2e/scenario.testkit.ts';
+import { type FaultFlags, propertyOf, requestOf, seedCount } from '../../../test/e2e/scenario.testkit.ts';
 import { rerunIfStalled } from '../../sandbox/watchdog.ts';
 import { hasGo } from '../build/go-modules.testkit.ts';
 import { createService } from '../service-protocol.ts';
@@ -142,7 +142,7 @@ describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
 
   it('has the same history and log in two runs of one seed, and others with another seed', () => {
     const faults = { loss: '0.05', delay: '5ms,2ms', pause: 'n2', kill: 'n2' } as const;
-    const hashes = ['a', 'b', 'c', 'd', 'e'].map((seed) => {
+    const hashes = Array.from({ length: seedCount(5) }, (_, index) => `seed-${index}`).map((seed) => {
       const [first, second] = [1, 2].map(() => simulate(['client', PEER_ADDRESS], planOf(20_000, seed, faults)));
       expect(first?.n1).toContain('result remote');
       expect(second?.hash).toBe(first?.hash);
