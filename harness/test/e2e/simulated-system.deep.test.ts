@@ -128,7 +128,7 @@ test("the adapter's form, join and operator steps run in virtual time", async ()
     like(lines, { kind: 'operator', event: 'start' }),
     like(lines, { subject: 'n2', kind: 'operator' }),
   ];
-  expect(((result?.time ?? 0) - (start?.time ?? 0)) / 1e9).toBeCloseTo(1, 2);
+  expect(((result?.time ?? 0) - (start?.time ?? 0)) / 1e9).toBeCloseTo(1, 1);
 });
 
 test.each([

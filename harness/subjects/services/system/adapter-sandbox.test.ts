@@ -77,6 +77,12 @@ test('fetch follows redirects, and fails as in Node', () => {
   ]);
 });
 
+test('requests that follow each other reach the server in different milliseconds', () => {
+  const body = `const start = Date.now(); await fetch('http://10.0.0.1:9/').catch(() => {});
+    console.log(Date.now() - start)`;
+  expect(simulate(body).printed).toEqual(['1']);
+});
+
 test.each([
   ['node:net', "import { connect } from 'node:net';", 'connect(8080, "10.0.0.1")'],
   ['node:http', '', "(await import('node:http')).get('http://10.0.0.1:8080/')"],

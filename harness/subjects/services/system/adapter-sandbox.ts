@@ -20,6 +20,11 @@ import type { Guest, GuestHost, StartGuest } from './guest/contract.ts';
 import { type Dial, HttpClient } from './http-client.ts';
 
 const NS_PER_MS = 1e6;
+/**
+ * A simulated server takes no time. A real request takes at least this long, and systems rely on it: with timestamps in ms, two writes
+ * that follow each other more closely would tie.
+ */
+const RESPONSE_NS = NS_PER_MS;
 const prelude = new Script(PRELUDE, { filename: 'prelude' });
 const step = new Script('hearsayStep()', { filename: 'step' });
 
@@ -68,9 +73,9 @@ export class AdapterSandbox {
     return toUserError(this.#options.system, { what, hint: 'wait with timers: time is virtual in the simulator' });
   }
 
-  #later(action: () => void): void {
+  #later(action: () => void, delayNs = 0): void {
     const { clock } = this.#options;
-    clock.at(clock.now(), () => this.#run(action));
+    clock.at(clock.now() + delayNs, () => this.#run(action));
   }
 
   #run(action: () => void): void {
@@ -138,7 +143,8 @@ export class AdapterSandbox {
         const url = new URL(request.url);
         if (url.protocol !== 'http:') this.#refuse(url.protocol.slice(0, -1));
         let isAborted = false;
-        const abort = this.#http.request(url, request, (result) => this.#later(() => isAborted || done(result)));
+        const respond: typeof done = (result) => this.#later(() => isAborted || done(result), RESPONSE_NS);
+        const abort = this.#http.request(url, request, respond);
         return () => {
           isAborted = true;
           abort();
