@@ -34,7 +34,11 @@ const bodyOf = (name: string, statement: string): Edit => [
 ];
 
 const EDITS: Readonly<Record<string, readonly Edit[]>> = {
-  'net/fd_fake.go': [[/^func \(fd \*netFD\) accept\(/m, (found) => found.replace('accept', 'acceptPreopened')]],
+  'net/fd_fake.go': [
+    [/^func \(fd \*netFD\) accept\(/m, (found) => found.replace('accept', 'acceptPreopened')],
+    // Programs look for "write: broken pipe" in errors.
+    [/(?<=SyscallName += )"fd_/g, () => '"'],
+  ],
   // These would fail before they reach StartProcess, which reports the attempt: for lack of the program, or of a pipe.
   'os/exec/exec.go': [
     [/^func \(c \*Cmd\) (Start|Std\w+Pipe)\(.*\{$/gm, (found) => `${found} syscall.StartProcess(c.Path, nil, nil);`],

@@ -114,8 +114,7 @@ describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
     const simulated = simulate(['client', PEER_ADDRESS], { ...planOf(30_000), faults });
     const native = await runNatively();
     expect(resultsIn(native.client)).toHaveLength(25);
-    // The one known difference: errors name the system calls fd_read and fd_write.
-    expect(resultsIn(simulated.n1.replaceAll(': fd_', ': '))).toEqual(resultsIn(native.client));
+    expect(resultsIn(simulated.n1)).toEqual(resultsIn(native.client));
     expect(resultsIn(native.peer).at(-1)).toBe('journal: start;start;terminated;start;');
     expect(resultsIn(simulated.n2)).toEqual(resultsIn(native.peer));
   });
