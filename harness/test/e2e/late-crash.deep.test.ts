@@ -47,10 +47,9 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a late crash (needs 
     return { ...makePlan({ ...request, profile: 'quick' }, protocols.catalog), faults };
   }
 
-  function run(plan: Plan, isFull: boolean) {
+  function run(plan: Plan) {
     let endMs = 0;
     const { properties } = runTrial(plan, protocols.analyzerDeps, {
-      isFull,
       record(line) {
         if (line.type === 'end') endMs = line.time / 1e6;
       },
@@ -58,21 +57,21 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a late crash (needs 
     return { afterHealMs: endMs - HEAL_MS, violated: violatedProperties(properties).map(({ name }) => name) };
   }
 
-  it.each([false, true])('is seen 9 s after a restart (full run: %s)', (isFull) => {
-    expect(run(planWith([kill('n2', 'without-state')]), isFull).violated).toContain('no-crash');
+  it('is seen 9 s after a restart', () => {
+    expect(run(planWith([kill('n2', 'without-state')])).violated).toContain('no-crash');
   });
 
   it('is waited for only after a restart, and only for a limited time', () => {
-    expect(run(planWith([]), false).afterHealMs).toBeLessThan(3000);
-    const { violated, afterHealMs } = run(planWith([kill('n2', 'with-state')]), false);
+    expect(run(planWith([])).afterHealMs).toBeLessThan(3000);
+    const { violated, afterHealMs } = run(planWith([kill('n2', 'with-state')]));
     expect(violated).toEqual([]);
     expect(afterHealMs).toBeGreaterThanOrEqual(RESTART_WATCH_MS);
     expect(afterHealMs).toBeLessThan(RESTART_WATCH_MS + 1000);
   });
 
-  it('is shrunk even if only a run that waits out the detection bound sees it', () => {
+  it('is found and shrunk if it comes while a run only waits out the detection bound', () => {
     const plan = planWith([kill('n2', 'without-state'), kill('n3', 'never')], 500);
-    expect(run(plan, false).violated).toEqual([]);
+    expect(run(plan).violated).toContain('no-crash');
     const path = join(workDir, 'plan.json');
     writeFileSync(path, JSON.stringify(plan));
     const args = [programPath('cli.js'), 'shrink', path, '--max-runs', '3', '--out', join(workDir, 'shrunk')];
