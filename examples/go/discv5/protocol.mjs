@@ -7,7 +7,7 @@ export default {
   workloads: ['membership'],
   go: '.',
   converges: true,
-  assistance: () => 'every member is a bootnode, and the table is refreshed every 30 s instead of every 30 min',
+  assistance: () => 'the first members are bootnodes, and the table is refreshed every 30 s, not every 30 min',
   claims: [
     claim('convergence', "After the heal, every table's live nodes are exactly the running members."),
     claim('detection', 'Every table drops a crashed member.'),
