@@ -7,6 +7,7 @@ import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Bounds, Claim, Conditions, Data, Outcome, SettingsSpec } from '../../../../impl/protocol.ts';
+import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
 import { clusterNameOf } from './cluster-identity.ts';
@@ -35,6 +36,8 @@ export type AlertmanagerSettings = {
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
 const TCP_TIMEOUT_MS = 10_000;
+/** How often a member resolves its peers' names again (`DefaultRefreshInterval` in cluster.go). No flag sets it. */
+const REFRESH_INTERVAL_MS = 15_000;
 /** On SIGTERM a member waits up to this long for its leave message to be sent. */
 const SHUTDOWN_MS = 10_000;
 
@@ -130,7 +133,9 @@ function bounds(settings: AlertmanagerSettings, conditions: Conditions): Bounds 
   const { probeIntervalMs, probeTimeoutMs, gossipIntervalMs, pushPullIntervalMs, reconnectIntervalMs } = settings;
   const { tcpTimeoutMs = TCP_TIMEOUT_MS } = settings;
   const memberlist = { ...consulProfiles.lan, probeIntervalMs, probeTimeoutMs, gossipIntervalMs, pushPullIntervalMs };
-  const reconnectMs = (downCount: number): number => reconnectIntervalMs + downCount * tcpTimeoutMs;
+  // Only the next refresh corrects wrong seeds, and a join of stale ones first times out on each.
+  const refreshMs = conditions.kinds.includes('discovery') ? REFRESH_INTERVAL_MS + SEEDS * tcpTimeoutMs : 0;
+  const reconnectMs = (downCount: number): number => refreshMs + reconnectIntervalMs + downCount * tcpTimeoutMs;
   return memberlistBounds(memberlist, reconnectMs, conditions);
 }
 
