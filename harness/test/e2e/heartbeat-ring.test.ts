@@ -25,9 +25,13 @@ describe('detection without lives', () => {
   const crash: PlannedFault = { ...kill, id: 'crash', restart: 'never', atMs: 10_000, untilMs: 12_000 };
 
   it('requires nothing if the member is back within the timeout', () => {
-    const properties = run(planWith(restart));
+    const properties = run(planWith({ ...restart, untilMs: 5500 }));
     expect(failuresOf(properties)).toEqual([]);
     expect(propertyOf(properties, 'detection')).toMatchObject({ verdict: 'not-applicable', isOpen: true });
+  });
+
+  it('does not pass a blind detector if the run is mainly an outage', () => {
+    expect(propertyOf(run(planWith(restart), 'blind'), 'detection').verdict).toBe('unknown');
   });
 
   it.each([
