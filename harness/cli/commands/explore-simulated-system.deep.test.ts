@@ -35,6 +35,15 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simu
     expect((JSON.parse(result.stdout) as ExploreFile).tally).toMatchObject({ valid: 3, counted: 3 });
   });
 
+  it('is unknown if no trial was long enough to test a claim', () => {
+    // The only plan of this seed has one restart, long before the timeout.
+    const search = SEARCH.map((arg) => (arg === 'a' ? 'i' : arg));
+    const slow = ['--time', '2s', '--rate', '1/s', '--set', 'go-service.timeoutMs=60000', '--runs', '1'];
+    const result = hearsay(...search, ...slow, '--system', join(EXAMPLE, 'adapter.mjs'));
+    expect(result, result.stderr).toMatchObject({ status: EXIT.unknown });
+    expect(result.stdout).toMatch(/^unknown: no trial tested go-service\/detection;/m);
+  });
+
   it('has its failure shrunk, with a command for real processes', () => {
     writeFileSync(join(workDir, 'mutant.mjs'), MUTANT);
     const system = ['--system', './mutant.mjs'];

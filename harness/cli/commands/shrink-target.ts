@@ -20,7 +20,7 @@ import type { PropertyResult } from '../../model/verdict.ts';
 import type { SearchedSystem } from '../../search/generate/generate-trial.ts';
 import { behaviourLookup, quickSettings, violationsBy } from '../../search/shrink/oracle.ts';
 import { FEW_REGENERATED, type ShrinkOptions } from '../../search/shrink/shrink.ts';
-import { runTrial, violatedProperties } from '../../search/trial.ts';
+import { runsService, runTrial, violatedProperties } from '../../search/trial.ts';
 import { nodes } from '../../subjects/maelstrom/declaration.ts';
 
 export interface ShrinkTargetFlags extends Partial<SearchedSystem> {
@@ -57,9 +57,6 @@ export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loade
   if (unused !== undefined) throw new UserError('this flag needs a plan of a system', flagOf(unused), 'leave it out');
   const subject = program === undefined ? simulated : nodeProgram(program);
   const { analyzerDeps, catalog, byName } = protocols;
-  const isSlow = catalog.protocols.some(
-    (one) => isProgram(one) && one.name !== nodes.name && plan.channels.some(({ protocol }) => protocol === one.name),
-  );
   return {
     ...read,
     plan,
@@ -69,7 +66,7 @@ export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loade
     options: {
       defaultSettings: quickSettings(byName),
       behavioursOf: behaviourLookup(byName),
-      maxRegenerated: isSlow ? FEW_REGENERATED : undefined,
+      maxRegenerated: runsService(plan, analyzerDeps) ? FEW_REGENERATED : undefined,
     },
     violationsBy: (candidate, isFull) => violationsBy(candidate, analyzerDeps, catalog, isFull),
     commands(_, planPath, property, cluster) {
