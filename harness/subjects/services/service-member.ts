@@ -1,11 +1,13 @@
 /** A member of a protocol that is a Go service. It relays between the simulator and the glue in the program (go/hearsay). */
 import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../../impl/protocol.ts';
+import { ProgramExit } from '../../clusters/sim/program-environment.ts';
 import { foreignNamesOf } from '../../model/foreign-members.ts';
 import type { Member, MemberCommand } from '../../model/system.ts';
 import { withoutForeign } from '../libraries/foreign-entries.ts';
 import { MAX_START_DELAY_MS } from '../libraries/library-member.ts';
 import type { StartProgram } from '../sandbox/program.ts';
 import { commandOf } from '../systems/member-command.ts';
+import type { FirstStarts } from './first-starts.ts';
 import { ServiceProcess } from './service-process.ts';
 import type { ServiceRun } from './service-run.ts';
 
@@ -27,6 +29,7 @@ export class ServiceMember {
   readonly #run: ServiceRun;
   readonly #ctx: Context<unknown>;
   readonly #build: ServiceBuild;
+  readonly #firstStarts: FirstStarts | undefined;
   readonly #foreign: readonly string[];
   #process: ServiceProcess | undefined;
   /** Progress of the glue's OnLeave. */
@@ -37,16 +40,17 @@ export class ServiceMember {
   /** Undefined until the glue reports a view. */
   view: Data | undefined;
 
-  constructor(run: ServiceRun, ctx: Context<unknown>, build: ServiceBuild) {
+  constructor(run: ServiceRun, ctx: Context<unknown>, build: ServiceBuild, firstStarts: FirstStarts | undefined) {
     this.#run = run;
     this.#ctx = ctx;
     this.#build = build;
+    this.#firstStarts = firstStarts;
     this.#foreign = foreignNamesOf(run.env.plan);
   }
 
   handle(event: ProtocolEvent<unknown>): void {
     if (event.type === 'start') this.#start(event.seeds, event.restored !== undefined);
-    else if (event.type === 'timer') this.#process?.onTimer(event.timer);
+    else if (event.type === 'timer') this.#onTimer(event.timer);
     else if (event.type === 'operation')
       this.#process?.tell({ operation: { id: event.id, f: event.f, value: event.value } });
     else if (event.type === 'leave') {
@@ -67,6 +71,15 @@ export class ServiceMember {
     this.#process?.dispose();
   }
 
+  #onTimer(timer: Data): void {
+    try {
+      this.#process?.onTimer(timer);
+    } catch (error) {
+      if (error instanceof ProgramExit) this.#firstStarts?.exited(this.#ctx.self, error.message);
+      throw error;
+    }
+  }
+
   #beginLeave(): void {
     if (this.#leave !== 'possible') return;
     this.#leave = 'running';
@@ -78,7 +91,7 @@ export class ServiceMember {
   }
 
   #start(seeds: readonly string[], isBack: boolean): void {
-    const { env, network } = this.#run;
+    const { env, network, addressBook } = this.#run;
     const { self: name, life, roster, settings, random } = this.#ctx;
     const located = (member: string) => ({ name: member, address: network.addressOf(member) });
     const own = { ...located(name), place: roster.indexOf(name), settings, isBack };
@@ -87,9 +100,10 @@ export class ServiceMember {
     const command = commandOf(this.#build, { ...identity, others, seeds: seeds.map(located) }, 'protocol');
     const forGlue = { ...identity, life, members: roster, seeds, tracksRetention: env.plan.tracksRetention };
     this.#ctx.emit({ kind: 'status', subject: name, subjectLife: life, status: 'alive', incarnation: 0 });
+    addressBook.record(name);
     this.#process = new ServiceProcess(this.#run, this.#ctx, {
       name: this.#build.name,
-      start: this.#build.start,
+      start: addressBook.offerTo(this.#build.start),
       command: { ...command, environment: { ...command.environment, HEARSAY_MEMBER: JSON.stringify(forGlue) } },
       // A foreign member starts at once, because each message that arrives counts as evidence.
       delayMs: this.#isForeign ? 0 : random.next() * MAX_START_DELAY_MS,
@@ -98,6 +112,7 @@ export class ServiceMember {
   }
 
   #onMessage(message: GlueMessage): void {
+    if ('observe' in message || 'reply' in message) this.#firstStarts?.worked();
     if ('observe' in message) this.#observe(message.observe);
     else if ('view' in message) this.view = withoutForeign(message.view, this.#foreign);
     else if ('reply' in message) {

@@ -7,6 +7,7 @@ import { drive } from '../maelstrom/drive.ts';
 import type { StartProgram } from '../sandbox/program.ts';
 import { loadService } from './build/build-service.ts';
 import type { GoSource } from './build/go-source.ts';
+import { FirstStarts } from './first-starts.ts';
 import { FIRST_MEMBER_IP } from './network/sim-network.ts';
 import { type ServiceBuild, ServiceMember } from './service-member.ts';
 import { ServiceRun } from './service-run.ts';
@@ -30,8 +31,15 @@ export interface Service<Settings> extends Omit<Declaration<Settings>, 'byzantin
 type AnyService = Service<any>;
 type ServiceProtocol = AnyProtocol & AnyService & { prepare(): StartProgram };
 
-/** The program is built when the first run starts. `source` is called only then. */
-export function createService<Settings>(service: Service<Settings>, source: () => GoSource): ProgramProtocol {
+/**
+ * The program is built when the first run starts. `source` is called only then. With `mustStart`, a run in which no member can start
+ * throws a SetupError.
+ */
+export function createService<Settings>(
+  service: Service<Settings>,
+  source: () => GoSource,
+  { mustStart = false } = {},
+): ProgramProtocol {
   let loaded: StartProgram | undefined;
   const protocol: ServiceProtocol = {
     ...service,
@@ -49,6 +57,7 @@ export function createService<Settings>(service: Service<Settings>, source: () =
   };
   const inRun: ProgramProtocol['inRun'] = (env, next) => {
     const run = new ServiceRun(env, service.kindOfDatagram);
+    const firstStarts = mustStart ? new FirstStarts(service.name, env) : undefined;
     const members = new Map<string, ServiceMember>();
     const running = (version: ServiceProtocol): RunProtocol => {
       const { name, command = () => ({ args: [] }), settingsFor = (settings: object) => settings } = version;
@@ -56,7 +65,7 @@ export function createService<Settings>(service: Service<Settings>, source: () =
       return {
         ...version,
         init(ctx: Context<unknown, object>) {
-          const member = new ServiceMember(run, { ...ctx, settings: settingsFor(ctx.settings) }, build);
+          const member = new ServiceMember(run, { ...ctx, settings: settingsFor(ctx.settings) }, build, firstStarts);
           members.set(ctx.self, member);
           return member;
         },

@@ -2,6 +2,7 @@
 import type { ProgramRunContext } from '../../clusters/sim/program-environment.ts';
 import type { DrivenRun } from '../maelstrom/drive.ts';
 import { MemoryDisk } from '../sandbox/memory-disk.ts';
+import { AddressBook } from './address-book.ts';
 import { MemberNames } from './member-names.ts';
 import { type NetworkOptions, SimNetwork } from './network/sim-network.ts';
 
@@ -10,10 +11,12 @@ export class ServiceRun implements DrivenRun {
   running: string | undefined;
   readonly network: SimNetwork;
   readonly names: MemberNames;
+  readonly addressBook: AddressBook;
   readonly #disks = new Map<string, { readonly life: number; readonly disk: MemoryDisk }>();
 
   constructor(env: ProgramRunContext, kindOf?: NetworkOptions['kindOf']) {
     this.env = env;
+    this.addressBook = new AddressBook(env.addresses);
     const resolve = (name: string, member: string) => this.names.resolve(name, member, env.discovery);
     this.network = new SimNetwork(env, { resolve, kindOf });
     this.names = new MemberNames(env.plan, (member) => this.network.addressOf(member));

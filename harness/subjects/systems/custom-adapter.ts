@@ -60,6 +60,14 @@ function defaultClaims(adapter: Partial<Adapter<unknown>>) {
 
 const REQUIRED_FIELDS = { name: 'string', program: 'string', command: 'function', connect: 'function' } as const;
 
+/** Whether this is a state machine, a Go service with glue, or a library, and not an adapter that lacks a field. */
+function isProtocol(exported: object): boolean {
+  if ('connect' in exported) return false;
+  const isService = 'go' in exported && !('program' in exported);
+  const isLibrary = 'program' in exported && !('command' in exported);
+  return 'handle' in exported || ('role' in exported && (isService || isLibrary));
+}
+
 /** Validates an adapter and adds defaults. Throws a UserError that names the missing or invalid field. `path` is the module's path. */
 export function completeAdapter(exported: unknown, path: string): AnySystem {
   const hint = 'hearsay new system NAME generates a complete adapter';
@@ -67,6 +75,8 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
     throw new UserError("the module's default export is not an adapter", path, hint);
   }
   const adapter = exported as AnySystem;
+  if (isProtocol(adapter))
+    throw new UserError("this file is a protocol, not a system's adapter", path, 'pass it with --protocol');
   for (const [field, type] of Object.entries(REQUIRED_FIELDS)) {
     const found = adapter[field as keyof typeof REQUIRED_FIELDS];
     if (found === undefined) throw new UserError(`the adapter has no ${field}`, path, hint);

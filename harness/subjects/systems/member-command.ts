@@ -3,13 +3,14 @@ import { isAbsolute, normalize } from 'node:path';
 import { isUint8Array } from 'node:util/types';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem, Member, MemberCommand } from '../../model/system.ts';
+import { checkKeys } from '../unknown-keys.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
 /** Calls the `command` of an adapter, or of a protocol that is a Go service. Throws a UserError if it fails or returns something invalid. */
 export function commandOf(
   system: Pick<AnySystem, 'name' | 'command'>,
   member: Member,
-  owner = 'adapter',
+  owner: 'adapter' | 'protocol' = 'adapter',
 ): MemberCommand {
   let command: MemberCommand;
   try {
@@ -18,8 +19,10 @@ export function commandOf(
     throw error instanceof UserError ? error : toUserError(system.name, adapterProblemOf('command()', error, owner));
   }
   const [what, given, hint] = commandProblem(command) ?? [];
-  if (what === undefined || hint === undefined) return command;
-  throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
+  if (what !== undefined && hint !== undefined)
+    throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
+  checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
+  return command;
 }
 
 function commandProblem(command: unknown): [what: string, given: string | undefined, hint: string] | undefined {

@@ -1,8 +1,10 @@
 /** Refuses a plan that a system cannot run. The simulator refuses the same, so that real processes can repeat each of its runs. */
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
+import { conditionsOf } from '../../../model/conditions.ts';
 import { UnavailableError, UserError } from '../../../model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../model/plan.ts';
 import type { AnySystem } from '../../../model/system.ts';
+import { checkKeys } from '../../unknown-keys.ts';
 import { unsupportedFaultError } from './supported-faults.ts';
 
 /** Throws a UserError. `where` is undefined for real processes. */
@@ -10,6 +12,8 @@ export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): v
   checkFaults(plan, system, where);
   const channel = plan.channels.find(({ protocol }) => protocol === system.name);
   for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
+  if (channel === undefined) return;
+  checkKeys(system.name, 'bounds()', system.bounds(channel.settings, conditionsOf(plan, where ?? 'local')), 'warn');
 }
 
 export const startFailure = ({ name }: AnySystem, reason: string): UnavailableError =>

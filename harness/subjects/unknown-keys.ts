@@ -1,0 +1,53 @@
+/** Finds misspelt keys in what a user's `command()` and `bounds()` return. Nothing else would, because nearly all keys are optional. */
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import type { AnyDeclaration, Bounds } from '../../impl/protocol.ts';
+import { excerpt, UserError } from '../model/errors.ts';
+import type { MemberCommand } from '../model/system.ts';
+import { didYouMean } from '../util/did-you-mean.ts';
+
+const KEYS = {
+  'command()': { args: true, environment: true, files: true, copies: true } satisfies Record<keyof MemberCommand, true>,
+  'bounds()': {
+    convergenceMs: true,
+    detectionMs: true,
+    refutationMs: true,
+    deliveryMs: true,
+    failoverMs: true,
+    serviceMs: true,
+    backInServiceMs: true,
+  } satisfies Record<keyof Bounds, true>,
+};
+
+/** Released versions ignored unknown keys of adapters and of all protocols but Go services, so those only get a warning. */
+export type OnUnknownKey = 'refuse' | 'warn';
+
+/** `name` is that of the protocol or system whose `method` has returned `result`. Throws a UserError to refuse. */
+export function checkKeys(name: string, method: keyof typeof KEYS, result: unknown, action: OnUnknownKey): void {
+  if (typeof result !== 'object' || result === null) return;
+  for (const key of Object.keys(result)) {
+    if (Object.hasOwn(KEYS[method], key)) continue;
+    const known = Object.keys(KEYS[method]);
+    const abbreviated = known.find((candidate) => candidate.startsWith(key)) ?? key;
+    const suggestion = didYouMean(abbreviated, known).trimEnd();
+    const hint = suggestion === '' ? `use ${known.join(', ')}` : suggestion;
+    if (action === 'refuse') throw new UserError(`${name}: ${method} returns an unknown key`, key, hint);
+    warnOnce(`${name}: ignoring the unknown key ${excerpt(key)} of ${method}; ${hint}`);
+  }
+}
+
+/** Returns the declaration's `bounds`, with a check of each result. */
+export function checkedBounds(declaration: AnyDeclaration, action: OnUnknownKey): AnyDeclaration['bounds'] {
+  return (settings, conditions) => {
+    const bounds = declaration.bounds(settings, conditions);
+    checkKeys(declaration.name, 'bounds()', bounds, action);
+    return bounds;
+  };
+}
+
+/** Worker threads inherit the environment data, so they do not repeat what was printed before they started. */
+function warnOnce(text: string): void {
+  const key = `hearsay warning: ${text}`;
+  if (getEnvironmentData(key) === true) return;
+  setEnvironmentData(key, true);
+  process.stderr.write(`warning: ${text}\n`);
+}
