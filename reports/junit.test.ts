@@ -51,3 +51,13 @@ test('control: the XML check used by these tests detects malformed input', () =>
   expect(xmlError('<a x="<"/>')).toMatch(/no tag/);
   expect(xmlError('<a x="&amp;"><b/>t</a>')).toBeUndefined();
 });
+
+test("repeats a protocol's caveat in the suite's properties and in every case", () => {
+  const { verdict } = syntheticRun({ operations: 4 }).input;
+  const xml = junit({ ...verdict, caveats: ['a <fork>'] }, 1);
+  expect(xmlError(xml)).toBeUndefined();
+  expect(xml).toContain('<property name="caveat" value="a &lt;fork&gt;"/>');
+  expect(xml.match(/note: a &lt;fork&gt;<\/system-out><\/testcase>/g)).toHaveLength(8);
+  expect(xml.match(/<system-out>/g)).toHaveLength(8);
+  expect(junit(verdict, 1)).not.toMatch(/caveat|note:/);
+});

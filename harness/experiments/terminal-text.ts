@@ -25,3 +25,9 @@ export const paragraphs = (...texts: readonly string[]): string =>
 export function resultLine(exitCode: number, reason: string, word: string = wordOf(exitCode)): string {
   return `${exitCode === EXIT.interrupted ? 'interrupted' : word}: ${reason} exit code ${exitCode}`;
 }
+
+/** Formats the rest of a search's time for its progress line. */
+export function timeLeft(ms: number): string {
+  const seconds = Math.ceil(Math.max(0, ms) / 1000);
+  return seconds < 120 ? `${seconds} s left` : `${Math.round(seconds / 60)} min left`;
+}

@@ -28,7 +28,8 @@ export async function simulatedSystemSpace(name: string, flags: SystemSearchFlag
     nodes: flags.members ?? (usualMembers === undefined ? DEFAULT_MEMBERS : ([usualMembers, usualMembers] as const)),
     settings: flags.profile === 'production' ? ('production' as const) : ('quick' as const),
     overrides: flags.set,
-    faults: flags.faults,
+    faults: flags.faults?.kinds,
+    excludedFaults: flags.faults?.excluded,
     ratePerSecond: flags.rate,
     system: searched,
   };

@@ -9,18 +9,21 @@ import type { PlanOptions } from '../../app/options/plan-from-options.ts';
 import { SYSTEMS_CLUSTER, type SystemFlags } from '../../app/subjects/real-system.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import { DEPLOYMENT_FLAGS } from '../../search/generate/deployment.ts';
-import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
+import { type FaultChoice, SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
 import { choiceFlag, once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
 import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../common/system-flags.ts';
 
 type SearchLoadOptions = Pick<PlanOptions, 'set' | 'rate' | 'seed'>;
 
+/** The value of `--faults`. With neither field, all kinds are sampled. */
+type FaultSelection = Pick<FaultChoice, 'kinds' | 'excluded'>;
+
 export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
   readonly cluster?: ClusterName | undefined;
   readonly upgradeTo?: readonly string[] | undefined;
   readonly for?: number | undefined;
-  readonly faults?: readonly string[] | undefined;
+  readonly faults?: FaultSelection | undefined;
   readonly profile?: 'quick' | 'production' | 'random' | undefined;
   readonly parallel?: number | undefined;
   readonly members?: readonly [number, number] | undefined;
@@ -52,16 +55,25 @@ export function addSystemSearchFlags(command: Command): void {
     .optionsGroup('Plans:')
     .option(
       '--faults <kinds>',
-      `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all)`,
+      `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all); all,-kill excludes one`,
       once('--faults', parseKinds),
     )
     .option(...setOption('override a setting; repeatable'));
 }
 
-function parseKinds(text: string): readonly string[] {
-  if (text.trim() === 'none') return [];
-  const kinds = parseList(text, '--faults');
-  return checkKinds(kinds, [...new Set([...SAMPLED_KINDS, ...SIMULATED_KINDS])]);
+/** Parses `kill,loss`, `none`, or `all,-kill,-loss`, in which `all` may be left out. */
+function parseKinds(text: string): FaultSelection {
+  if (text.trim() === 'none') return { kinds: [] };
+  const known = [...new Set([...SAMPLED_KINDS, ...SIMULATED_KINDS])];
+  const parts = text.split(',').map((part) => part.trim());
+  const excluded = parts.filter((part) => part.startsWith('-')).map((part) => part.slice(1));
+  const named = parts.filter((part) => part !== 'all' && !part.startsWith('-'));
+  if (named.length === parts.length) return { kinds: checkKinds(parseList(text, '--faults'), known) };
+  if (named.length > 0) {
+    const hint = 'either list kinds, as in kill,loss, or exclude them, as in all,-kill,-loss';
+    throw new UserError('--faults combines a list of kinds with all or an exclusion', text, hint);
+  }
+  return excluded.length === 0 ? {} : { excluded: checkKinds(excluded, known) };
 }
 
 function checkKinds(kinds: readonly string[], known: readonly string[]): readonly string[] {
@@ -95,7 +107,7 @@ export function rejectIncompatibleFlags(options: object): void {
   const jobConflict = isJob ? NON_JOB_FLAGS.find((flag) => given[flag] !== undefined) : undefined;
   if (jobConflict !== undefined)
     throw new UserError('--job cannot be combined with this flag', `--${jobConflict}`, 'leave it out');
-  const kinds = given.faults as readonly string[] | undefined;
+  const { kinds } = (given.faults ?? {}) as FaultSelection;
   if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? SAMPLED_KINDS : SIMULATED_KINDS);
   const isSimulated = given.cluster === 'sim';
   const misplaced = (isSimulated ? REAL_ONLY_FLAGS : SIMULATOR_ONLY_FLAGS).find((flag) => given[flag] !== undefined);

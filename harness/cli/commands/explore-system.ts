@@ -113,7 +113,15 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   }
   const knownFailures = await knownFailuresOf(resolved.only.name);
   const directory = searchDir.path;
-  const context = { directory, chosen: resolved, cluster, knownFailures, kinds: flags.faults, description, profile };
+  const context = {
+    directory,
+    chosen: resolved,
+    cluster,
+    knownFailures,
+    kinds: flags.faults?.kinds,
+    description,
+    profile,
+  };
   searchDir.save();
   writeFindings(directory, record.finds, (finding, index) => failureText(finding, index, context));
   const exitCode = interruption.signal.aborted ? EXIT.interrupted : searchExitCode(record);
@@ -154,7 +162,7 @@ async function searchSpaceOf(
     overrides: flags.set ?? [],
     timeMs: flags.time,
     ratePerSecond: flags.rate,
-    kinds: flags.faults,
+    ...flags.faults,
     supports: (await supportedFaults?.(cluster)) ?? (() => true),
   };
 }

@@ -3,6 +3,7 @@ import { type OutputDirectory, writeOutputFiles } from '../../app/execution/file
 import { createRunDirectory } from '../../app/execution/run-directory.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { HEARSAY_VERSION } from '../../app/version.ts';
+import { declaredCaveats } from '../../experiments/caveat-lines.ts';
 import { openSearchPool, openSystemPool, type SearchPool, type SystemPool } from '../../experiments/explore/pool.ts';
 import { formatTrialProgress, searchSummary } from '../../experiments/explore/summary.ts';
 import type { ShrunkFailure } from '../../experiments/explore/systems/shrunk-failures.ts';
@@ -58,6 +59,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
     progress.clear();
     const { tally } = exploration;
     const elapsedMs = Math.round(spentMs());
+    const caveats = space.system === undefined ? declaredCaveats(space.protocols, protocols) : [];
     const file = exploreFile({
       hearsay: HEARSAY_VERSION,
       seed,
@@ -65,6 +67,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
       space,
       shards: [shard],
       elapsedMs,
+      ...(caveats.length > 0 && { caveats }),
       ...exploration,
       ...(collectsMetrics ? { measured: TRIAL_METRIC_NAMES, definitions: DEFINITIONS } : {}),
     });

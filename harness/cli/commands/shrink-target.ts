@@ -116,7 +116,7 @@ function notSimulatedError(name: string, path: string): UserError {
     `a plan that runs ${isNodes ? 'a custom program' : name} cannot be shrunk, because shrinking takes thousands of runs in the simulator`,
     path,
     isNodes
-      ? 'add --program with a program that the simulator can run: a directory with a go.mod, or a .wasm file'
+      ? 'add --program with a program that the simulator can run: Go, Rust or JavaScript source'
       : 'remove faults from the plan by hand, and use hearsay replay',
   );
 }

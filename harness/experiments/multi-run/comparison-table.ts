@@ -9,6 +9,7 @@ import { difference } from '../../slo/rank-tests.ts';
 import { countedRuns, type Summary } from '../../slo/summary.ts';
 import { formatDuration, percent, plural } from '../../util/format.ts';
 import { markdownText } from '../../util/markdown.ts';
+import { storedCaveats } from '../caveat-lines.ts';
 import {
   amountText,
   type ComparedRuns,
@@ -107,6 +108,7 @@ function notesOf(
     ...skippedLines(comparison.skipped),
     ...discardedRunLines(before, after),
     ...faultShiftLines(before, after),
+    ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
       `significant (two-sided Mann-Whitney U, Holm-corrected, α = ${ALPHA}).`,
     'Each run gives one value, whereas the summary of a series pools the samples of all runs.',

@@ -15,6 +15,8 @@ export interface DeploymentContext {
   readonly members: readonly string[];
   /** The protocols or the system that the members run. */
   readonly subjects: readonly AnyDeclaration[];
+  /** Fault kinds that are never sampled. */
+  readonly excluded?: readonly string[] | undefined;
 }
 
 interface DeploymentSampler {
@@ -148,6 +150,7 @@ export function sampleDeployments(
   const samplers = SAMPLERS.filter(
     ({ nemesis, appliesTo }) =>
       (kinds?.includes(nemesis.type) ?? isDeploymentTrial(seed)) &&
+      context.excluded?.includes(nemesis.type) !== true &&
       (appliesTo === undefined || context.subjects.some(appliesTo)),
   );
   if (samplers.length === 0) return [];

@@ -28,7 +28,7 @@ export interface DeploymentChoice extends FaultChoice {
 /** Returns the faults of the deployments, if any, and the length of the fault phase, which is at least `minTimeMs`. */
 export function planDeployments(
   seed: string,
-  { system, kinds: chosen, supports, isSimulated, isUpgrade }: DeploymentChoice,
+  { system, kinds: chosen, excluded, supports, isSimulated, isUpgrade }: DeploymentChoice,
   members: readonly string[],
   minTimeMs: number,
   planOf: (faults: readonly RequestedFault[], timeMs: number) => Plan,
@@ -36,7 +36,7 @@ export function planDeployments(
   const kinds = isUpgrade === true ? [...(chosen ?? []), rollout.type] : chosen;
   const fraction = isSimulated === true ? SIMULATED_STEP_FRACTION : 1;
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    const requested = sampleDeployments(seed, { members, subjects: [system] }, kinds, attempt);
+    const requested = sampleDeployments(seed, { members, subjects: [system], excluded }, kinds, attempt);
     if (requested.length === 0) break;
     if (isUpgrade === true && !requested.some(({ nemesis }) => nemesis.type === rollout.type)) continue;
     const timeMs = Math.max(minTimeMs, Math.ceil(fraction * deploymentTimeMs(requested, members.length, system)));

@@ -227,6 +227,8 @@ const GENERATORS: readonly FaultGenerator[] = [
 export interface FaultChoice {
   /** Fault kinds to generate. Defaults to all. */
   readonly kinds?: readonly string[] | undefined;
+  /** Fault kinds that are never generated. */
+  readonly excluded?: readonly string[] | undefined;
   /** Whether the system supports the fault on this backend. */
   supports(fault: SampledFault): boolean;
 }
@@ -236,14 +238,16 @@ export function sampleFaults(
   random: Random,
   context: FaultSamplingContext,
   count: number,
-  { kinds, supports }: FaultChoice,
+  { kinds, excluded = [], supports }: FaultChoice,
 ): SampledFault[][] {
   const sampled: SampledFault[][] = [];
   let generators = GENERATORS.filter(({ type }) => kinds === undefined || kinds.includes(type));
   while (sampled.length < count && generators.length > 0) {
     const generator = pickWeighted(random, generators);
     const faults = generator.sample(random, context);
-    if (faults.length > 0 && faults.every(supports)) sampled.push([...faults]);
+    // An operator's removal of a member comes with a kill or a partition.
+    const isAllowed = faults.every((fault) => supports(fault) && !excluded.includes(fault.type));
+    if (faults.length > 0 && isAllowed) sampled.push([...faults]);
     else generators = generators.filter((other) => other !== generator);
   }
   return sampled;
@@ -268,10 +272,10 @@ const REPLACEMENT_FRACTION = 1 / 6;
 export function sampleReplacement(
   random: Random,
   context: FaultSamplingContext,
-  { kinds, supports }: FaultChoice,
+  { kinds, excluded = [], supports }: FaultChoice,
 ): SampledFault[] {
   const isSelected = kinds === undefined ? random.next() < REPLACEMENT_FRACTION : kinds.includes(replace.type);
-  if (!isSelected) return [];
+  if (!isSelected || excluded.includes(replace.type)) return [];
   const argument = replace.parse(pickOne(random, ['one', 'all']));
   // The members are killed at once. Graceful restarts are left to rollouts.
   return planFault(replace, argument, anyWindow(random, context), random, context)

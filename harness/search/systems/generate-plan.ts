@@ -173,7 +173,8 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
   ];
   const survivors = survivorsOf(planned.length, [...deployed, ...sampled.map((fault) => ({ id: '', ...fault }))]);
   const isSpared = isSimulated && (survivors <= 2 || split(seed, 'final crash').next() >= FINAL_CRASH_FRACTION);
-  if (!isSpared && (space.kinds === undefined || space.kinds.includes(kill.type))) {
+  const mayKill = space.kinds?.includes(kill.type) ?? space.excluded?.includes(kill.type) !== true;
+  if (!isSpared && mayKill) {
     // If only its detection is checked, the member stays down: the run then ends once all have detected it, and not after the bound.
     const staysDown = isSimulated && roles.length === 0 && (failoverMs ?? serviceMs) === undefined;
     const role = [undefined, ...roles][random.int(roles.length + 1)];

@@ -14,7 +14,7 @@ import type { SearchFinding, SearchRecord } from '../../../search/systems/search
 import { formatDuration, plural } from '../../../util/format.ts';
 import type { KnownFailure } from '../../reproduce/known-failures.ts';
 import { similarFailureLines } from '../../reproduce/match-known-failure.ts';
-import { PLAIN_TERMINAL, resultLine, wrapped } from '../../terminal-text.ts';
+import { PLAIN_TERMINAL, resultLine, timeLeft, wrapped } from '../../terminal-text.ts';
 import { FINDING_FILES, findingDirectory } from './search-files.ts';
 
 /**
@@ -26,7 +26,7 @@ export function formatSearchProgress(record: SearchRecord, leftMs: number, step?
     plural(planCount(record), 'plan'),
     `${record.broken} invalid`,
     record.void === 0 ? '' : `${record.void} discarded (host overloaded)`,
-    `${Math.ceil(Math.max(0, leftMs) / 60_000)} min left`,
+    timeLeft(leftMs),
     step ?? '',
   ];
   return parts.filter((part) => part !== '').join('  ');

@@ -42,7 +42,15 @@ export class SystemTrials {
     };
   }
 
-  spaceOf({ nodes, timeMs, settings, overrides = [], faults, ratePerSecond }: SystemTrialSpace): SystemSpace {
+  spaceOf({
+    nodes,
+    timeMs,
+    settings,
+    overrides = [],
+    faults,
+    excludedFaults,
+    ratePerSecond,
+  }: SystemTrialSpace): SystemSpace {
     return {
       system: this.system,
       nodes,
@@ -51,6 +59,7 @@ export class SystemTrials {
       overrides,
       ratePerSecond,
       kinds: faults,
+      excluded: excludedFaults,
       supports: this.#supports,
       isSimulated: true,
       isUpgrade: this.subject.upgrade !== undefined,
