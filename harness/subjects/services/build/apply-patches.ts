@@ -52,7 +52,11 @@ function changeableDirectory(module: GoModule, setup: ModuleSetup): string {
 type ModulePatch = Patches[string];
 
 function patchedFiles(build: BuildDirectory, module: GoModule, port: ModulePatch, patch: ModulePatch) {
-  const original = (name: string): string | undefined => build.read(join(module.Dir, name));
+  const original = (name: string): string | undefined => {
+    const text = build.read(join(module.Dir, name));
+    // A checkout may have CRLF, which means the same to Go, but would not match a text of several lines.
+    return name.endsWith('.go') ? text?.replaceAll('\r\n', '\n') : text;
+  };
   const ported = apply(port, original);
   const base = ported instanceof Map ? ported : new Map<string, string>();
   const patched = apply(patch, (name) => base.get(name) ?? original(name));

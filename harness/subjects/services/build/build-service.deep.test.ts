@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,7 +26,7 @@ const textsIn = (source: GoSource): string[] =>
 const outputOf = (source: GoSource): string => inBuildDirectory(source, (path) => join(path, 'service.wasm'));
 
 const GLUE = 'package main\n\nimport _ "hearsay.example/hearsay"\n\nfunc init() { println("<<glue>>") }\n';
-const PATCH = { 'example.test/dep': { 'dep.go': [['<<published>>', '<<patched>>']] } } as const;
+const PATCH = { 'example.test/dep': { 'dep.go': [['<<published>>"\n', '<<patched>>"\n']] } } as const;
 const APP: Files = {
   'app/go.mod': goMod(
     'example.test/app',
@@ -67,6 +67,13 @@ describe.skipIf(!hasGo)('building a Go service (needs go)', () => {
       // Only the vendored copy is left.
       rmSync(join(directory, '..', 'near'), { recursive: true });
     },
+    'a module with vendor/, checked out with CRLF': (directory) => {
+      LAYOUTS['a module with vendor/']?.(directory);
+      for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
+        const path = join(directory, name);
+        if (statSync(path).isFile()) writeFileSync(path, readFileSync(path, 'utf8').replaceAll('\n', '\r\n'));
+      }
+    },
     'a workspace without its sums': (directory) => {
       go.go(join(directory, '..'), 'work', 'init', './app');
       rmSync(join(directory, 'go.sum'));
@@ -89,6 +96,16 @@ describe.skipIf(!hasGo)('building a Go service (needs go)', () => {
     const texts = textsIn({ package: directory, glue, files, patches: PATCH });
     expect(texts).toEqual(['<<added>>', '<<glue>>', '<<near>>', '<<patched>>']);
     expect(sources.map(stateOf)).toEqual(before);
+  });
+
+  it.each([
+    ['glue.go', '//go:build ignore\n\n'],
+    ['glue_linux.go', ''],
+    ['glue_test.go', ''],
+  ])('refuses %s if Go would leave it out', (name, header) => {
+    const directory = go.write('left-out', { 'go.mod': goMod('example.test/app'), 'main.go': mainPrinting('1') });
+    const glue = join(go.write('left-out-glue', { [name]: header + GLUE }), name);
+    expect(() => buildService({ package: directory, glue })).toThrow(/Go leaves go.glue out of the build/);
   });
 
   it.each(['a module', 'a workspace without its sums'])('builds the same bytes from %s anywhere', (layout) => {

@@ -55,7 +55,11 @@ export function compileService(source: GoSource, directory: string, output: stri
   const service = setUpBuild(source, directory);
   const { located, build, setup, run } = service;
   const target = `./${setUpMainPackage(source.glue, service)}`;
-  const list = (): GoPackage[] => listPackages(run, ['-deps', target], located.given);
+  const list = (): GoPackage[] => {
+    const packages = listPackages(run, ['-deps', target], located.given);
+    if (source.glue !== undefined) checkGlueIsUsed(source.glue, packages.at(-1));
+    return packages;
+  };
   const patched = applyPatches({ build, setup, list }, builtInPorts(), source.patches ?? {});
   const { isOk, stderr } = run('build', ['-o', output, target]);
   if (isOk) return;
@@ -76,9 +80,18 @@ function setUpMainPackage(glue: string | undefined, service: ServiceBuild): stri
   if (!isMain && (glue === undefined || !/^func main\(/m.test(readFileSync(glue, 'utf8'))))
     throw notMainRefusal(located.given, mainPackages(service));
   const directory = isMain ? located.subdirectory : join(located.subdirectory, 'hearsay_main');
-  // Files are initialized in the order of their names, so the glue's init runs after the program's own.
-  if (glue !== undefined) build.mount(join(setup.root, directory, `zz_hearsay_${basename(glue)}`), resolve(glue));
+  if (glue !== undefined) build.mount(join(setup.root, directory, mountedName(glue)), resolve(glue));
   return directory;
+}
+
+/** Files are initialized in the order of their names, so the glue's init runs after the program's own. */
+const mountedName = (glue: string): string => `zz_hearsay_${basename(glue)}`;
+
+/** Without its glue the program would build and run, but never report anything. */
+function checkGlueIsUsed(glue: string, main: GoPackage | undefined): void {
+  if (!glue.endsWith('_test.go') && main?.IgnoredGoFiles?.includes(mountedName(glue)) !== true) return;
+  const hint = 'use //go:build hearsay, no cgo, and a name without a suffix such as _linux or _test';
+  throw new UserError('Go leaves go.glue out of the build', glue, hint);
 }
 
 /** Returns the package that the source names, or undefined if there is none in that directory. */

@@ -126,7 +126,7 @@ class Setup {
     const list = this.#located.published === undefined ? readIfPresent(join(base, 'vendor', 'modules.txt')) : '';
     if (list === '') return [];
     const vendor = this.#build.link('vendor', join(base, 'vendor'));
-    const entries = [...list.matchAll(/^# (\S+) (v\S+).*\n(?:## .*?\bgo (\d\S*))?/gm)];
+    const entries = [...list.matchAll(/^# (\S+) (v\S+).*\r?\n(?:## .*?\bgo (\d\S*))?/gm)];
     return entries.flatMap(([, Path = '', Version = '', go]) => {
       if (Path === HEARSAY_MODULE) return [];
       this.#build.overlay(join(vendor, Path, 'go.mod'), `module ${Path}\n${go === undefined ? '' : `go ${go}\n`}`);
