@@ -6,39 +6,30 @@ import { makePlan } from '../../../plan/make-plan.ts';
 import { runPlanSync } from '../../../run/run-plan.ts';
 import { requestOf } from '../../../test/e2e/scenario.testkit.ts';
 import { rerunIfStalled } from '../../sandbox/watchdog.ts';
-import { createService } from '../service-protocol.ts';
+import { bareService } from '../bare-service.testkit.ts';
 import { hasGo } from './go-modules.testkit.ts';
 
-const service = createService(
-  {
-    name: 'ported',
-    summary: 'uses the ported dependencies',
-    source: 'own',
-    role: 'membership',
-    workloads: [],
-    settings: {},
-    converges: false,
-    claims: [],
-    bounds: () => ({}),
-  },
-  () => ({ package: fileURLToPath(new URL('ported', import.meta.url)) }),
-);
+const service = bareService('ported', fileURLToPath(new URL('ported', import.meta.url)));
 const protocols = new Map([[service.name, service]]);
 
-it.skipIf(!hasGo)('ported databases keep their data across a kill (needs go)', { timeout: 600_000 }, () => {
-  const request = requestOf('a', { kill: 'n1' }, { protocols: [service.name], nodes: 2, timeMs: 20_000 });
-  const plan = makePlan(request, { protocols: [service], workloads: [...workloads.values()] });
-  const lines = rerunIfStalled(() => {
-    let text = '';
-    const log = (member: string, more: string): void => {
-      if (member === 'n1') text += more;
-    };
-    const open = createOpenSim(protocols, { createLogger: () => log });
-    runPlanSync({ plan, cluster: 'sim', open, deps: { protocols, checkers }, record: () => {} });
-    return text.trim().split('\n');
-  });
-  expect(lines).toEqual([
-    'bbolt 5, bolt 1, leveldb 1, terminal false, mmap refused true',
-    'bbolt 10, bolt 2, leveldb 2, terminal false, mmap refused true',
-  ]);
-});
+it.skipIf(!hasGo)(
+  'the ports work, and databases keep their data across a kill (needs go)',
+  { timeout: 600_000 },
+  () => {
+    const request = requestOf('a', { kill: 'n1' }, { protocols: [service.name], nodes: 2, timeMs: 20_000 });
+    const plan = makePlan(request, { protocols: [service], workloads: [...workloads.values()] });
+    const lines = rerunIfStalled(() => {
+      let text = '';
+      const log = (member: string, more: string): void => {
+        if (member === 'n1') text += more;
+      };
+      const open = createOpenSim(protocols, { createLogger: () => log });
+      runPlanSync({ plan, cluster: 'sim', open, deps: { protocols, checkers }, record: () => {} });
+      return text.trim().split('\n');
+    });
+    expect(lines).toEqual([
+      'bbolt 5, bolt 1, leveldb 1, terminal false, mmap refused true, address 10.0.0.1',
+      'bbolt 10, bolt 2, leveldb 2, terminal false, mmap refused true, address 10.0.0.1',
+    ]);
+  },
+);

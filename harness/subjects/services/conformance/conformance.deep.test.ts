@@ -14,29 +14,17 @@ import { makePlan } from '../../../plan/make-plan.ts';
 import { runPlanSync } from '../../../run/run-plan.ts';
 import { type FaultFlags, propertyOf, requestOf, seedCount } from '../../../test/e2e/scenario.testkit.ts';
 import { rerunIfStalled } from '../../sandbox/watchdog.ts';
+import { bareService } from '../bare-service.testkit.ts';
 import { hasGo } from '../build/go-modules.testkit.ts';
-import { createService } from '../service-protocol.ts';
 
 const PROGRAM = fileURLToPath(new URL('program', import.meta.url));
 const [PEER, PEER_ADDRESS] = [['peer', ':7000'], 'n2:7000'];
 
 /** The arguments of n1 in the current run. All other members are peers. */
 let firstArgs: readonly string[] = [];
-const service = createService(
-  {
-    name: 'conformance',
-    summary: 'reports on its network',
-    source: 'own',
-    role: 'membership',
-    workloads: [],
-    settings: {},
-    converges: false,
-    claims: [],
-    bounds: () => ({}),
-    command: ({ place }) => ({ args: place === 0 ? firstArgs : PEER }),
-  },
-  () => ({ package: PROGRAM }),
-);
+const service = bareService('conformance', PROGRAM, {
+  command: ({ place }) => ({ args: place === 0 ? firstArgs : PEER }),
+});
 const protocols = new Map([[service.name, service]]);
 
 function planOf(timeMs: number, seed = 'a', faults: FaultFlags = {}): Plan {

@@ -5,6 +5,7 @@ go 1.26.0
 require (
 	github.com/boltdb/bolt v1.3.1
 	github.com/go-kit/log v0.2.1
+	github.com/hashicorp/go-sockaddr v1.0.0
 	github.com/syndtr/goleveldb v1.0.1-0.20210819022825-2ae1ddf74ef7
 	go.etcd.io/bbolt v1.5.0
 	golang.org/x/sys v0.49.0

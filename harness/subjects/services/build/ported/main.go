@@ -10,6 +10,7 @@ import (
 
 	old "github.com/boltdb/bolt"
 	"github.com/go-kit/log/term"
+	"github.com/hashicorp/go-sockaddr"
 	"github.com/syndtr/goleveldb/leveldb"
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
@@ -62,7 +63,8 @@ func main() {
 	file := hearsay.Must(os.Create("mapped"))
 	hearsay.Check(unix.Flock(int(file.Fd()), unix.LOCK_EX))
 	_, err := unix.Mmap(int(file.Fd()), 0, 1, unix.PROT_READ, unix.MAP_SHARED)
-	fmt.Printf("bbolt %d, bolt %d, leveldb %d, terminal %t, mmap refused %t\n",
-		storeInBbolt(), countInBolt(), countInLevelDB(), term.IsTerminal(os.Stdout), err == unix.ENOSYS)
+	fmt.Printf("bbolt %d, bolt %d, leveldb %d, terminal %t, mmap refused %t, address %s\n",
+		storeInBbolt(), countInBolt(), countInLevelDB(), term.IsTerminal(os.Stdout), err == unix.ENOSYS,
+		hearsay.Must(sockaddr.GetPrivateIP()))
 	time.Sleep(time.Hour)
 }
