@@ -7,6 +7,7 @@ import { withoutForeign } from '../libraries/foreign-entries.ts';
 import { MAX_START_DELAY_MS } from '../libraries/library-member.ts';
 import type { StartProgram } from '../sandbox/program.ts';
 import { commandOf } from '../systems/member-command.ts';
+import { checkObservation } from './check-observation.ts';
 import type { FirstStarts } from './first-starts.ts';
 import { ServiceProcess } from './service-process.ts';
 import type { ServiceRun } from './service-run.ts';
@@ -129,6 +130,7 @@ export class ServiceMember {
   }
 
   #observe(observation: Observation): void {
+    checkObservation(observation);
     this.#ctx.emit(observation);
     if (observation.kind !== 'status' || this.#isForeign || this.#foreign.includes(observation.subject)) return;
     const { subject, subjectLife, status } = observation;
