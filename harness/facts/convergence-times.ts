@@ -47,7 +47,8 @@ function firstAcknowledgedAt({ facts: { operations }, channels }: CheckContext, 
 function byStatuses(context: CheckContext, channel: string, since: number): ((moment: number) => number) | undefined {
   const views = context.facts.views.get(channel);
   if (views === undefined || (views.logs.length === 0 && !views.isPreformed)) return undefined;
-  const wrong = wrongViewIntervals(views, context.timeline, byzantineOn(context.plan.faults, channel), since);
+  const { members, faults } = context.plan;
+  const wrong = wrongViewIntervals(views, context.timeline, members, byzantineOn(faults, channel), since);
   return (moment) => {
     const latest = wrong[countBefore(wrong.length, (index) => (wrong[index]?.[0] ?? 0) <= moment) - 1];
     return Math.max(moment, latest?.[1] ?? 0);

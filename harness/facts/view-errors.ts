@@ -2,6 +2,7 @@
  * When some running member's membership view was wrong. A view is right if it lists each other running member as alive in its current
  * life, and no member that is gone for good as alive or suspect. Times are in ns.
  */
+import type { Plan } from '../model/plan.ts';
 import { endOf, type Intervals, mergeIntervals, type Timeline, type UptimeInterval } from './timeline.ts';
 import type { ViewEntry, ViewHistory } from './views.ts';
 
@@ -18,12 +19,14 @@ interface Subject {
 const downAt = (uptime: UptimeInterval): number => Math.min(endOf(uptime), uptime.leftAt ?? Infinity);
 
 /**
- * Returns the intervals after `since` in which a view was wrong. They include the downtime of members that restart: a cluster that still
- * waits for a member has not converged. `ignored` members, such as Byzantine ones, count neither as observers nor as subjects.
+ * Returns the intervals after `since` in which a view was wrong. They include the startup of members, and the downtime of those that
+ * restart: a cluster that still waits for a member has not converged. `ignored` members, such as Byzantine ones, count neither as
+ * observers nor as subjects.
  */
 export function wrongViewIntervals(
   views: ViewHistory,
   timeline: Timeline,
+  members: Plan['members'],
   ignored: ReadonlySet<string>,
   since: number,
 ): Intervals {
@@ -35,6 +38,7 @@ export function wrongViewIntervals(
     subjects.set(name, { uptimes, startedAt: first.from, goneAt: downAt(last) });
     for (const [index, uptime] of uptimes.entries()) wrong.add(downAt(uptime), uptimes[index + 1]?.from ?? 0);
   }
+  for (const { name, startAtMs } of members) wrong.add(startAtMs * 1e6, subjects.get(name)?.startedAt ?? 0);
   // In a pre-formed cluster, a view without status lines is right about every member that never went down.
   const interrupted = [...subjects].filter(([, { uptimes, goneAt }]) => uptimes.length > 1 || goneAt < Infinity);
   const interruptedNames = interrupted.map(([name]) => name);

@@ -79,6 +79,17 @@ describe('membership', () => {
     expect(lists(listed(restarted(), 2600), 2800).heal().measure().kill).toEqual([800, 800]);
   });
 
+  it('waits for a member that is still starting at the heal', () => {
+    const late = () => {
+      const history = new Converging('membership');
+      history.lines.length = 0;
+      history.up('n1', 0).up('n2', 0).mark(1, ['n1'], 'n2', 'alive').mark(1, ['n2'], 'n1', 'alive');
+      return history.heal().up('n3', 12_000).mark(12_000, ['n3'], 'n1', 'alive').mark(12_000, ['n3'], 'n2', 'alive');
+    };
+    expect(late().mark(12_300, ['n1', 'n2'], 'n3', 'alive').measure().load).toEqual([2300, 2300]);
+    expect(late().measure().load).toEqual([5000, Infinity]);
+  });
+
   it('needs a member that is gone to be dead, not suspect, in all views', () => {
     const gone = () =>
       new Converging('membership', kill('never')).crash().mark(3000, ['n1', 'n2'], 'n3', 'suspect').heal();

@@ -19,7 +19,9 @@ function membershipStop(run: Run, channel: string): Stop {
       .filter((subject) => subject !== observer.member)
       .map((subject) => ({ observer, subject, lines: statuses(observer, subject) })),
   );
+  const firstUpOf = (name: string): number => boots.find(({ member }) => member === name)?.from ?? 0;
   const isRight = (time: number): boolean =>
+    !run.plan.members.some(({ name, startAtMs }) => startAtMs * MS <= time && time < firstUpOf(name)) &&
     !boots.some(({ until, next }) => until <= time && time < next && next < Infinity) &&
     pairs.every(({ observer, subject, lines }) => {
       if (!contains(observer, time)) return true;
