@@ -45,8 +45,8 @@ td code,th code,td small,th small{font-size:11.5px;font-weight:400;color:var(--s
 @media(max-width:860px){.tiles{grid-template-columns:repeat(2,minmax(0,1fr));gap:6px}.result{display:block;font-size:17px}.slo code{display:block;margin-left:1.35em}}
 @media(max-width:640px){#slos .scroll table tbody th{min-width:0}
 ${NUMBER_TABLES} :is(table,thead,tbody){display:block}${NUMBER_TABLES} tr{display:flex;flex-wrap:wrap;border-bottom:1px solid var(--line)}
-${NUMBER_TABLES} :is(th,td){flex:1 1 1px;min-width:0;padding:1px 0;border:0;font-size:12px;white-space:normal}
-${NUMBER_TABLES} .scroll table tbody th{flex:0 0 100%;max-width:none;font-weight:600}
+${NUMBER_TABLES} :is(th,td){flex:1 1 1px;min-width:0;padding:1px 0 1px 4px;border:0;font-size:12px;white-space:normal}
+${NUMBER_TABLES} .scroll table tbody th{flex:0 0 100%;max-width:none;padding-left:0;font-weight:600}
 ${NUMBER_TABLES} thead th:first-child{position:absolute;clip-path:inset(50%)}
 #comparison tr>:is(:nth-child(2),:nth-child(6),:nth-child(8)){display:none}#comparison tr>:is(:nth-child(3),:nth-child(4)){flex-grow:1.8}}
 `;

@@ -24,12 +24,16 @@ export function bandwidthChart(
   const steps = (valueAt: (bin: number) => object) =>
     [...bins, bins.length].map((bin) => ({ t: round(bin * widthS), ...valueAt(Math.min(bin, bins.length - 1)) }));
   const tops = bins.map(() => 0);
+  // As in `rateAt`, a member that sent for part of a bin counts for all of it. Otherwise the mean could exceed the busiest member.
+  const memberSeconds = bins.map((bin) =>
+    members.reduce((sum, { secondsAt }) => sum + (secondsAt[bin] ? Math.max(widthS, secondsAt[bin]) : 0), 0),
+  );
   const areas = protocols.flatMap(({ name, colour }, index) => {
     const kinds = [...traffic.kinds].filter(([kind]) => channelOf(kind) === name);
     const bases = [...tops];
     for (const bin of bins) {
       const bytes = kinds.reduce((sum, [, { bytesAt }]) => sum + (bytesAt[bin] ?? 0), 0);
-      tops[bin] = (bases[bin] ?? 0) + Math.round(bytes / Math.max(widthS, traffic.upSeconds([bin, bin + 1])));
+      tops[bin] = (bases[bin] ?? 0) + Math.round(bytes / Math.max(widthS, memberSeconds[bin] ?? 0));
     }
     return steps((bin) => ({ base: bases[bin], y: tops[bin], colour, index }));
   });
