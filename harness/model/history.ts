@@ -55,7 +55,7 @@ export interface CompletionLine {
   readonly error?: string | undefined;
 }
 
-/** A protocol event that a member reported, such as a status change or a delivery; `kind` and its fields as in impl/protocol.ts. */
+/** A protocol event that a member reported, such as a status change or a delivery; `kind` and its fields as in impl/observation.ts. */
 export type ObserveLine = {
   readonly type: 'observe';
   readonly time: number;

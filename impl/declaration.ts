@@ -1,0 +1,351 @@
+/**
+ * What a subject declares about itself: its settings, its claims and their conditions. Protocols, Go services and real systems all have a
+ * declaration. Part of the contract in protocol.ts.
+ */
+import type { MemberStatus } from './observation.ts';
+
+/** One setting of a protocol, with its unit and the source of its default. */
+export interface Setting<T> {
+  readonly default: T;
+  /**
+   * The value in the quick profile (shortened timings). The default plan uses it, so that 30 s suffice to detect crashes and merge
+   * partitions.
+   */
+  readonly quick?: T;
+  /** `ms`, `members`, `messages`, `rounds`, `probability`, `entries`, ... */
+  readonly unit: string;
+  readonly doc: string;
+  /** A paper and section, a system and version, or `own` if there is no external source. */
+  readonly source: string;
+  /** For numbers: the sensible range. */
+  readonly min?: number;
+  readonly max?: number;
+  readonly integer?: boolean;
+  /** For enumerations: every allowed value. */
+  readonly values?: readonly T[];
+  /** The setting was added after some plans were stored. Plans that omit it get the default. */
+  readonly isLater?: true;
+  /** The setting only shapes the cluster when it is formed, so an upgrade cannot change it. */
+  readonly isFixed?: true;
+  /** Values for a search to try, for numbers that default to 0 and so cannot be scaled. */
+  readonly alternatives?: readonly T[];
+  /** Which trials of a search may vary it. By default all. */
+  readonly variedIn?: 'none' | 'deployments';
+}
+
+/** By setting, why it has no effect, such as `downing is off`. Undefined if it has one. */
+export type IgnoredSettings = { readonly [key: string]: string | undefined };
+
+/** What else decides whether a setting can affect a run. */
+export interface SettingContext {
+  /** Number of members. */
+  readonly n: number;
+  /** If the members were already running: the settings that they reported, as text. */
+  readonly attached?: { readonly [name: string]: string } | undefined;
+}
+
+export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
+
+/** The load that one kind of operation puts on a protocol. */
+export interface PlannedLoad {
+  /** Peak operations in any one second. */
+  readonly perSecond: number;
+  /** Size of the largest value: UTF-8 for strings, JSON for everything else. */
+  readonly valueBytes: number;
+}
+
+/** An interval in which a plan takes members down or pauses them. `places` are their roster indexes. */
+export interface Absence {
+  readonly places: readonly number[];
+  readonly atMs: number;
+  readonly untilMs: number;
+  /** The members are restarted at the end, rather than resumed. */
+  readonly restarts: boolean;
+  /** The outage is permanent: the members never return. */
+  readonly isForGood?: true | undefined;
+  /** The members get SIGTERM and time to shut down. */
+  readonly isGraceful?: true | undefined;
+  /** With `isGraceful`: the time until SIGKILL. */
+  readonly graceMs?: number | undefined;
+  /** It began only when the members of the step before were ready. */
+  readonly isGated?: true | undefined;
+  /** The role that the fault targeted, if any. */
+  readonly role?: string | undefined;
+}
+
+/** A member that a fault adds. `place` is its roster index. */
+export interface AddedMember {
+  readonly name: string;
+  readonly place: number;
+  /** The member that is removed in its favour. `place` is that of the first member in this line of succession. */
+  readonly replaces?: { readonly name: string; readonly place: number } | undefined;
+}
+
+/** The facts about a plan's faults and load that claims and bounds depend on. Derived from the plan alone. */
+export interface Conditions {
+  /** Number of members. */
+  readonly n: number;
+  /** The members' names, by roster index. */
+  readonly roster?: readonly string[] | undefined;
+  /** Those of the `n` members that a fault adds. */
+  readonly added?: readonly AddedMember[] | undefined;
+  /** Members that are Byzantine at any time. */
+  readonly byzantine: readonly string[];
+  /** The planned Byzantine behaviours, sorted, by protocol. */
+  readonly behaviours?: ReadonlyMap<string, readonly string[]>;
+  /** Members that permanently lose their state: killed and never restarted, restarted without state, or left. */
+  readonly livesLost: readonly string[];
+  /** The subset of `livesLost` that may stay down until the end. Defaults to all of them. */
+  readonly stayDown?: readonly string[] | undefined;
+  /** Roster indexes of members that are down or paused simultaneously: one list for each moment at which members stop. */
+  readonly away?: readonly (readonly number[])[] | undefined;
+  /** The intervals in which members are down or paused. */
+  readonly absences?: readonly Absence[] | undefined;
+  /** Members that never have seeds (`--discovery founder`), so that only others can find them. */
+  readonly seedless?: readonly string[] | undefined;
+  /** Kinds of faults in the plan, sorted. */
+  readonly kinds: readonly string[];
+  /** These conditions describe an interval that follows other faults, whose effects may persist, such as which member has which role. */
+  readonly isLater?: true | undefined;
+  /** Roles that a member took over during this interval or soon after. Undefined if unknown. */
+  readonly newRoles?: readonly string[] | undefined;
+  /** Duration of the longest network fault. Undefined if unknown. */
+  readonly longestLinkFaultMs?: number;
+  /** Largest |factor - 1| of any planned timer drift. */
+  readonly timerDrift: number;
+  /** Largest wall clock error that skew and drift can add up to. */
+  readonly wallErrorMs: number;
+  /** Largest one-way latency of a healthy link, ms. */
+  readonly linkLatencyMs: number;
+  /** Allowance for scheduling delay on a real host; 0 in `sim`. */
+  readonly schedulingMs: number;
+  /** UTF-8 length of the longest member name. */
+  readonly nameBytes: number;
+  /** For each kind of operation (`f`) in the plan, the load on the busiest protocol. */
+  readonly load: ReadonlyMap<string, PlannedLoad>;
+  /** The neighbours that each member, in plan order, may sample; undefined for a full mesh. Only `sparse` protocols run on an overlay. */
+  readonly overlay?: Overlay | undefined;
+  /** For a real system: the lines that it gets from the user's configuration file. Undefined without one. */
+  readonly config?: readonly string[] | undefined;
+}
+
+/** Each member's neighbours. The graph is directed: a may be able to sample b but not vice versa. */
+export type Overlay = ReadonlyMap<string, readonly string[]>;
+
+/**
+ * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9 per run. They are
+ * derived from settings and theory, never tuned.
+ */
+export interface Bounds {
+  /** From the heal until all correct members have equal views. */
+  readonly convergenceMs?: number;
+  /** From a crash until every correct, connected member has declared the member dead. */
+  readonly detectionMs?: number;
+  /** From when a live, reachable member is marked suspect or dead until the member that marked it sees the refutation. */
+  readonly refutationMs?: number;
+  /** From the broadcast, or from the heal if later, until delivery at every correct member. */
+  readonly deliveryMs?: number;
+  /** From the crash of a shard's owner until every correct member sees a new owner. */
+  readonly failoverMs?: number;
+  /** From a crash until clients can write through every member that is up. */
+  readonly serviceMs?: number;
+  /** From the end of any other fault, or a member's return, until clients can write everywhere. Defaults to `serviceMs`. */
+  readonly backInServiceMs?: number;
+}
+
+/** A view's entry of a member that is gone, or of an old incarnation. */
+export interface DepartedEntry {
+  readonly status: MemberStatus;
+  /** The last operator step that was applied to the member while it was down, such as `forget`. */
+  readonly step?: string | undefined;
+  /** The member left gracefully, and a process that still runs marked it `left`. The entry may have another status, if it is stale. */
+  readonly hasLeft?: boolean | undefined;
+}
+
+/** What a protocol guarantees about one property. */
+export interface Claim<Settings = unknown> {
+  /** Name of the property, as in `hearsay list`. */
+  readonly property: string;
+  readonly strength: 'guaranteed' | 'probable' | 'none';
+  /** For probable claims: the expected violation rate per checked item (such as the residue), in [0, 1]. */
+  readonly rate?: (settings: Settings, conditions: Conditions) => number;
+  /** Shown to users: what is guaranteed, and under which faults. */
+  readonly statement: string;
+  readonly source: string;
+  /**
+   * Returns why a plan is outside the claim's fault model, or undefined if it is inside. If it is outside, this is called again for each
+   * interval of the run with the faults active then, and the claim is checked in the intervals that are inside.
+   */
+  readonly beyond?: (settings: Settings, conditions: Conditions) => string | undefined;
+  /** Leaving the fault model has lasting effects, so the claim is not checked afterwards either. */
+  readonly staysBeyond?: true;
+  /**
+   * An exemption that only the run reveals: the claim does not apply to a member whose exit reason, as the cluster reports it, matches the
+   * pattern `said`. `why` is the explanation shown to users.
+   */
+  readonly except?: { readonly said: RegExp; readonly why: string };
+}
+
+/** The Byzantine behaviours that a protocol tolerates, and from how many members. */
+export interface Tolerance<Settings = unknown> {
+  /** Keys of `byzantineBehaviours`, or `all` for arbitrary behaviour. */
+  readonly behaviours: 'all' | readonly string[];
+  /** Returns how many of n members may show these behaviours in this protocol simultaneously; 0 if the settings tolerate none. */
+  readonly byzantineMembers: (settings: Settings, n: number) => number;
+  /** Claimed properties that still hold for the correct members. */
+  readonly properties: readonly string[];
+  /** Shown to users. */
+  readonly statement: string;
+}
+
+export type ProtocolRole = 'membership' | 'dissemination' | 'map' | 'reliable-broadcast' | 'aggregation' | 'consensus';
+
+/** A system's own terms for its members and data, used in reports. Omitted terms fall back to generic ones. */
+export interface Words {
+  /** The term for a member that serves a shard, such as `master`. */
+  readonly owner?: string;
+  /** Terms for what clients write, if it is not a key with a value. */
+  readonly data?: {
+    /** The noun for one item, such as `silence`. */
+    readonly item: string;
+    /** The past participle for each operation, such as `{ write: 'set', delete: 'ended' }`. */
+    readonly done: { readonly write: string; readonly delete: string };
+    /** The adjective for an item that is not deleted, such as `active`. */
+    readonly there: string;
+    /** The response that acknowledges a write, such as `"200 OK"`. */
+    readonly answer: string;
+  };
+}
+
+/** Everything that planning and checking need to know about a protocol or a real system, without its implementation. */
+export interface Declaration<Settings> {
+  /** As in `--protocol NAME` or `--system NAME`; also the name of its channel. */
+  readonly name: string;
+  readonly summary: string;
+  /** A paper and section, or a system and version. */
+  readonly source: string;
+  readonly role: ProtocolRole;
+  /** Workloads that can drive it. */
+  readonly workloads: readonly string[];
+  readonly settings: SettingsSpec<Settings>;
+  /** True if the views of correct members are claimed to become equal after the heal. */
+  readonly converges: boolean;
+  /** Claims and bounds account for `Conditions.overlay`, so the protocol may run where members know only a few peers. */
+  readonly sparse?: true;
+  /**
+   * Members can start in an already formed cluster (`Context.hasFormed`), which allows plans with thousands of them. They then track their
+   * own peers, and `Context.peers` is empty.
+   */
+  readonly startsFormed?: true;
+  /** The workload's last operations go to each member in turn, so that an unresponsive member is detected. */
+  readonly endsWithAll?: true;
+  /**
+   * The settings that matter most to users, with the candidates that `hearsay tune` tries: a number multiplies the current value, anything
+   * else replaces it. Defaults to halving and doubling every setting in ms.
+   */
+  readonly tuning?: { readonly [K in keyof Settings]?: readonly (number | string | boolean)[] };
+  /**
+   * Its periodic timers, each the name of a setting or a fixed period, in ms. Repeated runs shift their faults over the longest. Defaults
+   * to every setting in ms of up to 5 minutes.
+   */
+  readonly timers?: readonly (string | number)[];
+  /** The factor by which it lengthens the interval of its full-state sync at a cluster size, for `capacity`. Defaults to 1. */
+  readonly syncIntervalScale?: (n: number) => number;
+  /** Returns a one-line error, with a fix, if settings contradict each other. */
+  readonly checkSettings?: (settings: Settings, n: number) => string | undefined;
+  /** Returns the settings that have no effect with these values and workloads, each with the reason. `--set` refuses them. */
+  readonly ignoredSettings?: (
+    settings: Settings,
+    workloads: readonly string[],
+    context?: SettingContext,
+  ) => IgnoredSettings;
+  readonly claims: readonly Claim<Settings>[];
+  bounds(settings: Settings, conditions: Conditions): Bounds;
+  /**
+   * How long views keep the entry of a departed member or an old incarnation once it is known to be gone; Infinity if forever. Declaring it
+   * claims the property `ghosts`. A run waits for up to 10 minutes of it. A protocol reports each removal, as `forget` or `entry`.
+   */
+  readonly retentionMs?: number | ((settings: Settings, entry: DepartedEntry, conditions: Conditions) => number);
+  /** Byzantine behaviours, by name. */
+  readonly byzantineBehaviours?: Readonly<Record<string, unknown>>;
+  /** A plan is outside a claim's fault model if no entry covers both its Byzantine behaviour and the claim's property. */
+  readonly tolerates?: readonly Tolerance<Settings>[];
+  readonly words?: Words;
+  /**
+   * The roles that members can have, each briefly described: `{ leader: 'takes all writes' }`. Faults can target them, as in `--kill
+   * leader`. Members report their roles with the `roles` observation; an adapter returns them as `roles` from its reader.
+   */
+  readonly memberRoles?: { readonly [role: string]: string };
+  /**
+   * Operator actions on a running cluster, by name, such as `promote`. A protocol receives one as an operation: `f` is the step's name,
+   * and `value` is `{ member }`, its target. It replies `ok` once the step has taken effect, and `fail` to refuse it.
+   */
+  readonly operatorSteps?: { readonly [step: string]: OperatorStep };
+  /**
+   * How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a rollout, and how
+   * long a restarted Go program is watched for a crash (default: 12 s).
+   */
+  readonly restartMs?: number | undefined;
+  /**
+   * The members share state that `--preload` can fill, with up to `maxBytes` of values. Each member of a protocol receives the operation
+   * `preload` with `{ keys, valueBytes }`, stores the same keys without reporting them, and replies with their number. A real system with
+   * the workload `register` is filled by writes, and needs this only for the limit.
+   */
+  readonly sharedState?: { readonly maxBytes?: number };
+  /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
+  readonly hasAddresses?: true;
+  /** By design, peers reject a known name at another address. Deployments in a search then keep addresses, or use new names. */
+  readonly bindsNameToAddress?: true;
+  /** Its members are a fixed set that must keep their state, as in Raft without reconfiguration. A search in the simulator respects that. */
+  readonly hasFixedMembers?: true;
+  /** Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not credit it with that. */
+  readonly assistance?: (settings: Settings, conditions: Conditions) => string | undefined;
+  /** What limits the meaning of all its results, such as a dependency that had to be replaced. Shown with each of them. */
+  readonly caveat?: string;
+  /** The protocol has no graceful leave. */
+  readonly cannotLeave?: true;
+  /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */
+  readonly probing?: Probing<Settings> | false;
+}
+
+export interface Probing<Settings> {
+  /** Returns the number of shards. Each is probed with one key: k0, k1, ... of a protocol; see `ownerOf` for a real system. */
+  readonly shards?: (settings: Settings, n: number) => number;
+  /** A protocol answers every operation in the step that receives it, so a probe only tests that the member responds. */
+  readonly answersLocally?: true;
+  /** Probes of a real system cause no traffic between its members. Otherwise only runs with faults are probed. */
+  readonly addsNoTraffic?: true;
+}
+
+export interface OperatorStep {
+  /** A short description, such as `makes a replica the master`. */
+  readonly summary: string;
+  /** The role of the members that the step applies to. Defaults to any member. */
+  readonly role?: string;
+  /** The step applies to members that are down. Generated plans restart them in this mode. */
+  readonly whileDown?: 'with-state' | 'without-state';
+  /** Set to keep the step out of generated plans, for example because it needs a certain setting. */
+  readonly isGenerated?: false;
+  /**
+   * Real systems only. `when-up`: the step waits until its target responds. `at-start`: it is part of each start of its target while the
+   * fault is active, so `command` gets `member.step`, and `run` is called at the first such start. By default it runs immediately.
+   */
+  readonly timing?: 'when-up' | 'at-start';
+  /** Protocols only: who receives the step. `peer` is the first other running member, `peers` each of them in turn. Defaults to the target. */
+  readonly sentTo?: 'peer' | 'peers';
+  /** Protocols only: the step counts only if its receiver also reports this status for the target. */
+  readonly marks?: MemberStatus;
+}
+
+/** Any protocol or real system, as planning and checking see it. */
+// biome-ignore lint/suspicious/noExplicitAny: the type of its settings stays inside each declaration
+export type AnyDeclaration = Declaration<any>;
+
+/** Returns the default of every setting. In the quick profile (shortened timings), a setting's `quick` value takes precedence. */
+export function settingsOf<S>(spec: SettingsSpec<S>, profile: 'default' | 'quick'): S {
+  const out: Record<string, unknown> = {};
+  for (const [key, setting] of Object.entries<Setting<unknown>>(spec as Record<string, Setting<unknown>>)) {
+    out[key] = profile === 'quick' && setting.quick !== undefined ? setting.quick : setting.default;
+  }
+  return out as S;
+}
