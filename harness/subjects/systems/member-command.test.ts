@@ -26,6 +26,7 @@ it.each([
   ['nested arguments', () => ({ args: ['-v', ['-w']] }), '["-v",["-w"]]'],
   ['an object as a file', () => ({ args: [], files: { 'a.json': { port: 1 } } }), 'a.json'],
   ['a file outside the folder', () => ({ args: [], files: { 'a/../../b': '' } }), 'a/../../b'],
+  ['a copy of a missing file', () => ({ args: [], copies: { a: '/no/such/file' } }), '/no/such/file'],
   ['a copy outside the folder', () => ({ args: [], copies: { '/etc/b': '/etc/hosts' } }), '/etc/b'],
 ])('explains what is wrong with %s', (_, command, message) => {
   expect(buildWith(command)).toThrow(message);

@@ -1,4 +1,5 @@
 /** Gets a member's start command from its adapter. Adapters may be user code, so the result is validated before anything starts. */
+import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, normalize } from 'node:path';
 import { isUint8Array } from 'node:util/types';
 import { UserError } from '../../model/errors.ts';
@@ -35,6 +36,10 @@ function commandProblem(command: unknown): [what: string, given: string | undefi
   const invalidFile = Object.entries(files).find(([, text]) => typeof text !== 'string' && !isUint8Array(text));
   if (invalidFile !== undefined)
     return ['returns a file whose content is not a string', invalidFile[0], 'use JSON.stringify(...)'];
+  const missing = Object.values(copies)
+    .map(String)
+    .find((path) => !(existsSync(path) && statSync(path).isFile()));
+  if (missing !== undefined) return ['copies a file that does not exist', missing, 'give the absolute path of a file'];
   const outside = [...Object.keys(files), ...Object.keys(copies)].find((name) => !isInside(name));
   if (outside === undefined) return undefined;
   return ["returns a file outside the member's directory", outside, 'use a relative path such as data/settings.json'];
