@@ -69,6 +69,8 @@ export interface Absence {
   readonly graceMs?: number | undefined;
   /** It began only when the members of the step before were ready. */
   readonly isGated?: true | undefined;
+  /** The members return at new addresses. */
+  readonly moves?: true | undefined;
   /** The role that the fault targeted, if any. */
   readonly role?: string | undefined;
 }

@@ -17,7 +17,7 @@ import { unlessProbesAreFast, unlessStarted } from './ignored-settings.ts';
 import { fetchWith } from './member-tls.ts';
 import { hasStatelessRestarts, memberlistBounds } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
-import { seedHostsOf } from './seed-hosts.ts';
+import { seedHostsOf, whySeedsMayBeLost } from './seed-hosts.ts';
 import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 export type AlertmanagerSettings = {
@@ -161,10 +161,10 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
   guaranteed('convergence', {
     statement: 'After the heal, all members list exactly the running members as peers, and store the same silences.',
     source: `${DOCUMENTATION}: --cluster.reconnect-interval, --cluster.reconnect-timeout, --cluster.pushpull-interval`,
-    beyond: ({ reconnectTimeoutMs }) =>
+    beyond: ({ reconnectTimeoutMs }, conditions) =>
       reconnectTimeoutMs < 6 * HOUR_MS
         ? `lost peers are forgotten after ${reconnectTimeoutMs} ms (default: 6 h)`
-        : undefined,
+        : whySeedsMayBeLost(conditions),
   }),
   guaranteed('detection', {
     statement: 'Every member removes a crashed member from its peer list in bounded time.',

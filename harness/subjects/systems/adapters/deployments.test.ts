@@ -46,6 +46,23 @@ describe('claims', () => {
       expect(exemptionOf(system, 'lost-writes', planOf(system, replace, 'n1', graceMs))).toBeDefined();
   });
 
+  it('Alertmanager need not converge if a member loses all its seeds and nobody remembers it', () => {
+    const exemption = (targets: string) =>
+      exemptionOf(alertmanager, 'convergence', planOf(alertmanager, replace, targets));
+    expect(exemption('n1,n2,n3,n4')).toBe('all seeds of n5 move to new addresses, and it knows them only by address');
+    // n4 remembers it; n1 stays; it restarts with the new addresses.
+    for (const targets of ['n1,n2,n3', 'n2,n3,n4', 'all']) expect(exemption(targets)).toBeUndefined();
+  });
+
+  it("Alertmanager's bound allows for a refresh of its peers only after wrong seeds", () => {
+    const plan = planOf(alertmanager, replace, 'n1');
+    const conditions = conditionsOf(plan, 'sim');
+    const boundWith = (kinds: readonly string[]) =>
+      alertmanager.bounds(settingsOf(alertmanager.settings, 'default'), { ...conditions, kinds }).convergenceMs ?? 0;
+    // The interval of 15 s, and a timeout of 10 s for each of three stale seeds.
+    expect(boundWith(['discovery']) - boundWith(['loss'])).toBe(45_000);
+  });
+
   it.each([redis, consul])('$name serves while added members come and go, but not without a majority', (system) => {
     expect(exemptionOf(system, 'service', planOf(system, scale, '+3,-2'))).toBeUndefined();
     expect(exemptionOf(system, 'service', planOf(system, scale, '-5'))).toBeDefined();
