@@ -113,6 +113,7 @@ export function createPlanSchema(z: typeof Zod) {
       deadlineMs: z.number().min(1).max(PLAN_LIMITS.timeMs),
       core: names.optional(),
       watchMs: timeMs.optional(),
+      afterDetectionMs: timeMs.optional(),
     }),
     network: z.strictObject({ latencyMs: linkMs, jitterMs: linkMs, links: perMember(baseLink).optional() }),
     hasFormed: z.literal(true).optional(),

@@ -16,6 +16,7 @@ import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { deadlineOf, makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest, Profile, SettingOverride } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
+import { withEndAfterDetection } from '../generate/after-detection.ts';
 import { withIsolation } from '../generate/isolation.ts';
 import { type DeploymentChoice, planDeployments, withoutLostFounder } from './generate-deployments.ts';
 import { type SampledFault, sampleFaults, sampleReplacement } from './generate-faults.ts';
@@ -43,9 +44,13 @@ const MARGIN_MS = 2500;
 /** In the simulator: the shortest fault phase, and the rates of operations, which are low because each costs CPU time. */
 const MIN_SIMULATED_PHASE_MS = 3000;
 const SIMULATED_RATES = [2, 2, 4] as const;
-/** In the simulator: the intervals of reads and polls of views. At the default, responding to them is most of a service's work. */
-const SIMULATED_VIEW_EVERY_MS = 400;
-const SIMULATED_POLL_EVERY_MS = 500;
+/**
+ * In the simulator: how often views are read within the detection bound, and the range of that interval. At the default interval,
+ * responding to the reads is most of a service's work.
+ */
+const SIMULATED_READS = { perBound: 30, minMs: 400, maxMs: 1000 };
+/** A poll is answered by the next read, so polls must be less frequent. */
+const POLL_FACTOR = 1.25;
 /** In the simulator: the fraction of plans with a final crash. The others test guarantees that no crash leaves intact, as of unsaved data. */
 const FINAL_CRASH_FRACTION = 0.5;
 
@@ -198,11 +203,10 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
   });
   const plan = planWith(faultFree, withoutLostFounder([...deployed, ...faults]), crashMs);
   if (!isSimulated) return plan;
-  return {
-    ...plan,
-    viewEveryMs: SIMULATED_VIEW_EVERY_MS,
-    closing: { ...plan.closing, pollEveryMs: SIMULATED_POLL_EVERY_MS },
-  };
+  const { perBound, minMs, maxMs } = SIMULATED_READS;
+  const viewEveryMs = Math.min(maxMs, Math.max(minMs, Math.round(detectionMs / perBound)));
+  const pollEveryMs = Math.round(POLL_FACTOR * viewEveryMs);
+  return withEndAfterDetection({ ...plan, viewEveryMs, closing: { ...plan.closing, pollEveryMs } });
 }
 
 /** Faults up to this long, such as quick restarts, do not depend on the system's timeouts and are not stretched. */
