@@ -53,3 +53,10 @@ test('the wall clock error is the sum of all skews, drifts and strobes', () => {
   };
   expect(conditionsOf(plan, 'sim').wallErrorMs).toBeCloseTo(770);
 });
+
+test('in the simulator only a polled system needs a margin for scheduling', () => {
+  const schedulingMs = (protocol: string, cluster = 'sim') =>
+    conditionsOf({ ...planWith([]), channels: [{ name: protocol, protocol, system: true, settings: {} }] }, cluster)
+      .schedulingMs;
+  expect([schedulingMs('node'), schedulingMs('alertmanager'), schedulingMs('node', 'local')]).toEqual([0, 50, 50]);
+});

@@ -2,6 +2,9 @@
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import type { PlannedChannel } from './plan.ts';
 
+/** The protocol name of a Maelstrom program. */
+export const MAELSTROM_PROTOCOL = 'node';
+
 /** Whether this is a system, which runs as an external program, and not a protocol with a state machine. */
 export function isSystem(declaration: AnyDeclaration): boolean {
   return !('handle' in declaration);

@@ -1,4 +1,5 @@
 /** The first screen of a run's report: the result, what failed, and the tables of the terminal with their charts. */
+import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
@@ -51,7 +52,7 @@ function findings({ summary, spaceTime, verdict }: ReportModel): Markup | undefi
   const properties = worstFirst(notable).map(({ name, protocol, status, reason, witness }) => {
     // A note has the overload already.
     const text = verdict.overrun === undefined ? reason : reason.replace(`${verdict.overrun}; `, '');
-    const item = html`<li class="${status}">${mark(status)} <b>${name}${protocol !== undefined && protocol !== 'node' && ` (${protocol})`}</b>: ${brief(text)}${witness && html`<p class="witness">${brief(witness.summary.replace(SAFETY_CLAUSE, ''))}</p>`}</li>`;
+    const item = html`<li class="${status}">${mark(status)} <b>${name}${protocol !== undefined && protocol !== MAELSTROM_PROTOCOL && ` (${protocol})`}</b>: ${brief(text)}${witness && html`<p class="witness">${brief(witness.summary.replace(SAFETY_CLAUSE, ''))}</p>`}</li>`;
     return { isFailure: status === 'invalid' || status === 'unknown', item };
   });
   const slos = (['missed', 'unknown'] as const)

@@ -1,7 +1,9 @@
 /** What a reader should know about a run although it violates no property: data loss, outages, false positives, an overloaded host. */
+
 import { isPartitionFault } from '../../harness/facts/link-outages.ts';
 import { blocksLinks } from '../../harness/facts/membership/separations.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import type { Measurements } from '../../harness/model/measurements.ts';
 import { OVERLOADED, stallText } from '../../harness/model/overload.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
@@ -73,7 +75,7 @@ function incompleteBroadcasts({ metrics, properties }: NoteSource): string[] {
     const isBestEffort = properties.some(
       ({ name, channel, verdict }) => name === 'coverage' && channel === protocol && verdict !== 'invalid',
     );
-    const ofProtocol = protocol === 'node' ? '' : ` of ${protocol}`;
+    const ofProtocol = protocol === MAELSTROM_PROTOCOL ? '' : ` of ${protocol}`;
     const text = `${formatNumber(missing)} of ${plural(all, 'broadcast')}${ofProtocol} missed a member`;
     return [
       isBestEffort

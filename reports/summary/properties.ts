@@ -1,4 +1,5 @@
 /** The properties of a run, and their counts. */
+import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { propertiesHeld } from '../../harness/model/verdict-display.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
@@ -54,7 +55,7 @@ export function propertyGroups(properties: readonly PropertyRow[]) {
     for (const { name, reason, protocol = 'harness' } of rows.toSorted(
       (a, b) => Number(!a.protocol) - Number(!b.protocol),
     )) {
-      if (status !== 'unchecked') addTo(byLabel, protocol === 'node' ? 'program' : protocol, name);
+      if (status !== 'unchecked') addTo(byLabel, protocol === MAELSTROM_PROTOCOL ? 'program' : protocol, name);
       else addTo(byLabel, 'not checked', reason && reason.length <= MAX_INLINE_REASON ? `${name} (${reason})` : name);
     }
     return [...byLabel].map(([label, names]) => ({ status, label, names: [...new Set(names)] }));

@@ -1,4 +1,5 @@
 /** What ran, and the faults with their measured effects. */
+import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { describeRoleTargets } from '../../harness/model/role-targets.ts';
@@ -12,7 +13,7 @@ import type { FaultRow, Setup } from './model.ts';
 
 export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: string | undefined): Setup {
   const names = plan.channels.map(({ name }) =>
-    name === 'node' ? 'program' : actualSystemName(name, verdict.product),
+    name === MAELSTROM_PROTOCOL ? 'program' : actualSystemName(name, verdict.product),
   );
   const conditions = [plural(plan.members.length, 'member'), verdict.cluster, formatDuration(plan.closing.healAtMs)];
   const tested = [version ?? [], describeUpgrade(plan) ?? []].flat();

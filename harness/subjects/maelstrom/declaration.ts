@@ -2,8 +2,10 @@
  * The claims of any program that speaks Maelstrom's protocol: the requirements of each Maelstrom workload. Source:
  * https://github.com/jepsen-io/maelstrom (doc/protocol.md, doc/workloads.md).
  */
+
 import { guaranteed } from '../../../impl/primitives/common-claims.ts';
 import type { Claim, Conditions, Declaration, IgnoredSettings, SettingsSpec } from '../../../impl/protocol.ts';
+import { MAELSTROM_PROTOCOL } from '../../model/declarations.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';
 
 export type NodeSettings = {
@@ -146,7 +148,7 @@ const claims: readonly Claim<NodeSettings>[] = [
 ];
 
 export const nodes: Declaration<NodeSettings> = {
-  name: 'node',
+  name: MAELSTROM_PROTOCOL,
   summary: 'programs in any language that speak the Maelstrom protocol (--program COMMAND)',
   source: 'Maelstrom, protocol and workloads',
   role: 'dissemination',

@@ -161,7 +161,7 @@ export class ServiceProcess {
     return {
       args: [name, ...command.args.map(String)],
       environment: Object.entries(environment).map(([key, value]) => `${key}=${value}`),
-      isReady: (fd, isWrite) => descriptors.get(fd)?.[isWrite ? 'isWritable' : 'isReadable'] ?? true,
+      isReady: (fd, isWrite) => (isWrite ? descriptors.get(fd)?.isWritable : descriptors.get(fd)?.isReadable) ?? true,
       calls: (memory, wasi) => ({
         ...socketCalls(host, descriptors, memory, wasi),
         signal_action: (signal: number, action: number) => void this.#signalActions.set(signal, action),

@@ -44,11 +44,16 @@ interface OpenFile {
 /** Wraps a system call so that a DiskError is returned as its WASI errno. */
 function withErrno(call: (...args: never[]) => number): WasmFunction {
   return (...args) => {
+    // Missing files are routine, as in each of Go's name lookups, and a stack trace through WebAssembly is slow.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
     try {
       return call(...args);
     } catch (error) {
       if (error instanceof DiskError) return ERRNOS[error.code];
       throw error;
+    } finally {
+      Error.stackTraceLimit = stackTraceLimit;
     }
   };
 }
