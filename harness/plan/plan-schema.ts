@@ -128,6 +128,7 @@ export function createPlanSchema(z: typeof Zod) {
       .optional(),
     probes: probes.optional(),
     viewEveryMs: z.number().min(10).max(1000).optional(),
+    loadPollEveryMs: z.number().min(1000).max(60_000).optional(),
   });
 }
 

@@ -6,9 +6,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { programPath } from '../../clusters/common/program-path.ts';
+import { SystemTrials } from '../../experiments/explore/systems/system-trials.ts';
 import type { Plan } from '../../model/plan.ts';
 import { EXIT } from '../../model/verdict.ts';
 import type { ExploreFile } from '../../search/explore-file.ts';
+import { runTrial } from '../../search/trial.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/go-service', import.meta.url));
 const workDir = mkdtempSync(join(tmpdir(), 'hearsay-system-search-'));
@@ -33,6 +35,21 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simu
     const result = hearsay(...SEARCH, ...SHORT, '--system', join(EXAMPLE, 'adapter.mjs'), '--runs', '3', '--json');
     expect(result, result.stderr).toMatchObject({ status: EXIT.ok });
     expect((JSON.parse(result.stdout) as ExploreFile).tally).toMatchObject({ valid: 3, counted: 3 });
+  });
+
+  it('has the same history in a trial as in nemesis', async () => {
+    const adapter = join(EXAMPLE, 'adapter.mjs');
+    const run = ['--system', adapter, '--cluster', 'sim', '--members', '3', '--time', '4s', '--kill', '--out', 'run'];
+    expect(hearsay('nemesis', ...run).stdout).toContain('exit code');
+    const read = (file: string): string => readFileSync(join(workDir, 'run', file), 'utf8');
+    const compared = (history: readonly string[]) =>
+      history.map((line) => JSON.parse(line)).filter(({ type }) => ['observe', 'view', 'member', 'ok'].includes(type));
+    const stored = read('history.jsonl').trim().split('\n');
+    const lines: string[] = [];
+    const { deps } = await SystemTrials.load({ system: adapter });
+    runTrial(JSON.parse(read('plan.json')), deps, { record: (line) => lines.push(JSON.stringify(line)) });
+    expect(compared(lines).length).toBeGreaterThan(30);
+    expect(compared(lines)).toEqual(compared(stored));
   });
 
   it('is unknown if no trial was long enough to test a claim', () => {

@@ -20,7 +20,7 @@ const EVERYWHERE: Support = {
   faults: [...PROTOCOL_FAULT_KINDS.map(({ type }) => type), 'replace', 'operator', 'restart'],
   planFields: [
     ...['format', 'version', 'seed', 'members', 'channels', 'workloads', 'operations', 'faults', 'operationTimeoutMs'],
-    ...['closing', 'network', 'hasFormed', 'overlay', 'probes', 'viewEveryMs', 'shift'],
+    ...['closing', 'network', 'hasFormed', 'overlay', 'probes', 'viewEveryMs', 'loadPollEveryMs', 'shift'],
   ],
   memberFields: ['name', 'startAtMs', 'publicKey'],
   faultFields: [

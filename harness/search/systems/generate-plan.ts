@@ -49,8 +49,8 @@ const SIMULATED_RATES = [2, 2, 4] as const;
  * responding to the reads is most of a service's work.
  */
 const SIMULATED_READS = { perBound: 30, minMs: 400, maxMs: 1000 };
-/** A poll is answered by the next read, so polls must be less frequent. */
-const POLL_FACTOR = 1.25;
+/** Reads per poll. A poll also reads all data, which no checker needs before the heal. */
+const READS_PER_POLL = { load: 5, closing: 1.25 };
 /** In the simulator: the fraction of plans with a final crash. The others test guarantees that no crash leaves intact, as of unsaved data. */
 const FINAL_CRASH_FRACTION = 0.5;
 
@@ -205,8 +205,8 @@ export function generateSystemPlan(space: SystemSpace, seed: string, catalog: Pl
   if (!isSimulated) return plan;
   const { perBound, minMs, maxMs } = SIMULATED_READS;
   const viewEveryMs = Math.min(maxMs, Math.max(minMs, Math.round(detectionMs / perBound)));
-  const pollEveryMs = Math.round(POLL_FACTOR * viewEveryMs);
-  return withEndAfterDetection({ ...plan, viewEveryMs, closing: { ...plan.closing, pollEveryMs } });
+  const closing = { ...plan.closing, pollEveryMs: Math.round(READS_PER_POLL.closing * viewEveryMs) };
+  return withEndAfterDetection({ ...plan, viewEveryMs, loadPollEveryMs: READS_PER_POLL.load * viewEveryMs, closing });
 }
 
 /** Faults up to this long, such as quick restarts, do not depend on the system's timeouts and are not stretched. */

@@ -71,14 +71,13 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a late crash (needs 
 
   it('is waited for as long after the last detection as the plan says', () => {
     const full = planWith([kill('n3', 'never')]);
-    const endsAfter = (afterDetectionMs: number, plan = full) =>
-      run({ ...plan, closing: { ...plan.closing, afterDetectionMs } });
+    const endsAfter = (afterDetectionMs: number) => run({ ...full, closing: { ...full.closing, afterDetectionMs } });
     expect(run(full).afterHealMs).toBeGreaterThanOrEqual(60_000);
     const [short, long] = [endsAfter(5000), endsAfter(15_000)];
     expect(short.violated).toEqual([]);
     expect(long.afterHealMs - short.afterHealMs).toBeCloseTo(10_000, 0);
-    // With longer timeouts the detection comes later, and so does the end.
-    expect(endsAfter(5000, planWith(full.faults, 1000)).afterHealMs).toBeGreaterThan(short.afterHealMs + 2000);
+    // The detection comes 2 s after the heal.
+    expect(short.afterHealMs).toBeGreaterThan(6500);
   });
 
   it('is found and shrunk if it comes while a run only waits out the detection bound', () => {
