@@ -2,7 +2,7 @@
 import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 
 /** Members count as connected up to this packet loss rate. */
-const MAX_TOLERATED_LOSS = 0.1;
+export const MAX_TOLERATED_LOSS = 0.1;
 
 /** Whether a fault may separate members. Every fault may, except light packet loss. */
 export const maySeparate = (fault: PlannedFault): boolean =>

@@ -1,11 +1,13 @@
 /**
- * Plans that aim at a weakness which a membership protocol's declaration reveals. They need faults in a certain order, or far longer or
- * larger than sampled ones. Protocols without such a weakness get none of them.
+ * Plans that aim at a weakness or a claim in a membership protocol's declaration that sampled plans miss. They need faults in a certain
+ * order, alone, or far longer or larger than sampled ones. Other protocols get none of them.
  */
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { MAX_TOLERATED_LOSS } from '../../facts/link-outages.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
 import { conditionsOf } from '../../model/conditions.ts';
+import { isProgram } from '../../model/declarations.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
@@ -13,7 +15,7 @@ import { split } from '../../util/rng.ts';
 import { bothDirections } from './link-subsets.ts';
 import type { PartitionSpace } from './long-partition.ts';
 
-/** The probability of each kind of plan. They fail reliably if they fail at all, and last longer than others. */
+/** The probability of each kind of plan. They last longer than others. */
 const PROBABILITY = 0.03;
 /** Each kind needs two members with a part to play, and a third that watches. */
 const MIN_MEMBERS = 3;
@@ -22,6 +24,7 @@ const EARLIEST_MS = 3000;
 /** Each step of a plan comes one to two times this long after the one before, so that a few rounds of gossip lie between. */
 const STEP_MS = 3000;
 const HOUR_MS = 3_600_000;
+const MAX_LOSS_MS = 300_000;
 
 interface Target {
   readonly protocol: AnyDeclaration;
@@ -73,7 +76,33 @@ function crashAfterClockAhead({ protocol, settings, plan, members, random }: Tar
   ];
 }
 
-const KINDS = [absenceBeyondRetention, crashAfterClockAhead] as const;
+const claims = (protocol: AnyDeclaration, name: string): boolean =>
+  protocol.claims.some(({ property }) => property === name);
+
+/** A member leaves, and nothing else happens. Any overlapping fault would exempt the leave from `graceful-leave`. */
+function undisturbedLeave({ protocol, members, random }: Target): PlannedFault[] | undefined {
+  if (!claims(protocol, 'graceful-leave')) return undefined;
+  const atMs = stepAfter(EARLIEST_MS, random);
+  return [{ type: 'leave', id: 'lone-leave', targets: [members[0]], rejoin: false, atMs, untilMs: atMs + STEP_MS }];
+}
+
+/** Packet loss alone, for as long as a suspicion can last. `accuracy` needs that, and a service's suspicions outlast sampled plans. */
+function steadyLoss({ protocol, settings, plan, random }: Target): PlannedFault[] | undefined {
+  if (!isProgram(protocol) || !claims(protocol, 'accuracy')) return undefined;
+  const loss = {
+    type: 'loss',
+    id: 'steady-loss',
+    links: 'all',
+    probability: MAX_TOLERATED_LOSS,
+    atMs: EARLIEST_MS,
+  } as const;
+  const conditions = conditionsOf({ ...plan, faults: [{ ...loss, untilMs: 2 * EARLIEST_MS }] }, 'sim');
+  const { refutationMs = Infinity } = protocol.bounds(settings, conditions);
+  if (refutationMs > MAX_LOSS_MS) return undefined;
+  return [{ ...loss, untilMs: stepAfter(EARLIEST_MS + Math.ceil(refutationMs), random) }];
+}
+
+const KINDS = [absenceBeyondRetention, crashAfterClockAhead, undisturbedLeave, steadyLoss] as const;
 
 /** Returns such a plan for some seeds. It has its own random stream, so the plans of other seeds are unaffected. */
 export function targetedPlan(space: PartitionSpace, seed: string, catalog: PlanCatalog): Plan | undefined {

@@ -88,11 +88,20 @@ describe('a search', () => {
     expect(results.find(({ verdict }) => verdict === 'invalid')?.witness?.summary).toMatch(witness);
   });
 
-  it('has no such plans for protocols that do not declare these weaknesses', () => {
-    for (const name of ['swim', 'consul', 'cassandra', 'akka', 'memberlist', 'serf-library'])
-      expect(SEEDS.flatMap((seed) => targetedPlan({ ...space, protocols: [name] }, seed, PLAN_CATALOG) ?? [])).toEqual(
-        [],
-      );
+  it('has plans with a leave alone, which test graceful-leave', () => {
+    const targeted = plans.filter(({ faults }) => faults[0]?.id === 'lone-leave');
+    expect(new Set(targeted.map((plan) => propertyOf(run(plan), 'graceful-leave').verdict))).toEqual(
+      new Set(['valid']),
+    );
+  });
+
+  it.each([
+    ...['swim', 'consul', 'cassandra', 'akka'].map((name) => [name, []] as const),
+    ['memberlist', ['steady-loss']] as const,
+    ['dskit', ['clock-ahead', 'lone-leave', 'long-absence', 'steady-loss']] as const,
+  ])('of %s has only the kinds that its declaration calls for', (name, kinds) => {
+    const targeted = SEEDS.flatMap((seed) => targetedPlan({ ...space, protocols: [name] }, seed, PLAN_CATALOG) ?? []);
+    expect([...new Set(targeted.map(({ faults }) => faults[0]?.id))].sort()).toEqual(kinds);
   });
 });
 
