@@ -107,7 +107,9 @@ export function rejectIncompatibleFlags(options: object): void {
   const jobConflict = isJob ? NON_JOB_FLAGS.find((flag) => given[flag] !== undefined) : undefined;
   if (jobConflict !== undefined)
     throw new UserError('--job cannot be combined with this flag', `--${jobConflict}`, 'leave it out');
-  const { kinds } = (given.faults ?? {}) as FaultSelection;
+  const { kinds, excluded } = (given.faults ?? {}) as FaultSelection;
+  if (given.upgradeTo !== undefined && excluded?.includes('rollout'))
+    throw new UserError('--upgrade-to needs rollouts', '--faults -rollout', 'leave one of them out');
   if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? SAMPLED_KINDS : SIMULATED_KINDS);
   const isSimulated = given.cluster === 'sim';
   const misplaced = (isSimulated ? REAL_ONLY_FLAGS : SIMULATOR_ONLY_FLAGS).find((flag) => given[flag] !== undefined);

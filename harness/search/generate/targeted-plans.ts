@@ -81,7 +81,7 @@ const claims = (protocol: AnyDeclaration, name: string): boolean =>
 
 /** A member leaves, and nothing else happens. Any overlapping fault would exempt the leave from `graceful-leave`. */
 function undisturbedLeave({ protocol, members, random }: Target): PlannedFault[] | undefined {
-  if (!claims(protocol, 'graceful-leave')) return undefined;
+  if (protocol.hasFixedMembers || !claims(protocol, 'graceful-leave')) return undefined;
   const atMs = stepAfter(EARLIEST_MS, random);
   return [{ type: 'leave', id: 'lone-leave', targets: [members[0]], rejoin: false, atMs, untilMs: atMs + STEP_MS }];
 }

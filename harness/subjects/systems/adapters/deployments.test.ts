@@ -54,6 +54,17 @@ describe('claims', () => {
     for (const targets of ['n1,n2,n3', 'n2,n3,n4', 'all']) expect(exemption(targets)).toBeUndefined();
   });
 
+  it.each([true, '2', 'rollback'] as const)(
+    'Alertmanager must converge after the rollout %s, unless it is partitioned',
+    (text) => {
+      const plan = planOf(alertmanager, rollout, text);
+      expect(exemptionOf(alertmanager, 'convergence', plan)).toBeUndefined();
+      const cuts = [{ from: ['n5'], to: ['n1'] }];
+      const cut = { id: 'cut', type: 'partition', shape: 'one', cuts, atMs: 0, untilMs: 1000 } as const;
+      expect(exemptionOf(alertmanager, 'convergence', { ...plan, faults: [...plan.faults, cut] })).toBeDefined();
+    },
+  );
+
   it("Alertmanager's bound allows for a refresh of its peers only after wrong seeds", () => {
     const plan = planOf(alertmanager, replace, 'n1');
     const conditions = conditionsOf(plan, 'sim');

@@ -20,6 +20,11 @@ export function whySeedsMayBeLost({ roster = [], kinds, absences = [], added = [
   // Seeds are then given by name.
   if (kinds.includes('discovery')) return undefined;
   const restartsOf = (place: number) => absences.filter(({ places, restarts }) => restarts && places.includes(place));
+  // In a rollout each seed stops only after the member before has rejoined, and so learned of all others again.
+  const isRollout = absences.every(
+    ({ places, isGated }) => isGated === true || places.every((place) => place >= SEEDS),
+  );
+  if (isRollout && !kinds.includes('partition') && !kinds.includes('pause')) return undefined;
   const mayBeLost = (place: number): boolean => {
     const restarts = restartsOf(place);
     if (restarts.some(({ isForGood }) => isForGood)) return false;
