@@ -10,7 +10,7 @@ import type { Upgradable } from '../../model/upgrade.ts';
 import { customLibrary } from '../../subjects/libraries/custom-library.ts';
 import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
-import { BUILTIN_PROTOCOLS, createProtocolSet, type ProtocolSet } from '../protocol-registry.ts';
+import { createProtocolSet, customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 
 export const sameBuildError = (given: string): UserError =>
   new UserError('--upgrade-to names the build that members start with', given, 'name another one, or leave it out');
@@ -50,8 +50,7 @@ export async function withNewModule(protocols: ProtocolSet, given: string): Prom
   const file = resolve(given);
   const [next] = [...(await withCustomProtocols(new Map(), [file], customLibrary)).values()] as [AnyProtocol];
   const { files } = protocols.sources;
-  // Custom protocols follow the built-in ones, in the order of their files.
-  const index = [...protocols.byName.keys()].indexOf(next.name) - BUILTIN_PROTOCOLS.byName.size;
+  const index = customProtocolsIn(protocols.byName).findIndex(({ name }) => name === next.name);
   const [old, oldFile] = [protocols.byName.get(next.name), files[index]];
   if (old === undefined || oldFile === undefined) {
     const hint = 'pass the old version with --protocol ./FILE.mjs, and give both the same name';
