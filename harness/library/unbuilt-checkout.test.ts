@@ -33,6 +33,12 @@ it('installs its build tools before building, even if the outer npm omits dev de
   expect(existsSync(join(cwd, 'built'))).toBe(true);
 });
 
+it('asks for npm ci if a script runs without the dependencies', async () => {
+  const cwd = checkoutWith('cloned', ['esbuild.config.mjs']);
+  const { stderr, exitCode } = await execa(process.execPath, ['esbuild.config.mjs'], { cwd, reject: false });
+  expect([exitCode, stderr]).toEqual([EXIT.unavailable, "hearsay's dependencies are not installed; run: npm ci"]);
+});
+
 it('prints the build command if npm skipped the prepare script', async () => {
   const cwd = checkoutWith('skipped', ['entry', 'package.json']);
   const node = (...args: string[]) => execa(process.execPath, args, { cwd, reject: false });
