@@ -5,6 +5,7 @@
 import type { MetricSpec } from '../harness/facts/metrics/declaration.ts';
 import { specOfName } from '../harness/facts/metrics/format-metric.ts';
 import { type Measurements, STATISTICS } from '../harness/model/measurements.ts';
+import type { RunVerdict } from '../harness/model/verdict.ts';
 import { sanitize } from './html.ts';
 import type { RunSummary, Value } from './summary/model.ts';
 import { readStatistic, readValue } from './summary/values.ts';
@@ -15,7 +16,7 @@ type AddSample = (family: string, help: string, labels: Labels, value: number) =
 const PROPERTY_STATUSES = ['valid', 'invalid', 'unknown', 'allowed', 'unchecked'] as const;
 const SLO_STATUSES = ['met', 'missed', 'unknown', 'not-due'] as const;
 
-export function openMetrics(summary: RunSummary, run: Measurements & { readonly cluster: string }): string {
+export function openMetrics(summary: RunSummary, run: Measurements & Pick<RunVerdict, 'cluster' | 'caveats'>): string {
   // The seed is no label, so that the runs of successive builds form one time series.
   const common = { subject: summary.setup.subject, backend: run.cluster };
   const families = new Map<string, string[]>();
@@ -29,6 +30,7 @@ export function openMetrics(summary: RunSummary, run: Measurements & { readonly 
     families.set(name, lines);
   };
   add('exit_code', '0 valid, 1 invalid, 2 unknown, 3 SLO missed, 130 interrupted.', {}, summary.result.exitCode);
+  for (const text of new Set(run.caveats)) add('caveat', 'A limitation that the subject declares.', { text }, 1);
   for (const status of PROPERTY_STATUSES)
     add('properties', 'Properties by result.', { status }, summary.counts[status]);
   for (const status of SLO_STATUSES)

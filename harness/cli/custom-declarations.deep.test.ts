@@ -52,6 +52,7 @@ it('shows the caveat beside each result', async () => {
   const sweep = await call('nemesis', ...run, '--set', 'mine.fanout=2,3', '--runs', '1', '--out', at('sweep'));
   expect(sweep.stdout).toContain('only a model');
   const ofRun = ['junit.xml', 'summary.md', 'summary.json', 'report.html', 'report.json', 'verdict.json'];
+  expect(readFileSync(at('run/metrics.prom'), 'utf8')).toMatch(/^hearsay_caveat\{.*text="only a model"\} 1$/m);
   for (const file of [...ofRun.map((name) => `run/${name}`), 'search/explore.json', 'sweep/report.html'])
     expect(readFileSync(at(file), 'utf8'), file).toMatch(/only a model/i);
   const comparisons = ['run', 'search'].flatMap((name) =>
