@@ -10,7 +10,7 @@ import { errorRateHighlight, highlightsOf } from '../summary/highlights.ts';
 import type { PropertyRow, RunSummary } from '../summary/model.ts';
 import { sampledPercentiles } from '../summary/percentiles.ts';
 import { propertyGroups, worstFirst } from '../summary/properties.ts';
-import { effectText } from '../summary/setup.ts';
+import { effectText, setupFacts } from '../summary/setup.ts';
 import { sloDetail } from '../summary/slos.ts';
 import { brief, latencyPanel, noteList, resultHeader, sloPanel } from './overview.ts';
 import { bandwidthTable, mark, table } from './summary-tables.ts';
@@ -24,7 +24,7 @@ const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication)
 export function runHeader(model: ReportModel): Markup {
   const { summary, verdict, timeline } = model;
   const { setup, result } = summary;
-  const facts = [setup.subject, setup.version, ...setup.conditions, faultCounts(summary), `seed ${verdict.seed}`];
+  const facts = [...setupFacts(setup), faultCounts(summary), `seed ${verdict.seed}`];
   const incomplete =
     timeline.end === undefined
       ? 'the history is truncated: its last line is missing'

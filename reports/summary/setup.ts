@@ -20,6 +20,11 @@ export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: stri
   return { subject: names.join(', '), conditions, version: tested.length === 0 ? undefined : tested.join('; ') };
 }
 
+/** Returns the facts for a page header. A version such as `alertmanager 0.35.0` already names the subject. */
+export function setupFacts({ subject, version, conditions }: Setup): (string | undefined)[] {
+  return [version?.startsWith(`${subject} `) ? undefined : subject, version, ...conditions];
+}
+
 /** A row of the `fault-effect` checker's details. `met` counts what the fault saw, `hit` what it affected; `found` has a role's holders. */
 interface StoredEffect {
   readonly fault: string;
