@@ -39,8 +39,9 @@ describe.skipIf(spawnSync('go', ['version']).status !== 0)('a system in the simu
 
   it('has the same history in a trial as in nemesis', async () => {
     const adapter = join(EXAMPLE, 'adapter.mjs');
-    const run = ['--system', adapter, '--cluster', 'sim', '--members', '3', '--time', '4s', '--kill', '--out', 'run'];
-    expect(hearsay('nemesis', ...run).stdout).toContain('exit code');
+    // With this seed, the history changes if a trial leaves out the plan's probes.
+    const run = ['--system', adapter, '--cluster', 'sim', '--members', '3', '--time', '4s', '--kill', '--seed', 'z2'];
+    expect(hearsay('nemesis', ...run, '--out', 'run').stdout).toContain('exit code');
     const read = (file: string): string => readFileSync(join(workDir, 'run', file), 'utf8');
     const compared = (history: readonly string[]) =>
       history.map((line) => JSON.parse(line)).filter(({ type }) => ['observe', 'view', 'member', 'ok'].includes(type));
