@@ -33,6 +33,8 @@ function tell(peer) {
 }
 
 function learn(values, from) {
+  // Responding to old values too would multiply messages on a busy host, until hearsay ends the program for flooding.
+  if (values.every((value) => seen.has(value))) return;
   for (const value of values) {
     if (seen.has(value)) continue;
     seen.add(value);
