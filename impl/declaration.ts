@@ -2,6 +2,7 @@
  * What a subject declares about itself: its settings, its claims and their conditions. Protocols, Go services and real systems all have a
  * declaration. Part of the contract in protocol.ts.
  */
+import type { Conditions, Exemption, RunEvidence } from './conditions.ts';
 import type { MemberStatus } from './observation.ts';
 
 /** One setting of a protocol, with its unit and the source of its default. */
@@ -45,94 +46,6 @@ export interface SettingContext {
 }
 
 export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
-
-/** The load that one kind of operation puts on a protocol. */
-export interface PlannedLoad {
-  /** Peak operations in any one second. */
-  readonly perSecond: number;
-  /** Size of the largest value: UTF-8 for strings, JSON for everything else. */
-  readonly valueBytes: number;
-}
-
-/** An interval in which a plan takes members down or pauses them. `places` are their roster indexes. */
-export interface Absence {
-  readonly places: readonly number[];
-  readonly atMs: number;
-  readonly untilMs: number;
-  /** The members are restarted at the end, rather than resumed. */
-  readonly restarts: boolean;
-  /** The outage is permanent: the members never return. */
-  readonly isForGood?: true | undefined;
-  /** The members get SIGTERM and time to shut down. */
-  readonly isGraceful?: true | undefined;
-  /** With `isGraceful`: the time until SIGKILL. */
-  readonly graceMs?: number | undefined;
-  /** It began only when the members of the step before were ready. */
-  readonly isGated?: true | undefined;
-  /** The members return at new addresses. */
-  readonly moves?: true | undefined;
-  /** The role that the fault targeted, if any. */
-  readonly role?: string | undefined;
-}
-
-/** A member that a fault adds. `place` is its roster index. */
-export interface AddedMember {
-  readonly name: string;
-  readonly place: number;
-  /** The member that is removed in its favour. `place` is that of the first member in this line of succession. */
-  readonly replaces?: { readonly name: string; readonly place: number } | undefined;
-}
-
-/** The facts about a plan's faults and load that claims and bounds depend on. Derived from the plan alone. */
-export interface Conditions {
-  /** Number of members. */
-  readonly n: number;
-  /** The members' names, by roster index. */
-  readonly roster?: readonly string[] | undefined;
-  /** Those of the `n` members that a fault adds. */
-  readonly added?: readonly AddedMember[] | undefined;
-  /** Members that are Byzantine at any time. */
-  readonly byzantine: readonly string[];
-  /** The planned Byzantine behaviours, sorted, by protocol. */
-  readonly behaviours?: ReadonlyMap<string, readonly string[]>;
-  /** Members that permanently lose their state: killed and never restarted, restarted without state, or left. */
-  readonly livesLost: readonly string[];
-  /** The subset of `livesLost` that may stay down until the end. Defaults to all of them. */
-  readonly stayDown?: readonly string[] | undefined;
-  /** Roster indexes of members that are down or paused simultaneously: one list for each moment at which members stop. */
-  readonly away?: readonly (readonly number[])[] | undefined;
-  /** The intervals in which members are down or paused. */
-  readonly absences?: readonly Absence[] | undefined;
-  /** Members that never have seeds (`--discovery founder`), so that only others can find them. */
-  readonly seedless?: readonly string[] | undefined;
-  /** Kinds of faults in the plan, sorted. */
-  readonly kinds: readonly string[];
-  /** These conditions describe an interval that follows other faults, whose effects may persist, such as which member has which role. */
-  readonly isLater?: true | undefined;
-  /** Roles that a member took over during this interval or soon after. Undefined if unknown. */
-  readonly newRoles?: readonly string[] | undefined;
-  /** Duration of the longest network fault. Undefined if unknown. */
-  readonly longestLinkFaultMs?: number;
-  /** Largest |factor - 1| of any planned timer drift. */
-  readonly timerDrift: number;
-  /** Largest wall clock error that skew and drift can add up to. */
-  readonly wallErrorMs: number;
-  /** Largest one-way latency of a healthy link, ms. */
-  readonly linkLatencyMs: number;
-  /** Allowance for scheduling delay on a real host; 0 in `sim`. */
-  readonly schedulingMs: number;
-  /** UTF-8 length of the longest member name. */
-  readonly nameBytes: number;
-  /** For each kind of operation (`f`) in the plan, the load on the busiest protocol. */
-  readonly load: ReadonlyMap<string, PlannedLoad>;
-  /** The neighbours that each member, in plan order, may sample; undefined for a full mesh. Only `sparse` protocols run on an overlay. */
-  readonly overlay?: Overlay | undefined;
-  /** For a real system: the lines that it gets from the user's configuration file. Undefined without one. */
-  readonly config?: readonly string[] | undefined;
-}
-
-/** Each member's neighbours. The graph is directed: a may be able to sample b but not vice versa. */
-export type Overlay = ReadonlyMap<string, readonly string[]>;
 
 /**
  * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9 per run. They are
@@ -181,6 +94,11 @@ export interface Claim<Settings = unknown> {
   readonly beyond?: (settings: Settings, conditions: Conditions) => string | undefined;
   /** Leaving the fault model has lasting effects, so the claim is not checked afterwards either. */
   readonly staysBeyond?: true;
+  /**
+   * Returns where the run left the fault model, judging by what occurred in it. Prefer this to `beyond` if a plan only makes the
+   * condition possible.
+   */
+  readonly exemptions?: (settings: Settings, conditions: Conditions, run: RunEvidence) => readonly Exemption[];
   /**
    * An exemption that only the run reveals: the claim does not apply to a member whose exit reason, as the cluster reports it, matches the
    * pattern `said`. `why` is the explanation shown to users.

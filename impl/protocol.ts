@@ -5,6 +5,7 @@
 import type { Declaration } from './declaration.ts';
 import type { Data, Observation } from './observation.ts';
 
+export type * from './conditions.ts';
 export * from './declaration.ts';
 export type * from './observation.ts';
 

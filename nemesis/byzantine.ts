@@ -59,6 +59,7 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     return { at: 'behaviour', what: `is not a behaviour of ${channel}`, given: behaviour, hint };
   },
   strength: ({ behaviour, channel }) => `${behaviour} on ${channel}`,
+  effect: () => ({ isByzantine: true }),
   byzantineBehaviour: ({ channel, behaviour }) => ({ channel, behaviour }),
   parse(text) {
     // A missing value is an error, as for other flags. Commas separate both targets and behaviours, so do not split on them here.

@@ -30,10 +30,10 @@ export const clockSkew: FaultDefinition<ClockSkewFault, ClockSkewArgument> = {
   counts: 'clock readings',
   fields: ({ z, targets }) => ({ targets, skewMs: z.number().min(-PLAN_LIMITS.timeMs).max(PLAN_LIMITS.timeMs) }),
   strength: ({ skewMs }) => `${skewMs} ms`,
+  effect: ({ skewMs }) => ({ wallErrorMs: Math.abs(skewMs) }),
   weaker: (fault) => halved(fault, 'skewMs', 10),
   clock: {
     wallErrorMs: ({ skewMs }) => skewMs,
-    maxWallErrorMs: ({ skewMs }) => Math.abs(skewMs),
   },
   parse(text) {
     const usage = '--clock-skew 500ms, --clock-skew -1h or --clock-skew -1h,one';

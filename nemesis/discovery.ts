@@ -59,6 +59,7 @@ export const discovery: FaultKind<DiscoveryFault> & RequestedNemesis<DiscoveryFa
       : { at: 'delayMs', what: 'applies only to the mode late', given: String(delayMs), hint: 'remove it' };
   },
   strength: ({ mode, delayMs }) => (delayMs === undefined ? mode : `${mode} by ${formatDuration(delayMs)}`),
+  effect: () => ({ disturbsSeeds: true }),
   weaker: ({ delayMs = 0, ...fault }) => (delayMs >= 1000 ? [{ ...fault, delayMs: Math.round(delayMs / 2) }] : []),
   parse: parseDiscovery,
   plan(argument, context) {

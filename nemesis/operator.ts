@@ -64,6 +64,7 @@ export const operator: FaultKind<OperatorFault> & RequestedNemesis<OperatorFault
     step +
     (replaces === undefined ? '' : ` of ${replaces}`) +
     (abortAfter === undefined ? '' : `, aborted after ${plural(abortAfter, 'command')}`),
+  effect: ({ step }) => ({ operatorStep: step }),
   operatorStep: ({ step }) => step,
   group: ({ group }) => group,
   parse(text) {

@@ -1,6 +1,8 @@
 /** Registry of all fault kinds and of the flags that plan them. To add a fault, add a file in this directory and list it here. */
+
 import { type FaultBase, targetsOf } from '../harness/model/fault.ts';
 import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
+import type { PlannedEffect } from '../impl/protocol.ts';
 import { bandwidth } from './bandwidth.ts';
 import { byzantine } from './byzantine.ts';
 import { churn, leave } from './churn.ts';
@@ -62,6 +64,18 @@ export function kindOf({ type }: Pick<FaultBase, 'type'>): FaultKind {
   const kind = BY_TYPE.get(type);
   if (kind === undefined) throw new RangeError(`unknown fault ${type}`);
   return kind;
+}
+
+/** Returns what the fault does, when and to whom. */
+export function effectOf(fault: FaultBase): PlannedEffect {
+  const { id, atMs, untilMs } = fault;
+  return { fault: id, atMs, untilMs, targets: targetsOf(fault), ...kindOf(fault).effect(fault) };
+}
+
+/** Returns the fraction of messages that the fault drops whatever members send: 0 for a limit, which they may never reach. */
+export function lossRateOf(fault: FaultBase): number {
+  const { lossRate = 0, limit } = kindOf(fault).effect(fault);
+  return limit === undefined ? lossRate : 0;
 }
 
 /** Returns the fault's effect on its targets' processes, or undefined if it has none. */

@@ -49,6 +49,7 @@ export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, T
   }),
   strength: ({ restart, graceMs, ...fault }) =>
     [`${graceMs === undefined ? '' : 'SIGTERM, '}at new addresses`, restart, ...describeAddresses(fault)].join(', '),
+  effect: () => ({ process: 'kill' }),
   weaker: (fault) => [
     ...withoutAddressFields(fault),
     ...(fault.restart === 'with-state' ? [] : [{ ...fault, restart: 'with-state' as const }]),

@@ -56,6 +56,7 @@ export const restart: FaultKind<RestartFault> = {
     ]
       .filter(Boolean)
       .join(', '),
+  effect: () => ({ process: 'kill' }),
   weaker: ({ newAddress, ...fault }) => [
     ...withoutAddressFields({ ...fault, ...(newAddress && { newAddress }) }),
     ...(newAddress === undefined || (fault.addressOf ?? fault.foreignMember) !== undefined ? [] : [fault]),

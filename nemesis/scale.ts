@@ -41,6 +41,7 @@ export const add: FaultKind<AddFault> = {
       ...(fault.version === undefined ? [] : [`${fault.version} version`]),
       ...describeAddresses(fault),
     ].join(', '),
+  effect: () => ({ process: 'add' }),
   weaker: withoutAddressFields,
   process: ({ version, addressOf }) => ({ action: 'add', version, addressOf }),
 };
@@ -55,6 +56,7 @@ export const remove: FaultKind<RemoveFault> = {
     foreignMember: foreignMemberField(schemas),
   }),
   strength: (fault) => ['SIGTERM, permanently', ...describeAddresses(fault)].join(', '),
+  effect: () => ({ process: 'kill' }),
   weaker: withoutAddressFields,
   process: ({ graceMs, foreignMember }) => ({ action: 'kill', back: 'never', graceMs, foreignMember }),
 };

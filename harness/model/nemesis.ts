@@ -3,7 +3,7 @@
  * fault's type.
  */
 import type * as Zod from 'zod';
-import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
+import type { AnyDeclaration, FaultEffect, Random } from '../../impl/protocol.ts';
 import type { FaultBase } from './fault.ts';
 
 /** One message in transit on a directed link. The rules of the link's faults modify it in turn. */
@@ -90,6 +90,8 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
   problem?(fault: Fault, byzantineBehaviours: ReadonlyMap<string, readonly string[]>): FaultProblem | undefined;
   /** Describes the fault's intensity, such as `10 %, bursts of 5`. Empty if it has none. */
   strength(fault: Fault): string;
+  /** Returns what the fault does and how much, in the worst case. Claims, bounds and checkers read this, never the fault's type. */
+  effect(fault: Fault): FaultEffect;
   /** Returns weaker variants for shrinking, best first. Each must be strictly weaker, so that shrinking terminates. */
   weaker?(fault: Fault): readonly Fault[];
   /** Returns how long after the fault ends delayed messages may still arrive. */
@@ -101,8 +103,6 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
 
   /** The fault blocks all traffic on its links, including streams. */
   readonly isPartition?: true;
-  /** Returns the long-run packet loss rate on the fault's links, in (0, 1]. */
-  lossRate?(fault: Fault): number;
   /** Creates the fault's message rule. All links share it, so per-link state belongs in the message's `ruleState`. */
   rule?(fault: Fault): LinkRule;
   /** How the kernel applies the fault natively. Without this, packets are queued to user space, where `rule` decides. */
@@ -116,8 +116,6 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
   readonly clock?: {
     /** Returns the wall clock error after the fault has been active for `onForNs`. */
     wallErrorMs?(fault: Fault, onForNs: number): number;
-    /** Returns the largest wall clock error in either direction. */
-    maxWallErrorMs?(fault: Fault): number;
     /** Returns how many seconds the wall clock gains per second. */
     wallDrift?(fault: Fault): number;
     /** Returns the interval between jumps of the wall clock. */

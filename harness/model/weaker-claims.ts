@@ -33,12 +33,17 @@ function weakerClaim(
   if (other === undefined || other.strength === 'none') return { ...claim, strength: 'none' };
   const beyond = (settings: unknown, conditions: Conditions): string | undefined =>
     claim.beyond?.(settings, conditions) ?? other.beyond?.(newSettings, conditionsOf(conditions));
+  const exemptions: Claim['exemptions'] = (settings, conditions, run) => [
+    ...(claim.exemptions?.(settings, conditions, run) ?? []),
+    ...(other.exemptions?.(newSettings, conditionsOf(conditions), run) ?? []),
+  ];
   const rate = (settings: unknown, conditions: Conditions): number =>
     Math.max(claim.rate?.(settings, conditions) ?? 0, other.rate?.(newSettings, conditionsOf(conditions)) ?? 0);
   return {
     ...claim,
     strength: claim.strength === 'guaranteed' ? other.strength : claim.strength,
     ...((claim.beyond ?? other.beyond) && { beyond }),
+    ...((claim.exemptions ?? other.exemptions) && { exemptions }),
     ...((claim.rate ?? other.rate) && { rate }),
     ...(other.staysBeyond && { staysBeyond: true }),
   };

@@ -1,15 +1,16 @@
 /** A naive protocol makes exactly the claims of the real one, and is checked against them. */
 import type { Claim, Tolerance } from '../protocol.ts';
 
-/** Adapts the real protocol's claims to a naive protocol: `translate` converts the settings for `rate` and the fault model check `beyond`. */
+/** Adapts the real protocol's claims to a naive protocol: `translate` converts the settings for `rate` and the fault model. */
 export function claimsLike<Naive, Real>(
   claims: readonly Claim<Real>[],
   translate: (settings: Naive) => Real,
 ): Claim<Naive>[] {
-  return claims.map(({ rate, beyond, ...claim }) => ({
+  return claims.map(({ rate, beyond, exemptions, ...claim }) => ({
     ...claim,
     ...(rate === undefined ? {} : { rate: (settings, conditions) => rate(translate(settings), conditions) }),
     ...(beyond === undefined ? {} : { beyond: (settings, conditions) => beyond(translate(settings), conditions) }),
+    ...(exemptions && { exemptions: (settings, ...rest) => exemptions(translate(settings), ...rest) }),
   }));
 }
 

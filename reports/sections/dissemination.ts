@@ -1,7 +1,7 @@
 /** The dissemination section: how fast broadcasts and writes reached the members. */
 import { linksOf } from '../../harness/model/fault.ts';
 import { formatNumber, percent, plural, seconds } from '../../harness/util/format.ts';
-import { kindOf } from '../../nemesis/registry.ts';
+import { lossRateOf } from '../../nemesis/registry.ts';
 import type { ChannelCoverage } from '../chart-data/coverage.ts';
 import type { ChartRegistry, LegendEntry } from '../chart-registry.ts';
 import { type CoverageGroup, coverageChart, groupItems, MAX_LINES } from '../charts/coverage-chart.ts';
@@ -79,9 +79,9 @@ function theoryOf(model: ReportModel, coverage: ChannelCoverage, groups: readonl
   const n = model.plan.members.length;
   const what = `theory: ${settings.mode}, fanout ${settings.fanout}, rounds of ${settings.roundMs} ms`;
   const out: TheoryCurve[] = [{ text: what, points: coverageCurve(settings, n, 1) }];
-  const lossFault = model.plan.faults.find((fault) => linksOf(fault) === 'all' && kindOf(fault).lossRate !== undefined);
+  const lossFault = model.plan.faults.find((fault) => linksOf(fault) === 'all' && lossRateOf(fault) > 0);
   if (lossFault !== undefined && groups.some((group) => group.faults.includes(lossFault.type))) {
-    const lossRate = kindOf(lossFault).lossRate?.(lossFault) ?? 0;
+    const lossRate = lossRateOf(lossFault);
     out.push({ text: `the same with ${percent(lossRate)} loss`, points: coverageCurve(settings, n, 1 - lossRate) });
   }
   return out;

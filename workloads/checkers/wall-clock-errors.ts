@@ -3,7 +3,7 @@ import type { Crash } from '../../harness/facts/timeline.ts';
 import { targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { formatDuration, names } from '../../harness/util/format.ts';
-import { kindOf } from '../../nemesis/registry.ts';
+import { effectOf, kindOf } from '../../nemesis/registry.ts';
 
 const MS = 1e6;
 
@@ -13,7 +13,7 @@ export function describeWallClockErrors({ faults, members }: PlanWithoutOps, fro
     (fault) => kindOf(fault).clock?.wallErrorMs !== undefined && fault.atMs * MS < until && fault.untilMs * MS > from,
   );
   if (wrong.length === 0) return '';
-  const maxMs = Math.max(...wrong.map((fault) => kindOf(fault).clock?.maxWallErrorMs?.(fault) ?? 0));
+  const maxMs = Math.max(...wrong.map((fault) => effectOf(fault).wallErrorMs ?? 0));
   const targets = [...new Set(wrong.flatMap((fault) => targetsOf(fault)))].sort();
   const whose = targets.length === members.length ? 'all members' : names(targets);
   return ` The wall clocks of ${whose} were skewed by up to ${formatDuration(maxMs)}; the guarantee covers that.`;

@@ -272,6 +272,6 @@ function strictRetention(system: AnySystem): NonNullable<AnySystem['retentionMs'
 }
 
 /** Removes a claim's fault model (`beyond`) and exceptions, so that it is checked unconditionally. */
-function withoutFaultModel({ beyond: _, except: __, ...claim }: Claim<unknown>): Claim<unknown> {
+function withoutFaultModel({ beyond: _, except: __, exemptions: ___, ...claim }: Claim<unknown>): Claim<unknown> {
   return claim;
 }

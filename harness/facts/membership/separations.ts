@@ -1,6 +1,6 @@
 /** When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times are in ns. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { isPartitionFault } from '../link-outages.ts';
@@ -19,7 +19,7 @@ export interface Separation {
 }
 
 export const blocksLinks = (fault: PlannedFault): boolean =>
-  isPartitionFault(fault) || (kindOf(fault).lossRate?.(fault) ?? 0) > MAX_CONNECTED_LOSS;
+  isPartitionFault(fault) || lossRateOf(fault) > MAX_CONNECTED_LOSS;
 
 export class Separations {
   readonly #timeline: Timeline;

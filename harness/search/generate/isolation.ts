@@ -9,6 +9,7 @@ const CONDITIONS: Conditions = {
   byzantine: [],
   behaviours: new Map(),
   livesLost: [],
+  effects: [],
   kinds: [],
   timerDrift: 0,
   wallErrorMs: 0,

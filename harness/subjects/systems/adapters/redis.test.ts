@@ -71,6 +71,7 @@ describe('Redis claims', () => {
     byzantine: [],
     livesLost: [],
     kinds: ['kill'],
+    effects: [],
     timerDrift: 0,
     wallErrorMs: 0,
     nameBytes: 2,

@@ -132,6 +132,7 @@ describe("Serf's time bounds", () => {
     byzantine: [],
     livesLost: [],
     kinds: ['kill'],
+    effects: [],
     timerDrift: 0,
     wallErrorMs: 0,
     nameBytes: 2,

@@ -1,0 +1,160 @@
+/** What claims and bounds know about a plan, and what exemptions know about a run. Part of the contract in protocol.ts. */
+
+/** What a fault does, in the worst case. A field is undefined if the fault has no such effect. */
+export interface FaultEffect {
+  /** The fraction of messages that are lost on its links, in (0, 1]. It is 1 for a partition. */
+  readonly lossRate?: number | undefined;
+  /** The mean number of consecutive losses. Undefined if losses are independent. */
+  readonly lossBurst?: number | undefined;
+  /** Added one-way latency. */
+  readonly delayMs?: number | undefined;
+  /** The fraction of messages that arrive twice. */
+  readonly duplicateRate?: number | undefined;
+  /** The longest time for which a running target neither sends nor receives. */
+  readonly stallMs?: number | undefined;
+  /** The largest error of a target's wall clock, in either direction. */
+  readonly wallErrorMs?: number | undefined;
+  /** |factor - 1| of the speed of a target's timers. */
+  readonly timerDrift?: number | undefined;
+  /** What happens to the targets' processes. `kill` includes graceful stops; `Conditions.absences` has the details. */
+  readonly process?: 'kill' | 'leave' | 'pause' | 'add' | undefined;
+  /** The targets' lookups of their seeds are wrong or slow. */
+  readonly disturbsSeeds?: true | undefined;
+  /** The operator step that is applied to the targets. */
+  readonly operatorStep?: string | undefined;
+  /** The targets deviate from the protocol. */
+  readonly isByzantine?: true | undefined;
+  /** The fault caps a resource. Its loss or stall occurs only if members reach the cap. */
+  readonly limit?: { readonly resource: 'datagram-bytes' | 'bits-per-second' | 'cpu' | 'disk'; readonly max: number };
+}
+
+/** The effect of one fault of a plan. */
+export interface PlannedEffect extends FaultEffect {
+  /** The fault's ID, for messages. */
+  readonly fault: string;
+  readonly atMs: number;
+  readonly untilMs: number;
+  /** The members that it acts on. Empty for a fault on links. */
+  readonly targets: readonly string[];
+}
+
+/** The load that one kind of operation puts on a protocol. */
+export interface PlannedLoad {
+  /** Peak operations in any one second. */
+  readonly perSecond: number;
+  /** Size of the largest value: UTF-8 for strings, JSON for everything else. */
+  readonly valueBytes: number;
+}
+
+/** An interval in which a plan takes members down or pauses them. `places` are their roster indexes. */
+export interface Absence {
+  readonly places: readonly number[];
+  readonly atMs: number;
+  readonly untilMs: number;
+  /** The members are restarted at the end, rather than resumed. */
+  readonly restarts: boolean;
+  /** The outage is permanent: the members never return. */
+  readonly isForGood?: true | undefined;
+  /** The members get SIGTERM and time to shut down. */
+  readonly isGraceful?: true | undefined;
+  /** With `isGraceful`: the time until SIGKILL. */
+  readonly graceMs?: number | undefined;
+  /** It began only when the members of the step before were ready. */
+  readonly isGated?: true | undefined;
+  /** The members return at new addresses. */
+  readonly moves?: true | undefined;
+  /** The role that the fault targeted, if any. */
+  readonly role?: string | undefined;
+}
+
+/** A member that a fault adds. `place` is its roster index. */
+export interface AddedMember {
+  readonly name: string;
+  readonly place: number;
+  /** The member that is removed in its favour. `place` is that of the first member in this line of succession. */
+  readonly replaces?: { readonly name: string; readonly place: number } | undefined;
+}
+
+/** The facts about a plan's faults and load that claims and bounds depend on. Derived from the plan alone. */
+export interface Conditions {
+  /** Number of members. */
+  readonly n: number;
+  /** The members' names, by roster index. */
+  readonly roster?: readonly string[] | undefined;
+  /** Those of the `n` members that a fault adds. */
+  readonly added?: readonly AddedMember[] | undefined;
+  /** Members that are Byzantine at any time. */
+  readonly byzantine: readonly string[];
+  /** The planned Byzantine behaviours, sorted, by protocol. */
+  readonly behaviours?: ReadonlyMap<string, readonly string[]>;
+  /** Members that permanently lose their state: killed and never restarted, restarted without state, or left. */
+  readonly livesLost: readonly string[];
+  /** The subset of `livesLost` that may stay down until the end. Defaults to all of them. */
+  readonly stayDown?: readonly string[] | undefined;
+  /** Roster indexes of members that are down or paused simultaneously: one list for each moment at which members stop. */
+  readonly away?: readonly (readonly number[])[] | undefined;
+  /** The intervals in which members are down or paused. */
+  readonly absences?: readonly Absence[] | undefined;
+  /** Members that never have seeds (`--discovery founder`), so that only others can find them. */
+  readonly seedless?: readonly string[] | undefined;
+  /** What each fault does, and how much. */
+  readonly effects: readonly PlannedEffect[];
+  /** The types of the plan's faults, sorted. Prefer `effects`: a type says nothing about a fault's size. */
+  readonly kinds: readonly string[];
+  /** These conditions describe an interval that follows other faults, whose effects may persist, such as which member has which role. */
+  readonly isLater?: true | undefined;
+  /** Roles that a member took over during this interval or soon after. Undefined if unknown. */
+  readonly newRoles?: readonly string[] | undefined;
+  /** Duration of the longest network fault. Undefined if unknown. */
+  readonly longestLinkFaultMs?: number;
+  /** Largest |factor - 1| of any planned timer drift. */
+  readonly timerDrift: number;
+  /** Largest wall clock error that skew and drift can add up to. */
+  readonly wallErrorMs: number;
+  /** Largest one-way latency of a healthy link, ms. */
+  readonly linkLatencyMs: number;
+  /** Allowance for scheduling delay on a real host; 0 in `sim`. */
+  readonly schedulingMs: number;
+  /** UTF-8 length of the longest member name. */
+  readonly nameBytes: number;
+  /** For each kind of operation (`f`) in the plan, the load on the busiest protocol. */
+  readonly load: ReadonlyMap<string, PlannedLoad>;
+  /** The neighbours that each member, in plan order, may sample; undefined for a full mesh. Only `sparse` protocols run on an overlay. */
+  readonly overlay?: Overlay | undefined;
+  /** For a real system: the lines that it gets from the user's configuration file. Undefined without one. */
+  readonly config?: readonly string[] | undefined;
+}
+
+/** Each member's neighbours. The graph is directed: a may be able to sample b but not vice versa. */
+export type Overlay = ReadonlyMap<string, readonly string[]>;
+
+/** A period in which one process of `observer` did not list `subject` as alive. */
+export interface ObservedSuspicion {
+  readonly observer: string;
+  readonly subject: string;
+  readonly fromMs: number;
+  /** When the subject was marked dead. Undefined if it was only suspected, or had left. */
+  readonly deadAtMs: number | undefined;
+  /** When it was listed as alive again, or the observer's process or the run ended. */
+  readonly untilMs: number;
+  /** The subject's process was up, if perhaps paused, when it was marked dead, or else when it was first suspected. */
+  readonly wasUp: boolean;
+}
+
+/** What a run's history shows. Times are ms since its start. */
+export interface RunEvidence {
+  readonly endMs: number;
+  /** Returns the suspicions of the membership protocol, in the order in which they began. */
+  suspicions(): readonly ObservedSuspicion[];
+}
+
+/** Members and an interval to which a claim does not apply, because of something that occurred in the run. */
+export interface Exemption {
+  /** What occurred, and why the claim does not cover it. Results add the members and the interval. */
+  readonly why: string;
+  /** Defaults to all. */
+  readonly members?: readonly string[] | undefined;
+  readonly fromMs: number;
+  /** Defaults to the end of the run. */
+  readonly untilMs?: number | undefined;
+}
