@@ -25,7 +25,7 @@ export interface FaultEffect {
   /** The targets deviate from the protocol. */
   readonly isByzantine?: true | undefined;
   /** The fault caps a resource. Its loss or stall occurs only if members reach the cap. */
-  readonly limit?: { readonly resource: 'datagram-bytes' | 'bits-per-second' | 'cpu' | 'disk'; readonly max: number };
+  readonly limit?: { readonly resource: 'datagram-bytes' | 'queue-ms' | 'cpu' | 'disk'; readonly max: number };
 }
 
 /** The effect of one fault of a plan. */

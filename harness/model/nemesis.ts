@@ -23,6 +23,8 @@ export interface MessageTransit {
   random: number;
   /** The current rule's state for this link, carried over from the previous message. Initially 0. */
   ruleState: number;
+  /** Set by the rule of a limit: how much of the resource this message needs (`EffectTally.peak`). */
+  demand?: number | undefined;
 }
 
 /** Applies a fault to a message. Returns whether it affected the message. */

@@ -118,6 +118,7 @@ export function createPlanSchema(z: typeof Zod) {
     network: z.strictObject({ latencyMs: linkMs, jitterMs: linkMs, links: perMember(baseLink).optional() }),
     hasFormed: z.literal(true).optional(),
     tracksRetention: z.literal(true).optional(),
+    tracksLimits: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     preload: z

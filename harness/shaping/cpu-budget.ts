@@ -3,7 +3,7 @@
  * until the next period. Overruns are charged to later periods, and unused time is lost. The simulator charges a fixed cost per handled
  * event. A member below its quota is never throttled.
  */
-import type { EffectTally } from '../model/effects.ts';
+import { type EffectTally, recordDemand } from '../model/effects.ts';
 
 const PERIOD_NS = 100e6;
 
@@ -30,11 +30,14 @@ export class CpuBudget {
     this.#periodStartNs = nowNs;
     this.#leftNs = this.#quotaNs;
     tally.seen++;
+    recordDemand(tally, 0);
   }
 
   spend(costNs: number, nowNs: number): void {
     this.#enterPeriod(nowNs);
     this.#leftNs -= costNs;
+    // A step that overruns the quota is charged to the next period.
+    recordDemand(this.#tally, Math.min(this.fraction, (this.#quotaNs - this.#leftNs) / PERIOD_NS));
   }
 
   /** Returns when the member may next run, or `nowNs` if it is not throttled. */

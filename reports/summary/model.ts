@@ -31,7 +31,15 @@ export interface FaultRow {
   /** The planned strength and targets. */
   readonly parameters: string;
   /** Undefined if the run ended before effects were counted. `unit` is a plural noun, such as `messages`. */
-  readonly effect?: { readonly seen: number; readonly affected: number; readonly unit: string } | undefined;
+  readonly effect?:
+    | {
+        readonly seen: number;
+        readonly affected: number;
+        /** For a limit that members stayed below: how close they came. */
+        readonly peak?: string | undefined;
+        readonly unit: string;
+      }
+    | undefined;
 }
 
 /** `allowed`: violated outside the fault model, which is no defect. `unchecked`: does not apply, or could not be checked. */

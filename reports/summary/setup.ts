@@ -32,6 +32,7 @@ interface StoredEffect {
   readonly met: number;
   readonly hit: number;
   readonly found?: string;
+  readonly peak?: string;
   /** The actual window, if the run decided it. */
   readonly atMs?: number;
   readonly untilMs?: number;
@@ -49,7 +50,7 @@ export function faultRows({ faults }: PlanWithoutOps, { properties }: Pick<RunVe
       untilMs: effect?.untilMs ?? fault.untilMs,
       parameters: faultParameters(fault, effect?.found),
       isSkipped: effect === undefined && fault.after !== undefined && effects.size > 0,
-      effect: effect && { seen: effect.met, affected: effect.hit, unit: effect.what },
+      effect: effect && { seen: effect.met, affected: effect.hit, unit: effect.what, peak: effect.peak },
     };
   });
 }
@@ -63,7 +64,8 @@ export function faultParameters(fault: PlannedFault, roleHolders = describeRoleT
 export function effectText({ type, effect, isSkipped }: FaultRow): string {
   if (isSkipped === true) return 'never started';
   if (effect === undefined) return 'effect not counted';
-  const { seen, affected, unit } = effect;
+  const { seen, affected, unit, peak } = effect;
+  if (peak !== undefined) return `${affected === 0 ? 'never reached' : 'nothing dropped'}: ${peak}`;
   if (seen === 0) return `no ${unit} affected`;
   if (type === 'partition' && affected === seen) return `${formatNumber(affected)} ${unit} dropped`;
   const rate = affected === seen || affected === 0 ? '' : ` (${percent(affected / seen)})`;

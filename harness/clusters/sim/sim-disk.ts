@@ -2,9 +2,11 @@
  * A simulated member's disk. While it is full, records are buffered, and so are the reports of the protocol steps (event handlers) that
  * wrote them. The messages of those steps are dropped, because they would otherwise go out in one burst later.
  */
+
 import type { RecordsByChannel } from '../../../impl/member/member.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { Effects } from '../../model/effects.ts';
+import { recordDemand } from '../../model/effects.ts';
 import { durableCopy } from './durable.ts';
 import type { HostCounts } from './host-counts.ts';
 
@@ -57,6 +59,7 @@ export class SimDisk {
   /** Sets the active `disk-full` faults. If there are none, buffered records are stored and their reports become due. */
   setFull(faultIds: readonly string[]): void {
     this.#faultIds = faultIds;
+    for (const fault of faultIds) recordDemand(this.#effects.of(fault), 0);
     this.#isFull = faultIds.length > 0;
     this.#wasFull ||= this.#isFull;
     if (this.isFull) return;
@@ -67,7 +70,7 @@ export class SimDisk {
   persist(channel: string, record: Data): void {
     const written = this.#keepsJson ? JSON.stringify(record) : durableCopy(record);
     if (this.isFull) {
-      for (const fault of this.#faultIds) this.#effects.count(fault, true);
+      for (const fault of this.#faultIds) this.#effects.add({ [fault]: [1, 1, 1] });
       this.#unstored.push({ channel, written });
     } else this.#store(channel, written);
   }
