@@ -54,6 +54,6 @@ describe('CpuBudget', () => {
       budget.spend(usedMs * MS, atMs * MS);
       budget.freeAtNs(atMs * MS);
     }
-    expect(tally).toEqual({ seen: 3, affected: 1 });
+    expect(tally).toEqual({ seen: 3, affected: 1, peak: 0.1 });
   });
 });

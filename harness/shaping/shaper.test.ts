@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { Effects } from '../model/effects.ts';
+import { Effects, withoutPeaks } from '../model/effects.ts';
 import type { MessageTransit } from '../model/nemesis.ts';
 import { LinkShaper } from './shaper.ts';
 
@@ -28,7 +28,7 @@ function shapeUnder(faults: PlannedFault[], count = 20_000, seed = 's'): Message
   const passed = shapeMessages(shaper, count);
   const [only, ...others] = faults;
   if (only !== undefined && others.length === 0) {
-    expect(effects.take()).toEqual({ [only.id]: [count, passed.filter(isChanged).length] });
+    expect(withoutPeaks(effects.take())).toEqual({ [only.id]: [count, passed.filter(isChanged).length] });
   }
   return passed;
 }
@@ -62,7 +62,7 @@ describe('LinkShaper', () => {
     const passes = (bytes: number) => !shaper.shape('a', 'b', bytes, 0).isLost;
     expect([passes(500), passes(501)]).toEqual([true, false]);
     expect(shaper.shape('a', 'b', 5000, 0, true).isLost).toBe(false);
-    expect(effects.take()).toEqual({ f4: [3, 1] });
+    expect(effects.take()).toEqual({ f4: [3, 1, 501] });
   });
 
   it('partitions one direction only, and heals', () => {

@@ -12,11 +12,10 @@ import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
 import type { Data } from '../../impl/protocol.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
+import { BoundClock, wideningOf } from './bound-clock.ts';
 import { claimOf, conclude, type ResolvedClaim } from './claims.ts';
 import { CheckTally, correctionOf, describeLateCorrection, pairsAtEnd, type SubjectFilter } from './corrections.ts';
-import { disturbances, firstGapStart, type Intervals, timingMarginMs } from './fault-free-intervals.ts';
-
-const MS = 1e6;
+import { observedImpairments } from './mild-faults.ts';
 
 /** The protocol-specific rules for correcting false positives. */
 interface CorrectionRules {
@@ -124,26 +123,26 @@ export class CorrectionChecker {
   }
 
   checkCorrections(rules: CorrectionRules): void {
-    const { timeline, plan } = this.context;
     const { refutationMs, convergenceMs = 0 } = this.channel.bounds;
     if (refutationMs === undefined) return;
-    const disturbed = disturbances(plan, timeline, timingMarginMs(this.context));
+    const widening = wideningOf(this.context.conditions, this.channel, this.#claimed.property, 'refutationMs');
+    const clock = new BoundClock(observedImpairments(this.context), widening);
     for (const { log, first, end } of this.views.suspicionPeriods()) {
-      if (this.isChecked(log)) this.#checkSuspicion(log, first, end?.time, disturbed, refutationMs * MS, rules);
+      if (this.isChecked(log)) this.#checkSuspicion(log, first, end?.time, clock, refutationMs, rules);
     }
     // Without any status observation, the members' views are unknown.
-    if (this.statuses > 0) this.#checkKnown(disturbed, Math.max(refutationMs, convergenceMs) * MS, rules);
+    if (this.statuses > 0) this.#checkKnown(clock, Math.max(refutationMs, convergenceMs), rules);
   }
 
   #checkSuspicion(
     log: ViewLog,
     suspicion: ViewEntry,
     retractedAt: number | undefined,
-    disturbed: Intervals,
-    boundNs: number,
+    clock: BoundClock,
+    boundMs: number,
     { isUnresolved }: CorrectionRules,
   ): void {
-    const correction = correctionOf(this.context.timeline, log, suspicion, retractedAt, disturbed, boundNs);
+    const correction = correctionOf(this.context.timeline, log, suspicion, retractedAt, clock, boundMs);
     if (correction.type === 'accurate') return;
     if (correction.type === 'pending') {
       this.#unchecked++;
@@ -152,15 +151,14 @@ export class CorrectionChecker {
     }
     this.corrected.checked++;
     if (correction.type === 'corrected') return;
-    const { start } = correction;
     this.corrected.add(
-      () => describeLateCorrection(log, suspicion, retractedAt, start, boundNs),
-      () => staleViewLines(log, start + boundNs),
+      () => describeLateCorrection(log, suspicion, retractedAt, correction),
+      () => staleViewLines(log, correction.deadline),
     );
   }
 
   /** Checks that at the end every correct member knows the current life of every other, given a long enough fault-free period. */
-  #checkKnown(disturbed: Intervals, boundNs: number, { lastOf, isKnown, viewVerb }: CorrectionRules): void {
+  #checkKnown(clock: BoundClock, boundMs: number, { lastOf, isKnown, viewVerb }: CorrectionRules): void {
     const { timeline } = this.context;
     const pairs = pairsAtEnd(timeline, this.byzantineMembers, this.#changedSubjects());
     for (const { observer, uptime, index, subject, subjectUptime } of pairs) {
@@ -171,8 +169,7 @@ export class CorrectionChecker {
       }
       // The last entry may be a suspicion that has only just begun, so the bound restarts at its time.
       const from = Math.max(uptime.from, subjectUptime.from, last?.life === subjectUptime.life ? last.time : 0);
-      const start = firstGapStart(disturbed, from, timeline.lastTime, boundNs);
-      if (start === undefined) continue;
+      if (clock.windowFrom(from, boundMs).deadline > timeline.lastTime) continue;
       this.known.checked++;
       this.known.add(
         () =>

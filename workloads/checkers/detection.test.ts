@@ -6,7 +6,7 @@ import { endsProcesses, isPermanent, type PlannedFault } from '../../nemesis/reg
 import { createDetectionChecker } from './detection.ts';
 
 const KILL: PlannedFault = { id: 'k', type: 'kill', targets: ['n3'], restart: 'never', atMs: 1000, untilMs: 10_000 };
-const LOSS: PlannedFault = { id: 'l', type: 'loss', links: 'all', probability: 0.1, atMs: 0, untilMs: 10_000 };
+const LOSS: PlannedFault = { id: 'l', type: 'loss', links: 'all', probability: 0.3, atMs: 0, untilMs: 10_000 };
 
 function swim(faults: readonly PlannedFault[], extra: Partial<TestOptions> = {}): TestOptions {
   return {
@@ -91,7 +91,7 @@ describe('detection', () => {
       `"n3 crashed at 1.000 s. By 3.000 s all others had to detect it; n2 never did, n1 did so only at 3.001 s."`,
     );
     expect(summaryOf({}, [KILL, { ...LOSS, untilMs: 10_000 }])).toMatchInlineSnapshot(
-      `"n3 crashed at 1.0 s. By 12.0 s all others had to detect it; none ever did. The bound started at 10.0 s, when no other fault was active."`,
+      `"n3 crashed at 1.0 s. By 12.0 s all others had to detect it; none ever did. The bound started at 10.0 s, after other faults had ended."`,
     );
   });
 
@@ -134,14 +134,14 @@ describe('detection', () => {
       return check(finish(history.up('n3', untilMs, 1, 2))).reason;
     };
     expect(reasonOf(2900)).toMatchInlineSnapshot(
-      `"the detection bound is 2 s, and no member was down that long; increase --time"`,
+      `"the detection bound is 2 s, and no member was down that long"`,
     );
     expect(reasonOf(4000, LOSS)).toMatchInlineSnapshot(
-      `"loss overlapped the crashes, and the check needs 2 s without other faults; increase --time, or inject fewer faults"`,
+      `"the detection bound is 2 s, and other faults extended it beyond the restart"`,
     );
     const restart: PlannedFault = { ...KILL, id: 'r', targets: ['n1', 'n2'], atMs: 1100, untilMs: 1200 };
     expect(reasonOf(4000, restart)).toMatchInlineSnapshot(
-      `"the detection bound is 2 s, and no observer of the crashed member was up that long; increase --time"`,
+      `"the detection bound is 2 s, and no observer of the crashed member was up that long"`,
     );
   });
 
@@ -179,13 +179,29 @@ describe('detection', () => {
       history.up('n3', backAtMs, 2).fault(backAtMs + 100, 'l', 'loss', 'end');
       return history.phase(10_000, 'heal').phase(14_900, 'final').end(15_000);
     };
-    expect(check(buildHistory(2000, 3600))).toMatchObject({ violations: 0, verdict: 'not-applicable' });
+    expect(check(buildHistory(undefined, 3600))).toMatchObject({ violations: 0, verdict: 'not-applicable' });
+    expect(check(buildHistory(2000, 3600))).toMatchObject({ judged: 1, verdict: 'valid' });
     // Control: n3 stays down for longer than the bound, undetected.
     const control = new TestHistory(swim([kill]));
     reportStatus(control, 10, 'n1', 'n3', 'alive', 0);
     control.fault(1000, 'k', 'kill', 'start').member('n3', 1000, 'crash').fault(3500, 'k', 'kill', 'end');
     control.up('n3', 3600, 2).phase(10_000, 'heal').phase(14_900, 'final').end(15_000);
     expect(check(control).violations).toBe(1);
+  });
+
+  it('widens the bound under mild loss', () => {
+    const verdictAt = (n2: number) =>
+      check(finish(crash({ n1: 2000, n2 }, [KILL, { ...LOSS, probability: 0.1 }]))).verdict;
+    // The bound is 2 s / 0.9^4 = 3,048 ms.
+    expect([verdictAt(4040), verdictAt(4060)]).toEqual(['valid', 'invalid']);
+  });
+
+  it('checks a crash that ends before the bound only if all observers detected it', () => {
+    const kill: PlannedFault = { ...KILL, restart: 'with-state', untilMs: 2500 };
+    const checkWith = (declaredAtMs: { n1?: number; n2?: number }) =>
+      check(finish(crash(declaredAtMs, [kill]).up('n3', 2500, 1, 2)));
+    expect(checkWith({ n1: 2000, n2: 2100 })).toMatchObject({ verdict: 'valid', judged: 2 });
+    expect(checkWith({ n1: 2000 })).toMatchObject({ verdict: 'not-applicable', isOpen: true });
   });
 
   it('is not applicable if the plan has no crash', () => {
@@ -214,7 +230,7 @@ describe('detection', () => {
     };
     expect(checkWith()).toMatchObject({ verdict: 'unknown', reason: expect.stringMatching(/\b5 s/) });
     expect(checkWith().reason).toMatchInlineSnapshot(
-      `"no crash was detected; the longest downtime was 5 s, but the detection bound is 60 s, and no member was down that long; increase --time"`,
+      `"no crash was detected; the longest downtime was 5 s, but the detection bound is 60 s, and no member was down that long"`,
     );
     expect(checkWith(4000)).toMatchObject({ verdict: 'not-applicable', isOpen: true });
   });

@@ -50,6 +50,17 @@ describe('failover', () => {
     expect(checkFailover({ seenMs: [2000, 3001] })).toMatchObject({ verdict: 'invalid', violations: 1, judged: 2 });
   });
 
+  it('flags a missed failover under mild loss', () => {
+    expect(checkFailover({ faults: [KILL, { ...LOSS, probability: 0.01 }] })).toMatchObject({ verdict: 'invalid' });
+  });
+
+  it('accepts a failover that comes before the bound has begun', () => {
+    expect(checkFailover({ faults: [KILL, LOSS], seenMs: [2999, 2500] })).toMatchObject({
+      verdict: 'valid',
+      judged: 2,
+    });
+  });
+
   it('accepts a failover within the bound', () => {
     expect(checkFailover({ seenMs: [2999, 2500] })).toMatchObject({ verdict: 'valid', violations: 0, judged: 2 });
   });

@@ -3,13 +3,14 @@
  * itself after a planned leave, or after a SIGTERM that ends its life, and to observers that could reach it until then. In views without
  * lives, a member that is still joining counts too: it is listed as suspect.
  */
+
 import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
 import { entryAt, statusLineOf } from '../../harness/facts/views.ts';
 import { Violations } from '../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
 import { claimOf, conclude, whyIncomplete } from './claims.ts';
-import { disturbances, timingMarginMs } from './fault-free-intervals.ts';
+import { observedImpairments, severeIntervals } from './mild-faults.ts';
 
 export function createGracefulLeaveChecker(context: CheckContext): Checker {
   return { end: () => context.channels.flatMap((channel) => check(context, channel) ?? []) };
@@ -18,9 +19,10 @@ export function createGracefulLeaveChecker(context: CheckContext): Checker {
 function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
   const claimed = claimOf(context, channel, 'graceful-leave');
   if (claimed === undefined) return undefined;
-  const { plan, timeline, facts } = context;
+  const { timeline, facts } = context;
   const views = facts.views.get(channel.name);
-  const disturbed = disturbances(plan, timeline, timingMarginMs(context));
+  // A leave may be announced only once, so no loss is mild.
+  const disturbed = severeIntervals(observedImpairments(context), channel.bounds.detectionMs ?? 0, 0);
   const hasLives = views?.reportsLives !== false;
   const leaves = [...timeline.uptimes].flatMap(([member, uptimes]) =>
     uptimes.flatMap(({ leftAt, endedBy, life, until }, index) =>

@@ -37,12 +37,32 @@ function check(
   return history.property(createServiceChecker, 'service');
 }
 
+/** One write every 10 ms from `fromMs` on. */
+const series = (fromMs: number, count: number, isOk: (index: number) => boolean): Write[] =>
+  Array.from({ length: count }, (_, index) => ({ atMs: fromMs + 10 * index, outcome: isOk(index) ? 'ok' : 'fail' }));
+
 describe('service', () => {
+  it('holds if writes recover before the bound, but not if they only missed the shard that is down', () => {
+    const failingUntil = (last: number) => check(series(1100, 90, (index) => index > last || index % 3 > 0));
+    expect(failingUntil(30)).toMatchObject({ verdict: 'valid', judged: 59 });
+    expect(failingUntil(75)).toMatchObject({ verdict: 'not-applicable', isOpen: true });
+  });
+
+  it('allows only for the failures that mild loss explains', () => {
+    const faults = [KILL, { ...LOSS, probability: 0.01, atMs: 0, untilMs: 9000 }];
+    const failingEvery = (nth: number) =>
+      check(
+        series(3500, 200, (index) => index % nth > 0),
+        faults,
+      ).verdict;
+    expect([failingEvery(20), failingEvery(3)]).toEqual(['valid', 'invalid']);
+  });
+
   it('is violated if a write fails long after a crash', () => {
     const result = check([{ atMs: 3300 }, { atMs: 3400, outcome: 'info' }, { atMs: 3500, outcome: 'ok' }]);
     expect(result).toMatchObject({ verdict: 'invalid', judged: 3, violations: 2, isLate: true });
     expect(result.witness?.summary).toMatchInlineSnapshot(
-      `"At 3.300 s a client could not write through n1: refused. No member had started or stopped, and no fault had begun or ended, since 1.000 s."`,
+      `"At 3.300 s a client could not write through n1: refused. No member had started or stopped, and no severe fault had begun or ended, since 1.000 s."`,
     );
   });
 
@@ -110,7 +130,7 @@ describe('service', () => {
     expect(result).toMatchObject({ verdict: 'invalid', violations: 1 });
     expect(result.witness?.summary).toContain('3,600 s');
     expect(result.witness?.summary).toMatchInlineSnapshot(
-      `"At 3.500 s a client could not write through n1: refused. No member had started or stopped, and no fault had begun or ended, since 1.000 s. The wall clocks of n2 were skewed by up to 3,600 s; the guarantee covers that."`,
+      `"At 3.500 s a client could not write through n1: refused. No member had started or stopped, and no severe fault had begun or ended, since 1.000 s. The wall clocks of n2 were skewed by up to 3,600 s; the guarantee covers that."`,
     );
   });
 });
