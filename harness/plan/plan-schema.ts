@@ -114,6 +114,7 @@ export function createPlanSchema(z: typeof Zod) {
       core: names.optional(),
       watchMs: timeMs.optional(),
       afterDetectionMs: timeMs.optional(),
+      awaitsCompleteEpoch: z.literal(true).optional(),
     }),
     network: z.strictObject({ latencyMs: linkMs, jitterMs: linkMs, links: perMember(baseLink).optional() }),
     hasFormed: z.literal(true).optional(),

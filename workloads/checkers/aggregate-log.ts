@@ -44,6 +44,7 @@ export interface SetOperation {
 }
 
 export interface EstimateRead {
+  readonly time: number;
   readonly member: string;
   readonly value: Data;
   readonly line: Data;
@@ -121,7 +122,12 @@ export class AggregateLog {
       // An indeterminate (`info`) operation may take effect at any later time.
       if (line.type !== 'info') set.endedAt = line.time;
     } else if (this.#openReads.delete(line.op) && line.type === 'ok') {
-      this.reads.push({ member: line.member, value: line.value ?? null, line: line as unknown as Data });
+      this.reads.push({
+        time: line.time,
+        member: line.member,
+        value: line.value ?? null,
+        line: line as unknown as Data,
+      });
     }
   }
 }

@@ -21,7 +21,7 @@ export function createAggregateChecker(context: CheckContext): Checker {
       channels.flatMap((channel) => {
         const log = logs.get(channel.name);
         if (log === undefined) return [];
-        const results = [checkMassConservation(context, channel, log), checkEstimates(context, channel, log)];
+        const results = [checkMassConservation(context, channel, log), ...checkEstimates(context, channel, log)];
         return results.filter((property) => property !== undefined);
       }),
   };
