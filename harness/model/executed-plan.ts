@@ -1,6 +1,6 @@
 /**
  * The plan as it was executed. Some things are decided only during a run: who holds a role, when a gated fault starts, and how long a
- * graceful stop takes. The history records them, and analysis uses a plan that has them as if they had been planned.
+ * graceful stop or an extended crash takes. The history records them, and analysis uses a plan that has them as if they had been planned.
  */
 import { addedBy, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
 import type { HistoryLine } from './history.ts';
@@ -10,7 +10,15 @@ import { retargetFault } from './role-targets.ts';
 const NS_PER_MS = 1e6;
 
 /** Whether the fault's window may differ from the planned one. */
-export const hasOpenTimes = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
+export const hasOpenTimes = (fault: PlannedFault): boolean => isStep(fault) || fault.extendMs !== undefined;
+
+const isStep = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
+
+/** Crashes and the load are extended in steps of this length. A smaller difference from the plan is the controller's lateness. */
+export const EXTENSION_STEP_MS = 250;
+
+const extendedMs = (plannedMs: number, actualMs = plannedMs): number =>
+  actualMs - plannedMs < EXTENSION_STEP_MS ? plannedMs : actualMs;
 
 /** Whether a run of the plan decides anything that the analysis needs. */
 export function hasOpenDecisions({ faults }: Pick<Plan, 'faults'>): boolean {
@@ -34,19 +42,22 @@ export function executedPlan(plan: Plan, lines: Iterable<HistoryLine>): Plan {
   if (!hasOpenDecisions(plan)) return plan;
   const holders = new Map<string, readonly string[]>();
   const times = { start: new Map<string, number>(), end: new Map<string, number>() };
-  let isHealed = false;
+  let healedMs: number | undefined;
   for (const line of lines) {
     // A live analysis starts at the heal, so later lines must not matter.
-    isHealed ||= isHeal(line);
-    if (line.type !== 'fault' || isHealed) continue;
+    if (line.type === 'phase' && isHeal(line)) healedMs ??= Math.floor(line.time / NS_PER_MS);
+    if (line.type !== 'fault' || healedMs !== undefined) continue;
     times[line.event].set(line.fault, Math.floor(line.time / NS_PER_MS));
     if (line.found !== undefined) holders.set(line.fault, line.found);
   }
-  const { healAtMs } = plan.closing;
+  const isHealed = healedMs !== undefined;
+  const mayExtend = [plan.closing, ...plan.faults].some(({ extendMs }) => extendMs !== undefined);
+  const healAtMs = extendedMs(plan.closing.healAtMs, mayExtend ? healedMs : undefined);
   const isSkipped = ({ id, after }: PlannedFault): boolean => isHealed && after !== undefined && !times.start.has(id);
   const withTimes = (fault: PlannedFault): PlannedFault => {
     const startMs = times.start.get(fault.id);
     if (!hasOpenTimes(fault) || startMs === undefined) return fault;
+    if (!isStep(fault)) return { ...fault, untilMs: extendedMs(fault.untilMs, times.end.get(fault.id) ?? healedMs) };
     const atMs = Math.min(startMs, healAtMs - 1);
     return { ...fault, atMs, untilMs: Math.max(atMs + 1, Math.min(times.end.get(fault.id) ?? healAtMs, healAtMs)) };
   };
@@ -56,5 +67,5 @@ export function executedPlan(plan: Plan, lines: Iterable<HistoryLine>): Plan {
   const skipped = plan.faults.filter(isSkipped);
   const starts = addedBy([...faults, ...skipped.map((fault) => ({ ...fault, atMs: healAtMs }))]);
   const members = plan.members.map((member) => ({ ...member, startAtMs: starts.get(member.name) ?? member.startAtMs }));
-  return { ...plan, members, faults, ...(skipped.length > 0 && { skipped }) };
+  return { ...plan, members, faults, closing: { ...plan.closing, healAtMs }, ...(skipped.length > 0 && { skipped }) };
 }

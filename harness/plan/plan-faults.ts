@@ -1,8 +1,9 @@
 /** Plans the faults of a request. */
+
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { faultId } from '../../nemesis/arguments.ts';
-import { addedBy, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
 import { hasAddresses, rolesOf, usesSeeds } from '../model/declarations.ts';
 import type { FaultBase } from '../model/fault.ts';
@@ -11,8 +12,8 @@ import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plan-size.ts';
 import { split } from '../util/rng.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
-
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
+import { avoiding, downAtStart } from './running-targets.ts';
 
 /** Roles that take their peers from the membership protocol, if there is one. */
 export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
@@ -61,7 +62,9 @@ export function planFaults(
     { nemesis, argument, at }: RequestedFault,
     windows: readonly PlannedWindow[],
     starts?: readonly PlannedWindow[],
+    down: ReadonlySet<string> = new Set(),
   ): PlannedFault[] => {
+    const random = split(request.seed, 'nemesis', nemesis.type);
     const context: NemesisContext = {
       // An added member that a partition left out would connect its sides.
       members:
@@ -75,7 +78,7 @@ export function planFaults(
       rollout: request.rollout,
       isUpgrade: request.isUpgrade,
       timeMs: request.timeMs,
-      random: split(request.seed, 'nemesis', nemesis.type),
+      random: down.size === 0 ? random : avoiding(down, random),
       windows,
       behaviours,
       tolerated: (channel, behaviour) =>
@@ -111,9 +114,16 @@ export function planFaults(
   // All windows of a nemesis are alike, so the first predicts the plan's size before the others are built.
   checkFaultCount(scheduled.reduce((sum, { first, windows }) => sum + first.length * windows.length, 0));
   checkFaultNameCount(scheduled.reduce((sum, { first, windows }) => sum + faultNameCount(first) * windows.length, 0));
-  const others = scheduled.flatMap(({ fault, windows, first }) =>
-    windows.length === 1 ? first : planIn(fault, windows),
-  );
+  const drafts = scheduled.map(({ fault, windows, first }) => ({
+    fault,
+    windows,
+    draft: windows.length === 1 ? first : planIn(fault, windows),
+  }));
+  const drafted = request.targetsRunningMembers ? [...drafts.flatMap(({ draft }) => draft), ...deployments] : [];
+  const others = drafts.flatMap(({ fault, windows, draft }) => {
+    const down = downAtStart(draft.some(endsProcesses) ? [] : drafted, windows);
+    return down.size === 0 ? draft : planIn(fault, windows, undefined, down);
+  });
   const starts = [...others, ...deployments].filter(startsMembers);
   const following = request.faults
     .filter(({ nemesis }) => nemesis.followsStarts === true)

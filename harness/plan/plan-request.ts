@@ -43,6 +43,8 @@ export interface PlanRequest {
   readonly stratum?: Stratum | undefined;
   readonly faultEveryMs?: number | undefined;
   readonly faultForMs?: number | undefined;
+  /** Random targets are members that no other fault has taken down, as far as there are any. */
+  readonly targetsRunningMembers?: true | undefined;
   readonly withoutState?: boolean;
   /** The time from SIGTERM to SIGKILL. */
   readonly graceMs?: number | undefined;

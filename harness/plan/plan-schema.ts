@@ -38,6 +38,7 @@ export function createPlanSchema(z: typeof Zod) {
     ...gate,
     role: name.optional(),
     howMany: howMany.optional(),
+    extendMs: timeMs.optional(),
   };
   const shapes = { z, probability: fraction, name, channel: protocol, links, blocks, targets: names };
   const [first, ...others] = FAULT_KINDS.map((kind) =>
@@ -109,6 +110,7 @@ export function createPlanSchema(z: typeof Zod) {
     operationTimeoutMs: z.number().min(1).max(PLAN_LIMITS.timeMs),
     closing: z.strictObject({
       healAtMs: timeMs,
+      extendMs: timeMs.optional(),
       pollEveryMs: z.number().min(10).max(60_000),
       deadlineMs: z.number().min(1).max(PLAN_LIMITS.timeMs),
       core: names.optional(),

@@ -1,9 +1,12 @@
 /** Decides when each fault starts and ends, and on whom: at its planned times or behind its gate, and with its role resolved. */
+
 import { hitsColdStart } from '../../nemesis/discovery.ts';
-import { isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
+import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
 import type { Cluster } from '../model/cluster.ts';
+import { EXTENSION_STEP_MS } from '../model/executed-plan.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { HistorySink } from '../model/history.ts';
+import { outlastsHeal } from '../model/liveness-core.ts';
 import type { Plan } from '../model/plan.ts';
 import { FaultGates, type GateMembers } from './fault-gates.ts';
 import type { RoleHolders } from './role-holders.ts';
@@ -21,6 +24,8 @@ export interface FaultScheduleOptions {
   readonly roleHolders: RoleHolders;
   /** Whether the load is still running. Afterwards nothing happens on schedule. */
   isOpen(): boolean;
+  /** Whether a running member has yet to detect this crash, or to see its failover. */
+  isUndecided(crash: PlannedFault): boolean;
   /** Carries out a change, which is already in `active` and in the history. */
   apply(expiring: Faults, starting: Faults): void;
 }
@@ -30,11 +35,16 @@ export class FaultSchedule {
   readonly #gates: FaultGates;
   /** Graceful stops whose time is over, but whose processes have not all exited. */
   readonly #overdue = new Set<PlannedFault>();
+  /** Crashes that go on past their planned end. */
+  readonly #extended = new Set<PlannedFault>();
+  /** The IDs of the gated faults that have yet to end. */
+  readonly #unfinished: Set<string>;
   #clock: Pick<Cluster, 'now' | 'at'> | undefined;
 
   constructor(options: FaultScheduleOptions) {
     this.#options = options;
     this.#gates = new FaultGates(options.plan.faults, options.members);
+    this.#unfinished = new Set(options.plan.faults.flatMap(({ id, after }) => (after === undefined ? [] : id)));
   }
 
   /** Schedules the faults. `scheduleStarts` is called in between, so that those of the cold start precede the members. */
@@ -45,6 +55,23 @@ export class FaultSchedule {
     if (beforeStarts.length > 0) clock.at(0, () => this.change([], beforeStarts));
     scheduleStarts();
     for (const atMs of faultBoundaries(plan)) clock.at(atMs * NS_PER_MS, () => this.#crossBoundary(atMs));
+  }
+
+  /** Call at the planned end of the load. Calls `heal` once no crash is extended, and the gated faults are over or out of time. */
+  finish(heal: () => void): void {
+    const { plan, active, isOpen } = this.#options;
+    if (!isOpen()) return;
+    const awaitsSteps =
+      this.#unfinished.size > 0 && plan.closing.extendMs !== undefined && this.#now() < latestHealNs(plan);
+    if (!awaitsSteps && ![...active.values()].some((fault) => this.#mustExtend(fault))) {
+      heal();
+      return;
+    }
+    this.#end(
+      [...active.values()].filter((fault) => fault.after === undefined && endsAtHeal(plan, fault)),
+      [],
+    );
+    this.#clock?.at(this.#now() + EXTENSION_STEP_MS * NS_PER_MS, () => this.finish(heal));
   }
 
   /** Call after a process has exited. */
@@ -59,7 +86,7 @@ export class FaultSchedule {
       const { id, atMs, untilMs, minReadyMs = 0 } = gated;
       const startNs = Math.max(atMs * NS_PER_MS, this.#now() + minReadyMs * NS_PER_MS);
       const endNs = startNs + (untilMs - atMs) * NS_PER_MS;
-      if (endNs > plan.closing.healAtMs * NS_PER_MS) continue;
+      if (endNs > latestHealNs(plan)) continue;
       let isHeld = false;
       this.#clock?.at(startNs, () => {
         isHeld = minReadyMs > 0 && this.#gates.holdIfClosed(gated);
@@ -79,6 +106,7 @@ export class FaultSchedule {
     const time = this.#now();
     for (const fault of expiring) {
       active.delete(fault.id);
+      this.#unfinished.delete(fault.id);
       record({ type: 'fault', time, fault: fault.id, kind: fault.type, event: 'end' });
     }
     const starting = planned.map((plan) => {
@@ -109,16 +137,39 @@ export class FaultSchedule {
       if (isGraceful(fault) && targetsOf(fault).some((name) => members.isTerminating(name))) this.#overdue.add(fault);
       else this.#overdue.delete(fault);
     }
-    const expiring = due.filter((fault) => !this.#overdue.has(fault));
+    const expiring = due.filter((fault) => !this.#overdue.has(fault) && !this.#extend(fault));
     this.change(expiring, starting);
     for (const fault of expiring) this.#gates.ended(fault);
     this.releaseGated();
+  }
+
+  #mustExtend(fault: PlannedFault): boolean {
+    const { untilMs, extendMs } = fault;
+    return extendMs !== undefined && this.#now() < (untilMs + extendMs) * NS_PER_MS && this.#options.isUndecided(fault);
+  }
+
+  /** Extends an undecided crash by a step. Returns whether it goes on. */
+  #extend(fault: PlannedFault): boolean {
+    if (this.#extended.has(fault)) return true;
+    if (!this.#mustExtend(fault)) return false;
+    this.#extended.add(fault);
+    this.#clock?.at(this.#now() + EXTENSION_STEP_MS * NS_PER_MS, () => {
+      this.#extended.delete(fault);
+      if (this.#options.isOpen()) this.#end([fault], []);
+    });
+    return true;
   }
 
   #now(): number {
     return this.#clock?.now() ?? 0;
   }
 }
+
+/** Byzantine members stay Byzantine to the end; otherwise their honest messages would repair the damage. */
+export const endsAtHeal = (plan: Plan, fault: PlannedFault): boolean =>
+  byzantineBehaviourOf(fault) === undefined && !outlastsHeal(plan, fault);
+
+const latestHealNs = ({ closing: { healAtMs, extendMs = 0 } }: Plan): number => (healAtMs + extendMs) * NS_PER_MS;
 
 /** Returns the distinct times before the heal at which a fault starts or ends, sorted, in ms. */
 function faultBoundaries(plan: Plan): number[] {

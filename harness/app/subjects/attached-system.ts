@@ -155,6 +155,7 @@ export async function attachedSystem(
       names: members.map(({ name }) => name),
       workloads: WORKLOADS,
       timeMs: system.usualTimeMs,
+      hasFixedTimes: true,
       profile: 'default',
       cluster,
       // A getter, because storage is known only after `readSettings`, which runs before planning.

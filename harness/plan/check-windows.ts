@@ -1,0 +1,128 @@
+/** Compares a plan's fault windows with the time that the checkers need, and lets a run extend those that may be too short. */
+import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { drainMs, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
+import {
+  coveredLength,
+  mergeIntervals,
+  plannedImpairments,
+  timingMarginMs,
+} from '../../workloads/checkers/fault-free-intervals.ts';
+import { isMild, severeIntervals } from '../../workloads/checkers/mild-faults.ts';
+import { detectionDueMs, needsDetection, REAL_PLAN_MARGIN_MS } from '../../workloads/checkers/planned-detection.ts';
+import type { PlanContext } from '../facts/checker.ts';
+import { type CheckedChannel, checkedChannels } from '../model/channel-claims.ts';
+import { conditionsOf, conditionsWithin, plannedKinds } from '../model/conditions.ts';
+import { originOf, targetsOf } from '../model/fault.ts';
+import type { Plan } from '../model/plan.ts';
+import { PLAN_LIMITS } from '../model/plan-limits.ts';
+
+const MS = 1e6;
+
+/** A property that a fault is meant to test, and that the plan may end too early to decide. */
+export interface ShortWindow {
+  readonly property: 'detection' | 'accuracy';
+  readonly fault: PlannedFault;
+  /** For detection, the downtime. For accuracy, the time without severe faults. */
+  readonly plannedMs: number;
+  readonly neededMs: number;
+}
+
+function contextOf(plan: Plan, protocols: readonly AnyDeclaration[], cluster: string): PlanContext {
+  const conditions = conditionsOf(plan, cluster);
+  const channels = checkedChannels(plan, conditions, protocols);
+  return { plan, planned: plannedKinds(plan.operations), cluster, conditions, channels };
+}
+
+/** Whether the protocol guarantees the property if this fault is the only one. */
+function isClaimedUnder(
+  { plan, conditions }: PlanContext,
+  channel: CheckedChannel,
+  property: string,
+  fault: PlannedFault,
+): boolean {
+  const claim = channel.claims.find((one) => one.property === property && one.strength !== 'none');
+  // A fault that aims at a role lists all its candidates.
+  const resolved = fault.role === undefined ? fault : { ...fault, targets: targetsOf(fault).slice(0, 1) };
+  const alone = conditionsWithin(conditions, { ...plan, faults: [resolved] });
+  return claim !== undefined && claim.beyond?.(channel.plan.settings, alone) === undefined;
+}
+
+/** Returns the last temporary crash of each nemesis. Extending an earlier one would take more members down together than planned. */
+function lastCrashes({ faults }: PlanContext['plan']): PlannedFault[] {
+  const crashes = faults.filter(
+    (fault) => needsDetection(fault) && !isGraceful(fault) && !isPermanent(fault) && fault.after === undefined,
+  );
+  return [...new Map(crashes.toSorted((a, b) => a.atMs - b.atMs).map((fault) => [originOf(fault), fault])).values()];
+}
+
+function shortCrashes(context: PlanContext, channel: CheckedChannel): ShortWindow[] {
+  if (channel.bounds.detectionMs === undefined) return [];
+  const neededMs = (fault: PlannedFault): number => detectionDueMs(context, channel, fault) - fault.atMs;
+  const crashes = lastCrashes(context.plan)
+    .filter((fault) => isClaimedUnder(context, channel, 'detection', fault))
+    .map((fault): ShortWindow => {
+      const plannedMs = fault.untilMs + (fault.extendMs ?? 0) - fault.atMs;
+      return { property: 'detection', fault, plannedMs, neededMs: neededMs(fault) };
+    });
+  // One crash that lasts long enough tests the detector.
+  const isTested = context.plan.faults.some(isPermanent) || crashes.some((one) => one.plannedMs >= one.neededMs);
+  return isTested ? [] : crashes.slice(0, 1);
+}
+
+/** A mild fault tests that it causes no false positive, which takes as long as a suspicion can last. */
+function shortMildFaults(context: PlanContext, channel: CheckedChannel): ShortWindow[] {
+  const { plan } = context;
+  const { refutationMs } = channel.bounds;
+  if (refutationMs === undefined) return [];
+  const all = plannedImpairments(plan, timingMarginMs(context));
+  const mild = all.find(({ effect }) => isMild([effect], refutationMs));
+  const fault = plan.faults.find(({ id }) => id === mild?.effect.fault);
+  if (fault === undefined || !isClaimedUnder(context, channel, 'accuracy', fault)) return [];
+  const exempt = mergeIntervals(
+    severeIntervals(all, refutationMs).map(([from, until]) => [from, until + refutationMs * MS]),
+  );
+  const plannedMs = plan.closing.healAtMs - coveredLength(exempt, plan.closing.healAtMs * MS) / MS;
+  return plannedMs < refutationMs ? [{ property: 'accuracy', fault, plannedMs, neededMs: refutationMs }] : [];
+}
+
+/** Plans do not depend on the backend, so the default has the bounds of real hosts, which are the longest. */
+export function shortWindows(plan: Plan, protocols: readonly AnyDeclaration[], cluster = 'local'): ShortWindow[] {
+  const context = contextOf(plan, protocols, cluster);
+  return context.channels.flatMap((channel) => [
+    ...shortCrashes(context, channel),
+    ...shortMildFaults(context, channel),
+  ]);
+}
+
+/** Lets each last crash go on until its bounds have passed after all other faults, if it is still undetected at its planned end. */
+export function withExtendedCrashes(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
+  const crashes = lastCrashes(plan);
+  if (crashes.length === 0) return plan;
+  const context = contextOf(plan, protocols, 'local');
+  const { healAtMs, extendMs: stepsMs = 0 } = plan.closing;
+  const endOf = (fault: PlannedFault): number =>
+    fault.after === undefined ? fault.untilMs + drainMs(fault) : healAtMs + stepsMs;
+  const extended = (crash: PlannedFault): PlannedFault => {
+    const boundsMs = context.channels.flatMap((channel) =>
+      (['detection', 'failover'] as const).flatMap((property) =>
+        isClaimedUnder(context, channel, property, crash) ? (channel.bounds[`${property}Ms`] ?? []) : [],
+      ),
+    );
+    const quietMs = plan.faults.reduce(
+      (last, other) => (other === crash ? last : Math.max(last, endOf(other))),
+      crash.atMs,
+    );
+    const dueMs = quietMs + Math.max(...boundsMs) + timingMarginMs(context) + REAL_PLAN_MARGIN_MS;
+    const extendMs = Math.ceil(Math.min(dueMs, PLAN_LIMITS.timeMs) - crash.untilMs);
+    return extendMs > 0 ? { ...crash, extendMs } : crash;
+  };
+  return { ...plan, faults: plan.faults.map((fault) => (crashes.includes(fault) ? extended(fault) : fault)) };
+}
+
+/** Lets the load last until the steps of a deployment are done. Other faults may hold all of them up, so they get its length once more. */
+export function withExtendedSteps(plan: Plan): Plan {
+  const { closing, faults } = plan;
+  if (faults.every(({ after }) => after === undefined)) return plan;
+  const extendMs = Math.min(closing.healAtMs, PLAN_LIMITS.timeMs - closing.healAtMs);
+  return { ...plan, closing: { ...closing, extendMs } };
+}
