@@ -1,4 +1,5 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
+
 import { addTo } from '../../impl/primitives/entries.ts';
 import { type CheckContext, type Checker, type CreateChecker, type LineKind, lineKindOf } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
@@ -11,6 +12,7 @@ import { conditionsOf, plannedKinds } from '../model/conditions.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Measurements } from '../model/measurements.ts';
 import type { Plan } from '../model/plan.ts';
+import { propertiesTestedBy } from '../model/tested-properties.ts';
 import type { ClientSummary, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
 
 type NamedChecker = { readonly name: string; readonly create: CreateChecker };
@@ -117,7 +119,9 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
       const { overload } = timeline;
       const extraGuarantees = new Map(channels.map((channel) => [channel.name, explicitGuarantees(channel)]));
-      const properties = [...results, ...metricsFailure].map((property) => {
+      const tested = new Set(planWithoutOps.faults.flatMap(propertiesTestedBy));
+      const properties = [...results, ...metricsFailure].map((result) => {
+        const property = tested.has(result.name) ? openIfExempt(result) : result;
         const isGuaranteed = extraGuarantees.get(property.channel ?? '')?.has(property.name) === true;
         return discountOverload(isGuaranteed ? { ...property, isPromised: isGuaranteed } : property, overload);
       });
@@ -139,6 +143,13 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       };
     },
   };
+}
+
+/** Marks a property that a fault is meant to test as open if the run is exempt from it. Excused violations are shown anyway. */
+function openIfExempt(property: PropertyResult): PropertyResult {
+  const { verdict, beyondClaims, judged, violations } = property;
+  const isExempt = verdict === 'not-applicable' && beyondClaims !== undefined && judged > 0 && violations === 0;
+  return isExempt ? { ...property, isOpen: true } : property;
 }
 
 /** Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/overload.ts). */

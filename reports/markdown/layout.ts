@@ -46,6 +46,9 @@ export function folded(title: string, blocks: readonly string[]): string {
 }
 
 /** A document whose heading is the result line. */
-export function documentOf({ word, line }: Pick<Result, 'word' | 'line'>, blocks: readonly string[]): string {
-  return `${joinBlocks([`## ${MARKS[word]} hearsay · ${text(line)}`, ...blocks])}\n`;
+export function documentOf(
+  { word, line, hasWarning }: Pick<Result, 'word' | 'line' | 'hasWarning'>,
+  blocks: readonly string[],
+): string {
+  return `${joinBlocks([`## ${MARKS[hasWarning ? 'allowed' : word]} hearsay · ${text(line)}`, ...blocks])}\n`;
 }

@@ -15,10 +15,10 @@ const MAX_CHARACTERS = 600;
 /** Prepares a text of any length for the first screen. */
 export const brief = (text: string): string => noBreakUnits(shorten(text, MAX_CHARACTERS));
 
-/** The colour follows the exit code. An interrupted run has none, unless it is invalid. */
-function toneOf({ word, exitCode }: Result): string {
+/** The colour follows the exit code, but a warning is amber. An interrupted run has none, unless it is invalid. */
+function toneOf({ word, exitCode, hasWarning }: Result): string {
   if (word === 'invalid' || word === 'failed') return 'invalid';
-  return exitCode === EXIT.interrupted ? 'interrupted' : word;
+  return exitCode === EXIT.interrupted ? 'interrupted' : hasWarning ? 'unknown' : word;
 }
 
 export function navigation(links: readonly (readonly [id: string, name: string])[]): Markup {

@@ -61,6 +61,10 @@ export interface PropertyCounts extends Readonly<Record<PropertyStatus, number>>
   readonly applicable: number;
   /** How many of the valid ones the subject guarantees. The others are hearsay's default checks. */
   readonly guaranteed: number;
+  /** How many of the unchecked ones the plan was meant to test. */
+  readonly open: number;
+  /** The violations, over all properties, that a claim does not cover. */
+  readonly excused: number;
 }
 
 export interface LatencyRow {
@@ -135,6 +139,8 @@ export interface Result {
   /** `failed`: the properties hold, but an SLO is missed or a metric regressed. */
   readonly word: 'valid' | 'invalid' | 'unknown' | 'failed';
   readonly exitCode: number;
+  /** It is `valid`, but violations were excused, or a property that the plan was meant to test was not checked. */
+  readonly hasWarning?: true;
   /** The reason with all details, however long: `14 properties hold, 11 SLOs met`. */
   readonly reason: string;
   /** Starts with `word`, and ends with the exit code. */

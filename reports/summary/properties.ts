@@ -1,7 +1,7 @@
 /** The properties of a run, and their counts. */
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
-import { propertiesHeld } from '../../harness/model/verdict-display.ts';
+import { excusedViolations, isUnchecked, propertiesHeld } from '../../harness/model/verdict-display.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
@@ -35,7 +35,14 @@ export function propertyCounts(run: Pick<RunVerdict, 'properties' | 'unpromised'
   const counts = { valid: 0, invalid: 0, unknown: 0, allowed: 0, unchecked: 0 };
   for (const property of run.properties) counts[propertyStatus(property)]++;
   const applicable = counts.valid + counts.invalid + counts.unknown;
-  return { ...counts, applicable, guaranteed: propertiesHeld(run).length };
+  const open = run.properties.filter((property) => isUnchecked(property) && property.isOpen).length;
+  return {
+    ...counts,
+    applicable,
+    open,
+    excused: excusedViolations(run.properties),
+    guaranteed: propertiesHeld(run).length,
+  };
 }
 
 const STATUSES: readonly PropertyStatus[] = ['invalid', 'unknown', 'allowed', 'valid', 'unchecked'];

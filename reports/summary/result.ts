@@ -39,11 +39,22 @@ export function inBrackets(all: readonly string[], detail: Detail): string {
   return ` (${detail === 'name' && unique.length > 1 ? `${unique[0]}, ...` : names(unique, MAX_NAMES)})`;
 }
 
-/** `14 properties hold`, with a warning if the subject guarantees none of them. */
-function heldText({ valid, guaranteed }: PropertyCounts): string {
-  const held = plural(valid, 'property holds', 'properties hold');
-  return guaranteed === 0 ? `${held}, none of them guaranteed` : held;
+/** `14 properties hold`, with a warning if the subject guarantees none of them, and with what that leaves out. */
+function heldText(counts: PropertyCounts, detail: Detail): string {
+  const held = plural(counts.valid, 'property holds', 'properties hold');
+  const unchecked = counts.unchecked === 0 ? [] : [`${counts.unchecked} not checked`];
+  return [
+    counts.guaranteed === 0 ? `${held}, none of them guaranteed` : held,
+    ...unchecked,
+    ...excusedPhrase(counts.excused, detail),
+  ].join(', ');
 }
+
+export const excusedPhrase = (count: number, detail: Detail): string[] =>
+  count === 0 ? [] : [`${detail === 'counts' ? count : plural(count, 'violation')} excused`];
+
+export const withWarning = (result: Result, isNeeded: boolean): Result =>
+  isNeeded && result.word === 'valid' ? { ...result, hasWarning: true } : result;
 
 /** Returns a phrase for each status that SLOs have, worst first. Those that were met are only mentioned if none is missed or unknown. */
 export function sloPhrases(slos: readonly SloRow[], detail: Detail): string[] {
@@ -93,14 +104,15 @@ export function runResult(
       if (counts.unknown === 0) return 'no property of the subject was checked';
       return counted('unknown', counts.unknown === 1 ? 'lacks evidence' : 'lack evidence', detail);
     }
-    if (isInterrupted) return heldText(counts);
-    return [...(exitCode === EXIT.ok ? [heldText(counts)] : []), ...sloPhrases(slos, detail)].join(', ');
+    if (isInterrupted) return heldText(counts, detail);
+    return [...(exitCode === EXIT.ok ? [heldText(counts, detail)] : []), ...sloPhrases(slos, detail)].join(', ');
   };
-  return fitResult(
+  const result = fitResult(
     isInterrupted ? verdict : wordOf(exitCode),
     exitCode,
     (detail) => `${reasonAt(detail)}${isInterrupted ? '; interrupted' : ''}`,
     columns,
     seed,
   );
+  return withWarning(result, counts.open + counts.excused > 0);
 }

@@ -18,7 +18,7 @@ import { downMembersText } from './clients.ts';
 import { latencyRows } from './latency.ts';
 import type { Note, Result, RunRow, RunsFailure, RunsSummary, SloRow } from './model.ts';
 import { notes, outagesText } from './notes.ts';
-import { type Detail, fitResult, inBrackets, sloPhrases, wordOf } from './result.ts';
+import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
 import { sloDetail, sloRowOverRuns } from './slos.ts';
 import { readValue } from './values.ts';
 
@@ -174,8 +174,14 @@ function resultOfRuns(
   };
   // Older summaries have the exit code of each run, but no SLOs.
   const unlisted = slos.length === 0 && runsCode === EXIT.slo ? ['an SLO was missed'] : [];
-  return fitResult(wordOf(exitCode), exitCode, (detail) => {
-    const valid = runsCode === EXIT.ok ? [`${verdicts.valid} of ${plural(runs.length, 'run')} valid`] : [];
+  const excused = runs.reduce((sum, run) => sum + (run.excused ?? 0), 0);
+  const unchecked = Math.max(0, ...runs.map((run) => run.unchecked ?? 0));
+  const result = fitResult(wordOf(exitCode), exitCode, (detail) => {
+    const gaps = [
+      ...(unchecked === 0 ? [] : [`${plural(unchecked, 'property', 'properties')} not checked`]),
+      ...excusedPhrase(excused, detail),
+    ];
+    const valid = runsCode === EXIT.ok ? [`${verdicts.valid} of ${plural(runs.length, 'run')} valid`, ...gaps] : [];
     const ofRuns = [...valid, ...counted('invalid', detail), ...counted('unknown', detail), ...unlisted];
     const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief];
     // What passed is left out beside a failure.
@@ -184,4 +190,5 @@ function resultOfRuns(
     const isComparedShown = exitCode === EXIT.ok || comparison?.exitCode !== EXIT.ok;
     return [...own, ...(isComparedShown ? compared : [])].join('; ');
   });
+  return withWarning(result, excused > 0 || runs.some(({ open }) => open !== undefined));
 }

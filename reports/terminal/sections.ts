@@ -71,8 +71,8 @@ export function sloLines(slos: readonly SloRow[], terminal: Terminal): string[] 
 
 const RESULT_COLOURS = { valid: 'green', invalid: 'red', failed: 'red', unknown: 'yellow' } as const;
 
-export function resultLine({ word, line }: Result, { paint }: Terminal): string {
-  return paint('bold', paint(RESULT_COLOURS[word], printable(line)));
+export function resultLine({ word, line, hasWarning }: Result, { paint }: Terminal): string {
+  return paint('bold', paint(RESULT_COLOURS[hasWarning ? 'unknown' : word], printable(line)));
 }
 
 export function closingLines(next: readonly NextStep[], result: Result, terminal: Terminal): string[] {
