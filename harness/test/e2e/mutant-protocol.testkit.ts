@@ -1,9 +1,11 @@
 /** Test support: builds a mutant from mutants.testkit.ts in memory. */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { compileFunction } from 'node:vm';
 import { build, type Plugin } from 'esbuild';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
+import { LATE_MUTANTS } from './late-mutants.testkit.ts';
 import { MUTANTS, RARE_MUTANTS, type SourceEdit } from './mutants.testkit.ts';
 import { SLOW_MUTANTS } from './slow-mutants.testkit.ts';
 
@@ -30,7 +32,9 @@ function patchPlugin(edits: readonly SourceEdit[], applied: Set<SourceEdit>): Pl
 
 /** Bundles the mutant into a script that assigns the exports of the protocol's module to the variable `mutant`. */
 export async function mutantScript(name: string): Promise<string> {
-  const mutant = [...MUTANTS, ...RARE_MUTANTS, ...SLOW_MUTANTS].find((candidate) => candidate.name === name);
+  const mutant = [...MUTANTS, ...RARE_MUTANTS, ...SLOW_MUTANTS, ...LATE_MUTANTS].find(
+    (candidate) => candidate.name === name,
+  );
   if (mutant === undefined) throw new Error(`no mutant is called ${name}`);
   const applied = new Set<SourceEdit>();
   const { outputFiles } = await build({
