@@ -6,7 +6,7 @@ inputs:
     description: Flags of `hearsay nemesis`, such as `--system serf --binary ./serf --kill one`. Quotes group words; nothing is expanded.
     required: true
   build:
-    description: A shell command that builds what is tested. It runs once in each side's checkout.
+    description: A shell command that builds what is tested. It runs once in each side's checkout, directly before that side's runs.
     default: ''
   slo:
     description: The path of an SLO file.
@@ -85,7 +85,6 @@ runs:
         nemesis() {
           "${hearsay[@]}" nemesis "${args[@]}" --runs "$RUNS" --seed "$GITHUB_RUN_ID-$GITHUB_RUN_ATTEMPT-$1" --out "$OUT/$1" "${@:2}"
         }
-        bash -ec "$BUILD" || { echo "failed: this commit does not build: $BUILD"; exit 1; }
         if [[ -n $BASELINE ]]; then
           commit=$(git rev-parse --quiet --verify --end-of-options "$BASELINE^{commit}") ||
             { echo "hearsay: the baseline $BASELINE is not in the checkout; raise fetch-depth in actions/checkout"; exit 64; }
@@ -93,6 +92,8 @@ runs:
           # If the baseline does not build or run, the gate reports that nothing was compared.
           (cd "$scratch/before" && bash -ec "$BUILD" && nemesis before) || true
         fi
+        # Both builds may write to one place, such as an image tag, so each directly precedes its runs.
+        bash -ec "$BUILD" || { echo "failed: this commit does not build: $BUILD"; exit 1; }
         code=0
         nemesis after ${SLO:+--slo "$SLO"} || code=$?
         if [[ $SUDO == true && -d $OUT ]]; then sudo chown -R "$(id -u):$(id -g)" "$OUT"; fi
