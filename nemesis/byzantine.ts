@@ -1,6 +1,6 @@
 /**
  * Makes members Byzantine: their outgoing messages deviate from the protocol. Each protocol exports the behaviours that it supports. Every
- * Byzantine member gets a random one for each protocol that has any, planned like any other fault.
+ * Byzantine member gets a random one for each protocol that it attacks, planned like any other fault.
  */
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
@@ -16,8 +16,8 @@ export interface ByzantineFault extends MemberFault {
 
 interface ByzantineArgument {
   readonly targets: TargetSpec;
-  /** Each Byzantine member gets one of these per protocol, at random. Defaults to all that the protocol supports. */
-  readonly behaviours: readonly string[] | undefined;
+  /** Each Byzantine member gets one of these per protocol, at random. `default`: the attacks that its defences must withstand. */
+  readonly behaviours: readonly string[] | 'default' | 'any';
   /** For generated plans: use only behaviours that all, or some, of the claims tolerate. Undefined allows any. */
   readonly within?: 'all' | 'some' | undefined;
   /** For generated plans: active for the whole run, ignoring the fault windows. */
@@ -39,7 +39,7 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
   doc:
     `makes members Byzantine for the whole run, or repeatedly with --fault-every. Targets: ${TARGETS_HELP}. ` +
     'Behaviours follow a colon: 2:withhold,replay. Each member gets one of them at random per protocol ' +
-    '(default: any; hearsay list PROTOCOL shows them)',
+    '(hearsay list PROTOCOL shows them). Without any, defences such as signatures are switched on, and members use attacks that the claims cover',
   colour: '#e84393',
   family: 'behaviour',
   heal: 'members that are Byzantine at the end remain so; a member that was ever Byzantine is not checked',
@@ -69,11 +69,12 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     if (rest.length > 0 || targets === '' || behaviours?.some((behaviour) => !BEHAVIOUR.test(behaviour)) === true) {
       throw new UserError('--byzantine is TARGETS[:BEHAVIOUR,...]', value, `write ${USAGE}`);
     }
-    return { targets: parseTargets(targets, '--byzantine'), behaviours };
+    return { targets: parseTargets(targets, '--byzantine'), behaviours: behaviours ?? 'default' };
   },
   plan(argument, context) {
     const supported = [...context.behaviours.keys()];
-    const unknown = (argument.behaviours ?? supported).find((behaviour) => !supported.includes(behaviour));
+    const named = typeof argument.behaviours === 'string' ? supported : argument.behaviours;
+    const unknown = named.find((behaviour) => !supported.includes(behaviour));
     if (unknown !== undefined || supported.length === 0) {
       const what =
         unknown === undefined
@@ -92,7 +93,11 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
       const what = `--byzantine makes ${byzantineMembers.length} of ${n} members Byzantine, so no correct member is left`;
       throw new UserError(what, describeTargets(argument.targets), `write at most --byzantine ${n - 1}`);
     }
-    return channelsOf(context).flatMap((channel) => planChannel(channel, byzantineMembers, argument, context));
+    const attacks = argument.behaviours === 'default' ? context.defaultAttacks?.(byzantineMembers.length) : undefined;
+    return channelsOf(context).flatMap((channel) => {
+      const behaviours = attacks === undefined || attacks.size === 0 ? named : (attacks.get(channel) ?? []);
+      return planChannel(channel, byzantineMembers, { ...argument, behaviours }, context);
+    });
   },
   sample(random, members) {
     // Fewer than a third of the members, the most that any protocol tolerates.
@@ -101,9 +106,17 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     const sample = random.next();
     const within =
       sample < WITHIN_ALL_FRACTION ? 'all' : sample < WITHIN_ALL_FRACTION + WITHIN_SOME_FRACTION ? 'some' : undefined;
-    return { targets, behaviours: undefined, within, always: random.next() < ALWAYS_FRACTION };
+    return { targets, behaviours: 'any', within, always: random.next() < ALWAYS_FRACTION };
   },
 };
+
+/** Returns whether a requested fault is `--byzantine` without behaviours, which switches the protocols' defences on. */
+export function testsDefences(fault: {
+  readonly nemesis: { readonly type: string };
+  readonly argument: unknown;
+}): boolean {
+  return fault.nemesis.type === byzantine.type && (fault.argument as ByzantineArgument).behaviours === 'default';
+}
 
 /** Returns the protocols that support a Byzantine behaviour, sorted. */
 function channelsOf({ behaviours }: NemesisContext): string[] {
@@ -114,11 +127,11 @@ function channelsOf({ behaviours }: NemesisContext): string[] {
 function planChannel(
   channel: string,
   byzantineMembers: readonly string[],
-  argument: ByzantineArgument,
+  argument: ByzantineArgument & { readonly behaviours: readonly string[] },
   context: NemesisContext,
 ): FaultWithoutId<ByzantineFault>[] {
   const requested = [...context.behaviours]
-    .filter(([behaviour, channels]) => channels.includes(channel) && (argument.behaviours?.includes(behaviour) ?? true))
+    .filter(([behaviour, channels]) => channels.includes(channel) && argument.behaviours.includes(behaviour))
     .map(([behaviour]) => behaviour)
     .sort();
   const { within } = argument;

@@ -164,6 +164,8 @@ export interface NemesisContext {
   readonly behaviours: ReadonlyMap<string, readonly string[]>;
   /** How many members with this behaviour the protocol tolerates while keeping all of its claims, and while keeping some of them. */
   readonly tolerated: (channel: string, behaviour: string) => { readonly all: number; readonly some: number };
+  /** By protocol, the behaviours of `count` Byzantine members if the user names none. Defaults to all. */
+  readonly defaultAttacks?: (count: number) => ReadonlyMap<string, readonly string[]>;
   /** The roles that members can have. */
   readonly roles: readonly string[];
   /** The system's operator actions, by name. */

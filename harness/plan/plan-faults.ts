@@ -10,7 +10,9 @@ import type { FaultBase } from '../model/fault.ts';
 import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
 import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plan-size.ts';
+import { claimedProperties, toleratedMembers } from '../model/tolerance.ts';
 import { split } from '../util/rng.ts';
+import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
 import { avoiding, downAtStart } from './running-targets.ts';
@@ -19,28 +21,23 @@ import { avoiding, downAtStart } from './running-targets.ts';
 export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
 
 /**
- * Returns how many Byzantine members with this behaviour a protocol tolerates while keeping `all` or `some` of its claims. Zero for a
- * membership protocol that other protocols take their peers from, since forged membership messages invalidate their claims.
+ * Returns how many Byzantine members with this behaviour a protocol tolerates while keeping `all` or `some` of its claims. A membership
+ * protocol from which others take their peers must keep converging.
  */
 function toleratedByzantineMembers(
-  protocols: readonly AnyDeclaration[],
-  channels: readonly PlannedChannel[],
+  targets: readonly AttackTarget[],
   channel: string,
   behaviour: string,
-  n: number,
 ): { readonly all: number; readonly some: number } {
-  const settings = channels.find(({ name }) => name === channel)?.settings;
-  const protocol = protocols.find(({ name }) => name === channel);
-  if (protocol?.role === 'membership' && protocols.some(({ role }) => MEMBERSHIP_CONSUMERS.includes(role))) {
-    return { all: 0, some: 0 };
-  }
-  const tolerates = protocol?.tolerates ?? [];
-  const covering = tolerates.filter(({ behaviours }) => behaviours === 'all' || behaviours.includes(behaviour));
-  const claimed = (protocol?.claims ?? []).filter(({ strength }) => strength !== 'none');
-  const tolerated = claimed.map(({ property }) => {
-    const applicable = covering.filter(({ properties }) => properties.includes(property));
-    return Math.max(0, ...applicable.map(({ byzantineMembers }) => byzantineMembers(settings, n)));
-  });
+  const target = targets.find(({ protocol }) => protocol.name === channel);
+  if (target === undefined) return { all: 0, some: 0 };
+  const suppliesPeers =
+    target.protocol.role === 'membership' &&
+    targets.some(({ protocol }) => MEMBERSHIP_CONSUMERS.includes(protocol.role));
+  const max = suppliesPeers ? toleratedMembers(target, behaviour, 'convergence') : Number.POSITIVE_INFINITY;
+  const tolerated = claimedProperties(target).map((property) =>
+    Math.min(max, toleratedMembers(target, behaviour, property)),
+  );
   return tolerated.length === 0 ? { all: 0, some: 0 } : { all: Math.min(...tolerated), some: Math.max(...tolerated) };
 }
 
@@ -55,6 +52,14 @@ export function planFaults(
     for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
       addTo(behaviours, behaviour, protocol.name);
   }
+  const targets = protocols.map((protocol, index) => ({
+    protocol,
+    settings: channels[index]?.settings ?? {},
+    n: members.length,
+  }));
+  /** Without a workload, a protocol has no data to tamper with. */
+  const isActive = ({ protocol }: AttackTarget): boolean =>
+    protocol.role === 'membership' || (request.workloads?.some((name) => protocol.workloads.includes(name)) ?? true);
   const initial = members.map((member) => member.name);
   /** The initial members, and those that the nemeses planned so far add. */
   const everyone = [...initial];
@@ -81,8 +86,8 @@ export function planFaults(
       random: down.size === 0 ? random : avoiding(down, random),
       windows,
       behaviours,
-      tolerated: (channel, behaviour) =>
-        toleratedByzantineMembers(protocols, channels, channel, behaviour, members.length),
+      tolerated: (channel, behaviour) => toleratedByzantineMembers(targets, channel, behaviour),
+      defaultAttacks: (count) => defaultAttacks(targets.filter(isActive), count),
       roles: rolesOf(protocols),
       operatorSteps: Object.assign({}, ...protocols.map((protocol) => protocol.operatorSteps)),
       withoutState: request.withoutState === true,

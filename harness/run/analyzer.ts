@@ -1,6 +1,7 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
+import { defenceCaveats } from '../../workloads/checkers/tolerance.ts';
 import { type CheckContext, type Checker, type CreateChecker, type LineKind, lineKindOf } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
@@ -32,7 +33,7 @@ export interface Analysis extends Measurements {
   readonly members?: MembershipAnomalies | undefined;
   /** Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. */
   readonly unpromised?: readonly string[] | undefined;
-  /** The caveats that the subjects declare. */
+  /** The caveats that the subjects declare, and the state of their defences against Byzantine members. */
   readonly caveats?: readonly string[] | undefined;
   /** The version that the system under test reports. */
   readonly product?: string | undefined;
@@ -126,7 +127,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         return discountOverload(isGuaranteed ? { ...property, isPromised: isGuaranteed } : property, overload);
       });
       const withoutGuarantees = channels.filter(hasDefaultClaims).map(({ name }) => name);
-      const caveats = channels.flatMap(({ caveat }) => caveat ?? []);
+      const caveats = [...channels.flatMap(({ caveat }) => caveat ?? []), ...defenceCaveats(context)];
       const hasMissedBound = overload !== undefined && properties.some(({ isLate }) => isLate === true);
       return {
         properties,

@@ -11,7 +11,7 @@
  * After a fixed number of cycles the epoch ends and all members restart from their inputs, so the next epoch reflects crashes, joins and
  * changed inputs. A member that crashes sits out the rest of the epoch.
  *
- * No Byzantine member is tolerated: one that invents or absorbs mass changes every estimate.
+ * Mass is conserved if Byzantine members only withhold messages. One that invents or absorbs mass changes every estimate.
  */
 import { handlerOf, type Restored } from '../primitives/steps.ts';
 import type { Context, Data, Protocol } from '../protocol.ts';

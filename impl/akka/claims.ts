@@ -1,7 +1,7 @@
 /** The guarantees of this Akka model, and their fault models. */
 import { guaranteed } from '../primitives/common-claims.ts';
 import { driftOutOfModelReason } from '../primitives/timer-drift.ts';
-import { allButOne } from '../primitives/tolerance.ts';
+import { allButOne, allButTwo } from '../primitives/tolerance.ts';
 import type { Claim, Conditions, Tolerance } from '../protocol.ts';
 import { formationMs } from './bounds.ts';
 import type { AkkaSettings } from './settings.ts';
@@ -126,5 +126,12 @@ export const akkaTolerates: readonly Tolerance<AkkaSettings>[] = [
     byzantineMembers: allButOne,
     properties: ['membership-legality'],
     statement: 'any number may be silent, replay old messages or flood, as the network can',
+  },
+  {
+    behaviours: ['replay'],
+    byzantineMembers: allButTwo,
+    properties: ['convergence', 'detection', 'reinstatement'],
+    statement:
+      'all but two may replay old messages: those of other senders are ignored, and old gossip changes nothing',
   },
 ];

@@ -6,7 +6,7 @@
  * Writes, deletes and reads are served immediately from the local map.
  *
  * Any number of Byzantine members may withhold entries, replay messages or advertise versions they do not have, without causing
- * phantom values or version regressions. Tampered and forged entries are not detected.
+ * phantom values or version regressions. With `signed`, tampered and forged entries are rejected, and the correct members converge.
  */
 import { parseVersion } from '../primitives/hybrid-clock.ts';
 import { entriesOf } from '../primitives/map-entry.ts';
@@ -45,7 +45,7 @@ export const antiEntropy: Protocol<MapReplica, AntiEntropyMessage, Data, AntiEnt
   checkSettings: checkAntiEntropySettings,
   claims: antiEntropyClaims,
   bounds: antiEntropyBounds,
-  init: (ctx) => createReplica(ctx.roster),
+  init: (ctx) => createReplica(ctx.roster, ctx.settings.signed),
   handle: handlerOf({
     start(state, restored, _, ctx) {
       restoreReplica(state, restored ?? []);
@@ -85,7 +85,8 @@ function startRound(state: MapReplica, ctx: AntiEntropyContext): void {
 }
 
 function receive(state: MapReplica, from: string, message: AntiEntropyMessage, ctx: AntiEntropyContext): void {
-  if (message.type === 'entries') for (const entry of entriesOf(message.items)) mergeOffered(state, entry, ctx);
+  if (message.type === 'entries')
+    for (const entry of entriesOf(message.items, message.signatures)) mergeOffered(state, entry, ctx);
   else sendReplies(from, respondTo(state.map, message), ctx);
 }
 

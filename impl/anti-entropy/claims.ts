@@ -1,6 +1,6 @@
 import { guaranteed, MONOTONIC_VERSIONS, NO_PHANTOM_VALUES } from '../primitives/common-claims.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
-import { allButOne } from '../primitives/tolerance.ts';
+import { allButOne, allButTwo, MAPS_IGNORE_REPEATS, whereSigned } from '../primitives/tolerance.ts';
 import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
 import { disseminationRounds, overlayProblem } from '../theory/overlay.ts';
 import type { AntiEntropySettings } from './settings.ts';
@@ -18,18 +18,28 @@ function dropsTombstones(settings: AntiEntropySettings): string | undefined {
     : undefined;
 }
 
+const TAMPERING = ['forge', 'corrupt'];
+
+/** Members whose entries are rejected relay nothing, so for dissemination they count as down. */
+function withoutTamperers(conditions: Conditions): Conditions {
+  const { behaviours, byzantine, livesLost, stayDown = livesLost } = conditions;
+  if (behaviours?.get('anti-entropy')?.some((behaviour) => TAMPERING.includes(behaviour)) !== true) return conditions;
+  const withByzantine = (members: readonly string[]): string[] => [...new Set([...members, ...byzantine])];
+  return { ...conditions, livesLost: withByzantine(livesLost), stayDown: withByzantine(stayDown) };
+}
+
 export const antiEntropyClaims: readonly Claim<AntiEntropySettings>[] = [
   guaranteed('convergence', {
     statement:
       'After the heal, the maps of all running members converge, after any loss, partition, delay or duplication, under any clocks.',
     source: DEMERS,
-    beyond: (_settings, conditions) => overlayProblem(conditions),
+    beyond: (_settings, conditions) => overlayProblem(withoutTamperers(conditions)),
   }),
   guaranteed('lost-writes', {
     statement:
       'The final map has every acknowledged write, or a later one of its key, ordered by hybrid time and writer. Only one member acknowledges a write, so it is exempt if its only replica loses its state before the next exchange.',
     source: DEMERS,
-    beyond: (_settings, conditions) => overlayProblem(conditions),
+    beyond: (_settings, conditions) => overlayProblem(withoutTamperers(conditions)),
   }),
   NO_PHANTOM_VALUES,
   { ...MONOTONIC_VERSIONS, beyond: dropsTombstones },
@@ -48,7 +58,12 @@ export const antiEntropyClaims: readonly Claim<AntiEntropySettings>[] = [
  */
 export function antiEntropyBounds(settings: AntiEntropySettings, conditions: Conditions): Bounds {
   const { n, linkLatencyMs, schedulingMs } = conditions;
-  const rounds = disseminationRounds(settings.mode, conditions, settings.fanout, FAILURE_PROBABILITY / n);
+  const rounds = disseminationRounds(
+    settings.mode,
+    withoutTamperers(conditions),
+    settings.fanout,
+    FAILURE_PROBABILITY / n,
+  );
   if (rounds === undefined) return {};
   const roundMs = settings.intervalMs + EXCHANGE_HOPS * (linkLatencyMs + schedulingMs);
   return { convergenceMs: Math.ceil(slowTimerMs(settings.intervalMs, conditions) + rounds * roundMs + schedulingMs) };
@@ -59,7 +74,19 @@ export const antiEntropyTolerates: readonly Tolerance<AntiEntropySettings>[] = [
     behaviours: ['withhold', 'replay', 'flood', 'false-digest'],
     byzantineMembers: allButOne,
     properties: ['phantom-values', 'version-order', 'stale-reads'],
-    statement:
-      'any number may withhold entries or replay old messages; nothing is signed, so tampered entries are accepted',
+    statement: 'any number may withhold entries or replay old messages',
   },
+  {
+    behaviours: TAMPERING,
+    byzantineMembers: whereSigned<AntiEntropySettings>(allButOne),
+    properties: ['phantom-values', 'version-order', 'stale-reads'],
+    statement: 'signed: any number may tamper with entries or forge versions, and none of it is stored',
+  },
+  {
+    behaviours: TAMPERING,
+    byzantineMembers: whereSigned<AntiEntropySettings>(allButTwo),
+    properties: ['convergence', 'lost-writes'],
+    statement: 'signed: all but two may tamper or forge, and the correct members still exchange their writes',
+  },
+  MAPS_IGNORE_REPEATS,
 ];

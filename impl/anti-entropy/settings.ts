@@ -6,6 +6,7 @@ export interface AntiEntropySettings {
   readonly fanout: number;
   readonly intervalMs: number;
   readonly tombstoneTtlMs: number;
+  readonly signed: boolean;
 }
 
 /** Tombstones must live long enough that a member that missed the delete rarely outlasts them. */
@@ -44,6 +45,13 @@ export const antiEntropySettings: SettingsSpec<AntiEntropySettings> = {
     source: 'Demers et al. 1987, section 2.1; hearsay keeps them forever by default',
     min: 0,
     max: 10 * 365 * 86_400_000,
+  },
+  signed: {
+    default: false,
+    unit: '',
+    doc: "An entry is accepted only with its writer's signature over key, version and value.",
+    source: 'hearsay; Ed25519 (RFC 8032), keys from the plan',
+    isLater: true,
   },
 };
 

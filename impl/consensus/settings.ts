@@ -130,4 +130,10 @@ export const consensusTolerates: readonly Tolerance<ConsensusSettings>[] = [
     properties: ['consensus-safety'],
     statement: 'any number may be silent or replay old messages, as the network can; a false vote is accepted',
   },
+  {
+    behaviours: ['replay'],
+    byzantineMembers: allButOne,
+    properties: ['consensus-termination'],
+    statement: 'any number may replay old messages without preventing a decision, because they still vote',
+  },
 ];

@@ -25,7 +25,13 @@ export const consulTolerates: readonly Tolerance<ConsulGossipSettings>[] = [
   {
     behaviours: ['no-refute', 'replay'],
     byzantineMembers: allButTwo,
-    properties: ['refutation'],
+    properties: ['detection', 'refutation'],
     statement: 'all but two may refuse to refute or replay old messages; there is no defence against false suspicions',
+  },
+  {
+    behaviours: ['replay'],
+    byzantineMembers: allButTwo,
+    properties: ['convergence'],
+    statement: 'views converge although all but two replay old messages: an old update never overrides a newer one',
   },
 ];

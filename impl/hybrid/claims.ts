@@ -1,7 +1,7 @@
 /** Guarantees and time bounds of adaptive push-pull. They hold even at its minimum probability and fanout. */
 import { DELIVERED_ONCE, guaranteed, MONOTONIC_VERSIONS, NO_PHANTOM_VALUES } from '../primitives/common-claims.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
-import { allButOne } from '../primitives/tolerance.ts';
+import { allButOne, MAPS_IGNORE_REPEATS } from '../primitives/tolerance.ts';
 import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
 import { roundsToAll } from '../theory/dissemination.ts';
 import { maxAbsent } from '../theory/overlay.ts';
@@ -74,4 +74,5 @@ export const hybridTolerates: readonly Tolerance<HybridSettings>[] = [
     statement:
       'any number may withhold items or replay old messages; nothing is signed, so tampered items are accepted',
   },
+  { ...MAPS_IGNORE_REPEATS, properties: [...MAPS_IGNORE_REPEATS.properties, 'coverage'] },
 ];

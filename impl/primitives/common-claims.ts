@@ -38,7 +38,7 @@ export const PARTITIONS_MERGE = {
   strength: 'guaranteed',
   statement:
     'After the heal all correct members list the same members as alive, after any loss, partitions, crashes, restarts ' +
-    'or false positives, on both sides of a partition. No member is Byzantine.',
+    'or false positives, on both sides of a partition.',
 } as const;
 
 export const SUSPECTS_REFUTE = {

@@ -41,16 +41,22 @@ export function itemsOf(entries: readonly MapEntry[]): Items {
   return entries.flatMap((entry) => [entry.key, entry.version, entry.value]);
 }
 
-export function* entriesOf(items: Items): Generator<MapEntry> {
+export function* entriesOf(items: Items, signatures?: readonly string[]): Generator<MapEntry> {
   for (let i = 0; i + 2 < items.length; i += 3) {
-    yield { key: items[i] as string, version: items[i + 1] as string, value: items[i + 2] as StoredValue | null };
+    const entry = {
+      key: items[i] as string,
+      version: items[i + 1] as string,
+      value: items[i + 2] as StoredValue | null,
+    };
+    yield signatures === undefined ? entry : { ...entry, signature: signatures[i / 3] };
   }
 }
 
 /** Returns an upper bound on an entry's encoded size. A number takes at most 9 bytes. */
 export function entryBytes(entry: MapEntry): number {
   const value = typeof entry.value === 'string' ? packedTextBytes(entry.value) : 9;
-  return packedTextBytes(entry.key) + packedTextBytes(entry.version) + value;
+  const signature = entry.signature === undefined ? 0 : packedTextBytes(entry.signature);
+  return packedTextBytes(entry.key) + packedTextBytes(entry.version) + value + signature;
 }
 
 export type MapOperation =

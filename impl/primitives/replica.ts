@@ -3,6 +3,7 @@
  * the replica decides how entries are disseminated.
  */
 import type { Context, Data } from '../protocol.ts';
+import { isSignedByWriter, signEntry } from './entry-signature.ts';
 import { encodeVersion, HybridClock, type HybridTime, parseVersion } from './hybrid-clock.ts';
 import { applyObservation, isEntry, parseMapOperation } from './map-entry.ts';
 import { fieldsOf } from './message-shape.ts';
@@ -14,21 +15,30 @@ export interface MapReplica {
   readonly map: VersionedMap;
   readonly clock: HybridClock;
   readonly writers: ReadonlySet<string>;
+  /** Entries carry their writer's signature. */
+  readonly isSigned: boolean;
   /** The last view and its entries, to avoid rebuilding it while the map is unchanged. */
   cachedView: { readonly entries: readonly MapEntry[]; readonly view: Data } | undefined;
 }
 
-export function createReplica(roster: readonly string[]): MapReplica {
-  return { map: new VersionedMap(), clock: new HybridClock(), writers: new Set(roster), cachedView: undefined };
+export function createReplica(roster: readonly string[], isSigned = false): MapReplica {
+  return {
+    map: new VersionedMap(),
+    clock: new HybridClock(),
+    writers: new Set(roster),
+    isSigned,
+    cachedView: undefined,
+  };
 }
 
-type ReplicaContext = Pick<Context<never>, 'self' | 'life' | 'now' | 'persist' | 'emit' | 'reply'>;
+type ReplicaContext = Pick<Context<never>, 'self' | 'life' | 'now' | 'persist' | 'emit' | 'reply' | 'signer'>;
 
-/** Stores a remote entry if it is newer and its writer is in the roster. Returns whether it was stored. */
+/** Stores a remote entry if it is newer, its writer is in the roster and, in a signed map, has signed it. Returns whether it was stored. */
 export function mergeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaContext): boolean {
   if (!replica.map.wins(entry)) return false;
   const time = parseVersion(entry.version);
   if (time === undefined || !replica.writers.has(time.writer)) return false;
+  if (replica.isSigned && !isPreloadedEntry(replica, entry) && !isSignedByWriter(entry, ctx.signer)) return false;
   replica.clock.observe(time);
   storeEntry(replica, entry, ctx, undefined);
   return true;
@@ -36,8 +46,10 @@ export function mergeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaCon
 
 /** Stores, persists and reports an entry unconditionally. `operation` is set for a local client's write. */
 function storeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaContext, operation: number | undefined): void {
-  replica.map.put(entry);
-  ctx.persist([entry.key, entry.version, entry.value]);
+  const stored = replica.isSigned && operation !== undefined ? signEntry(entry, ctx.signer) : entry;
+  const { key, version, value, signature } = stored;
+  replica.map.put(stored);
+  ctx.persist(signature === undefined ? [key, version, value] : [key, version, value, signature]);
   if (!isPreloaded(entry.key)) ctx.emit(applyObservation(entry.key, entry.version, entry.value, operation));
 }
 
@@ -45,11 +57,12 @@ function storeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaContext, o
 export function restoreReplica(replica: MapReplica, records: readonly Data[]): void {
   for (const record of records) {
     if (!Array.isArray(record)) continue;
-    const [key, version, value] = record as readonly Data[];
+    const [key, version, value, signature] = record as readonly Data[];
     if (!isEntry(key, version, value)) continue;
     const time = parseVersion(version as string);
     if (time !== undefined) replica.clock.observe(time);
-    replica.map.put({ key: key as string, version: version as string, value: value as StoredValue | null });
+    const entry = { key: key as string, version: version as string, value: value as StoredValue | null };
+    replica.map.put(typeof signature === 'string' ? { ...entry, signature } : entry);
   }
 }
 
@@ -73,14 +86,23 @@ export function operateReplica(replica: MapReplica, { id, f, value }: OperationE
   return false;
 }
 
+function preloadVersion({ writers: [writer = ''] }: MapReplica): string {
+  return encodeVersion({ wallMs: 0, counter: 0 }, writer, 1);
+}
+
+/** Every member creates the preloaded filler itself, so it has no writer who could sign it. */
+function isPreloadedEntry(replica: MapReplica, { key, version, value }: MapEntry): boolean {
+  return isPreloaded(key) && version === preloadVersion(replica) && /^x*$/.test(String(value));
+}
+
 /** Stores the preloaded keys, with one version that is the same at all members. Returns how many of them the map has. */
 function preloadReplica(replica: MapReplica, request: Data, ctx: ReplicaContext): number {
   const { keys, valueBytes } = fieldsOf(request);
-  const [writer = ctx.self] = replica.writers;
-  const version = encodeVersion({ wallMs: 0, counter: 0 }, writer, 1);
+  const version = preloadVersion(replica);
+  const unsigned = replica.isSigned && { signature: '' };
   const value = 'x'.repeat(Number(valueBytes));
   for (let index = 0; index < Number(keys); index++)
-    mergeEntry(replica, { key: PRELOADED + index, version, value }, ctx);
+    mergeEntry(replica, { key: PRELOADED + index, version, value, ...unsigned }, ctx);
   return replica.map.sorted().filter(({ key }) => isPreloaded(key)).length;
 }
 

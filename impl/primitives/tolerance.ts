@@ -1,4 +1,5 @@
 /** Helpers for `Tolerance.byzantineMembers`: how many Byzantine members a protocol tolerates. */
+import type { Tolerance } from '../protocol.ts';
 
 /** Tolerates n - 1: only the member being checked must be correct. */
 export function allButOne(_settings: unknown, n: number): number {
@@ -19,3 +20,11 @@ export function whereSigned<S extends { readonly signed: boolean }>(
 ): (settings: S, n: number) => number {
   return (settings, n) => (settings.signed ? byzantineMembers(settings, n) : 0);
 }
+
+/** For replicated maps. A member that repeats messages also sends all that a correct one would. */
+export const MAPS_IGNORE_REPEATS: Tolerance = {
+  behaviours: ['replay', 'flood'],
+  byzantineMembers: allButTwo,
+  properties: ['convergence', 'lost-writes'],
+  statement: 'all but two may replay old messages or flood, and maps still converge: merging is idempotent',
+};

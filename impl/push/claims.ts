@@ -1,6 +1,6 @@
 import { guaranteed, MONOTONIC_VERSIONS, NO_PHANTOM_VALUES } from '../primitives/common-claims.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
-import { allButOne } from '../primitives/tolerance.ts';
+import { allButOne, MAPS_IGNORE_REPEATS } from '../primitives/tolerance.ts';
 import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
 import { disseminationRounds, overlayProblem } from '../theory/overlay.ts';
 import type { PushSettings } from './settings.ts';
@@ -54,4 +54,5 @@ export const pushTolerates: readonly Tolerance<PushSettings>[] = [
     statement:
       'any number may withhold entries or replay old messages; nothing is signed, so tampered entries are accepted',
   },
+  MAPS_IGNORE_REPEATS,
 ];

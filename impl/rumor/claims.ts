@@ -1,6 +1,6 @@
 import { DELIVERED_ONCE } from '../primitives/common-claims.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
-import { allButOne, whereSigned } from '../primitives/tolerance.ts';
+import { allButOne, allButTwo, whereSigned } from '../primitives/tolerance.ts';
 import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
 import { pushResidue } from '../theory/dissemination.ts';
 import { diameterOf, disseminationRounds, maxDegree, overlayProblem, pathMissProbability } from '../theory/overlay.ts';
@@ -96,5 +96,11 @@ export const rumorTolerates: readonly Tolerance<RumorSettings>[] = [
     properties: ['delivery'],
     statement:
       'signed: any number may impersonate others or tamper with what they forward, and none of it is delivered',
+  },
+  {
+    behaviours: ['forge', 'bad-signature'],
+    byzantineMembers: whereSigned<RumorSettings>(allButTwo),
+    properties: ['coverage'],
+    statement: 'signed: all but two may add forged rumors, which are dropped and so displace no genuine ones',
   },
 ];

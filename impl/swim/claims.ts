@@ -32,8 +32,15 @@ export const swimTolerates: readonly Tolerance<SwimSettings>[] = [
   {
     behaviours: ['accuse', 'forge', 'sybil', 'bad-signature'],
     byzantineMembers: whereSigned<SwimSettings>(allButTwo),
-    properties: ['refutation'],
+    properties: ['detection', 'refutation'],
     statement:
       'signed: all but two may falsely suspect or impersonate others: only a member itself can raise its incarnation, and nobody is marked dead on gossip alone',
+  },
+  {
+    behaviours: ['forge', 'sybil', 'bad-signature'],
+    byzantineMembers: whereSigned<SwimSettings>(allButTwo),
+    properties: ['convergence'],
+    statement:
+      'signed: views converge although all but two forge updates; a member that keeps accusing others keeps the lists of suspects changing',
   },
 ];

@@ -72,6 +72,8 @@ function isAuthentic(state: SwimState, update: Update, signature: string | undef
   const stored = state.table.get(name);
   // A stale update has no effect, so skip verification.
   if (stored !== undefined && !supersedes(update, stored)) return true;
+  // In a cluster that starts formed, nobody has received a signature for the incarnation that every member begins with.
+  if (signature === '' && life === 1 && incarnation === 0 && status !== LEFT) return true;
   const proof = state.proofs.get(name);
   const hasProof = proof?.life === life && proof.incarnation === incarnation;
   if (hasProof && (status === LEFT ? proof.left !== '' : proof.alive !== '')) return true;

@@ -52,7 +52,7 @@ const MAX_PAYLOAD_BYTES = 1100;
 type NaiveAntiEntropyContext = Context<NaiveAntiEntropyMessage, NaiveAntiEntropySettings>;
 
 function toRealSettings(naive: NaiveAntiEntropySettings): AntiEntropySettings {
-  return { ...naive, mode: 'push-pull', tombstoneTtlMs: 0 };
+  return { ...naive, mode: 'push-pull', tombstoneTtlMs: 0, signed: false };
 }
 
 export const textbookAntiEntropy: Protocol<CountedMap, NaiveAntiEntropyMessage, Data, NaiveAntiEntropySettings> = {

@@ -221,7 +221,9 @@ export class CorrectionChecker {
       details[name] = { judged: checked, violations: count };
     const tallies = Object.values(subProperties);
     const violated = Object.entries(subProperties).filter(([, { count }]) => count > 0);
-    return conclude(this.#claimed, {
+    // Exemptions depend on what happened in the run.
+    const claimed = claimOf(this.context, this.channel, this.#claimed.property) ?? this.#claimed;
+    return conclude(claimed, {
       checked: tallies.reduce((sum, tally) => sum + tally.checked, 0),
       violations: tallies.reduce((sum, tally) => sum + tally.count, 0),
       isLate: violated.every(([, tally]) => tally === this.corrected || tally === this.known),

@@ -133,9 +133,7 @@ describe('detection', () => {
       }
       return check(finish(history.up('n3', untilMs, 1, 2))).reason;
     };
-    expect(reasonOf(2900)).toMatchInlineSnapshot(
-      `"the detection bound is 2 s, and no member was down that long"`,
-    );
+    expect(reasonOf(2900)).toMatchInlineSnapshot(`"the detection bound is 2 s, and no member was down that long"`);
     expect(reasonOf(4000, LOSS)).toMatchInlineSnapshot(
       `"the detection bound is 2 s, and other faults extended it beyond the restart"`,
     );

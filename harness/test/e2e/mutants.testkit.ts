@@ -99,6 +99,8 @@ export const MUTANTS = listMutants({
   },
 
   'anti-entropy': {
+    /** Signed mode: signatures are not verified, so a Byzantine member can alter the entries that it relays. */
+    antiEntropyTrustsSignatures: [['primitives/replica.ts', '!isSignedByWriter(entry, ctx.signer)', 'false']],
     /** A member never sends its first key. */
     antiEntropyDropsKey: [
       [
