@@ -11,11 +11,13 @@ export const corrupt: FaultDefinition<CorruptFault, ProbabilityArgument> = {
   colour: '#8e44ad',
   heal: 'messages are no longer corrupted',
   effect: ({ probability }) => ({ lossRate: probability }),
-  rule:
-    ({ probability }) =>
-    (message) => {
-      if (message.random >= probability) return false;
-      message.isCorrupt = true;
-      return true;
-    },
+  link: {
+    rule:
+      ({ probability }) =>
+      (message) => {
+        if (message.random >= probability) return false;
+        message.isCorrupt = true;
+        return true;
+      },
+  },
 };

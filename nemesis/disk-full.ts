@@ -26,7 +26,6 @@ export const diskFull: FaultDefinition<DiskFullFault, TargetSpec> = {
   strength: () => '',
   effect: ({ atMs, untilMs }) => ({ stallMs: untilMs - atMs, limit: { resource: 'disk', max: 0 } }),
   needsLoad: true,
-  isDiskFull: true,
   parse: (text) => parseTargets(text, '--disk-full'),
   plan: (targets, context) =>
     perWindow(context, () => ({ type: 'disk-full', ...resolveTargets(targets, context, '--disk-full') })),

@@ -11,12 +11,14 @@ export const duplicate: FaultDefinition<DuplicateFault, ProbabilityArgument> = {
   colour: '#16a085',
   heal: 'messages are no longer duplicated',
   effect: ({ probability }) => ({ duplicateRate: probability }),
-  rule:
-    ({ probability }) =>
-    (message) => {
-      if (message.random >= probability) return false;
-      message.copies++;
-      return true;
-    },
-  kernel: { filter: ({ probability }) => ({ verdict: 'copy', share: probability }) },
+  link: {
+    rule:
+      ({ probability }) =>
+      (message) => {
+        if (message.random >= probability) return false;
+        message.copies++;
+        return true;
+      },
+    filter: ({ probability }) => ({ verdict: 'copy', share: probability }),
+  },
 };

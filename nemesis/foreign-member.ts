@@ -36,6 +36,7 @@ export const foreignMember: RequestedNemesis<ReplaceFault | RemoveFault, Foreign
     const targets = rest.length === 0 ? ({ type: 'one' } as const) : parseTargets(rest.join(), FLAG);
     return { targets, isRemoved: rest.length < parts.length };
   },
+  modifiers: () => ['--grace', '--restart-without-state'],
   plan({ targets, isRemoved }, context) {
     // No protocol contacts a member that has left, so by default these have no time to leave.
     const { haveAddresses, graceMs = haveAddresses === true ? DEFAULT_GRACE_MS : 0, windows, members } = context;

@@ -33,6 +33,7 @@ export const kill: FaultDefinition<KillFault, TargetSpec> = {
   ],
   process: ({ restart }) => ({ action: 'kill', back: restart }),
   parse: (text) => parseTargets(text, '--kill'),
+  modifiers: () => ['--restart-without-state'],
   plan: (targets, context) =>
     perWindow(context, () => ({
       type: 'kill',

@@ -65,15 +65,14 @@ export const operator: FaultKind<OperatorFault> & RequestedNemesis<OperatorFault
     (replaces === undefined ? '' : ` of ${replaces}`) +
     (abortAfter === undefined ? '' : `, aborted after ${plural(abortAfter, 'command')}`),
   effect: ({ step }) => ({ operatorStep: step }),
-  operatorStep: ({ step }) => step,
-  group: ({ group }) => group,
   parse(text) {
     if (text === true || text.trim() === '') throw new UserError('--operator needs a value', undefined, USAGE);
     const stages = text.split(/\s+then\s+/).map((stage) => stage.split('+').map((part) => parseStep(part, text)));
     if (stages.flat().length <= MAX_STEPS) return stages;
     throw new UserError(`--operator has more than ${MAX_STEPS} steps`, text, 'use --fault-every, or edit a plan');
   },
-  restarts: (stages) => stages.flat().some(({ step }) => step === SIGTERM),
+  modifiers: (stages) =>
+    stages.flat().some(({ step }) => step === SIGTERM) ? ['--grace', '--restart-without-state'] : [],
   plan: (stages, context) => context.windows.flatMap((_, index) => planWindow(stages, context, index)),
 };
 

@@ -78,6 +78,27 @@ export function lossRateOf(fault: FaultBase): number {
   return limit === undefined ? lossRate : 0;
 }
 
+/** Returns whether the fault blocks all traffic on its links, including streams. */
+export function isPartitionFault(fault: Pick<FaultBase, 'type'>): boolean {
+  return kindOf(fault).link?.isPartition === true;
+}
+
+/** Returns the operator action that the fault runs, by its name in the subject's `operatorSteps`. */
+export function operatorStepOf(fault: FaultBase): string | undefined {
+  return kindOf(fault).effect(fault).operatorStep;
+}
+
+/** Returns the fraction of one CPU that each target may use, or undefined if the fault sets no quota. */
+export function cpuFractionOf(fault: FaultBase): number | undefined {
+  const { limit } = kindOf(fault).effect(fault);
+  return limit?.resource === 'cpu' ? limit.max : undefined;
+}
+
+/** Returns whether the fault leaves its targets no disk space for their state. */
+export function fillsDisk(fault: FaultBase): boolean {
+  return kindOf(fault).effect(fault).limit?.resource === 'disk';
+}
+
 /** Returns the fault's effect on its targets' processes, or undefined if it has none. */
 export function processOf(fault: FaultBase): ProcessFault | undefined {
   return kindOf(fault).process?.(fault);
@@ -102,6 +123,11 @@ export function isPermanent(fault: FaultBase): boolean {
 /** Returns whether the fault's targets lose their state: they restart without it, or never (`back` is the restart mode). */
 export function losesState(fault: FaultBase): boolean {
   return (processEndOf(fault)?.back ?? 'with-state') !== 'with-state';
+}
+
+/** Returns whether the fault is a planned restart, which no member has to detect. */
+export function isMaintenance(fault: FaultBase): boolean {
+  return processEndOf(fault)?.isMaintenance === true;
 }
 
 /** Returns whether the fault's targets restart at new addresses. */
@@ -133,12 +159,13 @@ export function changesSeeds(fault: FaultBase): boolean {
 
 /** Returns how long after the fault ends the messages that it delayed may still arrive. */
 export function drainMs(fault: FaultBase): number {
-  return kindOf(fault).drainMs?.(fault) ?? 0;
+  const kind = kindOf(fault);
+  return kind.stall?.catchUpMs(fault) ?? kind.effect(fault).delayMs ?? 0;
 }
 
 /** Returns whether faults of this type have an effect only on members that are busy or have something to store. */
 export function needsLoad(type: string): boolean {
-  return BY_TYPE.get(type)?.needsLoad === true;
+  return NEMESES.some((nemesis) => nemesis.type === type && nemesis.needsLoad === true);
 }
 
 /** Returns whether faults of this type make members Byzantine. */
@@ -176,7 +203,7 @@ export function cpuQuotaOf(
 ): { readonly fault: string; readonly fraction: number } | undefined {
   let lowest: { readonly fault: string; readonly fraction: number } | undefined;
   for (const fault of active) {
-    const fraction = kindOf(fault).cpuFraction?.(fault);
+    const fraction = cpuFractionOf(fault);
     if (fraction === undefined || !targetsOf(fault).includes(member)) continue;
     if (lowest === undefined || fraction < lowest.fraction) lowest = { fault: fault.id, fraction };
   }
@@ -185,7 +212,5 @@ export function cpuQuotaOf(
 
 /** Returns the ids of the active faults that fill the member's disk. */
 export function fullDisksOf(active: readonly PlannedFault[], member: string): readonly string[] {
-  return active
-    .filter((fault) => kindOf(fault).isDiskFull === true && targetsOf(fault).includes(member))
-    .map(({ id }) => id);
+  return active.filter((fault) => fillsDisk(fault) && targetsOf(fault).includes(member)).map(({ id }) => id);
 }

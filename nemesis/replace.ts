@@ -63,6 +63,7 @@ export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, T
     foreignMember,
   }),
   parse: (text) => (text === true ? { type: 'one' } : parseTargets(text, '--replace')),
+  modifiers: () => ['--grace', '--restart-without-state'],
   plan(targets, context) {
     if (!context.haveAddresses) {
       throw new UserError(WITHOUT_ADDRESSES, '--replace', 'use --kill, or test a real system: --system redis');

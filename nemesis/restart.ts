@@ -31,7 +31,6 @@ export const restart: FaultKind<RestartFault> = {
   type: 'restart',
   colour: '#00838f',
   counts: 'members',
-  isMaintenance: true,
   fields: (schemas) => ({
     targets: schemas.targets,
     restart: schemas.z.enum(['with-state', 'without-state']),
@@ -66,6 +65,7 @@ export const restart: FaultKind<RestartFault> = {
   ],
   process: ({ restart: back, graceMs, newAddress, version, addressOf, foreignMember }) => ({
     action: 'kill',
+    isMaintenance: true,
     back,
     graceMs,
     moves: newAddress,

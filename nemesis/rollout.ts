@@ -35,13 +35,15 @@ export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
   defaultWindow: [0.1, 0.8],
   heal: 'members that are down are restarted; steps that have not begun are dropped',
   hasOwnTargets: true,
-  addsMembers: true,
   parse: parseRollout,
-  steps({ batch, names, switches }, members) {
-    const passes = switches.includes('rollback') ? 2 : 1;
-    return passes * Math.ceil(reached(names.length || members, switches) / batch);
+  deployment: {
+    steps({ batch, names, switches }, members) {
+      const passes = switches.includes('rollback') ? 2 : 1;
+      return passes * Math.ceil(reached(names.length || members, switches) / batch);
+    },
+    waitMs: ({ minReadyMs }) => minReadyMs,
   },
-  waitMs: ({ minReadyMs }) => minReadyMs,
+  modifiers: () => ['--grace', '--restart-without-state'],
   plan: planRollout,
 };
 

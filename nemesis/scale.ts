@@ -95,7 +95,6 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
   defaultWindow: [0.1, 0.8],
   heal: 'removed members do not return',
   hasOwnTargets: true,
-  addsMembers: true,
   parse(text) {
     const given = text === true ? [] : text.split(',').map((part) => part.trim());
     const gap = given.find((part) => part.startsWith('ungated='));
@@ -117,7 +116,10 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
       ...(parts.includes('reuse-addresses') && { reusesAddresses: true }),
     };
   },
-  steps: ({ changes, isParallel }) => changes.reduce((sum, change) => sum + (isParallel ? 1 : Math.abs(change)), 0),
+  deployment: {
+    steps: ({ changes, isParallel }) => changes.reduce((sum, change) => sum + (isParallel ? 1 : Math.abs(change)), 0),
+  },
+  modifiers: () => ['--grace'],
   plan: planScaling,
 };
 

@@ -47,12 +47,14 @@ export const slow: FaultDefinition<SlowFault, TargetSpec> = {
   strength: ({ blockMs, everyMs }) => `${blockMs} of every ${everyMs} ms`,
   effect: ({ blockMs, everyMs, atMs, untilMs }) => ({ stallMs: blockMs < everyMs ? blockMs : untilMs - atMs }),
   weaker: (fault) => halved(fault, 'blockMs', 10),
-  drainMs: ({ blockMs }) => blockMs,
-  blockedUntilNs({ atMs, blockMs, everyMs }, nowNs) {
-    const everyNs = everyMs * 1e6;
-    const blockNs = blockMs * 1e6;
-    const phase = (((nowNs - atMs * 1e6) % everyNs) + everyNs) % everyNs;
-    return phase < blockNs ? nowNs + blockNs - phase : nowNs;
+  stall: {
+    catchUpMs: ({ blockMs }) => blockMs,
+    blockedUntilNs({ atMs, blockMs, everyMs }, nowNs) {
+      const everyNs = everyMs * 1e6;
+      const blockNs = blockMs * 1e6;
+      const phase = (((nowNs - atMs * 1e6) % everyNs) + everyNs) % everyNs;
+      return phase < blockNs ? nowNs + blockNs - phase : nowNs;
+    },
   },
   parse: (text) => parseTargets(text, '--slow'),
   plan: (targets, context) =>

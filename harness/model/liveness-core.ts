@@ -3,7 +3,7 @@
  * at the heal; all others last until the end. By then every non-core member is isolated, so the core must treat it as crashed.
  */
 
-import { byzantineBehaviourOf, kindOf, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { byzantineBehaviourOf, isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { containsLink, type LinkBlock, linksOf, targetsOf } from './fault.ts';
 import type { PlanWithoutOps } from './plan.ts';
 
@@ -48,7 +48,7 @@ export function isolatedBy(plan: PlanWithoutOps, fault: PlannedFault): readonly 
   const action = processOf(fault)?.action;
   if (action === 'kill' || action === 'pause') return targetsOf(fault);
   const links = linksOf(fault);
-  if (links === undefined || kindOf(fault).isPartition !== true) return [];
+  if (links === undefined || !isPartitionFault(fault)) return [];
   const core = plan.closing.core ?? [];
   return nonCoreMembers(plan).filter((name) =>
     core.every((other) => containsLink(links, name, other) && containsLink(links, other, name)),

@@ -53,6 +53,8 @@ export interface ProcessEnd {
   readonly back: 'with-state' | 'without-state' | 'never';
   readonly runsOn?: true | undefined;
   readonly moves?: true | undefined;
+  /** A planned restart, which no member has to detect. */
+  readonly isMaintenance?: true | undefined;
   readonly graceMs?: number | undefined;
   readonly version?: Version | undefined;
   /** See nemesis/addresses.ts. */
@@ -79,8 +81,49 @@ export interface FaultProblem {
   readonly hint: string;
 }
 
+/** How a fault acts on the messages of its links. Without `filter` or `netem`, the kernel queues packets to user space for `rule`. */
+interface LinkInjection<Fault> {
+  /** The fault blocks all traffic on its links, including streams, and needs no rule. */
+  readonly isPartition?: true;
+  /** Creates the fault's message rule. All links share it, so per-link state belongs in the message's `ruleState`. */
+  rule?(fault: Fault): LinkRule;
+  filter?(fault: Fault): FilterRule;
+  /** Returns arguments for tc's netem. */
+  netem?(fault: Fault): string;
+}
+
+/** How a fault acts on its targets' clocks. */
+interface ClockInjection<Fault> {
+  /** Returns the wall clock error after the fault has been active for `onForNs`. */
+  wallErrorMs?(fault: Fault, onForNs: number): number;
+  /** Returns how many seconds the wall clock gains per second. */
+  wallDrift?(fault: Fault): number;
+  /** Returns the interval between jumps of the wall clock. */
+  jumpEveryMs?(fault: Fault): number;
+  /** Returns the speed of the monotonic clock, and so of all timers, relative to real time. */
+  timerFactor?(fault: Fault): number;
+}
+
+/** How a fault holds up targets that keep running. */
+interface StallInjection<Fault> {
+  /** Returns how long after the fault a target may still be working off its backlog. */
+  catchUpMs(fault: Fault): number;
+  /** Returns the time until which a member's sends and receives are blocked, or `nowNs` if they are not. */
+  blockedUntilNs?(fault: Fault, nowNs: number): number;
+}
+
+/** How a fault is injected. A kind has one of these parts, or none if its `effect` says it all, as for a full disk. */
+interface Injection<Fault> {
+  readonly link?: LinkInjection<Fault>;
+  readonly clock?: ClockInjection<Fault>;
+  readonly stall?: StallInjection<Fault>;
+  process?(fault: Fault): ProcessFault;
+  /** Returns the targets' Byzantine behaviour and the protocol that it applies to. */
+  byzantineBehaviour?(fault: Fault): { readonly channel: string; readonly behaviour: string };
+}
+
 /** One kind of fault. Its methods receive only faults of this kind. */
-export interface FaultKind<Fault extends FaultBase = FaultBase> {
+export interface FaultKind<Fault extends FaultBase = FaultBase> extends Injection<Fault> {
   readonly type: Fault['type'];
   /** Colour of the fault's windows in the report, as `#rrggbb`. Must be distinct and readable on white. */
   readonly colour: string;
@@ -96,48 +139,6 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> {
   effect(fault: Fault): FaultEffect;
   /** Returns weaker variants for shrinking, best first. Each must be strictly weaker, so that shrinking terminates. */
   weaker?(fault: Fault): readonly Fault[];
-  /** Returns how long after the fault ends delayed messages may still arrive. */
-  drainMs?(fault: Fault): number;
-  /** The fault affects only members that are busy or store data, so a search plans more load for it. */
-  readonly needsLoad?: true;
-
-  // --- effects
-
-  /** The fault blocks all traffic on its links, including streams. */
-  readonly isPartition?: true;
-  /** Creates the fault's message rule. All links share it, so per-link state belongs in the message's `ruleState`. */
-  rule?(fault: Fault): LinkRule;
-  /** How the kernel applies the fault natively. Without this, packets are queued to user space, where `rule` decides. */
-  readonly kernel?: {
-    filter?(fault: Fault): FilterRule;
-    /** Returns arguments for tc's netem. */
-    netem?(fault: Fault): string;
-  };
-  /** Returns the time until which a member's sends and receives are blocked, or `nowNs` if they are not. */
-  blockedUntilNs?(fault: Fault, nowNs: number): number;
-  readonly clock?: {
-    /** Returns the wall clock error after the fault has been active for `onForNs`. */
-    wallErrorMs?(fault: Fault, onForNs: number): number;
-    /** Returns how many seconds the wall clock gains per second. */
-    wallDrift?(fault: Fault): number;
-    /** Returns the interval between jumps of the wall clock. */
-    jumpEveryMs?(fault: Fault): number;
-    /** Returns the speed of the monotonic clock, and so of all timers, relative to real time. */
-    timerFactor?(fault: Fault): number;
-  };
-  process?(fault: Fault): ProcessFault;
-  /** Returns the fraction of one CPU that each target may use, in (0, 1). */
-  cpuFraction?(fault: Fault): number;
-  /** Returns the operator action to run on the targets, by its name in the adapter's `operatorSteps`. */
-  operatorStep?(fault: Fault): string;
-  /** Returns the fault's group, if it has one. In faults of one group, a role stands for the same members. */
-  group?(fault: Fault): string | undefined;
-  /** The fault is a planned restart, which no member has to detect. */
-  readonly isMaintenance?: true;
-  /** The targets have no disk space left for their state. */
-  readonly isDiskFull?: true;
-  /** Returns the targets' Byzantine behaviour and the protocol that it applies to. */
-  byzantineBehaviour?(fault: Fault): { readonly channel: string; readonly behaviour: string };
 }
 
 /** From `atMs` until, but excluding, `untilMs`. */
@@ -194,35 +195,42 @@ export interface NemesisContext {
 /** A fault without its id, which is assigned when all faults are merged. */
 export type FaultWithoutId<Fault extends FaultBase> = Fault extends unknown ? Omit<Fault, 'id'> : never;
 
-/** How a fault is requested on the command line and planned. */
-export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument = unknown> {
-  /** The name of the flag, and the type of the faults that it plans. */
-  readonly type: string;
-  /** A few words for `--help`; `doc` is the full text, for `hearsay list`. */
-  readonly summary: string;
+/** How a nemesis is requested on the command line. */
+interface NemesisFlag<Argument> {
   /** The flag in commander's syntax: `--loss <p>`, `--partition [shape]`. */
   readonly flag: string;
+  /** A few words for `--help`; `doc` is the full text, for `hearsay list`. */
+  readonly summary: string;
   readonly doc: string;
-  /** Selects the default window: most of the load for `link`; the middle of it for `process`, `clock` and `behaviour`. */
-  readonly family: 'link' | 'partition' | 'process' | 'clock' | 'behaviour';
-  /** Start and end of the default window as fractions of the load, overriding that of the family. */
-  readonly defaultWindow?: readonly [number, number];
   /** Describes how the fault is healed. */
   readonly heal: string;
   /** The flag does not take `at TARGETS`, or `parse` reads that itself. */
   readonly hasOwnTargets?: true;
-  /** It may add members, so it is planned before the others. */
-  readonly addsMembers?: true;
-  /** It acts on members as they start, so it is planned after the others. */
-  readonly followsStarts?: true;
-  /** For a deployment: how many steps follow one another. The default length of the run leaves time for them. */
-  steps?(argument: Argument, members: number): number;
-  /** Returns whether this value makes it restart members gracefully, for a nemesis that does so only with some. */
-  restarts?(argument: Argument): boolean;
-  /** Returns how long each step waits on purpose. */
-  waitMs?(argument: Argument): number;
   /** Parses the flag's value, which is `true` if none was given. Throws UserError. */
   parse(text: string | true): Argument;
+  /** Returns the other flags that change what it plans for this value. */
+  modifiers?(argument: Argument): readonly ('--grace' | '--restart-without-state')[];
+}
+
+/** A nemesis whose steps follow one another. The default length of the run leaves time for them. It may add members, so it is planned first. */
+interface Deployment<Argument> {
+  steps(argument: Argument, members: number): number;
+  /** Returns how long each step waits on purpose. */
+  waitMs?(argument: Argument): number;
+}
+
+/** How faults are planned from the value of a flag. */
+export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument = unknown>
+  extends NemesisFlag<Argument> {
+  /** The name of the flag, and the type of the faults that it plans. */
+  readonly type: string;
+  /** Selects the default window: most of the load for `link`; the middle of it for `process`, `clock` and `behaviour`. */
+  readonly family: 'link' | 'partition' | 'process' | 'clock' | 'behaviour';
+  /** Start and end of the default window as fractions of the load, overriding that of the family. */
+  readonly defaultWindow?: readonly [number, number];
+  readonly deployment?: Deployment<Argument>;
+  /** It acts on members as they start, so it is planned after the others. */
+  readonly followsStarts?: true;
   plan(argument: Argument, context: NemesisContext): readonly FaultWithoutId<Fault>[];
 }
 
@@ -233,6 +241,8 @@ export interface Nemesis<Fault extends FaultBase = FaultBase, Argument = unknown
   sample(random: Random, members: readonly string[]): Argument;
   /** Like `sample`, for a user's program, whose limits are unknown. Defaults to `sample`. */
   sampleForProgram?(random: Random, members: readonly string[]): Argument;
+  /** The fault affects only members that are busy or store data, so a search plans more load for it. */
+  readonly needsLoad?: true;
 }
 
 /** A fault kind together with the nemesis that plans it: what the module of a fault with its own flag exports. */

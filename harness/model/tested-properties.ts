@@ -1,5 +1,5 @@
 /** The properties that a fault is meant to test, by its effect. A run that leaves one of them unchecked says so in its result. */
-import { effectOf, kindOf, type PlannedFault } from '../../nemesis/registry.ts';
+import { effectOf, isMaintenance, type PlannedFault } from '../../nemesis/registry.ts';
 
 /** Every fault tests that the cluster recovers from it, and that data stays intact. */
 const ALWAYS = [
@@ -14,5 +14,5 @@ export function propertiesTestedBy(fault: PlannedFault): readonly string[] {
   if (wallErrorMs !== undefined) return [...ALWAYS, 'version-order', 'stale-reads'];
   if (process === 'leave') return [...ALWAYS, 'graceful-leave'];
   if (process !== 'kill') return ALWAYS;
-  return [...ALWAYS, 'service', ...(kindOf(fault).isMaintenance ? ['readiness'] : ['detection', 'failover'])];
+  return [...ALWAYS, 'service', ...(isMaintenance(fault) ? ['readiness'] : ['detection', 'failover'])];
 }

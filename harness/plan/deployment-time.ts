@@ -18,8 +18,8 @@ export function deploymentTimeMs(
   const stepMs = only?.restartMs ?? STEP_MS[only !== undefined && 'connect' in only ? 'system' : 'protocol'] + startMs;
   const times = faults.map(({ nemesis, argument }) => {
     const [from, until] = defaultWindowOf(nemesis);
-    const steps = nemesis.steps?.(argument, members) ?? 0;
-    const waitMs = (nemesis.waitMs?.(argument) || platform?.minReadyMs) ?? 0;
+    const steps = nemesis.deployment?.steps(argument, members) ?? 0;
+    const waitMs = (nemesis.deployment?.waitMs?.(argument) || platform?.minReadyMs) ?? 0;
     return (steps * (stepMs + waitMs + (platform?.overheadMs ?? 0))) / (until - from);
   });
   return Math.ceil(Math.max(0, ...times) / 1000) * 1000;

@@ -102,16 +102,16 @@ export function planFaults(
   const windowsOf = ({ nemesis }: RequestedFault) =>
     faultWindows(nemesis, request.timeMs, request.faultEveryMs, request.faultForMs);
   const deployments = request.faults
-    .filter(({ nemesis }) => nemesis.addsMembers === true)
+    .filter(({ nemesis }) => nemesis.deployment !== undefined)
     .flatMap((fault) => {
       const windows = windowsOf(fault);
-      checkFaultCount(windows.length * (fault.nemesis.steps?.(fault.argument, initial.length) ?? 1));
+      checkFaultCount(windows.length * (fault.nemesis.deployment?.steps(fault.argument, initial.length) ?? 1));
       const planned = planIn(fault, windows);
       everyone.push(...addedBy(planned).keys());
       return planned;
     });
   const scheduled = request.faults
-    .filter(({ nemesis }) => nemesis.addsMembers !== true && nemesis.followsStarts !== true)
+    .filter(({ nemesis }) => nemesis.deployment === undefined && nemesis.followsStarts !== true)
     .map((fault) => {
       const windows = windowsOf(fault);
       return { fault, windows, first: planIn(fault, windows.slice(0, 1)) };

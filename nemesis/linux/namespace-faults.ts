@@ -95,7 +95,7 @@ export class NamespaceFaults {
 
   async #filterPackets(faults: readonly PlannedFault[], queued: readonly PlannedFault[]): Promise<void> {
     const filtered = faults.flatMap((fault) => {
-      const rule = kindOf(fault).kernel?.filter?.(fault);
+      const rule = kindOf(fault).link?.filter?.(fault);
       const pairs = this.#pairsOf([fault]);
       return rule === undefined || pairs.length === 0 ? [] : [{ id: fault.id, rule, pairs }];
     });
@@ -116,7 +116,7 @@ export class NamespaceFaults {
     for (const [to, memberAddresses] of addresses) {
       const onLink = faults.filter((fault) => containsLink(linksOf(fault) ?? [], sender.name, to));
       const stages = onLink.flatMap((fault) => {
-        const netem = kindOf(fault).kernel?.netem?.(fault);
+        const netem = kindOf(fault).link?.netem?.(fault);
         return netem === undefined ? [] : [{ id: fault.id, netem }];
       });
       if (stages.length > 0) for (const address of memberAddresses) stagesByAddress.set(address, stages);

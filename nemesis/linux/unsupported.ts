@@ -5,13 +5,10 @@ import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './ca
 
 /** Returns the kernel features that can inject the fault, best first. Empty if it is not a packet fault. */
 function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
-  const { kernel, rule, isPartition } = kindOf(fault);
-  const filter = kernel?.filter?.(fault).verdict;
-  return [
-    ...(filter === undefined ? [] : [filter]),
-    ...(kernel?.netem === undefined ? [] : ['netem' as const]),
-    ...(rule === undefined && isPartition !== true ? [] : ['queue' as const]),
-  ];
+  const { link } = kindOf(fault);
+  if (link === undefined) return [];
+  const filter = link.filter?.(fault).verdict;
+  return [...(filter === undefined ? [] : [filter]), ...(link.netem === undefined ? [] : ['netem' as const]), 'queue'];
 }
 
 /** Returns whether the fault affects packets, so that the kernel must inject it. */

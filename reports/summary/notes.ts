@@ -1,6 +1,5 @@
 /** What a reader should know about a run although it violates no property: data loss, outages, false positives, an overloaded host. */
 
-import { isPartitionFault } from '../../harness/facts/link-outages.ts';
 import { blocksLinks } from '../../harness/facts/membership/separations.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
@@ -9,7 +8,7 @@ import { OVERLOADED, stallText } from '../../harness/model/overload.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { unclaimedAnomalies } from '../../harness/model/verdict-display.ts';
 import { formatNumber, listed, names, plural } from '../../harness/util/format.ts';
-import { type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { servingText } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';

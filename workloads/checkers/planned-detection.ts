@@ -8,7 +8,14 @@ import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { formatDuration } from '../../harness/util/format.ts';
 import { isDiscovery } from '../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { byzantineOn, endsProcesses, isGraceful, isPermanent, kindOf, losesState } from '../../nemesis/registry.ts';
+import {
+  byzantineOn,
+  endsProcesses,
+  isGraceful,
+  isMaintenance,
+  isPermanent,
+  losesState,
+} from '../../nemesis/registry.ts';
 import { BoundClock, wideningOf } from './bound-clock.ts';
 import { plannedImpairments, timingMarginMs } from './fault-free-intervals.ts';
 import { withoutWallClocks } from './mild-faults.ts';
@@ -18,7 +25,7 @@ const MS = 1e6;
 export const REAL_PLAN_MARGIN_MS = 1500;
 
 /** Whether other members have to detect that this fault has ended its targets. */
-export const needsDetection = (fault: PlannedFault): boolean => endsProcesses(fault) && !kindOf(fault).isMaintenance;
+export const needsDetection = (fault: PlannedFault): boolean => endsProcesses(fault) && !isMaintenance(fault);
 
 /** Returns the planned time by which a target of the fault must have been detected, if it is still down. */
 export function detectionDueMs(

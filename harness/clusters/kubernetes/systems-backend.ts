@@ -3,7 +3,7 @@
  * same way as with `--attach`.
  */
 import { isPacketFault, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
-import { changesAddress, isGraceful, kindOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { changesAddress, isGraceful, operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { InvariantError, UnavailableError, UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { enterNetwork, type InjectionTarget, probeHost, QUEUE_COMMAND } from '../agents/injector-client.ts';
@@ -36,7 +36,7 @@ export interface PodImages {
 /** Whether this fault is supported for a real system in hearsay's pods. */
 export function isSupportedInPods(fault: PlannedFault): boolean {
   if (changesAddress(fault)) return false;
-  return isPacketFault(fault) || processOf(fault) !== undefined || kindOf(fault).operatorStep !== undefined;
+  return isPacketFault(fault) || processOf(fault) !== undefined || operatorStepOf(fault) !== undefined;
 }
 
 function checkPlan(plan: Plan, system: SystemPackage, image: string): void {

@@ -1,5 +1,4 @@
-/** The values of a run that only the benchmark shows. They are stored in its summary, beside the metrics. */
-import { kindOf } from '../../../nemesis/registry.ts';
+import { isMaintenance } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { finalViewsOf } from '../../facts/membership/final-views.ts';
 import { upAtEnd } from '../../facts/timeline.ts';
@@ -61,9 +60,10 @@ export function summarizeForBenchmark(verdict: RunVerdict, context: CheckContext
 
 /** Returns how long a rollout took or, if it did not finish or lost a member, for how long it could go on. Undefined without one. */
 export function rolloutOf({ plan, timeline }: CheckContext): { ms: number; isFinished: boolean } | undefined {
-  const first = timeline.faults.find(({ kind }) => kindOf({ type: kind }).isMaintenance);
+  const steps = plan.faults.filter(isMaintenance);
+  const first = timeline.faults.find(({ id }) => steps.some((step) => step.id === id));
   if (first === undefined) return undefined;
-  const restarts = plan.faults.filter((fault) => kindOf(fault).isMaintenance).flatMap(targetsOf);
+  const restarts = steps.flatMap(targetsOf);
   const readyAt = [...timeline.uptimes.values()].flat().flatMap((uptime) => uptime.readyAt ?? []);
   const up = upAtEnd(timeline);
   const isFinished =

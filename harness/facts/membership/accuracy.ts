@@ -1,5 +1,4 @@
-/** Counts a failure detector's mistakes, and times their refutation and the recovery from partitions. Times are in ns. */
-import { kindOf } from '../../../nemesis/registry.ts';
+import { isPartitionFault } from '../../../nemesis/registry.ts';
 import { type FaultWindow, isRunning } from '../timeline.ts';
 import { DurationLog, type Durations, maxOf } from './durations.ts';
 import type { Rejoins } from './rejoins.ts';
@@ -34,7 +33,7 @@ export interface Accuracy {
 
 /** Returns the partitions that ended before the run did. */
 export const healedPartitions = ({ timeline }: MembershipSource): FaultWindow[] =>
-  timeline.faults.filter(({ kind, until }) => kindOf({ type: kind }).isPartition && until < timeline.lastTime);
+  timeline.faults.filter(({ kind, until }) => isPartitionFault({ type: kind }) && until < timeline.lastTime);
 
 export function accuracyOf(source: MembershipSource, rejoins: Rejoins): Accuracy {
   const { timeline, separations } = source;

@@ -1,7 +1,7 @@
 /** Which entries of departed members and old incarnations remain in views, and by when each must be gone. Times are in ns. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { DepartedEntry } from '../../../impl/protocol.ts';
-import { drainMs, kindOf } from '../../../nemesis/registry.ts';
+import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/channel-claims.ts';
 import type { CheckContext } from '../checker.ts';
 import { endOf, upAtEnd, uptimeAt } from '../timeline.ts';
@@ -75,7 +75,7 @@ function lastStepOn({ id, subject = '' }: Ghost, entries: EntryHistory, { plan, 
       (!wasNewest(Infinity) || lastStart < time),
   );
   const fault = plan.faults.find((planned) => planned.id === applied?.fault);
-  return fault && kindOf(fault).operatorStep?.(fault);
+  return fault && operatorStepOf(fault);
 }
 
 /** Returns when the clock of retention starts: at the heal, or when a member last started or exited. Infinity before the heal. */

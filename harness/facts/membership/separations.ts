@@ -1,9 +1,8 @@
 /** When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times are in ns. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import { lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
-import { isPartitionFault } from '../link-outages.ts';
 import { type FaultWindow, mergeIntervals, type Timeline } from '../timeline.ts';
 
 /** Up to this rate, packet loss is what a failure detector must tolerate. A link that loses more counts as blocked. */

@@ -1,7 +1,7 @@
 /** Convergence after the end of each fault and of the load. declarations/convergence.ts has the definition. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
-import { isPermanent, kindOf, processOf } from '../../../nemesis/registry.ts';
+import { isPartitionFault, isPermanent, processOf } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../checker.ts';
 import { convergenceTimeOf } from '../convergence-times.ts';
 import { mergeIntervals } from '../timeline.ts';
@@ -81,7 +81,7 @@ function clocksOf({ plan, timeline }: CheckContext): Clock[] {
     .flatMap((window) => {
       const fault = planned.get(window.id);
       if (fault === undefined || isPermanent(fault)) return [];
-      return [{ ...window, isBlocking: kindOf(fault).isPartition === true || processOf(fault) !== undefined }];
+      return [{ ...window, isBlocking: isPartitionFault(fault) || processOf(fault) !== undefined }];
     })
     .filter(({ until }) => until < Infinity);
   const blocked = mergeIntervals(ended.filter(({ isBlocking }) => isBlocking).map(({ from, until }) => [from, until]));

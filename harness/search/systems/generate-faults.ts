@@ -162,8 +162,8 @@ function removal(
 }
 
 /** Whether the fault kind is unsupported on real systems, or would have no effect on them. */
-const isSimulatedOnly = ({ type, clock, blockedUntilNs }: FaultKind): boolean =>
-  needsLoad(type) || isByzantineBehaviour(type) || blockedUntilNs !== undefined || clock?.timerFactor !== undefined;
+const isSimulatedOnly = ({ type, clock, stall }: FaultKind): boolean =>
+  needsLoad(type) || isByzantineBehaviour(type) || stall !== undefined || clock?.timerFactor !== undefined;
 
 const CLOCK_JUMPS = ['+5s', '-5s', '+1m', '-1m', '+1h', '-1h'].flatMap((step) => [step, `${step},one`]);
 

@@ -1,7 +1,7 @@
 /** Opens a cluster that runs an unmodified real system. The run's clock starts when all members list each other as alive. */
 import { isDiscovery } from '../../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../../nemesis/linux/shell.ts';
-import { kindOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
+import { operatorStepOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
 import type { Backend, NewBuild, OpenBackend } from '../../../clusters/common/backend.ts';
 import { createOpenReal } from '../../../clusters/common/open-real.ts';
 import { programPath } from '../../../clusters/common/program-path.ts';
@@ -96,7 +96,7 @@ const startLocalDriver = (systemArg: string): RunningProgram =>
 function checkInjectable(faults: readonly PlannedFault[], backend: Backend): void {
   const isInjectable = (fault: PlannedFault): boolean =>
     processOf(fault) !== undefined ||
-    kindOf(fault).operatorStep !== undefined ||
+    operatorStepOf(fault) !== undefined ||
     (isDiscovery(fault) && backend.nameServer !== undefined) ||
     backend.faults?.handles(fault) === true;
   const unsupported = faults.find((fault) => !isInjectable(fault));

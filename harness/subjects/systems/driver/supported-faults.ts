@@ -4,7 +4,7 @@ import { settingsOf } from '../../../../impl/protocol.ts';
 import { type DiscoveryFault, isDiscovery } from '../../../../nemesis/discovery.ts';
 import type { KernelCapabilities } from '../../../../nemesis/linux/capabilities.ts';
 import { isPacketFault, unsupportedFaults } from '../../../../nemesis/linux/unsupported.ts';
-import { kindOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
+import { operatorStepOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
 import { shiftsWallClock } from '../../../clusters/common/kernel-faults.ts';
 import { UnavailableError, UserError } from '../../../model/errors.ts';
 import type { FaultWithoutId } from '../../../model/nemesis.ts';
@@ -52,8 +52,7 @@ export function unsupportedFaultError(fault: PlannedFault, system: AnySystem, wh
     const message = 'clock faults on a real system require x86-64';
     return new UnavailableError(message, `--${fault.type}`, 'remove it');
   }
-  if (isPacketFault(fault) || processOf(fault) !== undefined || kindOf(fault).operatorStep !== undefined)
-    return undefined;
+  if (isPacketFault(fault) || processOf(fault) !== undefined || operatorStepOf(fault) !== undefined) return undefined;
   const hint = 'use network faults (--partition, --loss, --delay, ...), wall clock faults, --kill, --pause or --churn';
   return new UserError(`cannot inject an in-process fault into ${name}`, `--${fault.type}`, hint);
 }
