@@ -76,7 +76,7 @@ test('the header shows the result, the worst latency, the peak bandwidth and the
   `);
 });
 
-test('a valid run is green, and still shows out-of-model data loss and the client impact', () => {
+test('a valid run with out-of-model data loss is amber, and shows the loss and the client impact', () => {
   const clients = {
     operations: 9,
     failed: 4,
@@ -98,7 +98,9 @@ test('a valid run is green, and still shows out-of-model data loss and the clien
         : property,
     ),
   })).html.split('<main>')[0];
-  expect(text).toMatch(/headline valid.*1 of 290[^<]*documented: writes are copied later.*Write 118 of k1.*4 of 9 /s);
+  expect(text).toMatch(
+    /headline doubt.*VALID.*1 violation excused.*1 of 290[^<]*documented: writes are copied later.*Write 118 of k1.*4 of 9 /s,
+  );
   expect(headerTexts(text ?? '')).toMatchInlineSnapshot(`
     [
       "VALID 3 properties hold",
@@ -198,7 +200,7 @@ test('shows the shrink command for a failure, and names the Byzantine members', 
   const passing = head({ verdict: 'valid', exitCode: EXIT.ok }, 2);
   expect(headerTexts(passing)).toMatchInlineSnapshot(`
     [
-      "VALID 1 property holds",
+      "VALID 1 property holds, 4 violations excused",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · 2 × byzantine · seed k7-quiet-otter · exit code 0",
       "Worst latency | – no samples",
       "Peak bandwidth | – no traffic was recorded",

@@ -64,12 +64,19 @@ export function runConditionsOf(plan: Plan, cluster: string): RunConditions {
   };
 }
 
+/** Returns the planned length of the load, in ms. */
+export function loadTimeOf({ ran }: RunConditions): number | undefined {
+  const [, seconds] = /^\d+ members, (\d+(?:\.\d+)?) s,/.exec(ran) ?? [];
+  return seconds === undefined ? undefined : Math.round(Number(seconds) * 1000);
+}
+
 /** Throws a UserError that names the difference, unless both sides have the same cluster, members, duration, load and faults. */
 export function checkSameConditions(before: RunConditions, after: RunConditions): void {
   const [a, b] = [inCurrentWording(before), inCurrentWording(after)];
   const difference = setupDifference(a, b) ?? detailDifference(a, b);
   if (difference === undefined) return;
-  throw new UserError('the two sides ran under different conditions', difference, 'run both with the same flags');
+  const hint = `run both with the same flags${loadTimeOf(a) === loadTimeOf(b) ? '' : ', including --time'}`;
+  throw new UserError('the two sides ran under different conditions', difference, hint);
 }
 
 /** Summaries store each fault's strength as text. These are the phrases of earlier releases, with their current wording. */

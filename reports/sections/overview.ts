@@ -18,7 +18,7 @@ export const brief = (text: string): string => noBreakUnits(shorten(text, MAX_CH
 /** The colour follows the exit code, but a warning is amber. An interrupted run has none, unless it is invalid. */
 function toneOf({ word, exitCode, hasWarning }: Result): string {
   if (word === 'invalid' || word === 'failed') return 'invalid';
-  return exitCode === EXIT.interrupted ? 'interrupted' : hasWarning ? 'unknown' : word;
+  return exitCode === EXIT.interrupted ? 'interrupted' : hasWarning ? 'doubt' : word;
 }
 
 export function navigation(links: readonly (readonly [id: string, name: string])[]): Markup {

@@ -154,7 +154,7 @@ describe('the result line', () => {
     expect(lastLine(textOf(verdict))).toBe(`${start}; seed 42, exit code ${verdict.exitCode ?? 0}`);
   });
 
-  test('has the colour of the exit code, and what a system allows is a plain note', () => {
+  test('has the colour of the exit code, but is amber with excused violations or an open property', () => {
     const lost = {
       ...held('lost-writes', 'swim'),
       verdict: 'not-applicable',
@@ -165,7 +165,12 @@ describe('the result line', () => {
     const text = textOf({ properties: [...HELD, lost] }, { paint });
     expect(text).toContain('acknowledged writes were lost');
     expect(text).toContain('! lost-writes (swim)');
-    expect(lastLine(text)).toMatch(/^<green>valid: /);
+    expect(lastLine(text)).toMatch(/^<yellow>valid: .*3 violations excused/);
+    const unchecked = { ...held('detection', 'swim'), verdict: 'not-applicable' } as const;
+    expect(lastLine(textOf({ properties: [...HELD, unchecked] }, { paint }))).toMatch(/^<green>valid: .*1 not checked/);
+    expect(lastLine(textOf({ properties: [...HELD, { ...unchecked, isOpen: true }] }, { paint }))).toMatch(
+      /^<yellow>valid: /,
+    );
     expect(lastLine(textOf({ ...SLOS, exitCode: 3 }, { paint }))).toMatch(/^<red>failed: /);
   });
 });

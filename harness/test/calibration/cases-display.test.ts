@@ -33,7 +33,7 @@ function expectWithinColumns(stdout: string): void {
 test('case 2: several runs show their tail, although all their medians are equal', async () => {
   const { stdout } = await run('tail', ...BROADCAST, ...set('lateEvery=4'), '--runs', '3');
   expect(cellsOf(stdout, 'broadcast_all_ms').slice(1)).toEqual(['201 ms', '10.2 s', '10.2 s', '10.2 s', '0', '201 ms']);
-  expect(lastLine(stdout)).toBe('valid: 3 of 3 runs valid; exit code 0');
+  expect(lastLine(stdout)).toBe('valid: 3 of 3 runs valid, 1 property not checked; exit code 0');
   expectWithinColumns(stdout);
   // The page and `report` have the same row, from the stored summary.
   expect(read('tail', 'report.html')).toMatch(/dissemination<\/th>(?:(?!<\/tr>).)*201 ms(?:(?!<\/tr>).)*10\.2 s/);

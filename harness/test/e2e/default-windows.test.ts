@@ -126,7 +126,7 @@ describe('the default length', () => {
   });
 
   it('is extended until the steps that a partition held up are done', () => {
-    const plan = planFor('swim', { rollout: 'min-ready=2s', partition: 'all' }, { restartWithoutState: true });
+    const plan = planFor('swim', { rollout: 'min-ready=10s', partition: 'all' }, { restartWithoutState: true });
     expect(run({ ...plan, closing: { ...plan.closing, extendMs: undefined } }).executed.skipped).toBeDefined();
     expect(run(plan).of('fault-effect').verdict).toBe('valid');
   });
