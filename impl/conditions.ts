@@ -141,20 +141,48 @@ export interface ObservedSuspicion {
   readonly wasUp: boolean;
 }
 
+/** One process of a member. */
+export interface ObservedProcess {
+  readonly member: string;
+  /** Starts at 1, and grows with each restart without state. */
+  readonly life: number;
+  readonly fromMs: number;
+  /** When it ended or was permanently isolated. Infinity if it ran until the end. */
+  readonly untilMs: number;
+  /** When it was told to leave or got SIGTERM, if it did. */
+  readonly leftAtMs: number | undefined;
+}
+
 /** What a run's history shows. Times are ms since its start. */
 export interface RunEvidence {
   readonly endMs: number;
   /** Returns the suspicions of the membership protocol, in the order in which they began. */
   suspicions(): readonly ObservedSuspicion[];
+  /** Returns the members' processes, in the order in which they started. */
+  processes(): readonly ObservedProcess[];
+  /**
+   * Returns the faults that began, in order and with their actual times. A kill lasts until its members are up again. A limit that was
+   * never reached has no loss or stall.
+   */
+  faults(): readonly PlannedEffect[];
 }
 
-/** Members and an interval to which a claim does not apply, because of something that occurred in the run. */
+/**
+ * Members and an interval to which a claim does not apply, because of something that occurred in the run. What is still checked depends on
+ * the property:
+ * - Other members and other times: convergence, detection, accuracy, refutation, reinstatement, ghosts, graceful-leave, failover, service,
+ *   and a map's lost-writes.
+ * - The times at which no member is exempt: linearizability, log, estimate, and a system's lost-writes and stale-reads.
+ * - Violations outside the exemption, although the property cannot pass: survival, needless-failover, join-before-serving,
+ *   membership-legality, broadcast-safety, and a map's version-order and stale-reads.
+ * - Nothing: all others.
+ */
 export interface Exemption {
   /** What occurred, and why the claim does not cover it. Results add the members and the interval. */
   readonly why: string;
-  /** Defaults to all. */
+  /** Defaults to all. A check that involves one of them, as observer or as subject, is exempt. */
   readonly members?: readonly string[] | undefined;
   readonly fromMs: number;
-  /** Defaults to the end of the run. */
+  /** Time bounds restart then. If it is undefined, the exemption never ends. */
   readonly untilMs?: number | undefined;
 }

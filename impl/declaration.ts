@@ -89,7 +89,9 @@ export interface Claim<Settings = unknown> {
   readonly source: string;
   /**
    * Returns why a plan is outside the claim's fault model, or undefined if it is inside. If it is outside, this is called again for each
-   * interval of the run with the faults active then, and the claim is checked in the intervals that are inside.
+   * interval of the run with the faults active then, and the claim is checked in the intervals that are inside. Properties of the
+   * members' state, such as convergence, are checked only before the first that is outside. A reason that holds without any fault means
+   * that the configuration lacks the guarantee.
    */
   readonly beyond?: (settings: Settings, conditions: Conditions) => string | undefined;
   /** Leaving the fault model has lasting effects, so the claim is not checked afterwards either. */

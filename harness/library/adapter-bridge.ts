@@ -49,7 +49,11 @@ export function exportAdapter(adapter: AnySystem): ExportedAdapter {
   port1.on('message', ({ path, args }: BridgeRequest) => {
     try {
       const { holder, key } = locate(adapter, path);
-      const value: unknown = Reflect.apply(holder[key] as () => unknown, holder, args);
+      const value: unknown = Reflect.apply(
+        holder[key] as () => unknown,
+        holder,
+        mapEvidence(path, args, (item) => (Array.isArray(item) ? () => item : item)),
+      );
       port1.postMessage({ value } satisfies BridgeResponse);
     } catch (error) {
       port1.postMessage({ error: serializeError(error) } satisfies BridgeResponse);
@@ -67,7 +71,8 @@ export function importAdapter({ data, functions, port, ready }: ExportedAdapter)
     const { holder, key } = locate(data, path);
     holder[key] = (...args: unknown[]): unknown => {
       Atomics.store(ready, 0, 0);
-      port.postMessage({ path, args } satisfies BridgeRequest);
+      const copyable = mapEvidence(path, args, (item) => (typeof item === 'function' ? item() : item));
+      port.postMessage({ path, args: copyable } satisfies BridgeRequest);
       // A loop, because the notification for the previous call can arrive late.
       while (Atomics.load(ready, 0) === 0) Atomics.wait(ready, 0, 0);
       const response: BridgeResponse = receiveMessageOnPort(port)?.message;
@@ -76,6 +81,13 @@ export function importAdapter({ data, functions, port, ready }: ExportedAdapter)
     };
   }
   return data as unknown as AnySystem;
+}
+
+/** Converts each field of the `RunEvidence` in a call of `exemptions`. Its methods cross the threads as the lists that they return. */
+function mapEvidence(path: KeyPath, args: readonly unknown[], convert: (item: unknown) => unknown): readonly unknown[] {
+  if (path[0] !== 'claims' || path.at(-1) !== 'exemptions') return args;
+  const fields = Object.entries(args[2] as PlainObject).map(([key, item]) => [key, convert(item)]);
+  return args.with(2, Object.fromEntries(fields));
 }
 
 function locate(root: object, path: KeyPath): { readonly holder: PlainObject; readonly key: string } {

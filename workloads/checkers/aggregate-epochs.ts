@@ -6,7 +6,7 @@ import type { CheckContext } from '../../harness/facts/checker.ts';
 import { type Timeline, upAtEnd } from '../../harness/facts/timeline.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { type AggregateLog, type Epoch, type EpochLine, type EstimateLine, participantKey } from './aggregate-log.ts';
-import { claimOf } from './claims.ts';
+import { isGuaranteedAtEnd } from './claims.ts';
 import { disturbances } from './fault-free-intervals.ts';
 
 export interface CompleteEpoch {
@@ -34,10 +34,7 @@ export const finalClaimedError = (context: CheckContext, channel: CheckedChannel
 
 /** Whether the protocol claims anything about the estimates of an epoch after the heal. */
 export function claimsFinalEstimate(context: CheckContext, channel: CheckedChannel): boolean {
-  const claimed = claimOf(context, channel, 'estimate');
-  return (
-    claimed !== undefined && claimed.exemptions.at(-1)?.[1] !== Infinity && finalClaimedError(context, channel) < 1
-  );
+  return isGuaranteedAtEnd(context, channel, 'estimate') && finalClaimedError(context, channel) < 1;
 }
 
 export function setting(channel: CheckedChannel, name: string): number {

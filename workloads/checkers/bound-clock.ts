@@ -6,6 +6,7 @@ import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../impl/primitives/effects.ts';
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Bounds, Conditions, FaultEffect } from '../../impl/protocol.ts';
+import type { Exemptions } from './exemptions.ts';
 import { type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
 import { isMild, spansOf } from './mild-faults.ts';
 
@@ -87,4 +88,15 @@ export class BoundClock {
     }
     return deadline;
   }
+}
+
+export type ClockOf = (...members: readonly string[]) => BoundClock;
+
+/** Returns the clock of a bound that involves some members. It restarts after each of their exemptions. */
+export function clocksOf(impairments: readonly Impairment[], widening: Widening, exemptions: Exemptions): ClockOf {
+  const clocks = new Map<Intervals, BoundClock>();
+  return (...members) => {
+    const restarts = exemptions.of(...members);
+    return entryOf(clocks, restarts, () => new BoundClock(impairments, widening, restarts));
+  };
 }

@@ -191,7 +191,11 @@ describe('convergence checker', () => {
   it('is not applicable outside the fault model', () => {
     const test = history('map', 1000, {}, 'no quorum').phase(10_000, 'heal').phase(12_000, 'final');
     const result = check(poll(test, 12_001, 1, ['a', 'a', 'b']).end(12_100));
-    expect(result).toMatchObject({ verdict: 'not-applicable', beyondClaims: 'no quorum', violations: 1 });
+    expect(result).toMatchObject({
+      verdict: 'not-applicable',
+      beyondClaims: expect.stringContaining('no quorum'),
+      violations: 1,
+    });
     expect(result.isLate).toBeUndefined();
   });
 

@@ -12,9 +12,10 @@ import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
 import type { Data } from '../../impl/protocol.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
-import { BoundClock, wideningOf } from './bound-clock.ts';
-import { claimOf, conclude, type ResolvedClaim } from './claims.ts';
+import { type BoundClock, type ClockOf, clocksOf, wideningOf } from './bound-clock.ts';
+import { claimOf, concludeInModel, type Findings, type ResolvedClaim } from './claims.ts';
 import { CheckTally, correctionOf, describeLateCorrection, pairsAtEnd, type SubjectFilter } from './corrections.ts';
+import type { Exemptions } from './exemptions.ts';
 import { observedImpairments } from './mild-faults.ts';
 
 /** The protocol-specific rules for correcting false positives. */
@@ -61,7 +62,8 @@ export class CorrectionChecker {
   readonly order = new CheckTally();
   /** Number of status observations reported. */
   statuses = 0;
-  readonly #claimed: ResolvedClaim;
+  readonly exemptions: Exemptions;
+  readonly #property: string;
   readonly #formatEntry: (entry: ViewEntry) => string;
   /** The earliest report of each incarnation by another member. Checked after the whole history has been read. */
   readonly #firstReports = new Map<string, { observer: string; subject: string; entry: ViewEntry }>();
@@ -72,7 +74,7 @@ export class CorrectionChecker {
   constructor(
     context: CheckContext,
     channel: CheckedChannel,
-    claimed: ResolvedClaim,
+    { property, exemptions }: ResolvedClaim,
     views: ViewHistory,
     formatEntry: (entry: ViewEntry) => string,
   ) {
@@ -80,7 +82,8 @@ export class CorrectionChecker {
     this.context = context;
     this.views = views;
     this.byzantineMembers = byzantineOn(context.plan.faults, channel.name);
-    this.#claimed = claimed;
+    this.exemptions = exemptions;
+    this.#property = property;
     this.#formatEntry = formatEntry;
   }
 
@@ -90,6 +93,7 @@ export class CorrectionChecker {
 
   /** Counts one status transition in an observer's view. `why` explains why it is illegal, and is undefined for a legal one. */
   checkTransition({ observer, subject }: ViewLog, before: ViewEntry, after: ViewEntry, why: string | undefined): void {
+    if (this.exemptions.covers([observer, subject], after.time)) return;
     this.order.checked++;
     if (why === undefined) return;
     this.order.add(
@@ -111,6 +115,7 @@ export class CorrectionChecker {
    */
   checkIncarnations(whyUnissued: (subject: string, entry: ViewEntry) => string | undefined): void {
     for (const { observer, subject, entry } of this.#firstReports.values()) {
+      if (this.exemptions.covers([observer, subject], entry.time)) continue;
       this.incarnations.checked++;
       const reason = whyUnissued(subject, entry);
       if (reason === undefined) continue;
@@ -125,13 +130,14 @@ export class CorrectionChecker {
   checkCorrections(rules: CorrectionRules): void {
     const { refutationMs, convergenceMs = 0 } = this.channel.bounds;
     if (refutationMs === undefined) return;
-    const widening = wideningOf(this.context.conditions, this.channel, this.#claimed.property, 'refutationMs');
-    const clock = new BoundClock(observedImpairments(this.context), widening);
+    const widening = wideningOf(this.context.conditions, this.channel, this.#property, 'refutationMs');
+    const clockOf = clocksOf(observedImpairments(this.context), widening, this.exemptions);
     for (const { log, first, end } of this.views.suspicionPeriods()) {
-      if (this.isChecked(log)) this.#checkSuspicion(log, first, end?.time, clock, refutationMs, rules);
+      if (this.isChecked(log))
+        this.#checkSuspicion(log, first, end?.time, clockOf(log.observer, log.subject), refutationMs, rules);
     }
     // Without any status observation, the members' views are unknown.
-    if (this.statuses > 0) this.#checkKnown(clock, Math.max(refutationMs, convergenceMs), rules);
+    if (this.statuses > 0) this.#checkKnown(clockOf, Math.max(refutationMs, convergenceMs), rules);
   }
 
   #checkSuspicion(
@@ -144,6 +150,8 @@ export class CorrectionChecker {
   ): void {
     const correction = correctionOf(this.context.timeline, log, suspicion, retractedAt, clock, boundMs);
     if (correction.type === 'accurate') return;
+    const isExempt = this.exemptions.covers([log.observer, log.subject], retractedAt ?? this.context.timeline.lastTime);
+    if (isExempt && correction.type !== 'late') return;
     if (correction.type === 'pending') {
       this.#unchecked++;
       if (correction.atEnd && isUnresolved(log)) this.#unresolved++;
@@ -158,10 +166,11 @@ export class CorrectionChecker {
   }
 
   /** Checks that at the end every correct member knows the current life of every other, given a long enough fault-free period. */
-  #checkKnown(clock: BoundClock, boundMs: number, { lastOf, isKnown, viewVerb }: CorrectionRules): void {
+  #checkKnown(clockOf: ClockOf, boundMs: number, { lastOf, isKnown, viewVerb }: CorrectionRules): void {
     const { timeline } = this.context;
     const pairs = pairsAtEnd(timeline, this.byzantineMembers, this.#changedSubjects());
     for (const { observer, uptime, index, subject, subjectUptime } of pairs) {
+      if (this.exemptions.covers([observer, subject], timeline.lastTime)) continue;
       const last = lastOf(this.views.of(observer, subject, index));
       if (last !== undefined && isKnown(last, subjectUptime.life)) {
         this.known.checked++;
@@ -169,7 +178,7 @@ export class CorrectionChecker {
       }
       // The last entry may be a suspicion that has only just begun, so the bound restarts at its time.
       const from = Math.max(uptime.from, subjectUptime.from, last?.life === subjectUptime.life ? last.time : 0);
-      if (clock.windowFrom(from, boundMs).deadline > timeline.lastTime) continue;
+      if (clockOf(observer, subject).windowFrom(from, boundMs).deadline > timeline.lastTime) continue;
       this.known.checked++;
       this.known.add(
         () =>
@@ -187,7 +196,7 @@ export class CorrectionChecker {
    */
   #changedSubjects(): SubjectFilter | undefined {
     const { views, context } = this;
-    if (!views.isPreformed) return undefined;
+    if (!views.isPreformed || this.exemptions.list.length > 0) return undefined;
     const uptimes = context.timeline.uptimes;
     let upSet: ReadonlySet<string> | undefined;
     let restarted: readonly string[] = [];
@@ -204,13 +213,7 @@ export class CorrectionChecker {
     };
   }
 
-  result({
-    subProperties,
-    suspectVerb,
-    suspectedVerb,
-    incomplete,
-    validReason,
-  }: CorrectionResultOptions): PropertyResult {
+  findings({ subProperties, suspectVerb, suspectedVerb, incomplete, validReason }: CorrectionResultOptions): Findings {
     const boundMs = this.channel.bounds.refutationMs;
     const details: Record<string, Data> = {
       statuses: this.statuses,
@@ -221,10 +224,11 @@ export class CorrectionChecker {
       details[name] = { judged: checked, violations: count };
     const tallies = Object.values(subProperties);
     const violated = Object.entries(subProperties).filter(([, { count }]) => count > 0);
-    // Exemptions depend on what happened in the run.
-    const claimed = claimOf(this.context, this.channel, this.#claimed.property) ?? this.#claimed;
-    return conclude(claimed, {
-      checked: tallies.reduce((sum, tally) => sum + tally.checked, 0),
+    // Legal transitions before an exemption do not show that false positives are corrected.
+    const isDecided =
+      this.exemptions.list.length === 0 || violated.length + this.corrected.checked + this.known.checked > 0;
+    return {
+      checked: isDecided ? tallies.reduce((sum, tally) => sum + tally.checked, 0) : 0,
       violations: tallies.reduce((sum, tally) => sum + tally.count, 0),
       isLate: violated.every(([, tally]) => tally === this.corrected || tally === this.known),
       witness: violated[0]?.[1].witness,
@@ -235,7 +239,7 @@ export class CorrectionChecker {
         .map(([name, { count, checked }]) => `${count} of ${checked} ${VIOLATION_TEXT[name] ?? name}`)
         .join('; '),
       details,
-    });
+    };
   }
 
   #inapplicable(suspectVerb: string, suspectedVerb: string): string | undefined {
@@ -247,7 +251,7 @@ export class CorrectionChecker {
   #missingEvidence(suspectedVerb: string): string | undefined {
     const { plan, bounds } = this.channel;
     if (bounds.refutationMs === undefined) {
-      return `${plan.protocol} claims ${this.#claimed.property}, but declares no bound for it`;
+      return `${plan.protocol} claims ${this.#property}, but declares no bound for it`;
     }
     if (this.statuses === 0) return 'no member reported the status of a peer';
     if (this.#unresolved === 0) return undefined;
@@ -255,16 +259,19 @@ export class CorrectionChecker {
   }
 }
 
-/** Returns a checker for each membership protocol that claims the property. */
-export function correctionCheckers(
+/** Checks the property for each membership protocol that claims it. */
+export function correctionResults(
   context: CheckContext,
   property: string,
   formatEntry: (entry: ViewEntry) => string,
-): readonly CorrectionChecker[] {
+  find: (checker: CorrectionChecker) => Findings,
+): readonly PropertyResult[] {
   return context.channels.flatMap((channel) => {
     const claimed = channel.role === 'membership' ? claimOf(context, channel, property) : undefined;
     const views = context.facts.views.get(channel.name);
     if (claimed === undefined || views === undefined) return [];
-    return [new CorrectionChecker(context, channel, claimed, views, formatEntry)];
+    return concludeInModel(context, claimed, (exemptions) =>
+      find(new CorrectionChecker(context, channel, { ...claimed, exemptions }, views, formatEntry)),
+    );
   });
 }

@@ -265,7 +265,7 @@ describe('detection', () => {
     expect(check(other)).toMatchObject({
       verdict: 'not-applicable',
       violations: 2,
-      beyondClaims: 'too many Byzantine members',
+      beyondClaims: expect.stringContaining('too many Byzantine members'),
     });
   });
 });

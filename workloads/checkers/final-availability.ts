@@ -11,6 +11,7 @@ import { formatDuration, formatTimestamp, listed, names, plural } from '../../ha
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from './claims.ts';
 import { recoveryMs } from './exempt-intervals.ts';
+import { NO_EXEMPTIONS } from './exemptions.ts';
 import { FaultEpisodes } from './time-bounds.ts';
 
 const PROPERTY = 'final-availability';
@@ -72,8 +73,7 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
     channel: channel.name,
     strength: 'guaranteed',
     rate: 0,
-    outOfModelReason: undefined,
-    exemptions: [],
+    exemptions: NO_EXEMPTIONS,
   };
   const { timeline, facts } = context;
   const { finalAt = 0 } = timeline;
@@ -98,7 +98,9 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
   }
   const found = `${formatDuration(quietMs)} after the last fault, ${listed(outages.map(({ text }) => text))}`;
   const bound = `bound: ${formatDuration(boundMs)}`;
-  const whyLost = claimed === undefined ? whyMembersAreLost(context) : claimed.outOfModelReason;
+  const isExempt = claimed?.exemptions.ofAny.some(([, until]) => until + boundMs * MS > finalAt) === true;
+  const whyExempt = isExempt ? claimed?.exemptions.describe() : undefined;
+  const whyLost = claimed === undefined ? whyMembersAreLost(context) : whyExempt;
   const failed = { ...findings, checked: Math.max(1, reporting.length) };
   if (whyLost !== undefined)
     return conclude(binding, { ...failed, missing: `${found}; the plan may rule out a recovery: ${whyLost}` });

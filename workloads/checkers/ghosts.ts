@@ -2,13 +2,23 @@
  * Checks that departed members and old incarnations are gone from the view of every correct, running member once the system's own retention
  * time has passed. Entries that it keeps for longer than a run waits are counted, and leave the property unchecked.
  */
-import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
+import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
 import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../harness/facts/membership/ghosts.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../harness/model/channel-claims.ts';
-import type { Witness } from '../../harness/model/verdict.ts';
+import type { PropertyResult, Witness } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, formatTimestamp, names, plural, truncate } from '../../harness/util/format.ts';
-import { claimOf, conclude, type ResolvedClaim, whyIncomplete } from './claims.ts';
+import {
+  claimOf,
+  conclude,
+  concludeInModel,
+  type Findings,
+  NOTHING_CHECKED,
+  type ResolvedClaim,
+  whyIncomplete,
+} from './claims.ts';
+import type { Exemptions } from './exemptions.ts';
+import { NO_EXEMPTIONS } from './exemptions.ts';
 
 const PROPERTY = 'ghosts';
 const MS = 1e6;
@@ -17,40 +27,53 @@ const WITNESS_LINES = 10;
 
 export function createGhostsChecker(context: CheckContext): Checker {
   const channels = context.channels.filter(({ role }) => role === 'membership');
-  return { end: () => channels.flatMap((channel) => checkGhosts(context, channel) ?? []) };
+  return { end: () => channels.flatMap((channel) => checkGhosts(context, channel)) };
 }
 
-function checkGhosts(context: CheckContext, channel: CheckedChannel): MaybeResult {
+function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {
   const { facts, timeline, conditions, plan } = context;
   const claimed = claimOf(context, channel, PROPERTY);
-  if (claimed === undefined && channel.isSystem !== true) return undefined;
-  const nothing = { checked: 0, violations: 0, validReason: '', invalidReason: '' };
+  if (claimed === undefined && channel.isSystem !== true) return [];
   if (!tracksGhosts(context, channel)) {
-    if (claimed === undefined || conditions.livesLost.length === 0) return undefined;
+    if (claimed === undefined || conditions.livesLost.length === 0) return [];
     const isOldPlan = channel.isSystem !== true && plan.tracksRetention !== true;
     const inapplicable = isOldPlan ? 'the plan lacks "tracksRetention": true' : 'the history has no view entries';
-    return conclude(claimed, { ...nothing, inapplicable });
+    return [conclude(claimed, { ...NOTHING_CHECKED, inapplicable })];
   }
   const time = timeline.finalAt ?? timeline.lastTime;
   const running = upAtEnd(timeline);
   const departed = facts.entries.get(channel.name)?.source?.countDeparted(time, running) ?? 0;
   const ghosts = [...ghostsAt(context, channel, time)];
-  if (ghosts.length === 0 && (departed === 0 || claimed === undefined)) return undefined;
+  if (ghosts.length === 0 && (departed === 0 || claimed === undefined)) return [];
   const claim = claimed ?? unclaimed(channel);
   const incomplete = whyIncomplete(context);
-  if (incomplete !== undefined) return conclude(claim, { ...nothing, inapplicable: incomplete });
+  if (incomplete !== undefined) return [conclude(claim, { ...NOTHING_CHECKED, inapplicable: incomplete })];
+  return concludeInModel(context, claim, (exemptions) =>
+    findOverdue(context, channel, { all: ghosts, departed, time }, exemptions),
+  );
+}
 
-  const observers = facts.correctAtEnd(channel.name);
+function findOverdue(
+  context: CheckContext,
+  channel: CheckedChannel,
+  { all, departed, time }: { readonly all: readonly RetainedGhost[]; readonly departed: number; readonly time: number },
+  exemptions: Exemptions,
+): Findings {
+  const { facts, timeline } = context;
+  const running = upAtEnd(timeline);
+  const observers = new Map([...facts.correctAtEnd(channel.name)].filter(([name]) => !exemptions.covers([name], time)));
+  const ghosts = all.filter(({ observer, subject = observer }) => !exemptions.covers([observer, subject], time));
+  const involved = [...observers.keys(), ...new Set(ghosts.flatMap(({ subject }) => subject ?? []))];
   const responses = facts.polls.get(channel.name)?.last;
   const silent = [...observers].filter(([name, life]) => responses?.get(name)?.life !== life).map(([name]) => name);
-  const elapsedMs = Math.max(0, time - quietSince(context)) / MS;
+  const elapsedMs = Math.max(0, time - Math.max(quietSince(context), exemptions.endFor(involved))) / MS;
   // The last report of a member that no longer responds may be out of date.
   const overdue = ghosts.filter(({ boundMs, observer }) => elapsedMs > boundMs && !silent.includes(observer));
   const [first] = overdue;
   const describe = (found: readonly RetainedGhost[]): string => describeGhosts(found, running, observers.size);
   const whyUnchecked = ghosts.length > 0 && `${describe(ghosts)}; ${whyNotDue(channel, ghosts, elapsedMs)}`;
   const inapplicable = whyUnchecked || (silent.length > 0 ? `no final view from ${names(silent)}` : undefined);
-  return conclude(claim, {
+  return {
     checked: departed * observers.size,
     violations: overdue.length,
     isLate: true,
@@ -63,13 +86,12 @@ function checkGhosts(context: CheckContext, channel: CheckedChannel): MaybeResul
         ? ''
         : `${describe(overdue)} ${formatDuration(elapsedMs)} after the last fault; bound: ${formatDuration(first.boundMs)}`,
     details: { departed, remaining: ghosts.length },
-  });
+  };
 }
 
 /** Stands in for the claim of a real system that declares no retention time, so that its remaining entries are reported. */
 function unclaimed({ name }: CheckedChannel): ResolvedClaim {
-  const inModel = { rate: 0, outOfModelReason: undefined, exemptions: [] };
-  return { property: PROPERTY, channel: name, strength: 'guaranteed', ...inModel };
+  return { property: PROPERTY, channel: name, strength: 'guaranteed', rate: 0, exemptions: NO_EXEMPTIONS };
 }
 
 /** Returns, for example, `8 entries (n3, old n1) remain in 4 of 5 views`. */

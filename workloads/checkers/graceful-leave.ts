@@ -4,21 +4,27 @@
  * lives, a member that is still joining counts too: it is listed as suspect.
  */
 
-import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
+import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
 import { entryAt, statusLineOf } from '../../harness/facts/views.ts';
 import { Violations } from '../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
-import { claimOf, conclude, whyIncomplete } from './claims.ts';
+import { claimOf, concludeInModel, type Findings, whyIncomplete } from './claims.ts';
+import type { Exemptions } from './exemptions.ts';
 import { observedImpairments, severeIntervals } from './mild-faults.ts';
 
 export function createGracefulLeaveChecker(context: CheckContext): Checker {
-  return { end: () => context.channels.flatMap((channel) => check(context, channel) ?? []) };
+  return { end: () => context.channels.flatMap((channel) => check(context, channel)) };
 }
 
-function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
+function check(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {
   const claimed = claimOf(context, channel, 'graceful-leave');
-  if (claimed === undefined) return undefined;
+  if (claimed === undefined) return [];
+  return concludeInModel(context, claimed, (exemptions) => findMissedLeaves(context, channel, exemptions));
+}
+
+function findMissedLeaves(context: CheckContext, channel: CheckedChannel, exemptions: Exemptions): Findings {
   const { timeline, facts } = context;
   const views = facts.views.get(channel.name);
   // A leave may be announced only once, so no loss is mild.
@@ -55,7 +61,7 @@ function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
       const first = entries.find(
         (entry) => entry.time >= leftAt && entry.life === life && (entry.status === 'left' || entry.status === 'dead'),
       );
-      if (first === undefined) continue;
+      if (first === undefined || exemptions.covers([observer, member], leftAt, first.time)) continue;
       checked++;
       if (first.status === 'left') continue;
       violations.add(
@@ -67,7 +73,7 @@ function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
   }
   const whyNone = leaves.length === 0 ? 'no member left' : 'other faults overlapped every leave';
   const whyNotDue = checked === 0 && !isMarkDue ? 'the members that left were not listed yet, or soon back' : undefined;
-  return conclude(claimed, {
+  return {
     checked,
     ...violations.findings,
     inapplicable: undisturbed.length === 0 ? whyNone : whyNotDue,
@@ -75,5 +81,5 @@ function check(context: CheckContext, channel: CheckedChannel): MaybeResult {
     missing: checked === 0 ? 'no observer marked a member that left as left or dead' : whyIncomplete(context),
     validReason: `members that left were marked left, and not dead (${plural(checked, 'observation')})`,
     invalidReason: `in ${violations.count} of ${plural(checked, 'observation')}, a member that left was marked dead`,
-  });
+  };
 }

@@ -54,7 +54,8 @@ function check(context: CheckContext, channel: CheckedChannel, all: readonly Fir
         return ((log?.recalled ?? log?.entries[0])?.time ?? Number.POSITIVE_INFINITY) <= byNs;
       });
     if (plan.members.some(({ name }) => name !== member && knows(name))) continue;
-    violations.add(
+    violations.addAt(
+      { members: [member], time },
       () => `${member} reported at ${formatTimestamp(time)} that it serves clients, but it knew no other member.`,
       () => [{ type: 'observe', time, member, kind: 'serves', serves: true }],
     );

@@ -1,0 +1,79 @@
+/** Shows a claim what occurred in the run, and collects the exemptions that it derives from that. */
+import type { CheckContext } from '../../harness/facts/checker.ts';
+import { endOf, uptimeAt } from '../../harness/facts/timeline.ts';
+import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import { observedEffect } from '../../harness/model/effects.ts';
+import { truncate } from '../../harness/util/format.ts';
+import type { Claim, Exemption, ObservedProcess, ObservedSuspicion, RunEvidence } from '../../impl/protocol.ts';
+import { effectOf } from '../../nemesis/registry.ts';
+import { activeWindows, withObservedEffects } from './exempt-intervals.ts';
+
+const MS = 1e6;
+
+/** Returns a claim's `exemptions`. Call it after the last line. */
+export function observedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+  if (claim.exemptions === undefined) return [];
+  const conditions = withObservedEffects(context.conditions, context);
+  const found = claim.exemptions(channel.plan.settings, conditions, evidenceOf(context, channel));
+  const roster = new Set(context.plan.members.map(({ name }) => name));
+  const wrong = Array.isArray(found) ? found.filter((one) => !isExemption(one, roster)) : [found];
+  if (wrong.length === 0) return found;
+  throw new Error(
+    `the claim ${claim.property} returned a malformed exemption (given: ${truncate(`${JSON.stringify(wrong[0])}`)}); ` +
+      'return a list of { why, fromMs, untilMs?, members? }, with members of the plan',
+  );
+}
+
+function isExemption(given: Partial<Exemption> | undefined, roster: ReadonlySet<string>): boolean {
+  const { why, fromMs, untilMs = Infinity, members = [] } = given ?? {};
+  const hasTimes = [fromMs, untilMs].every((time) => typeof time === 'number' && !Number.isNaN(time));
+  return typeof why === 'string' && hasTimes && Array.isArray(members) && members.every((name) => roster.has(name));
+}
+
+function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence {
+  const { timeline, facts } = context;
+  return {
+    endMs: timeline.lastTime / MS,
+    suspicions: () => suspicionsOf(context, channel),
+    processes: () => processesOf(context),
+    faults: () =>
+      activeWindows(context)
+        .filter(({ fault }) => timeline.faults.some(({ id }) => id === fault.id))
+        .map(({ fault, from, until }) => ({
+          ...observedEffect(effectOf(fault), facts.effects),
+          atMs: from,
+          untilMs: until,
+        }))
+        .sort((a, b) => a.atMs - b.atMs),
+  };
+}
+
+function suspicionsOf({ facts, timeline }: CheckContext, channel: CheckedChannel): ObservedSuspicion[] {
+  const views = facts.views.get(channel.name) ?? [...facts.views.values()][0];
+  const suspicions = (views?.suspicionPeriods() ?? []).map(({ log, first, dead, end }) => {
+    const { observer, subject, uptimeIndex } = log;
+    const observerEnd = timeline.uptimes.get(observer)?.[uptimeIndex]?.until ?? Infinity;
+    return {
+      observer,
+      subject,
+      fromMs: first.time / MS,
+      deadAtMs: dead && dead.time / MS,
+      untilMs: (end?.time ?? Math.min(observerEnd, timeline.lastTime)) / MS,
+      wasUp: uptimeAt(timeline, subject, (dead ?? first).time)?.life === (dead ?? first).life,
+    };
+  });
+  return suspicions.sort((a, b) => a.fromMs - b.fromMs);
+}
+
+function processesOf({ timeline }: CheckContext): ObservedProcess[] {
+  const processes = [...timeline.uptimes].flatMap(([member, uptimes]) =>
+    uptimes.map((uptime) => ({
+      member,
+      life: uptime.life,
+      fromMs: uptime.from / MS,
+      untilMs: endOf(uptime) / MS,
+      leftAtMs: uptime.leftAt === undefined ? undefined : uptime.leftAt / MS,
+    })),
+  );
+  return processes.sort((a, b) => a.fromMs - b.fromMs);
+}
