@@ -23,7 +23,7 @@ jobs:
           build: make serf
           # Serf may take 36 s to detect a crash, so the member must be down for longer (60% of --time), with no other fault. Test
           # partitions in a second job, with another `name` and --partition --loss 5% --time 70s.
-          args: --system serf --binary ./serf --kill one --time 70s
+          args: --system serf --binary ./serf --kill one
           slo: slo.yaml
           sudo: true
           allow-regression: ${{ contains(github.event.pull_request.labels.*.name, 'allow-regression') }}

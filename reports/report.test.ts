@@ -103,7 +103,7 @@ test('a valid run with out-of-model data loss is amber, and shows the loss and t
   );
   expect(headerTexts(text ?? '')).toMatchInlineSnapshot(`
     [
-      "VALID 3 properties hold",
+      "VALID 3 properties hold, 1 not checked, 1 violation excused",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · loss, partition, kill, pause · seed k7-quiet-otter · exit code 0",
       "Worst latency | – no samples",
       "Peak bandwidth | – no traffic was recorded",

@@ -1,5 +1,7 @@
 /** Compares a plan's fault windows with the time that the checkers need, and lets a run extend those that may be too short. */
+
 import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { drainMs, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
 import {
   coveredLength,
@@ -125,4 +127,16 @@ export function withExtendedSteps(plan: Plan): Plan {
   if (faults.every(({ after }) => after === undefined)) return plan;
   const extendMs = Math.min(closing.healAtMs, PLAN_LIMITS.timeMs - closing.healAtMs);
   return { ...plan, closing: { ...closing, extendMs } };
+}
+
+/** Postpones a crash that would come while wrong seeds keep the cluster from forming: nobody detects a member that it never knew. */
+export function withCrashesAfterJoin(plan: Plan): Plan {
+  const coldStart = plan.faults.find((fault) => hitsColdStart(fault) && !isFounding(fault));
+  if (coldStart === undefined) return plan;
+  const early = lastCrashes(plan).filter(
+    ({ atMs, untilMs }) => atMs <= coldStart.untilMs && coldStart.untilMs < untilMs,
+  );
+  // Members get half of the remaining window to join.
+  const postponed = (crash: PlannedFault) => ({ ...crash, atMs: Math.floor((coldStart.untilMs + crash.untilMs) / 2) });
+  return { ...plan, faults: plan.faults.map((fault) => (early.includes(fault) ? postponed(fault) : fault)) };
 }

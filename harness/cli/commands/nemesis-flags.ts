@@ -42,7 +42,7 @@ export const NEMESIS_HELP: CommandHelp = {
   description: 'Run a cluster, inject faults, check its properties, and measure latency and bandwidth.',
   examples: [
     ['nemesis --partition --loss 0.1', 'built-in protocols, 7 members, 20 s'],
-    ['nemesis --system serf --kill one --time 70s', 'a real system'],
+    ['nemesis --system serf --kill one', 'a real system'],
     ['nemesis --program ./broadcast.py --partition', 'your Maelstrom program'],
     ['nemesis --cluster sim --time 5m --churn 6/min', 'simulated, in virtual time'],
     ['nemesis --partition --runs 10 --slo slo.yaml', 'a release gate'],
@@ -87,7 +87,10 @@ function addSubjectFlags(command: Command): void {
       'sim, local, netns, docker, kubernetes, auto (default: local; netns for a system)',
       once('--cluster', parseCluster),
     );
-  addSizeFlags(command, { members: '7; systems and scenarios differ', time: '20s; systems differ' });
+  addSizeFlags(command, {
+    members: '7; systems and scenarios differ',
+    time: '20s, or as the subject, profile and checks need',
+  });
   addLoadFlags(command);
   command.option(
     '--preload <size>',

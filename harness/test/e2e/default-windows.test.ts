@@ -39,6 +39,7 @@ describe('detection', () => {
     ['consul', { kill: true, partition: true }, { time: 60_000 }],
     ['consul', { kill: true, pause: '2' }, { seed: 'm6-12' }],
     ['cassandra', { kill: true }, { seed: 'm6-110' }],
+    ['swim', { kill: true, discovery: 'stale' }, {}],
     ['swim', { kill: true }, { profile: 'default' }],
     ['swim', { kill: 'n1,n3', 'clock-skew': '-1h' }, { members: 20, seed: 'm6-86' }],
     ['swim', { kill: true }, { preformed: true, set: SLOW_SUSPICIONS }],
