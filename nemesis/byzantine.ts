@@ -59,6 +59,7 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     return { at: 'behaviour', what: `is not a behaviour of ${channel}`, given: behaviour, hint };
   },
   strength: ({ behaviour, channel }) => `${behaviour} on ${channel}`,
+  needs: ['byzantine'],
   effect: () => ({ isByzantine: true }),
   byzantineBehaviour: ({ channel, behaviour }) => ({ channel, behaviour }),
   parse(text) {
@@ -75,16 +76,9 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     const supported = [...context.behaviours.keys()];
     const named = typeof argument.behaviours === 'string' ? supported : argument.behaviours;
     const unknown = named.find((behaviour) => !supported.includes(behaviour));
-    if (unknown !== undefined || supported.length === 0) {
-      const what =
-        unknown === undefined
-          ? 'none of the protocols supports Byzantine members'
-          : 'no protocol of this run has this Byzantine behaviour';
-      const hint =
-        supported.length > 0
-          ? `write one of ${supported.join(', ')}`
-          : 'add a protocol that does, such as --protocol bracha';
-      throw new UserError(what, unknown, hint);
+    if (unknown !== undefined) {
+      const hint = `write one of ${supported.join(', ')}`;
+      throw new UserError('no protocol of this run has this Byzantine behaviour', unknown, hint);
     }
     const n = context.members.length;
     // Use the same members and behaviours in every window: a change would count as an additional Byzantine member.

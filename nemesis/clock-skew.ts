@@ -30,6 +30,7 @@ export const clockSkew: FaultDefinition<ClockSkewFault, ClockSkewArgument> = {
   counts: 'clock readings',
   fields: ({ z, targets }) => ({ targets, skewMs: z.number().min(-PLAN_LIMITS.timeMs).max(PLAN_LIMITS.timeMs) }),
   strength: ({ skewMs }) => `${skewMs} ms`,
+  needs: ['wall-clock'],
   effect: ({ skewMs }) => ({ wallErrorMs: Math.abs(skewMs) }),
   weaker: (fault) => halved(fault, 'skewMs', 10),
   clock: {

@@ -10,6 +10,7 @@ export const corrupt: FaultDefinition<CorruptFault, ProbabilityArgument> = {
   doc: 'flips random bits in this fraction of messages: 0.05 or 5%',
   colour: '#8e44ad',
   heal: 'messages are no longer corrupted',
+  needs: ['packets'],
   effect: ({ probability }) => ({ lossRate: probability }),
   link: {
     rule:

@@ -2,6 +2,7 @@
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from '../harness/model/nemesis.ts';
+import { Refusal } from '../harness/model/refusal.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import { formatDuration } from '../harness/util/format.ts';
 import { chooseVictims, parseTargets, type TargetSpec } from './targets.ts';
@@ -59,15 +60,17 @@ export const discovery: FaultKind<DiscoveryFault> & RequestedNemesis<DiscoveryFa
       : { at: 'delayMs', what: 'applies only to the mode late', given: String(delayMs), hint: 'remove it' };
   },
   strength: ({ mode, delayMs }) => (delayMs === undefined ? mode : `${mode} by ${formatDuration(delayMs)}`),
+  needs: ['seeds'],
   effect: () => ({ disturbsSeeds: true }),
   weaker: ({ delayMs = 0, ...fault }) => (delayMs >= 1000 ? [{ ...fault, delayMs: Math.round(delayMs / 2) }] : []),
+  fallbacks: { 'seed-lookups': 'empty' },
   parse: parseDiscovery,
   plan(argument, context) {
     const { mode, delayMs, targets = { type: 'all' } } = argument;
     const { members, random, timeMs } = context;
     if (context.ignoreSeeds === true) {
-      const hint = 'add a membership protocol, such as swim, or leave it out';
-      throw new UserError(`${FLAG} needs members that join through seeds`, mode, hint);
+      const reason = 'wrong seeds need members that join through seeds, as those of swim do';
+      throw new Refusal([{ reason, given: FLAG }]);
     }
     if (mode === 'founder')
       return [{ type: 'discovery', mode, targets: members.slice(0, 1), atMs: 0, untilMs: timeMs }];
@@ -130,6 +133,10 @@ function windowsOf({ isAtRestarts, forMs }: DiscoveryArgument, context: NemesisC
 }
 
 export const isDiscovery = (fault: { readonly type: string }): fault is DiscoveryFault => fault.type === 'discovery';
+
+/** Returns whether the fault acts on the lookup itself, and not on its result. */
+export const disturbsLookups = (fault: { readonly type: string }): boolean =>
+  isDiscovery(fault) && (fault.mode === 'late' || fault.mode === 'failing');
 
 /** Returns whether the fault gives its targets no seeds for the rest of the run. */
 export const isFounding = (fault: { readonly type: string }): boolean => isDiscovery(fault) && fault.mode === 'founder';

@@ -24,6 +24,7 @@ export const diskFull: FaultDefinition<DiskFullFault, TargetSpec> = {
   counts: 'writes',
   fields: ({ targets }) => ({ targets }),
   strength: () => '',
+  needs: ['disk'],
   effect: ({ atMs, untilMs }) => ({ stallMs: untilMs - atMs, limit: { resource: 'disk', max: 0 } }),
   needsLoad: true,
   parse: (text) => parseTargets(text, '--disk-full'),

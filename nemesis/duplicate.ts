@@ -10,6 +10,7 @@ export const duplicate: FaultDefinition<DuplicateFault, ProbabilityArgument> = {
   doc: 'delivers this fraction of messages twice: 0.1 or 10%',
   colour: '#16a085',
   heal: 'messages are no longer duplicated',
+  needs: ['packets'],
   effect: ({ probability }) => ({ duplicateRate: probability }),
   link: {
     rule:

@@ -27,6 +27,7 @@ export const foreignMember: RequestedNemesis<ReplaceFault | RemoveFault, Foreign
     'settings and no seeds. The clusters must not merge. Targets as for --kill (default: one). With ",remove", and in ' +
     'protocols that address members by name, the members do not return',
   family: 'process',
+  needs: ['foreign-member', 'reused-address'],
   defaultWindow: [0.2, 0.3],
   heal: 'replaced members start at new addresses; the foreign members keep running',
   hasOwnTargets: true,

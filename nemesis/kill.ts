@@ -26,6 +26,7 @@ export const kill: FaultDefinition<KillFault, TargetSpec> = {
   fields: ({ z, targets }) => ({ targets, restart: z.enum(['with-state', 'without-state', 'never']) }),
   strength: ({ restart }) =>
     ({ never: 'permanently', 'with-state': 'restart with state', 'without-state': 'restart without state' })[restart],
+  needs: ['kill'],
   effect: () => ({ process: 'kill' }),
   weaker: (fault) => [
     ...(fault.restart === 'never' ? [{ ...fault, restart: 'without-state' as const }] : []),

@@ -5,6 +5,7 @@
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis } from '../harness/model/nemesis.ts';
+import { Refusal } from '../harness/model/refusal.ts';
 import { plural } from '../harness/util/format.ts';
 import type { OperatorStep } from '../impl/protocol.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
@@ -64,6 +65,7 @@ export const operator: FaultKind<OperatorFault> & RequestedNemesis<OperatorFault
     step +
     (replaces === undefined ? '' : ` of ${replaces}`) +
     (abortAfter === undefined ? '' : `, aborted after ${plural(abortAfter, 'command')}`),
+  needs: ['operator'],
   effect: ({ step }) => ({ operatorStep: step }),
   parse(text) {
     if (text === true || text.trim() === '') throw new UserError('--operator needs a value', undefined, USAGE);
@@ -90,8 +92,8 @@ function definitionOf(step: string, { operatorSteps }: NemesisContext): Operator
   if (Object.hasOwn(operatorSteps, step)) return operatorSteps[step] as OperatorStep;
   if (step === SIGTERM) return { summary: 'restarts gracefully' };
   const known = Object.keys(operatorSteps);
-  const hint = known.length === 0 ? 'omit it: this subject has no operator steps' : `write one of ${known.join(', ')}`;
-  throw unknownName('--operator names an unknown step', step, known, hint);
+  if (known.length === 0) throw new Refusal([{ reason: 'this subject has no operator steps', given: '--operator' }]);
+  throw unknownName('--operator names an unknown step', step, known, `write one of ${known.join(', ')}`);
 }
 
 /** Divides a window evenly among the stages. Steps without `at` share the targets of the next one with it, or else of the previous one. */

@@ -19,6 +19,7 @@ export const pause: FaultDefinition<PauseFault, TargetSpec> = {
   counts: 'members',
   fields: ({ targets }) => ({ targets }),
   strength: () => '',
+  needs: ['pause'],
   effect: ({ atMs, untilMs }) => ({ process: 'pause', stallMs: untilMs - atMs }),
   process: () => ({ action: 'pause' }),
   parse: (text) => parseTargets(text, '--pause'),

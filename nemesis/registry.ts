@@ -1,6 +1,7 @@
 /** Registry of all fault kinds and of the flags that plan them. To add a fault, add a file in this directory and list it here. */
 
-import { type FaultBase, targetsOf } from '../harness/model/fault.ts';
+import type { Capability } from '../harness/model/capabilities.ts';
+import { type FaultBase, originOf, targetsOf } from '../harness/model/fault.ts';
 import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
 import type { PlannedEffect } from '../impl/protocol.ts';
 import { bandwidth } from './bandwidth.ts';
@@ -12,7 +13,7 @@ import { clockStrobe } from './clock-strobe.ts';
 import { corrupt } from './corrupt.ts';
 import { cpu } from './cpu.ts';
 import { delay } from './delay.ts';
-import { discovery, isDiscovery } from './discovery.ts';
+import { discovery, disturbsLookups, isDiscovery } from './discovery.ts';
 import { diskFull } from './disk-full.ts';
 import { duplicate } from './duplicate.ts';
 import { foreignMember } from './foreign-member.ts';
@@ -64,6 +65,30 @@ export function kindOf({ type }: Pick<FaultBase, 'type'>): FaultKind {
   const kind = BY_TYPE.get(type);
   if (kind === undefined) throw new RangeError(`unknown fault ${type}`);
   return kind;
+}
+
+/** Returns the nemesis that planned a fault, or undefined if its ID is the user's own. */
+export function nemesisOf(fault: Pick<FaultBase, 'id'>): RequestedNemesis | undefined {
+  const origin = originOf(fault);
+  return CLI_NEMESES.find(({ type }) => type === origin);
+}
+
+/** Returns the flag that planned a fault. For an ID of the user's own, that of its type. */
+export function flagOf(fault: Pick<FaultBase, 'id' | 'type'>): string {
+  return `--${(nemesisOf(fault) ?? fault).type}`;
+}
+
+/** Returns what the backend and the subject must support for this fault, the most basic first. */
+export function needsOf(fault: FaultBase): readonly Capability[] {
+  const process = processOf(fault);
+  const start = process?.action === 'pause' ? undefined : process;
+  const needs = new Set(kindOf(fault).needs);
+  if (start?.version !== undefined) needs.add('upgrade');
+  if (processEndOf(fault)?.foreignMember === true) needs.add('foreign-member').add('reused-address');
+  if (changesAddress(fault)) needs.add('new-address');
+  if (Object.keys(start?.addressOf ?? {}).length > 0) needs.add('reused-address');
+  if (disturbsLookups(fault)) needs.add('seed-lookups');
+  return [...needs];
 }
 
 /** Returns what the fault does, when and to whom. */

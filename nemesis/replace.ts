@@ -1,8 +1,3 @@
-/**
- * Stops members and replaces each with a new instance that has the same name but a new address, as Kubernetes does with a pod and `docker
- * compose up --force-recreate` with a container.
- */
-import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, RequestedNemesis } from '../harness/model/nemesis.ts';
 import {
@@ -24,8 +19,6 @@ export interface ReplaceFault extends MemberFault, TakesAddresses, FreesAddresse
   /** The time from SIGTERM to SIGKILL. If undefined, the members are killed at once. */
   readonly graceMs?: number | undefined;
 }
-
-export const WITHOUT_ADDRESSES = 'only real systems and libraries with hasAddresses can change addresses';
 
 export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, TargetSpec> = {
   type: 'replace',
@@ -49,6 +42,7 @@ export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, T
   }),
   strength: ({ restart, graceMs, ...fault }) =>
     [`${graceMs === undefined ? '' : 'SIGTERM, '}at new addresses`, restart, ...describeAddresses(fault)].join(', '),
+  needs: ['kill', 'new-address'],
   effect: () => ({ process: 'kill' }),
   weaker: (fault) => [
     ...withoutAddressFields(fault),
@@ -65,9 +59,6 @@ export const replace: FaultKind<ReplaceFault> & RequestedNemesis<ReplaceFault, T
   parse: (text) => (text === true ? { type: 'one' } : parseTargets(text, '--replace')),
   modifiers: () => ['--grace', '--restart-without-state'],
   plan(targets, context) {
-    if (!context.haveAddresses) {
-      throw new UserError(WITHOUT_ADDRESSES, '--replace', 'use --kill, or test a real system: --system redis');
-    }
     const restart = context.withoutState || context.isVolatile === true ? 'without-state' : 'with-state';
     const { graceMs = DEFAULT_GRACE_MS } = context;
     const stop = { restart, ...(graceMs > 0 && { graceMs }) } as const;

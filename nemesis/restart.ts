@@ -55,6 +55,7 @@ export const restart: FaultKind<RestartFault> = {
     ]
       .filter(Boolean)
       .join(', '),
+  needs: ['kill'],
   effect: () => ({ process: 'kill' }),
   weaker: ({ newAddress, ...fault }) => [
     ...withoutAddressFields({ ...fault, ...(newAddress && { newAddress }) }),

@@ -32,9 +32,11 @@ export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
     'to wait longer; ungated, to wait only until the process has started; hold, to stop halfway; rollback, to undo ' +
     'it afterwards; same-address; new-names, as in a Deployment; reuse-addresses, to give each process the address that the step before freed (a batch swaps addresses)',
   family: 'process',
+  needs: ['kill'],
   defaultWindow: [0.1, 0.8],
   heal: 'members that are down are restarted; steps that have not begun are dropped',
   hasOwnTargets: true,
+  fallbacks: { 'new-address': 'same-address' },
   parse: parseRollout,
   deployment: {
     steps({ batch, names, switches }, members) {
@@ -96,7 +98,7 @@ function planRollout(argument: RolloutArgument, context: NemesisContext) {
   const reuses = switches.includes('reuse-addresses');
   if (reuses && context.haveAddresses !== true && !switches.includes('new-names')) {
     const what = 'these members are addressed by name, so only a new member can reuse an address';
-    throw new UserError(what, '--rollout reuse-addresses', 'add new-names');
+    throw new UserError(what, '--rollout reuse-addresses', 'add new-names, and use --cluster sim');
   }
   /** The members whose addresses the last step left free. */
   let freed: readonly string[] = [];

@@ -41,6 +41,7 @@ export const add: FaultKind<AddFault> = {
       ...(fault.version === undefined ? [] : [`${fault.version} version`]),
       ...describeAddresses(fault),
     ].join(', '),
+  needs: ['add'],
   effect: () => ({ process: 'add' }),
   weaker: withoutAddressFields,
   process: ({ version, addressOf }) => ({ action: 'add', version, addressOf }),
@@ -56,6 +57,7 @@ export const remove: FaultKind<RemoveFault> = {
     foreignMember: foreignMemberField(schemas),
   }),
   strength: (fault) => ['SIGTERM, permanently', ...describeAddresses(fault)].join(', '),
+  needs: ['remove'],
   effect: () => ({ process: 'kill' }),
   weaker: withoutAddressFields,
   process: ({ graceMs, foreignMember }) => ({ action: 'kill', back: 'never', graceMs, foreignMember }),
@@ -92,6 +94,7 @@ export const scale: RequestedNemesis<AddFault | RemoveFault, ScaleArgument> = {
     'removing the newest first. With "parallel", the members of a change go together. With "ungated", all steps follow ' +
     'at once, or with "ungated=2s" that far apart, so members are stopped while they start. With "reuse-addresses", added members get the addresses of removed ones',
   family: 'process',
+  needs: [],
   defaultWindow: [0.1, 0.8],
   heal: 'removed members do not return',
   hasOwnTargets: true,

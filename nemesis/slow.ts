@@ -45,6 +45,7 @@ export const slow: FaultDefinition<SlowFault, TargetSpec> = {
     return { at: 'blockMs', what: 'is longer than everyMs', given: String(blockMs), hint };
   },
   strength: ({ blockMs, everyMs }) => `${blockMs} of every ${everyMs} ms`,
+  needs: ['blocked-io'],
   effect: ({ blockMs, everyMs, atMs, untilMs }) => ({ stallMs: blockMs < everyMs ? blockMs : untilMs - atMs }),
   weaker: (fault) => halved(fault, 'blockMs', 10),
   stall: {

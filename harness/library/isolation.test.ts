@@ -109,6 +109,9 @@ it('controls a cluster of a custom protocol step by step', async () => {
   await using cluster = await startCluster({ protocol, nodes: 3, out: newOut() });
   expect(cluster.members.map(({ name }) => name)).toEqual(['n1', 'n2', 'n3']);
   await expect(cluster.restart('n2')).rejects.toMatchObject({ name: 'UserError', exitCode: 64 });
+  await expect(cluster.inject({ loss: 0.1, cpu: '5%', replace: 'n1' })).rejects.toThrow(
+    /given: cpu.*given: replace.*; use .*mtu, pause, kill$/,
+  );
   await cluster.kill('n2');
   await cluster.restart('n2');
   expect(read(await cluster.end(), 'plan.json')).toContain('"kill"');

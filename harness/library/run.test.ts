@@ -65,3 +65,9 @@ it.each([undefined, 2])('rejects and leaves nothing behind if its signal is abor
   await expect(run({ ...sim, protocol: 'swim', signal, runs, out })).rejects.toThrow();
   expect(existsSync(out)).toBe(false);
 });
+
+it('names every obstacle in one refusal', async () => {
+  const refused = run({ system: 'redis', cluster: 'sim', slow: true, byzantine: 1 });
+  await expect(refused).rejects.toMatchObject({ name: 'UserError', exitCode: 64 });
+  await expect(refused).rejects.toThrow(/--cluster sim.*--byzantine.*--slow.*use --cluster netns/);
+});

@@ -4,6 +4,7 @@
  */
 import type * as Zod from 'zod';
 import type { AnyDeclaration, FaultEffect, Random } from '../../impl/protocol.ts';
+import type { Capability } from './capabilities.ts';
 import type { FaultBase } from './fault.ts';
 
 /** One message in transit on a directed link. The rules of the link's faults modify it in turn. */
@@ -137,6 +138,8 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> extends Injectio
   strength(fault: Fault): string;
   /** Returns what the fault does and how much, in the worst case. Claims, bounds and checkers read this, never the fault's type. */
   effect(fault: Fault): FaultEffect;
+  /** What the backend and the subject must support for every fault of this kind. `needsOf` adds what a fault's fields ask for. */
+  readonly needs: readonly Capability[];
   /** Returns weaker variants for shrinking, best first. Each must be strictly weaker, so that shrinking terminates. */
   weaker?(fault: Fault): readonly Fault[];
 }
@@ -208,6 +211,8 @@ interface NemesisFlag<Argument> {
   readonly hasOwnTargets?: true;
   /** Parses the flag's value, which is `true` if none was given. Throws UserError. */
   parse(text: string | true): Argument;
+  /** By capability, a value that does not need it. A refusal suggests it. */
+  readonly fallbacks?: Partial<Record<Capability, string>>;
   /** Returns the other flags that change what it plans for this value. */
   modifiers?(argument: Argument): readonly ('--grace' | '--restart-without-state')[];
 }
@@ -228,6 +233,8 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   readonly family: 'link' | 'partition' | 'process' | 'clock' | 'behaviour';
   /** Start and end of the default window as fractions of the load, overriding that of the family. */
   readonly defaultWindow?: readonly [number, number];
+  /** What it needs with any value. It is not planned for a subject that lacks this. */
+  readonly needs: readonly Capability[];
   readonly deployment?: Deployment<Argument>;
   /** It acts on members as they start, so it is planned after the others. */
   readonly followsStarts?: true;

@@ -10,6 +10,8 @@ import type { FaultBase } from '../model/fault.ts';
 import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
 import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plan-size.ts';
+import { type Obstacle, refuseIfAny } from '../model/refusal.ts';
+import { subjectSupport } from '../model/subject-support.ts';
 import { claimedProperties, toleratedMembers } from '../model/tolerance.ts';
 import { split } from '../util/rng.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
@@ -47,6 +49,7 @@ export function planFaults(
   channels: readonly PlannedChannel[],
   members: readonly PlannedMember[],
 ): PlannedFault[] {
+  refuseIfAny(unplannable(request.faults, protocols));
   const behaviours = new Map<string, string[]>();
   for (const protocol of protocols) {
     for (const behaviour of Object.keys(protocol.byzantineBehaviours ?? {}))
@@ -134,6 +137,15 @@ export function planFaults(
     .filter(({ nemesis }) => nemesis.followsStarts === true)
     .flatMap((fault) => planIn(fault, windowsOf(fault), starts));
   return [...others, ...deployments, ...following];
+}
+
+/** Returns an obstacle for each requested fault that needs what these protocols lack. */
+function unplannable(faults: readonly RequestedFault[], protocols: readonly AnyDeclaration[]): Obstacle[] {
+  const support = subjectSupport(protocols);
+  return faults.flatMap(({ nemesis: { needs, type } }) => {
+    const [missing] = needs.flatMap((need) => support(need) ?? []);
+    return missing === undefined ? [] : { ...missing, given: `--${type}` };
+  });
 }
 
 const startsMembers = (fault: PlannedFault): boolean =>

@@ -7,7 +7,7 @@ import { describeUpgrade } from '../../harness/model/upgrade.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';
-import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
+import { isPartitionFault, kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { actualSystemName } from '../system-version.ts';
 import type { FaultRow, Setup } from './model.ts';
 
@@ -67,7 +67,7 @@ export function effectText({ type, effect, isSkipped }: FaultRow): string {
   const { seen, affected, unit, peak } = effect;
   if (peak !== undefined) return `${affected === 0 ? 'never reached' : 'nothing dropped'}: ${peak}`;
   if (seen === 0) return `no ${unit} affected`;
-  if (type === 'partition' && affected === seen) return `${formatNumber(affected)} ${unit} dropped`;
+  if (isPartitionFault({ type }) && affected === seen) return `${formatNumber(affected)} ${unit} dropped`;
   const rate = affected === seen || affected === 0 ? '' : ` (${percent(affected / seen)})`;
   return `${formatNumber(affected)} of ${formatNumber(seen)} ${unit} affected${rate}`;
 }

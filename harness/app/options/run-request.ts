@@ -1,6 +1,8 @@
 /** Splits the parsed options of the command line or the library into the parts that the layers below read. */
+
+import type { BackendOptions } from '../cluster-registry.ts';
 import type { SubjectFlags } from '../subjects/choose-subject.ts';
-import { type BackendOptions, PLANNING_FLAGS, type PlanSourceOptions } from './plan-from-options.ts';
+import { PLANNING_FLAGS, type PlanSourceOptions } from './plan-from-options.ts';
 
 /** What a run is checked against, where it is stored, and how its result is printed. */
 export interface OutputOptions {

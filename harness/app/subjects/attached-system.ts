@@ -2,7 +2,13 @@
 import { randomBytes } from 'node:crypto';
 import { changesAddress, isGraceful } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
-import { checkKills, checkPlan, checkReplacements, withRecreations } from '../../clusters/attached/check-run.ts';
+import {
+  checkKills,
+  checkPlan,
+  checkReplacements,
+  unsafeParts,
+  withRecreations,
+} from '../../clusters/attached/check-run.ts';
 import {
   checkDataLoss,
   checkExpectedState,
@@ -134,6 +140,7 @@ export async function attachedSystem(
     options[name as keyof typeof REPEATED_SWITCHES] ? flag : [],
   );
   return {
+    kind: 'attached',
     only: system,
     choices: registry.catalog,
     registry,
@@ -141,6 +148,7 @@ export async function attachedSystem(
     isSimulated: false,
     flags: [...options.flags, '--attach', selector, ...switches, ...target.flags],
     describeMembers,
+    unsafeParts: (plan) => unsafeParts(withRecreations(platform, plan, members), system),
     checkFaults,
     async version() {
       const images = [...new Set(members.flatMap(({ image }) => image ?? []))];

@@ -2,10 +2,9 @@
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
 import type { Claim } from '../../../impl/protocol.ts';
-import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
+import { runsKind } from '../../clusters/capabilities.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
-import { unsupportedPartOf } from '../../clusters/common/container-support.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
@@ -19,7 +18,7 @@ import type { AttachSwitches } from './attached-system.ts';
 import { managedPods, type PodFlags } from './managed-pods.ts';
 import { resolveNewBuild } from './new-build.ts';
 import { settingsText } from './settings-text.ts';
-import { simulatedSystem } from './simulated-system.ts';
+import { simulatedSystem, withoutSource } from './simulated-system.ts';
 import type { SystemSubject } from './subject.ts';
 
 /** The default backend for real systems. */
@@ -66,7 +65,9 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     if (inProcessAdapter !== undefined)
       throw new UserError('an adapter given as an object cannot run in the simulator', undefined, ADAPTER_FILE_HINT);
     const otherBuilds = { binary, upgradeTo: options.upgrade?.build };
-    return simulatedSystem(managedSystem(adapter, systemSpec, flags), systemSpec, otherBuilds);
+    const real = managedSystem(adapter, systemSpec, flags);
+    // Without a source it is refused later, together with the obstacles of its plan.
+    return adapter.go === undefined ? real : simulatedSystem(real, systemSpec, otherBuilds);
   }
   if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, adapter.inImage ?? {});
   if (binary !== undefined) {
@@ -131,12 +132,15 @@ export function managedSystem(
     cachedVersion ??= versionsOf(system, location, newBuild);
     return cachedVersion;
   };
+  const kind = image === undefined ? 'system' : 'image';
   const subject: SystemSubject = {
+    kind,
     only: system,
     choices: registry.catalog,
     registry,
-    clusters: clustersFor(image === undefined ? 'system' : 'image', defaultCluster),
+    clusters: clustersFor(kind, defaultCluster),
     isSimulated: false,
+    whyNotSimulated: system.go === undefined ? withoutSource(system.name, systemSpec) : undefined,
     simulated: image === undefined ? () => simulatedSystem(subject, systemSpec) : undefined,
     flags,
     readConfig: system.readConfig?.bind(system),
@@ -151,24 +155,12 @@ export function managedSystem(
       cluster: defaultCluster,
     },
     startMs: system.startMs,
-    async supportedFaults(cluster) {
-      const { supportedBy } = await import('../../subjects/systems/driver/supported-faults.ts');
-      const { probeHostKernel, detectPrivilege } = await import('../../clusters/netns/requirements.ts');
-      // Only netns uses this host's kernel. A Docker engine may be remote; faults it cannot inject are rejected when the run starts.
-      const privilege = cluster === 'netns' ? await detectPrivilege(process.env) : undefined;
-      const isSupported = supportedBy(system, privilege === undefined ? undefined : await probeHostKernel(privilege));
-      return (fault) =>
-        isSupported(fault) &&
-        (cluster === 'netns' || fault.type !== 'discovery') &&
-        (cluster !== 'docker' ||
-          unsupportedPartOf({ id: '', ...fault } as PlannedFault, '--cluster docker') === undefined);
-    },
     async open(cluster, flags) {
       const { createOpenSystem } = await import('../../subjects/systems/driver/open-system.ts');
-      const { loadBackend, subjectKinds } = clusterOf(cluster);
+      const { loadBackend } = clusterOf(cluster);
       if (loadBackend === undefined) throw new RangeError(`no real system runs on ${cluster}`);
       const backend = await loadBackend({ ...flags, image });
-      return createOpenSystem(system, systemSpec, backend, { hasImages: subjectKinds.includes('image'), newBuild });
+      return createOpenSystem(system, systemSpec, backend, { hasImages: runsKind(cluster, 'image'), newBuild });
     },
   };
   return subject;
@@ -190,24 +182,12 @@ function systemInPods(
     .join(UPGRADE_ARROW);
   return {
     ...subject,
+    kind: 'image',
     clusters: ['kubernetes'],
     simulated: undefined,
     version: async () => version,
     describe: async (plan) => `${settingsText(plan, system, version)}; ${await pods.describe()}`,
     defaults: { ...subject.defaults, cluster: 'kubernetes' },
-    async supportedFaults() {
-      const { supportedBy } = await import('../../subjects/systems/driver/supported-faults.ts');
-      const { isSupportedInPods } = await import('../../clusters/kubernetes/systems-backend.ts');
-      const isSupported = supportedBy(system, undefined);
-      return (unnumbered) => {
-        const fault = { id: '', ...unnumbered } as PlannedFault;
-        return (
-          isSupported(fault) &&
-          isSupportedInPods(fault) &&
-          unsupportedPartOf(fault, '--cluster kubernetes') === undefined
-        );
-      };
-    },
     async open() {
       const { createOpenSystem } = await import('../../subjects/systems/driver/open-system.ts');
       const { kubernetesSystemBackend } = await import('../../clusters/kubernetes/systems-backend.ts');

@@ -40,5 +40,6 @@ test.each<[SubjectFlags, RegExp]>([
   [{ binary: process.execPath }, /in the simulator, --binary must name a Go package/],
   [{ upgradeTo: ['v0.35.0'] }, /names the build that members start with/],
 ])('%j is refused', async (flags, message) => {
-  await expect(simulated(flags)).rejects.toThrow(message);
+  const placed = simulated(flags).then((subject) => resolvePlacement(subject, { cluster: 'sim' }, 3, () => 0));
+  await expect(placed).rejects.toThrow(message);
 });

@@ -5,6 +5,7 @@ import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
 import type { OpenCluster } from '../../model/cluster.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem, GoSource } from '../../model/system.ts';
+import { libraries } from '../../subjects/libraries/registry.ts';
 import { isPublished, resolveGoSource } from '../../subjects/services/build/go-source.ts';
 import type { SystemBuilds } from '../../subjects/services/system/open-sim-system.ts';
 import { systems } from '../../subjects/systems/registry.ts';
@@ -51,10 +52,6 @@ export function simulatedSystem(
     ],
     version: async () => version,
     describe: async (plan) => settingsText(plan, system, version),
-    async supportedFaults() {
-      const { supportedBy } = await import('../../subjects/systems/driver/supported-faults.ts');
-      return supportedBy(system, 'sim');
-    },
     open() {
       open ??= openerOf(system, builds);
       return open;
@@ -70,14 +67,20 @@ async function openerOf(system: AnySystem, builds: SystemBuilds): Promise<OpenCl
   return (options) => makeInterruptible(open(options));
 }
 
+/** Says that the simulator cannot run a system, and what it could run instead. */
+export function withoutSource(name: string, spec: string): string {
+  const what = `${name} has no Go source for the simulator`;
+  if (!systems.has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
+  const library = `${name}-library`;
+  return libraries.has(library)
+    ? `${what}, which runs its library with --protocol ${library} in place of --system`
+    : what;
+}
+
 /** Returns the adapter's `go`, with absolute paths. */
 function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
-  if (go === undefined) {
-    const hint = systems.has(spec)
-      ? 'use --cluster netns or docker'
-      : "add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to the adapter, or use --cluster netns";
-    throw new UserError(`${name} has no Go source for the simulator`, '--cluster sim', hint);
-  }
+  if (go === undefined)
+    throw new UserError(withoutSource(name, spec), '--cluster sim', 'use --cluster netns or docker');
   return resolveGoSource(go, spec);
 }
 

@@ -3,10 +3,13 @@ import { availableParallelism } from 'node:os';
 import type { ClusterName } from '../../app/cluster-registry.ts';
 import { trapInterrupt } from '../../app/execution/interrupt.ts';
 import { generateSeed, parseProfile } from '../../app/options/parse-options.ts';
-import { checkPlacement, checkPodImage, requestFor } from '../../app/options/plan-from-options.ts';
+import { checkPlacement, requestFor } from '../../app/options/plan-from-options.ts';
 import { pickSubjectFlags } from '../../app/options/run-request.ts';
 import { resolveSystem } from '../../app/subjects/real-system.ts';
 import { maxConcurrentClusters, type SystemSubject } from '../../app/subjects/subject.ts';
+import { checkSupport } from '../../app/support/check-support.ts';
+import { supportedOnThisMachine } from '../../app/support/sampled-faults.ts';
+import { missingImage } from '../../app/support/support.ts';
 import { failureText } from '../../experiments/explore/systems/failure-text.ts';
 import { openSearchDirectory, profileOfSearch, writeFindings } from '../../experiments/explore/systems/search-files.ts';
 import { SystemSearchRunner } from '../../experiments/explore/systems/search-runner.ts';
@@ -17,6 +20,7 @@ import {
 } from '../../experiments/explore/systems/summary.ts';
 import { knownFailuresOf } from '../../experiments/reproduce/match-known-failure.ts';
 import { UnavailableError, UserError } from '../../model/errors.ts';
+import { refuseIfAny } from '../../model/refusal.ts';
 import { EXIT } from '../../model/verdict.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { checkLoadSize } from '../../plan/make-plan.ts';
@@ -36,7 +40,7 @@ const PROGRESS_INTERVAL_MS = 30_000;
 /** Runs the search against `system`, the value of `--system`, and returns the exit code. */
 export async function exploreSystem(system: string, flags: SystemSearchFlags, io: CliIo): Promise<number> {
   const resolved = await resolveSystem(system, pickSubjectFlags(flags));
-  checkPodImage(resolved, flags.cluster);
+  refuseIfAny(missingImage(resolved, flags.cluster));
   const { catalog } = resolved.registry;
   const cluster = flags.cluster ?? resolved.defaults.cluster;
   const largest = requestFor(resolved, { members: flags.members?.[1], time: flags.time?.[1], rate: flags.rate });
@@ -49,6 +53,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   const concurrency = flags.parallel ?? maxConcurrentClusters(resolved, Math.max(2, availableParallelism()));
   const seed = flags.seed ?? generateSeed();
   const first = generateSystemPlan(space, `${seed}-1`, catalog);
+  checkSupport(first, resolved, { backend: { cluster } });
   rejectFaultFreeSearch(space, seed, catalog);
   const description = await resolved.describe(first);
   const subject = { system: resolved.only.name, strict: flags.strict === true, cluster, product: description, profile };
@@ -150,11 +155,12 @@ export function rejectFaultFreeSearch(space: SystemSpace, seed: string, catalog:
 }
 
 async function searchSpaceOf(
-  { only: system, defaults, supportedFaults }: SystemSubject,
+  subject: SystemSubject,
   cluster: ClusterName,
   profile: Profile,
   flags: SystemSearchFlags,
 ): Promise<SystemSpace> {
+  const { only: system, defaults } = subject;
   return {
     system,
     nodes: flags.members ?? [defaults.nodes, defaults.nodes],
@@ -163,6 +169,6 @@ async function searchSpaceOf(
     timeMs: flags.time,
     ratePerSecond: flags.rate,
     ...flags.faults,
-    supports: (await supportedFaults?.(cluster)) ?? (() => true),
+    supports: await supportedOnThisMachine(subject, cluster),
   };
 }

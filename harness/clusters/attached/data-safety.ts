@@ -1,11 +1,10 @@
 /** Refuses kills and replacements that could destroy the user's data. A volume counts only if it contains the data directory. */
 import { normalize } from 'node:path/posix';
-import { changesAddress, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
+import { changesAddress, flagOf, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
 import { UserError } from '../../model/errors.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AnySystem } from '../../model/system.ts';
-import { flagOf } from '../common/container-support.ts';
 import type { Mount } from './platform.ts';
 
 export const ALLOW_DATA_LOSS_FLAG = '--allow-data-loss';

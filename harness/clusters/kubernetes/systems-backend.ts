@@ -2,15 +2,13 @@
  * The `kubernetes` backend for a real system that hearsay starts, with one pod per member. Faults are injected and members are polled the
  * same way as with `--attach`.
  */
-import { isPacketFault, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
-import { changesAddress, isGraceful, operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
-import { InvariantError, UnavailableError, UserError } from '../../model/errors.ts';
-import type { Plan } from '../../model/plan.ts';
+import { unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
+import { isGraceful } from '../../../nemesis/registry.ts';
+import { InvariantError } from '../../model/errors.ts';
 import { enterNetwork, type InjectionTarget, probeHost, QUEUE_COMMAND } from '../agents/injector-client.ts';
 import { InjectorPool } from '../attached/injector-pool.ts';
 import type { Driver } from '../attached/platform.ts';
-import type { Backend, OpenBackend, SystemPackage } from '../common/backend.ts';
-import { checkContainerSupport, flagOf } from '../common/container-support.ts';
+import type { Backend, OpenBackend } from '../common/backend.ts';
 import { KernelFaults } from '../common/kernel-faults.ts';
 import { SystemTrafficMeter } from '../common/traffic-meter.ts';
 import { checkNoLocalFiles } from '../docker/image/system-image.ts';
@@ -25,46 +23,11 @@ import { SystemPod } from './system-pod.ts';
 const DEVICE = 'eth0';
 /** Unused: the driver knows the system's port. */
 const PORT = 0;
-const KEEPS_ADDRESSES = 'pods keep their addresses with --cluster kubernetes';
 
 export interface PodImages {
   /** The image of the system under test. */
   readonly image: string;
   readonly hearsayImage: string;
-}
-
-/** Whether this fault is supported for a real system in hearsay's pods. */
-export function isSupportedInPods(fault: PlannedFault): boolean {
-  if (changesAddress(fault)) return false;
-  return isPacketFault(fault) || processOf(fault) !== undefined || operatorStepOf(fault) !== undefined;
-}
-
-function checkPlan(plan: Plan, system: SystemPackage, image: string): void {
-  const { faults, channels } = plan;
-  const { name, program } = system;
-  if (program === '') {
-    const hint = 'specify its executable with --binary, or use --cluster docker';
-    throw new UserError(
-      `in Kubernetes, hearsay starts ${name} directly and cannot use the image's entrypoint`,
-      image,
-      hint,
-    );
-  }
-  checkContainerSupport(plan, '--cluster kubernetes');
-  checkNoLocalFiles(system, plan, image);
-  const movingStep = faults.find((fault) => fault.type === 'restart' && changesAddress(fault));
-  if (movingStep !== undefined)
-    throw new UserError(KEEPS_ADDRESSES, flagOf(movingStep), 'write --rollout same-address, or use --attach');
-  const unsupportedFault = faults.find((fault) => !isSupportedInPods(fault));
-  const hint = 'remove it, or use --cluster docker';
-  if (unsupportedFault !== undefined)
-    throw new UnavailableError(
-      `cannot inject this fault into ${name} with --cluster kubernetes`,
-      `--${unsupportedFault.type}`,
-      hint,
-    );
-  const getsNewAddresses = channels.some(({ settings }) => settings.newAddressAtReturn === true);
-  if (getsNewAddresses) throw new UserError(KEEPS_ADDRESSES, 'newAddressAtReturn', hint);
 }
 
 interface PodSlot extends InjectionTarget {
@@ -76,7 +39,7 @@ interface PodSlot extends InjectionTarget {
 export const kubernetesSystemBackend = (kubectl: Kubectl, { image, hearsayImage }: PodImages): OpenBackend => {
   return async ({ plan, cluster, guard }, system) => {
     if (system === undefined) throw new InvariantError('this backend runs only real systems');
-    checkPlan(plan, system, image);
+    checkNoLocalFiles(system, plan, image);
     const run = cluster.toString(16).padStart(8, '0');
     guard.runOnCrash(cleanupArgs(kubectl, run));
     const injectors = new InjectorPool(new KubernetesPlatform(kubectl, run, hearsayImage));

@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { resolveSystem } from '../../app/subjects/real-system.ts';
+import { supportedBy } from '../../app/support/sampled-faults.ts';
 import type { DataFields } from '../../facts/data-fields.ts';
 import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -26,7 +27,7 @@ const scenarios = await readScenarios(readdirSync('corpus/benchmark/scenarios').
 
 it.each(await readContenders())('builds a plan with the settings of $name for every scenario', async (contender) => {
   const system = await subjectOf(contender);
-  const supportsFault = (await system?.supportedFaults?.('docker')) ?? (() => true);
+  const supportsFault = system === undefined ? () => true : supportedBy(system.only, 'docker');
   for (const cell of cellsOf([contender], scenarios)) {
     const plan = await planOf(cell, system ?? protocolSubject(), { run: 1, runs: 1 });
     expect(plan.faults).toMatchObject(cell.scenario.faults.map(({ type, atMs, untilMs }) => ({ type, atMs, untilMs })));

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.ts';
+import { supportedBy } from '../../app/support/sampled-faults.ts';
 import type { Plan } from '../../model/plan.ts';
 import { serf } from '../../subjects/systems/adapters/serf.ts';
-import { supportedBy } from '../../subjects/systems/driver/supported-faults.ts';
 import { generateSystemPlan } from '../systems/generate-plan.ts';
 import { sampledKindOf } from './fault-kinds.ts';
 import { generateTrial, type TrialSpace } from './generate-trial.ts';
@@ -29,7 +29,7 @@ const GENERATORS = {
         profile: 'quick',
         overrides: [],
         ratePerSecond: 1,
-        supports: supportedBy(serf, undefined),
+        supports: supportedBy(serf, 'netns'),
         excluded,
       },
       seed,

@@ -3,23 +3,18 @@
  * partial partitions, sub-second restarts, leave and rejoin, and partitions that heal just as a member is marked dead.
  */
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
+import { churn } from '../../../nemesis/churn.ts';
 import { clockSkew } from '../../../nemesis/clock-skew.ts';
 import { type KillFault, kill } from '../../../nemesis/kill.ts';
 import { loss } from '../../../nemesis/loss.ts';
 import { type PartitionShape, partition, supportsShape } from '../../../nemesis/partition.ts';
 import { pause } from '../../../nemesis/pause.ts';
-import {
-  DEPLOYMENT_KINDS,
-  isByzantineBehaviour,
-  kindOf,
-  NEMESES,
-  needsLoad,
-  type PlannedFault,
-} from '../../../nemesis/registry.ts';
+import { DEPLOYMENT_KINDS, NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { replace } from '../../../nemesis/replace.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
+import { isOffered } from '../../clusters/capabilities.ts';
 import type { FaultBase } from '../../model/fault.ts';
-import type { FaultKind, FaultWithoutId, Nemesis, RequestedNemesis } from '../../model/nemesis.ts';
+import type { FaultWithoutId, Nemesis, RequestedNemesis } from '../../model/nemesis.ts';
 import type { PlannedWindow } from '../../plan/fault-windows.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 
@@ -161,9 +156,9 @@ function removal(
   return [{ type: 'kill', targets, restart: restart ?? 'with-state', ...downtime }, removed];
 }
 
-/** Whether the fault kind is unsupported on real systems, or would have no effect on them. */
-const isSimulatedOnly = ({ type, clock, stall }: FaultKind): boolean =>
-  needsLoad(type) || isByzantineBehaviour(type) || stall !== undefined || clock?.timerFactor !== undefined;
+/** Whether some backend can inject the fault into a real system, and it has an effect there in a short window and under a light load. */
+const suitsSystems = (nemesis: Nemesis): boolean =>
+  nemesis !== churn && nemesis.needsLoad !== true && nemesis.needs.every((need) => isOffered('system', need));
 
 const CLOCK_JUMPS = ['+5s', '-5s', '+1m', '-1m', '+1h', '-1h'].flatMap((step) => [step, `${step},one`]);
 
@@ -216,7 +211,7 @@ const GENERATORS: readonly FaultGenerator[] = [
     },
   },
   // All other fault kinds at a low weight, sampled as in simulator searches.
-  ...NEMESES.filter(({ type }) => type !== 'churn' && !isSimulatedOnly(kindOf({ type }))).map((nemesis) => ({
+  ...NEMESES.filter(suitsSystems).map((nemesis) => ({
     type: nemesis.type,
     weight: 0.2,
     sample: (random: Random, context: FaultSamplingContext) =>

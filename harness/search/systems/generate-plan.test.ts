@@ -1,15 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { changesAddress, type PlannedFault } from '../../../nemesis/registry.ts';
 import { workloads } from '../../../workloads/registry.ts';
+import { supportedBy } from '../../app/support/sampled-faults.ts';
+import { supportOn } from '../../app/support/support.ts';
 import { conditionsOf } from '../../model/conditions.ts';
 import { targetsOf } from '../../model/fault.ts';
 import { startsForeignMember } from '../../model/foreign-members.ts';
+import { obstaclesOf } from '../../model/obstacles.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { userErrorMessage } from '../../model/user-error.testkit.ts';
 import { checkPlan } from '../../plan/check-plan.ts';
 import { redis } from '../../subjects/systems/adapters/redis.ts';
 import { serf } from '../../subjects/systems/adapters/serf.ts';
-import { supportedBy, unsupportedFaultError } from '../../subjects/systems/driver/supported-faults.ts';
 import { systems } from '../../subjects/systems/registry.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 import { generateSystemPlan, rescalePlan, type SystemSpace } from './generate-plan.ts';
@@ -26,7 +28,7 @@ function spaceOf(name: string, more: Partial<SystemSpace> = {}): SystemSpace {
     profile: 'quick',
     overrides: [],
     ratePerSecond: 1,
-    supports: supportedBy(system, undefined),
+    supports: supportedBy(system, 'netns'),
     ...more,
   };
 }
@@ -37,9 +39,7 @@ it.each([...systems.keys()])('every generated plan is runnable on %s', (name) =>
     const plan = generateSystemPlan(space, `s-${seed}`, CATALOG);
     checkPlan(plan, CATALOG, `seed ${seed}`);
     expect(plan.faults.length).toBeGreaterThanOrEqual(3);
-    expect(plan.faults.map((fault) => unsupportedFaultError(fault, systems.get(name) as AnySystem))).toEqual(
-      plan.faults.map(() => undefined),
-    );
+    expect(obstaclesOf(plan, supportOn('netns', 'system', [systems.get(name) as AnySystem]))).toEqual([]);
     const crash = plan.faults.at(-1);
     expect(crash?.type).toBe('kill');
     // The final crash lasts long enough for detection to be checked.
@@ -64,7 +64,7 @@ it.each([2, 3])('generates plans for %i members, with partition shapes that fit 
 it('generates only faults that the system supports: an adapter may not implement leave', () => {
   const withoutLeave: AnySystem = { ...serf, connect: () => ({ view: async () => ({}), close: () => undefined }) };
   const kindsWith = (system: AnySystem): Set<string> => {
-    const space = spaceOf('serf', { supports: supportedBy(system, undefined) });
+    const space = spaceOf('serf', { supports: supportedBy(system, 'netns') });
     const plans = Array.from({ length: 30 }, (_, seed) => generateSystemPlan(space, `s-${seed}`, CATALOG));
     return new Set(plans.flatMap(({ faults }) => faults.map(({ type }) => type)));
   };
@@ -107,7 +107,7 @@ it("generates the system's own operator steps, and rejects a plan with a step of
 it('replaces one or all members in some plans, without changing their other faults', () => {
   const generate = (more: Partial<SystemSpace>) =>
     Array.from({ length: 60 }, (_, seed) => generateSystemPlan(spaceOf('redis', more), `s-${seed}`, CATALOG).faults);
-  const isSupported = supportedBy(redis, undefined);
+  const isSupported = supportedBy(redis, 'netns');
   const without = generate({
     supports: (fault) => (fault.type !== 'replace' || 'foreignMember' in fault) && isSupported(fault),
   });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import { resolveSystem } from '../../../app/subjects/real-system.ts';
+import { supportedBy } from '../../../app/support/sampled-faults.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { startsNewVersion } from '../../../model/upgrade.ts';
 import { checkPlan } from '../../../plan/check-plan.ts';
 import type { SearchedSystem, TrialSpace } from '../../../search/generate/generate-trial.ts';
 import { generateSystemPlan } from '../../../search/systems/generate-plan.ts';
-import { supportedBy } from '../../../subjects/systems/driver/supported-faults.ts';
 import { systemFlagsFor } from './shrunk-failures.ts';
 import { SystemTrials } from './system-trials.ts';
 
@@ -30,7 +30,7 @@ describe('plans of a system in the simulator', async () => {
     const { only, registry } = await resolveSystem('alertmanager');
     for (const plan of plans) {
       checkPlan(plan, registry.catalog, plan.seed);
-      expect(plan.faults.every(supportedBy(only, undefined)), plan.seed).toBe(true);
+      expect(plan.faults.every(supportedBy(only, 'netns')), plan.seed).toBe(true);
     }
   });
 

@@ -2,6 +2,8 @@
 import { withUpgrade } from '../../../app/options/plan-upgrade.ts';
 import { chooseSubject } from '../../../app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../app/subjects/subject.ts';
+import { checkSupport } from '../../../app/support/check-support.ts';
+import { supportedBy } from '../../../app/support/sampled-faults.ts';
 import { invariant } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { AnySystem } from '../../../model/system.ts';
@@ -12,7 +14,6 @@ import { violationsBy } from '../../../search/shrink/oracle.ts';
 import { generateSystemPlan, hasSurvivors, type SystemSpace } from '../../../search/systems/generate-plan.ts';
 import type { SystemTrialDependencies } from '../../../search/trial.ts';
 import { createOpenSimSystem } from '../../../subjects/services/system/open-sim-system.ts';
-import { supportedBy } from '../../../subjects/systems/driver/supported-faults.ts';
 
 export class SystemTrials {
   readonly subject: SystemSubject;
@@ -22,7 +23,8 @@ export class SystemTrials {
 
   /** Rejects with a UserError if the simulator cannot run the system. */
   static async load(flags: SearchedSystem): Promise<SystemTrials> {
-    return new SystemTrials((await chooseSubject({ ...flags, cluster: 'sim' })) as SystemSubject);
+    const subject = (await chooseSubject({ ...flags, cluster: 'sim' })) as SystemSubject;
+    return new SystemTrials(subject.simulated?.() ?? subject);
   }
 
   /** The programs are built when the first trial runs. */
@@ -36,6 +38,7 @@ export class SystemTrials {
     this.deps = {
       ...subject.registry.analyzerDeps,
       open(options) {
+        checkSupport(options.plan, subject, { backend: { cluster: 'sim' } });
         open ??= createOpenSimSystem(system, builds, { traffic: false });
         return open(options);
       },

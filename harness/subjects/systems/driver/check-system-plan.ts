@@ -5,11 +5,10 @@ import { UnavailableError, UserError } from '../../../model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../model/plan.ts';
 import type { AnySystem } from '../../../model/system.ts';
 import { checkKeys } from '../../unknown-keys.ts';
-import { unsupportedFaultError } from './supported-faults.ts';
 
 /** Throws a UserError. `where` is undefined for real processes. */
 export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): void {
-  checkFaults(plan, system, where);
+  checkPreload(plan);
   const channel = plan.channels.find(({ protocol }) => protocol === system.name);
   for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
   if (channel === undefined) return;
@@ -34,19 +33,9 @@ function checkConfig(config: PlannedConfig | undefined, system: AnySystem): void
   throw new UserError(what, forbidden, 'remove it from the plan');
 }
 
-/** Throws if the plan has a fault or link setting that the system does not support. */
-function checkFaults({ faults, network, preload }: Plan, system: AnySystem, where: 'sim' | undefined): void {
+function checkPreload({ faults, preload }: Plan): void {
   if (preload !== undefined && faults.some(hitsColdStart)) {
     const hint = 'add the option restarts to --discovery, or leave one of them out';
     throw new UserError('--preload needs a cluster that has formed before the run', '--discovery', hint);
-  }
-  if (network.links !== undefined) {
-    const hint = 'remove network.links from the plan, and use a delay fault instead';
-    const what = `${system.name} does not support per-link latency, which is injected in-process`;
-    throw new UserError(what, undefined, hint);
-  }
-  for (const fault of faults) {
-    const error = unsupportedFaultError(fault, system, where);
-    if (error !== undefined) throw error;
   }
 }

@@ -8,7 +8,7 @@ import { programPath } from '../../../clusters/common/program-path.ts';
 import { netnsBackend } from '../../../clusters/netns/netns.ts';
 import { hasProgram } from '../../../clusters/requirements.ts';
 import type { OpenCluster } from '../../../model/cluster.ts';
-import { StartError, UnavailableError, UserError } from '../../../model/errors.ts';
+import { StartError, UnavailableError } from '../../../model/errors.ts';
 import type { Access, AnySystem } from '../../../model/system.ts';
 import { commandOf } from '../member-command.ts';
 import { checkSystemPlan, startFailure } from './check-system-plan.ts';
@@ -66,10 +66,6 @@ export function createOpenSystem(
   });
   return async (options) => {
     checkSystemPlan(options.plan, system);
-    if ((hasImages || attached !== undefined) && options.plan.faults.some(isDiscovery)) {
-      const hint = 'use --cluster netns, or leave it out';
-      throw new UserError("this backend cannot change a real system's seeds", '--discovery', hint);
-    }
     if (!hasImages && attached === undefined && !hasProgram(process.env, system.program)) {
       throw new UnavailableError(`the program ${system.program} is not installed`, undefined, system.install);
     }
@@ -92,7 +88,7 @@ export function createOpenSystem(
 const startLocalDriver = (systemArg: string): RunningProgram =>
   localShell().start([process.execPath, programPath('driver.js'), systemArg, 'remote']);
 
-/** Throws UnavailableError for a fault that the backend cannot inject from outside the member's process. */
+/** Throws UnavailableError for a fault that the backend declares, but cannot inject on this machine. */
 function checkInjectable(faults: readonly PlannedFault[], backend: Backend): void {
   const isInjectable = (fault: PlannedFault): boolean =>
     processOf(fault) !== undefined ||

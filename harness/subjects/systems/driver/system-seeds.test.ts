@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import type { DiscoveryFault, DiscoveryMode } from '../../../../nemesis/discovery.ts';
+import { needsOf } from '../../../../nemesis/registry.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { subjectSupport } from '../../../model/subject-support.ts';
 import type { AnySystem } from '../../../model/system.ts';
 import { sharedSeedsOf } from '../adapters/seed-hosts.ts';
 import { systems } from '../registry.ts';
-import { unsupportedFaultError } from './supported-faults.ts';
 import { SystemSeeds } from './system-seeds.ts';
 
 const NAMES = ['n1', 'n2', 'n3', 'n4', 'n5'];
@@ -70,6 +71,7 @@ it.for<[string, DiscoveryMode, string | undefined]>([
   ['tarantool', 'stale', undefined],
   ['serf', 'failing', undefined],
 ])('%s with %s', ([name, mode, message]) => {
-  const error = unsupportedFaultError(faultOf(mode), systems.get(name) as AnySystem);
-  expect(error?.message).toEqual(message && expect.stringContaining(message));
+  const support = subjectSupport([systems.get(name) as AnySystem]);
+  const [missing] = needsOf(faultOf(mode)).flatMap((need) => support(need) ?? []);
+  expect(missing?.reason).toEqual(message && expect.stringContaining(message));
 });

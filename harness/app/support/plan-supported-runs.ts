@@ -1,0 +1,31 @@
+import { type Obstacle, omittedFor, Refusal } from '../../model/refusal.ts';
+import { type PlannedRuns, type PlanSourceOptions, planRuns } from '../options/plan-from-options.ts';
+import { subjectOf } from '../subjects/choose-subject.ts';
+import type { Subject } from '../subjects/subject.ts';
+import { checkSupport, type SupportRequest } from './check-support.ts';
+import { withoutFlags } from './dependent-flags.ts';
+
+/** Like `planRuns`, but rejects with one Refusal for everything that the subject or the backend does not support. */
+export async function planSupportedRuns(
+  given: Subject,
+  request: Pick<SupportRequest, 'backend' | 'isPlanOnly'> & { readonly planning: PlanSourceOptions },
+  runs?: number,
+): Promise<PlannedRuns> {
+  const unplanned: Obstacle[] = [];
+  let options = request.planning;
+  let planned: PlannedRuns | undefined;
+  while (planned === undefined) {
+    try {
+      planned = await planRuns(given, options, runs);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      // Plan the other faults, to find their obstacles too.
+      const rest = withoutFlags(options, omittedFor(error.obstacles));
+      if (rest.faults?.length === options.faults?.length) throw error;
+      unplanned.push(...error.obstacles);
+      options = rest;
+    }
+  }
+  checkSupport(planned.first, subjectOf(planned.first, given), { ...request, unplanned });
+  return planned;
+}

@@ -1,0 +1,72 @@
+/** What each backend can do to each kind of subject. A backend does not run a kind that it has no entry for. */
+import { CAPABILITIES, type Capability, type Support } from '../model/capabilities.ts';
+
+/** What members run: protocols, a Maelstrom program, or a real system that is installed (`system`), in an image, or already running. */
+export type SubjectKind = 'protocols' | 'program' | 'system' | 'image' | 'attached';
+
+interface BackendCapabilities extends Partial<Record<SubjectKind, readonly Capability[]>> {
+  /** Missing capabilities that are a limit of the cluster (exit code 69). */
+  readonly unavailable?: readonly Capability[];
+}
+
+const BASIC = ['packets', 'kill', 'pause', 'operator'] as const;
+/** Possible wherever hearsay starts and configures the members. */
+const MANAGED = [...BASIC, 'leave', 'add', 'remove', 'upgrade', 'preload'] as const;
+const SEEDS = ['seeds', 'seed-lookups'] as const;
+const ADDRESSES = ['new-address', 'reused-address', 'foreign-member'] as const;
+/** What hearsay's member program can inject into itself. */
+const IN_PROCESS = ['wall-clock', 'timers', 'blocked-io', 'disk', 'byzantine', 'link-latency', ...SEEDS] as const;
+
+const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
+const SIMULATED = [...PROCESSES, ...ADDRESSES] as const;
+const SYSTEM_IN_DOCKER = [...MANAGED, 'wall-clock', 'new-build', 'new-address'] as const;
+const SYSTEM = [...MANAGED, 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
+
+const BACKENDS = {
+  docker: {
+    protocols: [...MANAGED, ...IN_PROCESS, 'cpu'],
+    system: SYSTEM_IN_DOCKER,
+    image: SYSTEM_IN_DOCKER,
+    attached: BASIC,
+  },
+  netns: { protocols: PROCESSES, system: SYSTEM },
+  local: {
+    protocols: PROCESSES,
+    program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload'],
+  },
+  // A system gets no more than on netns, so that real processes can repeat each simulated run.
+  sim: { protocols: SIMULATED, program: SIMULATED, system: SYSTEM },
+  kubernetes: {
+    protocols: [...MANAGED, ...IN_PROCESS],
+    image: MANAGED,
+    attached: [...BASIC, 'new-address'],
+    unavailable: ['cpu', 'wall-clock', 'new-address'],
+  },
+} satisfies Record<string, BackendCapabilities>;
+
+type BackendName = keyof typeof BACKENDS;
+
+const backends: Readonly<Record<BackendName, BackendCapabilities>> = BACKENDS;
+
+const KIND_NAMES = { protocols: 'protocols', program: 'a program', system: 'a real system', image: 'a real system' };
+
+export const runsKind = (backend: BackendName, kind: SubjectKind): boolean => backends[backend][kind] !== undefined;
+
+/** Whether any backend has this capability for this kind of subject. */
+export const isOffered = (kind: SubjectKind, need: Capability): boolean =>
+  Object.values(backends).some((backend) => backend[kind]?.includes(need));
+
+export function backendSupport(name: BackendName, kind: SubjectKind): Support {
+  const backend = backends[name];
+  return (need) => {
+    if (backend[kind]?.includes(need)) return undefined;
+    const what = CAPABILITIES[need];
+    if (kind === 'attached')
+      return { reason: `--attach does not support ${what}${isOffered(kind, need) ? ` on ${name}` : ''}` };
+    const subject = KIND_NAMES[kind];
+    if (!isOffered(kind === 'image' ? 'system' : kind, need))
+      return { reason: `no backend supports ${what} for ${subject}` };
+    const isUnavailable = backend.unavailable?.includes(need);
+    return { reason: `--cluster ${name} does not support ${what} for ${subject}`, isUnavailable };
+  };
+}

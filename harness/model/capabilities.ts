@@ -1,0 +1,39 @@
+/** What faults and plans need, and what backends and subjects offer. Refusals, and the faults that searches sample, follow from these. */
+
+/** Each capability with its name in messages. */
+export const CAPABILITIES = {
+  packets: 'network faults',
+  kill: 'stopping members',
+  pause: 'pausing members',
+  leave: 'graceful leaves',
+  add: 'adding members',
+  remove: 'removing members',
+  operator: 'operator steps',
+  'wall-clock': 'wall clock faults',
+  timers: 'timer drift',
+  'blocked-io': 'blocked network I/O',
+  cpu: 'CPU limits',
+  disk: 'full disks',
+  byzantine: 'Byzantine members',
+  seeds: 'wrong seeds',
+  'seed-lookups': 'slow or failing lookups of seeds',
+  'new-address': 'new addresses',
+  'reused-address': 'reused addresses',
+  'foreign-member': 'members of another cluster',
+  upgrade: 'upgrades',
+  'new-build': 'an upgrade to another image, binary or module',
+  'link-latency': 'per-link latency',
+  preload: 'preloaded keys',
+} as const;
+
+export type Capability = keyof typeof CAPABILITIES;
+
+/** Why a capability is missing. */
+export interface Unsupported {
+  readonly reason: string;
+  /** The cause is this machine or cluster, not the command (exit code 69). */
+  readonly isUnavailable?: boolean | undefined;
+}
+
+/** Returns undefined if the capability is there. */
+export type Support = (need: Capability) => Unsupported | undefined;
