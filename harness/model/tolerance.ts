@@ -1,5 +1,6 @@
 /** Evaluates a protocol's `tolerates`, for the planner and the checkers. */
 import type { AnyDeclaration, Tolerance } from '../../impl/protocol.ts';
+import type { CheckedChannel } from './channel-claims.ts';
 
 /** A protocol with its settings, in a cluster of `n` members. */
 export interface ConfiguredProtocol {
@@ -8,6 +9,10 @@ export interface ConfiguredProtocol {
   };
   readonly settings: Readonly<Record<string, unknown>>;
   readonly n: number;
+}
+
+export function configuredOf(channel: CheckedChannel, n: number): ConfiguredProtocol {
+  return { protocol: channel, settings: channel.plan.settings, n };
 }
 
 /** Returns how many members may have this behaviour while the property still holds. */

@@ -1,7 +1,6 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import { defenceCaveats } from '../../workloads/checkers/tolerance.ts';
 import { type CheckContext, type Checker, type CreateChecker, type LineKind, lineKindOf } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
@@ -15,6 +14,7 @@ import type { Measurements } from '../model/measurements.ts';
 import type { Plan } from '../model/plan.ts';
 import { propertiesTestedBy } from '../model/tested-properties.ts';
 import type { ClientSummary, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
+import { defenceCaveats } from './defence-caveats.ts';
 
 type NamedChecker = { readonly name: string; readonly create: CreateChecker };
 

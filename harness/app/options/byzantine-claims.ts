@@ -2,13 +2,13 @@
 import type { Claim } from '../../../impl/protocol.ts';
 import { protocols as BUILTIN_PROTOCOLS } from '../../../impl/registry.ts';
 import { byzantine } from '../../../nemesis/byzantine.ts';
-import { configuredOf, type ToleranceContext, whyToleranceExceeded } from '../../../workloads/checkers/tolerance.ts';
+import { type ToleranceContext, whyToleranceExceeded } from '../../../workloads/checkers/tolerance.ts';
 import { type CheckedChannel, checkedChannels } from '../../model/channel-claims.ts';
 import { conditionsOf } from '../../model/conditions.ts';
 import { declarationOf, MAELSTROM_PROTOCOL } from '../../model/declarations.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
-import { defencesOf } from '../../model/tolerance.ts';
+import { configuredOf, defencesOf } from '../../model/tolerance.ts';
 import { changePlan } from '../../plan/make-plan.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { type PlannedRuns, type PlanSourceOptions, planFromOptions } from './plan-from-options.ts';
@@ -95,7 +95,7 @@ function findFix(
   const set = context.channels.flatMap((channel) => {
     const { protocol } = channel.plan;
     if (protocol === MAELSTROM_PROTOCOL) return [{ protocol, key: 'byzantineMembers', text: String(faulty.length) }];
-    return defencesOf(configuredOf(context, channel)).map((key) => ({ protocol, key, text: 'true' }));
+    return defencesOf(configuredOf(channel, n)).map((key) => ({ protocol, key, text: 'true' }));
   });
   if (leavesClaim(subject, () => changePlan(plan, set, subject.registry.catalog)))
     return `use ${set.map(({ protocol, key, text }) => `--set ${protocol}.${key}=${text}`).join(' ')}`;
