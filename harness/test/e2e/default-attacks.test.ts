@@ -75,6 +75,7 @@ it.each([
   '--protocol akka --churn 6/min --byzantine 2 --members 5 --profile production --runs 3 --seed m6-34',
   '--protocol swim --byzantine 1 --set swim.signed=false --seed 1',
   '--protocol anti-entropy --byzantine 1 --fault-every 1s --fault-for 200ms --seed 1',
+  '--protocol anti-entropy --byzantine n1 --members 3 --scale -1 --seed 1',
   '--scenario sensors --byzantine 1 --seed 1',
   '--workload membership --byzantine 1 --time 5s --seed 1',
   '--protocol anti-entropy --set anti-entropy.signed=true --preload 50 --kill --restart-without-state --seed 1',
