@@ -1,6 +1,6 @@
 /** Aggregation workload: sets random inputs at all members and reads the members' estimates. */
 import type { Workload, WorkloadOperation } from '../harness/model/workload.ts';
-import { arrivals, sampleMember } from './open-loop.ts';
+import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 const SET_FRACTION = 0.6;
 /** Inputs are sampled from [-500, 1000), so sums may cancel and maxima may fall. */
@@ -19,11 +19,11 @@ export const aggregate: Workload = {
   properties: ['mass-conservation', 'estimate'],
   defaultRate: (n) => Math.min(10, n),
   plan: (context) =>
-    arrivals(context).map((atMs, serial): WorkloadOperation => {
+    arrivals(context).map((atMs, index): WorkloadOperation => {
       const member = sampleMember(context, atMs);
       if (context.random.next() >= SET_FRACTION) return { atMs, member, f: 'read', value: null };
       // The offset is a binary fraction, so adding it is exact.
-      const value = MIN_INPUT + context.random.int(INPUT_RANGE) + (serial % 65_536) * SERIAL_STEP;
+      const value = MIN_INPUT + context.random.int(INPUT_RANGE) + (serialOf(context, index) % 65_536) * SERIAL_STEP;
       return { atMs, member, f: 'set', value };
     }),
 };

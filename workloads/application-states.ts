@@ -1,6 +1,6 @@
 /** Workload for application state that is gossiped with membership, such as a rack: each member repeatedly sets a few keys. */
 import type { Workload } from '../harness/model/workload.ts';
-import { arrivals, sampleMember } from './open-loop.ts';
+import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 const KEYS = ['DC', 'RACK', 'SCHEMA'];
 
@@ -14,6 +14,6 @@ export const applicationStates: Workload = {
     arrivals(context).map((atMs, i) => {
       const member = sampleMember(context, atMs);
       const key = KEYS[context.random.int(KEYS.length)] ?? '';
-      return { atMs, member, f: 'set', value: { key, value: `${member}!${i}` } };
+      return { atMs, member, f: 'set', value: { key, value: `${member}!${serialOf(context, i)}` } };
     }),
 };

@@ -1,6 +1,6 @@
 /** Broadcasts unique values from random members. */
 import type { Workload } from '../harness/model/workload.ts';
-import { arrivals, sampleMember } from './open-loop.ts';
+import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 export const broadcast: Workload = {
   name: 'broadcast',
@@ -12,6 +12,6 @@ export const broadcast: Workload = {
     // A member needs peers before it can broadcast, so membership gets one second to bootstrap.
     arrivals(context, { leadMs: 1000 }).map((atMs, i) => {
       const member = sampleMember(context, atMs);
-      return { atMs, member, f: 'broadcast', value: `${member}:${i}` };
+      return { atMs, member, f: 'broadcast', value: `${member}:${serialOf(context, i)}` };
     }),
 };

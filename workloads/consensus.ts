@@ -3,7 +3,7 @@
  * one. Some proposals come long after the decision, and must return the decided value.
  */
 import type { Workload, WorkloadOperation } from '../harness/model/workload.ts';
-import { arrivals, roundToMicros, sampleMember, startedBy } from './open-loop.ts';
+import { arrivals, roundToMicros, sampleMember, serialOf, startedBy } from './open-loop.ts';
 
 /** Competing proposals are made within this time of each other, ms. */
 const CONTENTION_WINDOW_MS = 5;
@@ -20,7 +20,7 @@ export const consensus: Workload = {
     let instance = 0;
     let startedMs = 0;
     const propose = (atMs: number, member: string, number: number): void => {
-      const value = `${member}!${number}.${operations.length}`;
+      const value = `${member}!${number}.${serialOf(context, operations.length)}`;
       operations.push({ atMs, member, f: 'propose', value: { instance: number, value } });
     };
     arrivals(context).forEach((atMs, i) => {

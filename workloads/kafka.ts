@@ -1,6 +1,6 @@
 /** Maelstrom's `kafka` workload, for `--program`: messages are appended to logs, and consumers poll from their last offset. */
 import type { Workload, WorkloadContext, WorkloadOperation } from '../harness/model/workload.ts';
-import { arrivals, sampleMember, startedBy } from './open-loop.ts';
+import { arrivals, sampleMember, serialOf, startedBy } from './open-loop.ts';
 
 /** Few logs, so that each gets many messages. Their names are numeric, as in Maelstrom, because some programs rely on that. */
 const MAX_KEYS = 4;
@@ -18,7 +18,7 @@ function plan(context: WorkloadContext): WorkloadOperation[] {
     const roll = random.next();
     const member = sampleMember(context, atMs);
     if (msg >= times.length - FINAL_POLLS) return { atMs, member, f: 'poll', value: [name] };
-    if (roll < 0.5) return { atMs, member, f: 'send', value: { key: name, msg } };
+    if (roll < 0.5) return { atMs, member, f: 'send', value: { key: name, msg: serialOf(context, msg) } };
     if (roll < 0.8) return { atMs, member, f: 'poll', value: [name] };
     // Each log is committed through a single member, so its committed offset should never decrease.
     const started = startedBy(context, atMs);

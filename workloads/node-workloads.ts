@@ -1,7 +1,7 @@
 /** Maelstrom workloads that have no built-in equivalent, for programs that speak Maelstrom's protocol (`--program`). */
 import type { Workload, WorkloadContext, WorkloadOperation } from '../harness/model/workload.ts';
 import type { Data } from '../impl/protocol.ts';
-import { arrivals, sampleMember } from './open-loop.ts';
+import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 /** Returns a planner that sends one operation type to random members. */
 function plannerOf(f: string, valueAt: (index: number, random: WorkloadContext['random']) => Data): Workload['plan'] {
@@ -10,7 +10,7 @@ function plannerOf(f: string, valueAt: (index: number, random: WorkloadContext['
       atMs,
       member: sampleMember(context, atMs),
       f,
-      value: valueAt(index, context.random),
+      value: valueAt(serialOf(context, index), context.random),
     }));
 }
 
@@ -24,7 +24,7 @@ const KEYS = 5;
 function planLinKv(context: WorkloadContext): WorkloadOperation[] {
   const { random } = context;
   const last = new Map<string, number>();
-  let serial = 0;
+  let serial = serialOf(context, 0);
   const operations = arrivals(context).flatMap((atMs): WorkloadOperation[] => {
     const member = sampleMember(context, atMs);
     const key = `k${random.int(KEYS)}`;

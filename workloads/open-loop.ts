@@ -56,6 +56,9 @@ export function sampleMember(context: WorkloadContext, atMs: number, except?: st
   return pool[context.random.int(pool.length)] ?? '';
 }
 
+/** Returns the serial number of the load's `index`-th unique value. */
+export const serialOf = ({ firstSerial = 0 }: WorkloadContext, index: number): number => firstSerial + index;
+
 export function roundToMicros(ms: number): number {
   return Math.round(ms * 1000) / 1000;
 }

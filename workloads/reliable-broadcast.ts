@@ -3,7 +3,7 @@
  * alone: it confuses different origins and loses a repeated broadcast.
  */
 import type { Workload, WorkloadOperation } from '../harness/model/workload.ts';
-import { arrivals, sampleMember } from './open-loop.ts';
+import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 
 export const reliableBroadcast: Workload = {
   name: 'reliable-broadcast',
@@ -26,7 +26,7 @@ export const reliableBroadcast: Workload = {
         operations.push({ ...previous, atMs, member: sampleMember(context, atMs, previous.member) });
       } else {
         const member = sampleMember(context, atMs);
-        operations.push({ atMs, member, f: 'broadcast', value: `${member}!${i}` });
+        operations.push({ atMs, member, f: 'broadcast', value: `${member}!${serialOf(context, i)}` });
       }
     });
     return operations;

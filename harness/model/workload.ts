@@ -10,6 +10,8 @@ export interface WorkloadContext {
   /** The load lasts from 0 to this time. */
   readonly timeMs: number;
   readonly random: Random;
+  /** Unique values are numbered from here, so that a load can follow another. Defaults to 0. */
+  readonly firstSerial?: number | undefined;
 }
 
 /** An operation without its id, which is assigned when the operations of all workloads are merged in time order. */

@@ -1,11 +1,13 @@
 import { expect, it } from 'vitest';
 import { BUILTIN_PROTOCOLS } from '../app/protocol-registry.ts';
 import { EXIT } from '../model/verdict.ts';
-import { planOf } from '../test/e2e/scenario.testkit.ts';
+import type { PlanRequest } from '../plan/plan-request.ts';
+import { type FaultFlags, planOf } from '../test/e2e/scenario.testkit.ts';
+import { runTrials } from './batch.ts';
 import { exploreExitCode } from './explore-file.ts';
-import { addTally, addTrial, emptyTally, type SearchTally } from './tally.ts';
+import { DEFAULT_SPACE, type TrialSpace } from './generate/generate-trial.ts';
+import { addTally, emptyTally, type SearchTally } from './tally.ts';
 import { type ClaimCounts, untestedClaims } from './tested-claims.ts';
-import { runTrial } from './trial.ts';
 
 const tallyWith = (claims: ClaimCounts | undefined): SearchTally => ({ ...emptyTally(), tried: 1, valid: 1, claims });
 
@@ -15,18 +17,36 @@ function merged(...all: readonly (ClaimCounts | undefined)[]): SearchTally {
   return tally;
 }
 
+const SWIM: TrialSpace = { ...DEFAULT_SPACE, protocols: ['swim'] };
+
+/** Returns the tally of one trial for each set of faults. */
+function tallyOf(space: TrialSpace, faults: readonly FaultFlags[], request: Partial<PlanRequest> = {}): SearchTally {
+  const plans = faults.map((flags) =>
+    planOf('claims', flags, { protocols: space.protocols, nodes: 4, timeMs: 20_000, ...request }),
+  );
+  const task = { space, seed: 'claims', trials: [...plans.keys()], first: false };
+  return runTrials(task, () => plans.shift(), BUILTIN_PROTOCOLS.analyzerDeps);
+}
+
 it('counts the trials that tested each claim', () => {
-  const tally = emptyTally();
-  const add = (faults: Record<string, string>): void => {
-    const plan = planOf('claims', faults, { protocols: ['swim'], nodes: 4, timeMs: 20_000 });
-    addTrial(tally, tally.tried, plan, runTrial(plan, BUILTIN_PROTOCOLS.analyzerDeps));
-  };
-  add({ loss: '0.05' });
-  expect(untestedClaims(tally.claims)).toContain('swim/detection');
-  // As in a single run, a claim that no planned fault concerns leaves the verdict alone.
-  expect(exploreExitCode(tally)).toBe(EXIT.ok);
-  add({ kill: 'n1' });
-  expect(tally.claims).toMatchObject({ 'swim/convergence': { tested: 2 }, 'swim/detection': { tested: 1 } });
+  const { claims } = tallyOf(SWIM, [{ loss: '0.05' }, { kill: 'n1' }]);
+  expect(claims).toMatchObject({ 'swim/convergence': { tested: 2 }, 'swim/detection': { tested: 1 } });
+});
+
+it.each([
+  [{}, EXIT.unknown],
+  [{ faults: ['loss', 'kill'] }, EXIT.unknown],
+  [{ faults: ['loss'] }, EXIT.ok],
+  [{ excludedFaults: ['kill', 'churn'] }, EXIT.ok],
+])('an untested claim passes only if the flags exclude it: %j', (flags, code) => {
+  const tally = tallyOf({ ...SWIM, ...flags }, [{ loss: '0.05' }]);
+  expect([untestedClaims(tally.claims), exploreExitCode(tally)]).toEqual([['swim/detection'], code]);
+});
+
+it('an untested claim passes if the settings void it', () => {
+  const overrides = [{ protocol: 'aggregation', key: 'cyclesPerEpoch', text: '20' }];
+  const tally = tallyOf({ ...SWIM, protocols: ['aggregation'], overrides }, [{ loss: '0.05' }], { overrides });
+  expect([untestedClaims(tally.claims), exploreExitCode(tally)]).toEqual([['aggregation/estimate'], EXIT.ok]);
 });
 
 it('is unknown if trials missed a claim, unless another one tested it', () => {

@@ -1,13 +1,18 @@
 /** How many trials of a search tested each claimed property. */
-import type { Declarations } from '../model/channel-claims.ts';
+
+import type { AnyDeclaration } from '../../impl/protocol.ts';
+import { workloads } from '../../workloads/registry.ts';
+import { type Declarations, MAX_RETENTION_MS, retentionOf } from '../model/channel-claims.ts';
+import { conditionsOf } from '../model/conditions.ts';
 import { declarationOf } from '../model/declarations.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PropertyResult } from '../model/verdict.ts';
+import type { TrialSpace } from './generate/generate-trial.ts';
 
 export interface ClaimCount {
   /** Trials in which the property was valid or invalid. */
   readonly tested: number;
-  /** Trials whose plan gave it no chance, and which would be unknown as single runs. */
+  /** Trials that did not test it, although the search's flags allow that. */
   readonly missed: number;
 }
 
@@ -16,25 +21,60 @@ export type ClaimCounts = Readonly<Record<string, ClaimCount>>;
 
 const keyOf = (channel: string, property: string): string => `${channel}/${property}`;
 
-/** Returns the counts of one trial. `missed` are those of its results that were unknown only because the plan did not test them. */
+/** The properties that only certain faults test, with those kinds as `--faults` names them. */
+const TESTED_BY: Readonly<Record<string, readonly string[]>> = {
+  detection: ['kill', 'churn'],
+  failover: ['kill'],
+  ghosts: ['churn', 'leave', 'scale'],
+  'graceful-leave': ['churn', 'leave'],
+  readiness: ['rollout', 'scale'],
+  'cluster-isolation': ['foreign-member'],
+};
+
+function allowsFaultsFor(property: string, { program, faults = program?.faults, excludedFaults }: TrialSpace): boolean {
+  const isAllowed = (kind: string): boolean =>
+    faults?.includes(kind) !== false && excludedFaults?.includes(kind) !== true;
+  return TESTED_BY[property]?.some(isAllowed) ?? true;
+}
+
+/** Whether the settings or the cluster's size void a claim even without faults. */
+function isVoid(property: string, subject: AnyDeclaration, settings: unknown, plan: Plan): boolean {
+  const conditions = conditionsOf({ ...plan, faults: [], closing: { ...plan.closing, core: undefined } }, 'sim');
+  // No run waits that long for an entry to go.
+  if (property === 'ghosts' && retentionOf(subject, settings, { status: 'dead' }, conditions) > MAX_RETENTION_MS)
+    return true;
+  const claim = subject.claims.find((one) => one.property === property);
+  return claim?.beyond?.(settings, conditions) !== undefined || (claim?.rate?.(settings, conditions) ?? 0) >= 1;
+}
+
+/** Returns the counts of one trial. */
 export function claimCountsOf(
-  { channels }: Plan,
+  space: TrialSpace,
+  plan: Plan,
   protocols: Declarations,
   results: readonly PropertyResult[],
-  missed: readonly PropertyResult[],
 ): ClaimCounts {
   const counts: Record<string, ClaimCount> = {};
-  // A checker may have no result for a plan that does not concern it.
-  for (const channel of channels) {
-    for (const { property, strength } of declarationOf(channel, protocols.values())?.claims ?? [])
-      if (strength !== 'none') counts[keyOf(channel.name, property)] = { tested: 0, missed: 0 };
-  }
-  for (const result of results) {
-    const { name, channel, verdict } = result;
-    if (channel === undefined) continue;
-    const key = keyOf(channel, name);
-    const isTested = verdict === 'valid' || verdict === 'invalid' || counts[key]?.tested === 1;
-    counts[key] = { tested: Number(isTested), missed: Number(missed.includes(result) || counts[key]?.missed === 1) };
+  for (const channel of plan.channels) {
+    const subject = declarationOf(channel, protocols.values());
+    if (subject === undefined) continue;
+    const claims = subject.claims.filter(({ strength }) => strength !== 'none');
+    // A program's claims are those of all its workloads, and a search runs one.
+    const ofWorkload = space.program && workloads.get(space.program.workload)?.properties;
+    const applies = (property: string): boolean => ofWorkload?.includes(property) !== false;
+    const own = results.filter(
+      (one) => one.channel === channel.name && (applies(one.name) || one.verdict !== 'not-applicable'),
+    );
+    // A checker may have no result for a plan that does not concern it.
+    const declared = claims.map(({ property }) => property).filter(applies);
+    for (const property of new Set([...declared, ...own.map(({ name }) => name)])) {
+      const isTested = own.some(
+        ({ name, verdict }) => name === property && (verdict === 'valid' || verdict === 'invalid'),
+      );
+      const isMissed =
+        !isTested && allowsFaultsFor(property, space) && !isVoid(property, subject, channel.settings, plan);
+      counts[keyOf(channel.name, property)] = { tested: Number(isTested), missed: Number(isMissed) };
+    }
   }
   return counts;
 }

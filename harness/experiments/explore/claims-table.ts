@@ -11,7 +11,10 @@ export function claimsTable(counts: ClaimCounts = {}): string[] {
 
 /** Returns the lines that qualify a search without a violation. */
 export function untestedNote(counts: ClaimCounts | undefined): string[] {
-  const untested = untestedClaims(counts);
-  const advice = missedClaims(counts).length === 0 ? '' : '; increase --runs or --time';
-  return untested.length === 0 ? [] : wrapped('not tested: ', `${untested.join(', ')}${advice}`);
+  const missed = missedClaims(counts);
+  const excluded = untestedClaims(counts).filter((claim) => !missed.includes(claim));
+  return [
+    ...(excluded.length === 0 ? [] : wrapped('not tested with these flags: ', excluded.join(', '), 2)),
+    ...(missed.length === 0 ? [] : wrapped('not tested: ', `${missed.join(', ')}; increase --runs or --time`)),
+  ];
 }

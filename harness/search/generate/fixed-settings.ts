@@ -17,7 +17,8 @@ export function withFixedSettings(
   const protocols = catalog.protocols.map((protocol): AnyDeclaration => {
     const settings = Object.entries<Setting<unknown>>(protocol.settings).map(([key, setting]) => {
       const given = overrides.findLast((override) => override.protocol === protocol.name && override.key === key);
-      if (given === undefined) return [key, isProduction ? { ...setting, quick: undefined } : setting];
+      if (given === undefined)
+        return [key, isProduction ? { ...setting, quick: undefined, alternatives: undefined } : setting];
       const quick = parseSetting(setting, given.text, `--set ${protocol.name}.${key}`);
       return [key, { ...setting, quick, variedIn: 'none', alternatives: undefined }];
     });

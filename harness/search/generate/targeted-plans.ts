@@ -2,7 +2,7 @@
  * Plans that aim at a weakness or a claim in a membership protocol's declaration that sampled plans miss. They need faults in a certain
  * order, alone, or far longer or larger than sampled ones. Other protocols get none of them.
  */
-import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
+import type { AnyDeclaration, Random, Setting } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { MAX_TOLERATED_LOSS } from '../../facts/link-outages.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
@@ -11,6 +11,7 @@ import { isProgram } from '../../model/declarations.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
+import type { SettingOverride } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
 import { bothDirections } from './link-subsets.ts';
 import type { PartitionSpace } from './long-partition.ts';
@@ -102,10 +103,35 @@ function steadyLoss({ protocol, settings, plan, random }: Target): PlannedFault[
   return [{ ...loss, untilMs: stepAfter(EARLIEST_MS + Math.ceil(refutationMs), random) }];
 }
 
-const KINDS = [absenceBeyondRetention, crashAfterClockAhead, undisturbedLeave, steadyLoss] as const;
+/** Returns the choice of a setting, such as Akka's downing, without which the protocol does not claim to detect crashes. */
+function enablingDetection({ protocol, settings, plan }: Target): SettingOverride | undefined {
+  const claim = protocol.claims.find(({ property }) => property === 'detection');
+  const holdsWith = (changed: object): boolean =>
+    claim?.beyond?.({ ...(settings as object), ...changed }, conditionsOf(plan, 'sim')) === undefined;
+  if (holdsWith({})) return undefined;
+  for (const [key, { values, variedIn }] of Object.entries<Setting<unknown>>(protocol.settings)) {
+    const value = variedIn === 'none' ? undefined : values?.find((one) => holdsWith({ [key]: one }));
+    if (value !== undefined) return { protocol: protocol.name, key, text: String(value), isSampled: true };
+  }
+  return undefined;
+}
+
+/** A member loses its state, and nothing else happens. Sampled plans rarely have both that and the setting that enables detection. */
+function undisturbedCrash({ members, random }: Target): PlannedFault[] {
+  const atMs = stepAfter(EARLIEST_MS, random);
+  const window = { id: 'lone-crash', atMs, untilMs: atMs + 5 * STEP_MS };
+  return [{ type: 'kill', ...window, targets: [members[0]], restart: 'without-state' }];
+}
+
+const KINDS = [absenceBeyondRetention, crashAfterClockAhead, undisturbedLeave, steadyLoss, undisturbedCrash] as const;
 
 /** Returns such a plan for some seeds. It has its own random stream, so the plans of other seeds are unaffected. */
-export function targetedPlan(space: PartitionSpace, seed: string, catalog: PlanCatalog): Plan | undefined {
+export function targetedPlan(
+  space: PartitionSpace,
+  seed: string,
+  catalog: PlanCatalog,
+  variesSettings = false,
+): Plan | undefined {
   const { protocols, ratePerSecond } = space;
   const random = split(seed, 'targeted');
   const planFaults = KINDS[Math.floor(random.next() / PROBABILITY)];
@@ -116,8 +142,12 @@ export function targetedPlan(space: PartitionSpace, seed: string, catalog: PlanC
   const plan = makePlan({ ...request, timeMs: EARLIEST_MS }, catalog);
   const settings = plan.channels.find((channel) => channel.protocol === protocol.name)?.settings;
   const members = random.shuffle(plan.members.map(({ name }) => name)) as [string, string, ...string[]];
-  const plannedFaults = planFaults({ protocol, settings, plan, members, random });
+  const target = { protocol, settings, plan, members, random };
+  const needsSetting = planFaults === undisturbedCrash;
+  const override = needsSetting && variesSettings ? enablingDetection(target) : undefined;
+  if (needsSetting && override === undefined) return undefined;
+  const plannedFaults = planFaults(target);
   if (plannedFaults === undefined) return undefined;
   const timeMs = Math.max(...plannedFaults.map(({ untilMs }) => untilMs));
-  return makePlan({ ...request, timeMs, plannedFaults }, catalog);
+  return makePlan({ ...request, timeMs, plannedFaults, overrides: override === undefined ? [] : [override] }, catalog);
 }
