@@ -165,6 +165,11 @@ export function isGraceful(fault: FaultBase): boolean {
   return processEndOf(fault)?.graceMs !== undefined;
 }
 
+/** Whether the fault restarts, adds or removes members as a deployment does. */
+export function isDeploymentStep(fault: FaultBase): boolean {
+  return isGraceful(fault) || processOf(fault)?.action === 'add';
+}
+
 /** Returns the longest grace period of these faults, or undefined if none is graceful. */
 export function longestGraceMs(faults: readonly FaultBase[]): number | undefined {
   const periods = faults.flatMap((fault) => processEndOf(fault)?.graceMs ?? []);

@@ -28,7 +28,7 @@ export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
   flag: '--rollout [options]',
   doc:
     'restarts members gracefully as a StatefulSet does: from the last to the first, at new addresses, each when the ' +
-    'one before is ready. Options, separated by commas: a batch size (2); members, in order (n1,n2); min-ready=10s, ' +
+    'ones before are ready. Options, separated by commas: a batch size (2); members, in order (n1,n2); min-ready=10s, ' +
     'to wait longer; ungated, to wait only until the process has started; hold, to stop halfway; rollback, to undo ' +
     'it afterwards; same-address; new-names, as in a Deployment; reuse-addresses, to give each process the address that the step before freed (a batch swaps addresses)',
   family: 'process',

@@ -75,7 +75,7 @@ export const checkers: readonly RegisteredChecker[] = [
       'after the heal, the views of all correct members converge within a bound; membership views must also be accurate',
   }),
   checker('readiness', createReadinessChecker, {
-    readiness: 'every member that a deployment starts becomes ready within the convergence bound',
+    readiness: 'every member that a deployment starts is ready within the convergence bound, and at the end',
   }),
   checker('register', createRegisterChecker, {
     'lost-writes': 'at the end, every correct member has every acknowledged write, or a newer version of its key',

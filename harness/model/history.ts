@@ -78,13 +78,14 @@ export interface FaultLine {
  * A member's lifecycle event. `up`: its process has started its protocols. `crash`: killed, or died by itself. `stop`: shut down after a
  * leave or at the end of the run. `pause`, `resume`: the process was paused or resumed. `leave`: was told to leave.
  * `terminate`: was sent SIGTERM; `stop` follows, or `crash` after the grace period. `ready`: a process that a deployment started is ready.
+ * `unready`: such a process, or any in an attached cluster, is no longer ready; `ready` follows if it recovers.
  */
 export interface MemberLine {
   readonly type: 'member';
   readonly time: number;
   readonly member: string;
   readonly life: number;
-  readonly event: 'up' | 'crash' | 'stop' | 'pause' | 'resume' | 'leave' | 'terminate' | 'ready';
+  readonly event: 'up' | 'crash' | 'stop' | 'pause' | 'resume' | 'leave' | 'terminate' | 'ready' | 'unready';
   /** On `up`: how many times the process has started with this state, from 1. */
   readonly boot?: number | undefined;
   /** On `up` after a fault that moves the member or gives it a reused address: its new address. */

@@ -122,6 +122,7 @@ export function createPlanSchema(z: typeof Zod) {
     hasFormed: z.literal(true).optional(),
     tracksRetention: z.literal(true).optional(),
     tracksLimits: flag,
+    tracksReadiness: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     preload: z

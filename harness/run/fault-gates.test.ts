@@ -8,13 +8,17 @@ const second: PlannedFault = { ...step, id: 'b', targets: ['n1'], after: 'a', mi
 
 it('holds a step back again if the member before it does not stay ready', () => {
   let isReady = true;
-  const gates = new FaultGates([first, second], { hasPassed: () => isReady });
+  const gates = new FaultGates([first, second], {
+    tracksReadiness: false,
+    hasPassed: () => isReady,
+    mayDeploy: () => true,
+  });
   gates.ended(first);
-  expect(gates.release()).toEqual([second]);
+  const releases = gates.release();
+  expect(releases).toEqual([{ fault: second }]);
   isReady = false;
-  expect(gates.holdIfClosed(second)).toBe(true);
+  expect(releases.map((release) => gates.use(release))).toEqual([false]);
   expect(gates.release()).toEqual([]);
   isReady = true;
-  expect(gates.release()).toEqual([second]);
-  expect(gates.holdIfClosed(second)).toBe(false);
+  expect(gates.release().map((release) => gates.use(release))).toEqual([true]);
 });

@@ -1,59 +1,97 @@
-/** Holds back faults that have `after` until the fault that they name is over and its members are ready. */
-import { isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+/**
+ * Holds back faults that have `after` until the fault that they name is over and its members are ready. A step of a deployment also waits
+ * for the members of all earlier steps, as a StatefulSet does.
+ */
+import { isDeploymentStep, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
 
 /** What the gates need to know about members. */
 export interface GateMembers {
-  /** Whether the member's current process has been ready, or with `started` has been launched. Also true if it was removed. */
+  /** Whether readiness is a current state. Otherwise a process that was ready once stays ready, and only the previous step counts. */
+  readonly tracksReadiness: boolean;
+  /** Whether the member's process is ready, or with `started` has been launched. Also true if it was removed. */
   hasPassed(member: string, gate: 'ready' | 'started'): boolean;
+  /** Whether a deployment whose earlier steps started these members may go on. */
+  mayDeploy(started: ReadonlySet<string>): boolean;
+}
+
+/** The permission for a fault to start, which lasts while its gate stays open. */
+export interface Release {
+  readonly fault: PlannedFault;
 }
 
 export class FaultGates {
   readonly #members: GateMembers;
   /** Gated faults that have not been released, by the ID that they wait for. */
-  readonly #waiting = new Map<string, PlannedFault[]>();
-  /** Faults that are over and still have others waiting for them, with their actual targets. */
-  readonly #ended = new Set<PlannedFault>();
-  /** For each released fault, by ID, the one that it waited for. */
-  readonly #released = new Map<string, PlannedFault>();
+  readonly #waiting = new Map<string | undefined, PlannedFault[]>();
+  /** Faults that are over and that others follow, by ID, with their actual targets. */
+  readonly #ended = new Map<string | undefined, PlannedFault>();
+  /** Those of them that still have others waiting. */
+  readonly #awaited = new Set<PlannedFault>();
+  /** For each release that has not been used, the fault that it waited for. */
+  readonly #released = new Map<Release, PlannedFault>();
 
   constructor(faults: readonly PlannedFault[], members: GateMembers) {
     this.#members = members;
-    for (const fault of faults) {
-      if (fault.after !== undefined) this.#waiting.set(fault.after, [...(this.#waiting.get(fault.after) ?? []), fault]);
-    }
+    for (const fault of faults) if (fault.after !== undefined) this.#enqueue(fault);
   }
 
   ended(fault: PlannedFault): void {
-    if (this.#waiting.has(fault.id)) this.#ended.add(fault);
+    if (!this.#waiting.has(fault.id)) return;
+    this.#ended.set(fault.id, fault);
+    this.#awaited.add(fault);
   }
 
-  /** Returns the faults whose gate has opened since the last call. */
-  release(): PlannedFault[] {
-    const released: PlannedFault[] = [];
-    for (const previous of this.#ended) {
-      const isOpen = (fault: PlannedFault): boolean => this.#isOpen(fault, previous);
+  /** Revokes the releases whose gate has closed since the last call, and returns one for each gate that has opened. */
+  release(): Release[] {
+    if (this.#members.tracksReadiness) for (const release of this.#released.keys()) this.#revokeIfClosed(release);
+    const releases: Release[] = [];
+    for (const previous of this.#awaited) {
       const waiting = this.#waiting.get(previous.id) ?? [];
-      const remaining = waiting.filter((fault) => !isOpen(fault));
-      released.push(...waiting.filter(isOpen));
-      for (const { id } of waiting.filter(isOpen)) this.#released.set(id, previous);
+      const open = waiting.filter((fault) => this.#isOpen(fault, previous));
+      for (const release of open.map((fault) => ({ fault }))) {
+        releases.push(release);
+        this.#released.set(release, previous);
+      }
+      const remaining = waiting.filter((fault) => !open.includes(fault));
       this.#waiting.set(previous.id, remaining);
-      if (remaining.length === 0) this.#ended.delete(previous);
+      if (remaining.length === 0) this.#awaited.delete(previous);
     }
-    return released;
+    return releases;
   }
 
-  /** Holds a released fault back again if its gate has closed since, as when a member exits within `minReadyMs`. Returns whether it did. */
-  holdIfClosed(fault: PlannedFault): boolean {
-    const previous = this.#released.get(fault.id);
-    if (previous === undefined || this.#isOpen(fault, previous)) return false;
-    this.#waiting.set(previous.id, [...(this.#waiting.get(previous.id) ?? []), fault]);
-    this.#ended.add(previous);
-    return true;
+  /** Returns whether the fault may start now. If not, it gets another release when its gate opens again. */
+  use(release: Release): boolean {
+    if (this.#members.tracksReadiness || (release.fault.minReadyMs ?? 0) > 0) this.#revokeIfClosed(release);
+    return this.#released.delete(release);
   }
 
-  #isOpen({ gate }: PlannedFault, previous: PlannedFault): boolean {
-    const members = processOf(previous) === undefined || isPermanent(previous) ? [] : targetsOf(previous);
-    return members.every((name) => this.#members.hasPassed(name, gate ?? 'ready'));
+  #enqueue(fault: PlannedFault): void {
+    this.#waiting.set(fault.after, [...(this.#waiting.get(fault.after) ?? []), fault]);
+  }
+
+  #revokeIfClosed(release: Release): void {
+    const previous = this.#released.get(release);
+    if (previous === undefined || this.#isOpen(release.fault, previous)) return;
+    this.#released.delete(release);
+    this.#enqueue(release.fault);
+    this.#awaited.add(previous);
+  }
+
+  #isOpen(fault: PlannedFault, previous: PlannedFault): boolean {
+    const { gate = 'ready' } = fault;
+    if (!startedBy(previous).every((name) => this.#members.hasPassed(name, gate))) return false;
+    if (gate === 'started' || !this.#members.tracksReadiness || !isDeploymentStep(fault)) return true;
+    const started = new Set<string>();
+    let step: PlannedFault | undefined = previous;
+    while (step !== undefined && isDeploymentStep(step)) {
+      for (const name of startedBy(step)) started.add(name);
+      // An ungated step did not wait for those before it, so the steps after it do not either.
+      step = step.gate === 'started' ? undefined : this.#ended.get(step.after);
+    }
+    return this.#members.mayDeploy(started);
   }
 }
+
+const startedBy = (fault: PlannedFault): readonly string[] =>
+  processOf(fault) === undefined || isPermanent(fault) ? [] : targetsOf(fault);

@@ -77,19 +77,21 @@ export class FaultSchedule {
   /** Call after a process has exited. */
   exited(): void {
     if (this.#options.isOpen() && this.#overdue.size > 0) this.#end([...this.#overdue], []);
+    else if (this.#options.members.tracksReadiness) this.releaseGated();
   }
 
-  /** Schedules the gated faults whose gates have opened. */
+  /** Schedules the gated faults whose gates have opened. Call whenever a member's readiness changes, so that `minReadyMs` starts over. */
   releaseGated(): void {
     const { plan, active, isOpen } = this.#options;
-    for (const gated of this.#gates.release()) {
+    for (const release of this.#gates.release()) {
+      const { fault: gated } = release;
       const { id, atMs, untilMs, minReadyMs = 0 } = gated;
       const startNs = Math.max(atMs * NS_PER_MS, this.#now() + minReadyMs * NS_PER_MS);
       const endNs = startNs + (untilMs - atMs) * NS_PER_MS;
       if (endNs > latestHealNs(plan)) continue;
       let isHeld = false;
       this.#clock?.at(startNs, () => {
-        isHeld = minReadyMs > 0 && this.#gates.holdIfClosed(gated);
+        isHeld = !this.#gates.use(release);
         if (!isHeld && isOpen()) this.change([], [gated]);
       });
       this.#clock?.at(endNs, () => {

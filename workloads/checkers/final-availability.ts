@@ -98,9 +98,7 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
   }
   const found = `${formatDuration(quietMs)} after the last fault, ${listed(outages.map(({ text }) => text))}`;
   const bound = `bound: ${formatDuration(boundMs)}`;
-  const isExempt = claimed?.exemptions.ofAny.some(([, until]) => until + boundMs * MS > finalAt) === true;
-  const whyExempt = isExempt ? claimed?.exemptions.describe() : undefined;
-  const whyLost = claimed === undefined ? whyMembersAreLost(context) : whyExempt;
+  const whyLost = whyOutageIsAllowed(context, channel);
   const failed = { ...findings, checked: Math.max(1, reporting.length) };
   if (whyLost !== undefined)
     return conclude(binding, { ...failed, missing: `${found}; the plan may rule out a recovery: ${whyLost}` });
@@ -119,13 +117,22 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
 }
 
 /** Returns how long the system may take to recover, and how long it had before the final reads. */
-function recoveryTimes(context: CheckContext, channel: CheckedChannel): { boundMs: number; quietMs: number } {
+export function recoveryTimes(context: CheckContext, channel: CheckedChannel): { boundMs: number; quietMs: number } {
   const { finalAt = 0 } = context.timeline;
   const lastEpisode = new FaultEpisodes(context, channel).boundsAt(finalAt);
   return {
     boundMs: Math.max(recoveryMs(channel), recoveryMs({ ...channel, bounds: lastEpisode })),
     quietMs: Math.max(0, finalAt - faultFreeSince(context)) / MS,
   };
+}
+
+/** Returns why the run's faults may rule out a recovery before the final reads, if they do. */
+export function whyOutageIsAllowed(context: CheckContext, channel: CheckedChannel): string | undefined {
+  const { exemptions } = claimOf(context, channel, PROPERTY) ?? {};
+  if (exemptions === undefined) return whyMembersAreLost(context);
+  const { finalAt = 0 } = context.timeline;
+  const { boundMs } = recoveryTimes(context, channel);
+  return exemptions.ofAny.some(([, until]) => until + boundMs * MS > finalAt) ? exemptions.describe() : undefined;
 }
 
 /** The fault model of a system that declares none: it must recover if all members are back with their state. */

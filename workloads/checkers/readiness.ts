@@ -1,6 +1,7 @@
 /**
- * Checks `readiness`: every process that a deployment started, and that runs at the end, has become ready. One that does not blocks a
- * rollout. A member is ready once it has joined, so the property has the fault model and the time bound of convergence.
+ * Checks `readiness`: every process that a deployment started, and that runs at the end, is ready then. One that is not blocks a
+ * rollout. A member is ready once it has joined, so the property has the fault model and the time bound of convergence. If members
+ * lost their readiness while the cluster cannot serve clients, those of `final-availability` apply as well.
  */
 import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
@@ -8,6 +9,7 @@ import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../harness/util/format.ts';
 import { claimOf, concludeInModel, faultFreeSince, whyIncomplete } from './claims.ts';
+import { recoveryTimes, whyOutageIsAllowed } from './final-availability.ts';
 
 const MS = 1e6;
 
@@ -26,10 +28,15 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
       .map((uptime) => ({ ...uptime, member, isLast: uptime === uptimes.at(-1) })),
   );
   const readyMs = deployed.flatMap(({ from, readyAt }) => (readyAt === undefined ? [] : [(readyAt - from) / MS]));
+  const correct = context.facts.correctAtEnd(channel.name);
   // The only member that runs has nobody to join.
-  const allUnready = deployed.filter(
-    ({ member, isLast, readyAt }) => isLast && readyAt === undefined && up.has(member) && up.size > 1,
-  );
+  const allUnready = deployed
+    .filter(({ member, isLast }) => isLast && up.has(member) && up.size > 1)
+    .filter(
+      ({ member, readyAt, unreadySince }) =>
+        readyAt === undefined || (unreadySince !== undefined && correct.has(member) && correct.size > 1),
+    );
+  const hasOutage = [...correct.keys()].some((member) => context.facts.serving.unavailableSince(member) !== undefined);
   if (claimed === undefined || readyMs.length + allUnready.length === 0) return [];
   // Without any status, nothing shows whether a member has joined.
   if (readyMs.length === 0 && context.facts.detectors.get(channel.name)?.isObserved !== true) return [];
@@ -39,21 +46,32 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
     const since = Math.max(faultFreeSince(context), exemptions.endFor(unready.map(({ member }) => member)));
     const waitedMs = (timeline.lastTime - since) / MS;
     const [first] = unready;
-    const isOverdue = first !== undefined && waitedMs > convergenceMs;
-    const unreadyText = `${names(unready.map(({ member }) => member))} never became ready`;
+    const neverReady = unready.filter(({ readyAt }) => readyAt === undefined);
+    const isDueToOutage = hasOutage && neverReady.length === 0;
+    const boundMs = Math.max(convergenceMs, isDueToOutage ? recoveryTimes(context, channel).boundMs : 0);
+    const whyAllowed = isDueToOutage ? whyOutageIsAllowed(context, channel) : undefined;
+    const isOverdue = first !== undefined && waitedMs > boundMs && whyAllowed === undefined;
+    const what =
+      neverReady.length === unready.length
+        ? 'never became'
+        : `did not ${neverReady.length > 0 ? 'become or ' : ''}stay`;
+    const unreadyText = `${names(unready.map(({ member }) => member))} ${what} ready`;
+    const lostText =
+      first?.unreadySince === undefined ? '' : `, lost its readiness at ${formatTimestamp(first.unreadySince)}`;
     const slowestMs = readyMs.reduce((max, ms) => Math.max(max, ms), 0);
     const witness = first && {
-      summary: `${first.member} started at ${formatTimestamp(first.from)}, and was not ready when the run ended at ${formatTimestamp(timeline.lastTime)}.`,
+      summary: `${first.member} started at ${formatTimestamp(first.from)}${lostText}, and was not ready when the run ended at ${formatTimestamp(timeline.lastTime)}.`,
       lines: [{ type: 'member', time: first.from, member: first.member, life: first.life, event: 'up' }],
     };
     return {
-      checked: since === Infinity && exemptions.list.length > 0 ? 0 : readyMs.length + unready.length,
+      checked: since === Infinity && exemptions.list.length > 0 ? 0 : readyMs.length + neverReady.length,
       violations: isOverdue ? unready.length : 0,
       isLate: true,
       witness: isOverdue ? witness : undefined,
-      missing: whyIncomplete(context) ?? (first && `${unreadyText}, and the run ended before the bound`),
+      missing:
+        whyIncomplete(context) ?? (first && `${unreadyText}, and ${whyAllowed ?? 'the run ended before the bound'}`),
       validReason: `${plural(readyMs.length, 'start')} became ready; max ${formatDuration(slowestMs)}`,
-      invalidReason: `${unreadyText}, ${formatDuration(waitedMs)} after the last fault; bound: ${formatDuration(convergenceMs)}`,
+      invalidReason: `${unreadyText}, ${formatDuration(waitedMs)} after the last fault; bound: ${formatDuration(boundMs)}`,
       details: { slowestMs },
     };
   });

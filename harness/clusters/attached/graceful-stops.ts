@@ -1,10 +1,7 @@
 /** Stops a user's containers as a deployment does, through their platform, so that their hooks and stop signals apply. */
-import { setTimeout as delay } from 'node:timers/promises';
 import { MAX_GRACE_MS } from '../../../nemesis/restart.ts';
 import type { RolloutDefaults } from '../../model/nemesis.ts';
 import type { Container, Lifecycle, Platform } from './platform.ts';
-
-const READY_POLL_MS = 100;
 
 export class GracefulStops {
   readonly #platform: Platform;
@@ -39,15 +36,6 @@ export class GracefulStops {
     this.#batches.set(graceMs, { ids, done });
     return { ids, done };
   }
-}
-
-/** Resolves to true once the platform reports the container as ready, or to false once `isOver`. */
-export async function awaitReady(platform: Platform, id: string, isOver: () => boolean): Promise<boolean> {
-  while (!isOver()) {
-    if ((await platform.inspect(id).catch(() => undefined))?.isReady === true) return !isOver();
-    await delay(READY_POLL_MS);
-  }
-  return false;
 }
 
 /** Returns how the platform would roll out these members. Where they differ, the longest time counts, so that none is cut short. */

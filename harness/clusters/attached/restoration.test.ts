@@ -6,7 +6,7 @@ import type { Injector } from '../agents/injector-client.ts';
 import type { GuardianClient } from '../common/guardian-client.ts';
 import { InjectorPool } from './injector-pool.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';
-import type { Platform, PlatformSession } from './platform.ts';
+import type { Container, Platform, PlatformSession } from './platform.ts';
 import { isRestored, Restoration } from './restoration.ts';
 
 /** Runs the clock at 20x, because each restoration retry sleeps for a real second. */
@@ -58,8 +58,10 @@ function fakeCluster(readBacks: readonly (RestoredState | Error)[], overrides: P
     control: { isRunning: async () => true, acquire: () => Promise.reject() },
     guard: { forceCleanup: () => events.push('guardian retries') } as unknown as GuardianClient,
   });
-  const cover = (chosen = {}): Restoration => {
-    const members = ['a', 'b'].map((id) => ({ id, name: `redis-${id}`, chosen }) as AttachedEndpoint);
+  const cover = (chosen = {}, healthy: readonly string[] = []): Restoration => {
+    const members = ['a', 'b'].map(
+      (id) => ({ id, name: `redis-${id}`, chosen, isReady: healthy.includes(id) }) as AttachedEndpoint,
+    );
     restoration.setTargets({ record: { members }, members, clients: [] });
     return restoration;
   };
@@ -107,6 +109,17 @@ test('a member that moved or did not rejoin is reported without a cleanup comman
     problems: ['redis-a, redis-b: moved from 198.18.0.2 to 198.18.0.9', 'replaced members have not rejoined'],
     cleanCommand: undefined,
   });
+});
+
+test.each([
+  [Number.POSITIVE_INFINITY, [expect.stringMatching(/^redis-b: healthy before/)]],
+  [5000, []],
+])('a member that was healthy, and recovers after %d ms, is named only if it stays unhealthy', async (ms, problems) => {
+  const healthyAt = performance.now() + ms;
+  const inspect = async (id: string) =>
+    ({ state: 'running', isReady: id === 'b' && performance.now() > healthyAt }) as Container;
+  const result = await fakeCluster([CLEAN], { inspect }).withTargets({}, ['b']).finish();
+  expect(result).toMatchObject({ problems, cleanCommand: undefined });
 });
 
 test('a refused run neither touches members, which another run may be using, nor reports a restoration', async () => {

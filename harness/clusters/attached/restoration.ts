@@ -4,8 +4,12 @@ import type { GuardianClient } from '../common/guardian-client.ts';
 import type { InjectorPool } from './injector-pool.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';
 import type { PlatformSession, RunRecord, ServerControl } from './platform.ts';
+import { awaitReady } from './platform-readiness.ts';
 import { describeLeftovers, type Leftover, restoreContainers } from './restore.ts';
 import { awaitServer } from './server-control.ts';
+
+/** How long a member may take to be healthy again, in addition to the time that its platform needs to notice. */
+const RECOVERY_MS = 30_000;
 
 export interface RestorationResult {
   /** Number of containers exposed to faults. 0 if the run was refused first. */
@@ -89,18 +93,21 @@ export class Restoration {
     };
   }
 
-  /** Verifies that the member's server is running and has kept its dynamically assigned (`chosen`) addresses. */
+  /** Verifies that the member's server is running, is healthy if it was before, and has kept its dynamically assigned (`chosen`) addresses. */
   async #verify(member: AttachedEndpoint): Promise<Leftover[]> {
     const { session, control } = this.#setup;
     const { platform } = session;
-    const { id, chosen } = member;
+    const { id, chosen, isReady: wasReady, lifecycle } = member;
     try {
       const reason = await platform.whyUnverified?.(id);
       if (reason !== undefined) return [{ id, what: `not verified (${reason})` }];
       await awaitServer(platform, control, member);
       const { addresses = {} } = (await platform.inspect(id))?.network ?? {};
       const moved = Object.entries(chosen).filter(([network, address]) => addresses[network] !== address);
-      return moved.map(([network, address]) => ({ id, what: `moved from ${address} to ${addresses[network]}` }));
+      const deviations = moved.map(([network, address]) => `moved from ${address} to ${addresses[network]}`);
+      if (wasReady === true && !(await awaitReady(platform, id, RECOVERY_MS + (lifecycle?.overheadMs ?? 0))))
+        deviations.push('healthy before the run, but not now');
+      return deviations.map((what) => ({ id, what }));
     } catch (error) {
       return [{ id, what: `not verified as running (${platform.reasonOf(error)})` }];
     }

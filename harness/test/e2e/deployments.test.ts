@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
-import { NEMESES } from '../../../nemesis/registry.ts';
+import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.ts';
 import { rolloutOf } from '../../experiments/benchmark/run-figures.ts';
 import { executedPlan } from '../../model/executed-plan.ts';
@@ -51,6 +51,20 @@ const slowToRestart: AnyProtocol = {
   },
 };
 
+/** A seeded bug: 1.5 s after a restart with state, the member reports all others as dead, and stops working. */
+const failsAfterRestart: AnyProtocol = {
+  ...swim,
+  handle(state, event, ctx) {
+    if (event.type === 'start' && event.restored !== undefined) ctx.setTimer(1500, 'fail');
+    if (event.type === 'timer' && event.timer === 'fail') {
+      state.isDeaf = true;
+      for (const subject of ['n1', 'n2', 'n3', 'n4'])
+        ctx.emit({ kind: 'status', subject, subjectLife: 1, status: 'dead', incarnation: 0 });
+    }
+    if (state.isDeaf !== true) swim.handle(state, event, ctx);
+  },
+};
+
 describe('a rollout', () => {
   test('restarts one member after the other, from the last, and is no crash', () => {
     const { order, properties, metrics } = run(swimPlan({ rollout: true }));
@@ -85,6 +99,38 @@ describe('a rollout', () => {
     expect(propertyOf(properties, 'readiness')).toMatchObject({ verdict: 'invalid', violations: 1 });
     expect(propertyOf(properties, 'fault-effect').reason).toMatch(/^rollout-2, rollout-3, rollout-4 never started/);
   });
+
+  test.each([
+    ['min-ready=2s', ['n4']],
+    ['1', ['n4', 'n3', 'n2']],
+  ])('%s stops once a member is no longer ready, which fails readiness', (rollout, stopped) => {
+    const { events, properties } = run(swimPlan({ rollout }), { swap: { swim: failsAfterRestart } });
+    expect(events.flatMap(({ event, member }) => (event === 'terminate' ? member : []))).toEqual(stopped);
+    expect(propertyOf(properties, 'readiness')).toMatchObject({ verdict: 'invalid', violations: stopped.length });
+    expect(propertyOf(properties, 'fault-effect').reason).not.toContain('--time');
+  });
+
+  test.each([
+    ['pause', true, 9500],
+    ['kill', true, 9505],
+    ['kill', undefined, 8010],
+  ] as const)(
+    'after a %s of an earlier member, with tracksReadiness %s, min-ready ends at %i ms',
+    (type, tracksReadiness, expectedMs) => {
+      const plan = swimPlan({ rollout: 'min-ready=2s' });
+      const fault = {
+        type,
+        id: 'other',
+        targets: ['n4'],
+        restart: 'with-state',
+        atMs: 7000,
+        untilMs: 7500,
+      } as PlannedFault;
+      const { events, properties } = run({ ...plan, tracksReadiness, faults: [...plan.faults, fault] });
+      expect(events.find(({ member }) => member === 'n2')?.time).toBe(expectedMs * 1e6);
+      expect(propertyOf(properties, 'readiness')).toMatchObject({ verdict: 'valid', judged: 4 });
+    },
+  );
 
   test('is unknown if the run ends before its last step', () => {
     const { properties } = run(swimPlan({ rollout: true }, { timeMs: 8000 }), { swap: { swim: slowToRestart } });

@@ -69,6 +69,7 @@ describe.skipIf(skipLoudly('a rollout of containers', missing))(
           Labels: Object.fromEntries(
             Object.entries(compose).map(([key, value]) => [`com.docker.compose.${key}`, value]),
           ),
+          Healthcheck: { Test: ['CMD', 'bash', '-c', '[ ! -e /sick ]'], Interval: 1e9, Retries: 1 },
           StopSignal: 'SIGUSR1',
           StopTimeout: GRACE_S,
           HostConfig: { NetworkMode: 'cells', RestartPolicy: { Name: 'always' } },
@@ -103,6 +104,23 @@ describe.skipIf(skipLoudly('a rollout of containers', missing))(
       const after = await states();
       expect(after.map(({ Status }) => Status)).toEqual(['running', 'running', 'running']);
       expect(after[0]?.StartedAt).not.toBe(before?.StartedAt);
+    });
+
+    it('stalls once any container is unhealthy, and does not call that one restored', async () => {
+      await until(
+        async () => (await states()).every(({ Health }) => Health?.Status === 'healthy'),
+        'all are healthy',
+        WAIT_MS,
+      );
+      const [first, second, third = 0] = await stops();
+      const run = nemesis('sick', '--rollout', 'serf-3,serf-2,min-ready=8s', '--time', '20s');
+      onTestFinished(() => void run.kill('SIGKILL'));
+      await until(async () => (await stops())[2] === third + 1, 'serf-3 is stopping', WAIT_MS);
+      await (await containers[0]?.exec({ User: '0', Cmd: ['bash', '-c', ': > /sick'] }))?.start({ Detach: true });
+      const { all } = await run;
+      expect(await stops(), all).toEqual([first, second, third + 1]);
+      expect(rolloutOf(join(directory, 'sick')).events).toContain('unready serf-1');
+      expect(all.split('\n').at(-1)).toMatch(/^NOT RESTORED: serf-1: healthy before/);
     });
   },
 );

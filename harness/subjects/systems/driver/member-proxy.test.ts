@@ -169,6 +169,16 @@ describe('MemberProxy', () => {
     expect(readiness).toEqual([false, true, false, true, false]);
   });
 
+  it('is no longer ready once it has stopped responding', async () => {
+    const { client, readiness, proxy, start } = setUp();
+    await until(() => proxy.view !== undefined, 'a view was read');
+    start();
+    client.view = () => Promise.reject(new Error('connection refused'));
+    await until(() => readiness.length === 2, 'the probe fails');
+    proxy.handleCommand({ type: 'stop' });
+    expect(readiness).toEqual([true, false]);
+  });
+
   it('reports nothing before the start, then the full view, then changes, but never the member itself', async () => {
     const { client, reports, proxy, start } = setUp();
     await until(() => proxy.view !== undefined, 'a view was read');

@@ -17,6 +17,8 @@ import type { ProbeKeys } from './probe-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
 const READ_EVERY_MS = 100;
+/** A member is not ready after this many failed reads in a row, which is the default `failureThreshold` of Kubernetes. */
+const FAILURE_THRESHOLD = 3;
 /** After this long without a response, the connection is closed and the poll is retried on a new one. */
 const READ_TIMEOUT_MS = 2000;
 /** Unchanged availability is reported again at this interval, so that gaps show up in the history. */
@@ -244,8 +246,10 @@ export class MemberProxy {
       this.#requests = [];
       const read = ++this.#reads;
       const view = await this.#read();
-      if (view === undefined) this.#requests = [...requests, ...this.#requests];
-      else {
+      if (view === undefined) {
+        this.#requests = [...requests, ...this.#requests];
+        if (read - this.#lastSuccessfulRead >= FAILURE_THRESHOLD && !this.#isClosed) this.#reportReadiness(false);
+      } else {
         this.view = view;
         this.#lastSuccessfulRead = read;
         this.#reportChanges();
@@ -330,13 +334,13 @@ export class MemberProxy {
     this.#observe(time, { kind: 'roles', roles });
   }
 
-  #reportReadiness(): void {
+  #reportReadiness(isResponding = true): void {
     if (this.#reportedView === undefined) return;
     const { client, report } = this.#options;
     const hasPeer = Object.entries(this.#ours(this.view ?? {})).some(
       ([name, status]) => name !== this.member && status === 'alive',
     );
-    const isReady = !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));
+    const isReady = isResponding && !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));
     if (isReady !== this.#wasReady) report({ type: 'readiness', time: this.#now(), isReady });
     this.#wasReady = isReady;
   }

@@ -261,8 +261,8 @@ class SystemMember implements MemberHandle {
     else this.#process.terminate({ ...termination, signal });
   }
 
-  get passesProbes(): MemberHandle['passesProbes'] {
-    return this.#process.passesProbes;
+  get watchProbes(): MemberHandle['watchProbes'] {
+    return this.#process.watchProbes;
   }
 
   signal(signal: Signal): void {
