@@ -153,9 +153,33 @@ export interface ObservedProcess {
   readonly leftAtMs: number | undefined;
 }
 
+/** A client's attempt to change data. */
+export interface ObservedWrite {
+  readonly member: string;
+  /** Empty if the workload has no keys. */
+  readonly key: string;
+  readonly isDelete: boolean;
+  readonly fromMs: number;
+  readonly untilMs: number;
+  readonly outcome: 'ok' | 'fail' | 'info';
+  readonly error: string | undefined;
+}
+
+/** A member's report of who serves a shard: its first after a start, or a change. */
+export interface ObservedOwner {
+  readonly observer: string;
+  readonly shard: string;
+  readonly owner: string;
+  readonly atMs: number;
+}
+
 /** What a run's history shows. Times are ms since its start. */
 export interface RunEvidence {
   readonly endMs: number;
+  /** When the final reads began. Real members are stopped between then and the end. */
+  readonly finalAtMs: number;
+  /** The size of the values that were stored before the run. */
+  readonly preloadBytes: number;
   /** Returns the suspicions of the membership protocol, in the order in which they began. */
   suspicions(): readonly ObservedSuspicion[];
   /** Returns the members' processes, in the order in which they started. */
@@ -165,6 +189,10 @@ export interface RunEvidence {
    * never reached has no loss or stall.
    */
   faults(): readonly PlannedEffect[];
+  /** Returns the protocol's writes, in the order in which they began. */
+  writes(): readonly ObservedWrite[];
+  /** Returns a real system's reports of shard owners, in order. */
+  owners(): readonly ObservedOwner[];
 }
 
 /**
@@ -185,4 +213,9 @@ export interface Exemption {
   readonly fromMs: number;
   /** Time bounds restart then. If it is undefined, the exemption never ends. */
   readonly untilMs?: number | undefined;
+  /**
+   * For a system's lost-writes and stale-reads: only the writes from `sinceMs` until its end may be lost, and with `key` only those of that
+   * key. By default all writes may be lost that began before the cluster had recovered.
+   */
+  readonly writes?: { readonly sinceMs: number; readonly key?: string } | undefined;
 }

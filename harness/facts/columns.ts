@@ -84,6 +84,11 @@ export class PairInterner {
     numbers.set(copyOf(second), this.#size);
     return this.#size++;
   }
+
+  /** Returns the second string of each pair that begins with `first`, by the pair's number. */
+  secondsOf(first: string): ReadonlyMap<number, string> {
+    return new Map([...(this.#numbers.get(first) ?? [])].map(([second, number]) => [number, second]));
+  }
 }
 
 /** Interns strings as numbers, from 0 in order of first use. */

@@ -13,7 +13,7 @@ export const combinedDelayMs = (effects: readonly FaultEffect[]): number =>
   effects.reduce((sum, { delayMs = 0 }) => sum + delayMs, 0);
 
 /** Returns the number of round trips of which one succeeds under these faults, except with the miss probability. */
-export function attemptsNeeded(effects: readonly FaultEffect[]): number {
+export function attemptsNeeded(effects: readonly FaultEffect[], missProbability = MISS_PROBABILITY): number {
   // Within a burst, the next message is lost too unless the burst ends.
   const repeated = effects.map(({ lossRate = 0, lossBurst = 1 }) => ({
     lossRate: Math.max(lossRate, 1 - 1 / lossBurst),
@@ -21,7 +21,7 @@ export function attemptsNeeded(effects: readonly FaultEffect[]): number {
   const failure = 1 - (1 - combinedLossRate(repeated)) ** 2;
   return failure >= 1
     ? Number.POSITIVE_INFINITY
-    : Math.max(1, Math.ceil(Math.log(MISS_PROBABILITY) / Math.log(failure)));
+    : Math.max(1, Math.ceil(Math.log(missProbability) / Math.log(failure)));
 }
 
 /** Whether the faults may keep a running member from getting a response from another for `ms`, if it tries every `retryMs`. */

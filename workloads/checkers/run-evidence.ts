@@ -1,10 +1,19 @@
 /** Shows a claim what occurred in the run, and collects the exemptions that it derives from that. */
 import type { CheckContext } from '../../harness/facts/checker.ts';
+import { FAIL, OK, OPEN } from '../../harness/facts/operations.ts';
 import { endOf, uptimeAt } from '../../harness/facts/timeline.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { observedEffect } from '../../harness/model/effects.ts';
+import { PRELOAD_VALUE_BYTES } from '../../harness/model/preload.ts';
 import { truncate } from '../../harness/util/format.ts';
-import type { Claim, Exemption, ObservedProcess, ObservedSuspicion, RunEvidence } from '../../impl/protocol.ts';
+import type {
+  Claim,
+  Exemption,
+  ObservedProcess,
+  ObservedSuspicion,
+  ObservedWrite,
+  RunEvidence,
+} from '../../impl/protocol.ts';
 import { effectOf } from '../../nemesis/registry.ts';
 import { activeWindows, withObservedEffects } from './exempt-intervals.ts';
 
@@ -20,13 +29,15 @@ export function observedExemptions(context: CheckContext, channel: CheckedChanne
   if (wrong.length === 0) return found;
   throw new Error(
     `the claim ${claim.property} returned a malformed exemption (given: ${truncate(`${JSON.stringify(wrong[0])}`)}); ` +
-      'return a list of { why, fromMs, untilMs?, members? }, with members of the plan',
+      'return a list of { why, fromMs, untilMs?, members?, writes? }, with members of the plan',
   );
 }
 
 function isExemption(given: Partial<Exemption> | undefined, roster: ReadonlySet<string>): boolean {
-  const { why, fromMs, untilMs = Infinity, members = [] } = given ?? {};
-  const hasTimes = [fromMs, untilMs].every((time) => typeof time === 'number' && !Number.isNaN(time));
+  const { why, fromMs, untilMs = Infinity, members = [], writes } = given ?? {};
+  const hasTimes = [fromMs, untilMs, writes === undefined ? 0 : writes?.sinceMs].every(
+    (time) => typeof time === 'number' && !Number.isNaN(time),
+  );
   return typeof why === 'string' && hasTimes && Array.isArray(members) && members.every((name) => roster.has(name));
 }
 
@@ -34,6 +45,10 @@ function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence
   const { timeline, facts } = context;
   return {
     endMs: timeline.lastTime / MS,
+    finalAtMs: (timeline.finalAt ?? timeline.lastTime) / MS,
+    preloadBytes: (context.plan.preload?.keys ?? 0) * PRELOAD_VALUE_BYTES,
+    writes: () => writesOf(context, channel),
+    owners: () => facts.ownership.reports(),
     suspicions: () => suspicionsOf(context, channel),
     processes: () => processesOf(context),
     faults: () =>
@@ -76,4 +91,24 @@ function processesOf({ timeline }: CheckContext): ObservedProcess[] {
     })),
   );
   return processes.sort((a, b) => a.fromMs - b.fromMs);
+}
+
+function writesOf({ facts: { operations }, timeline }: CheckContext, channel: CheckedChannel): ObservedWrite[] {
+  const keys = operations.keysOf(channel.name);
+  const writes: ObservedWrite[] = [];
+  for (let op = 0; op < operations.size; op++) {
+    const key = keys.get(operations.key.get(op));
+    if (key === undefined || operations.isRead(op)) continue;
+    const outcome = operations.outcome.get(op);
+    writes.push({
+      member: operations.memberOf(op),
+      key,
+      isDelete: operations.kinds[operations.kind.get(op)]?.f === 'delete',
+      fromMs: operations.invokedAt.get(op) / MS,
+      untilMs: (outcome === OPEN ? timeline.lastTime : operations.endedAt.get(op)) / MS,
+      outcome: outcome === OK ? 'ok' : outcome === FAIL ? 'fail' : 'info',
+      error: operations.errorOf(op) || undefined,
+    });
+  }
+  return writes.sort((a, b) => a.fromMs - b.fromMs);
 }

@@ -17,9 +17,8 @@ import {
   type SettingsSpec,
   settingsOf,
 } from '../../../impl/protocol.ts';
-import { MAX_RETENTION_MS } from '../../model/channel-claims.ts';
 import type { Service } from '../services/service-protocol.ts';
-import { SERF_RETENTION_MS, serfRetentionMs, whyForgottenEarly } from '../systems/adapters/serf-retention.ts';
+import { reapedMembers, SERF_RETENTION_MS, serfRetentionMs } from '../systems/adapters/serf-retention.ts';
 
 const MESSAGE_TYPES = [
   'ping',
@@ -184,9 +183,14 @@ const outOfModelReason = (given: LibrarySettings, conditions: Conditions): strin
 const rejoins = ({ rejoin = true }: LibrarySettings): boolean => rejoin;
 
 const whyCannotRejoin = (given: LibrarySettings, conditions: Conditions): string | undefined =>
-  outOfModelReason(given, conditions) ??
-  whyForgottenEarly(given, conditions, MAX_RETENTION_MS) ??
-  (rejoins(given) ? whySeedlessIsLost(conditions) : undefined);
+  outOfModelReason(given, conditions) ?? (rejoins(given) ? whySeedlessIsLost(conditions) : undefined);
+
+const forgotten: NonNullable<Claim<LibrarySettings>['exemptions']> = (given, conditions, run) =>
+  reapedMembers(
+    { ...effectiveSettings(given), profile: 'lan', reconnectTimeoutMs: given.reconnectTimeoutMs ?? SERF_RETENTION_MS },
+    conditions,
+    run,
+  );
 
 /** memberlist removes dead members each time it has probed all members, and a degraded member probes more slowly (`resetNodes`). */
 function memberlistRetentionMs(given: LibrarySettings, _: unknown, { n }: Conditions): number {
@@ -195,7 +199,12 @@ function memberlistRetentionMs(given: LibrarySettings, _: unknown, { n }: Condit
 }
 
 const claims: readonly Claim<LibrarySettings>[] = [
-  { ...PARTITIONS_MERGE, source: 'memberlist push-pull; Serf reconnect', beyond: whyCannotRejoin },
+  {
+    ...PARTITIONS_MERGE,
+    source: 'memberlist push-pull; Serf reconnect',
+    beyond: whyCannotRejoin,
+    exemptions: forgotten,
+  },
   guaranteed('detection', {
     statement: 'Every running member marks a crashed member dead in bounded time.',
     source: 'SWIM sections 3.1 and 4.3; Lifeguard sections IV-A and IV-B',
@@ -215,6 +224,7 @@ const claims: readonly Claim<LibrarySettings>[] = [
     statement: 'A running, reachable member that was suspected or marked dead is marked alive again in bounded time.',
     source: 'memberlist refute; Serf reconnect',
     beyond: whyCannotRejoin,
+    exemptions: forgotten,
   }),
   guaranteed('cluster-isolation', {
     statement: 'Clusters with different labels never merge.',

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, expect, it } from 'vitest';
-import { type Conditions, type Data, settingsOf } from '../../../../impl/protocol.ts';
+import { type Data, settingsOf } from '../../../../impl/protocol.ts';
 import { alertmanager, readPeers } from './alertmanager.ts';
 
 const NAMES = new Map([
@@ -102,16 +102,4 @@ it('maps a key to a silence: a write creates or updates it, a delete expires it,
   await expect(operate('write', { key: 'none', value: 'refused' })).rejects.toThrow('400');
   client.close();
   server.close();
-});
-
-it('detection is not guaranteed for a member that restarts without state at the same address', () => {
-  const detection = alertmanager.claims.find(({ property }) => property === 'detection');
-  const settings = settingsOf(alertmanager.settings, 'default');
-  const outOfModelReason = (stayDown: readonly string[]) =>
-    detection?.beyond?.(settings, { livesLost: ['n2'], stayDown } as unknown as Conditions);
-  expect(outOfModelReason([])).toMatchInlineSnapshot(
-    `"members restart without state, and their addresses do not distinguish the new member from the old one"`,
-  );
-  // Control: the member stays down.
-  expect(outOfModelReason(['n2'])).toBeUndefined();
 });

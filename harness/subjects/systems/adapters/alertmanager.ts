@@ -6,18 +6,30 @@ import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
-import type { Bounds, Claim, Conditions, Data, Outcome, SettingsSpec } from '../../../../impl/protocol.ts';
+import type {
+  Bounds,
+  Claim,
+  Conditions,
+  Data,
+  Exemption,
+  Outcome,
+  RunEvidence,
+  SettingsSpec,
+} from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
+import { formatDuration } from '../../../util/format.ts';
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
+import { losableSilences, SILENCE_DURATION_MS } from './alertmanager-durability.ts';
 import { clusterNameOf } from './cluster-identity.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
-import { mayStopUncleanly } from './deployments.ts';
+import { disruptive } from './disruptions.ts';
+import { forgottenMembers } from './forgotten-members.ts';
 import { unlessProbesAreFast, unlessStarted } from './ignored-settings.ts';
 import { fetchWith } from './member-tls.ts';
-import { hasStatelessRestarts, memberlistBounds } from './memberlist.ts';
+import { memberlistBounds } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
-import { seedHostsOf, whySeedsMayBeLost } from './seed-hosts.ts';
+import { hasStableSeed, membersWithoutSeeds, seedHostsOf } from './seed-hosts.ts';
 import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 export type AlertmanagerSettings = {
@@ -38,8 +50,6 @@ const YEAR_MS = 365 * 24 * HOUR_MS;
 const TCP_TIMEOUT_MS = 10_000;
 /** How often a member resolves its peers' names again (`DefaultRefreshInterval` in cluster.go). No flag sets it. */
 const REFRESH_INTERVAL_MS = 15_000;
-/** On SIGTERM a member waits up to this long for its leave message to be sent. */
-const SHUTDOWN_MS = 10_000;
 
 const settings: SettingsSpec<AlertmanagerSettings> = {
   probeIntervalMs: {
@@ -99,7 +109,7 @@ const settings: SettingsSpec<AlertmanagerSettings> = {
   reconnectTimeoutMs: {
     default: 6 * HOUR_MS,
     unit: 'ms',
-    doc: 'Lost peers are forgotten after this time. A longer partition may never heal.',
+    doc: 'Lost peers are forgotten after this time. Only the configured peers are still contacted.',
     source: 'alertmanager --cluster.reconnect-timeout',
     min: 1000,
     max: YEAR_MS,
@@ -133,8 +143,12 @@ function bounds(settings: AlertmanagerSettings, conditions: Conditions): Bounds 
   const { probeIntervalMs, probeTimeoutMs, gossipIntervalMs, pushPullIntervalMs, reconnectIntervalMs } = settings;
   const { tcpTimeoutMs = TCP_TIMEOUT_MS } = settings;
   const memberlist = { ...consulProfiles.lan, probeIntervalMs, probeTimeoutMs, gossipIntervalMs, pushPullIntervalMs };
-  // Only the next refresh corrects wrong seeds, and a join of stale ones first times out on each.
-  const refreshMs = conditions.kinds.includes('discovery') ? REFRESH_INTERVAL_MS + SEEDS * tcpTimeoutMs : 0;
+  const faults = disruptive(conditions.effects);
+  const apartMs = Math.max(...faults.map(({ untilMs }) => untilMs)) - Math.min(...faults.map(({ atMs }) => atMs));
+  const mayForget = apartMs + reconnectIntervalMs >= settings.reconnectTimeoutMs;
+  // Only the next refresh corrects wrong seeds or finds forgotten ones, and a join of stale ones first times out on each.
+  const needsRefresh = mayForget || faults.some(({ disturbsSeeds }) => disturbsSeeds);
+  const refreshMs = needsRefresh ? REFRESH_INTERVAL_MS + SEEDS * tcpTimeoutMs : 0;
   const reconnectMs = (downCount: number): number => refreshMs + reconnectIntervalMs + downCount * tcpTimeoutMs;
   return memberlistBounds(memberlist, reconnectMs, conditions);
 }
@@ -142,37 +156,43 @@ function bounds(settings: AlertmanagerSettings, conditions: Conditions): Bounds 
 const DOCUMENTATION = "Alertmanager's README, High Availability";
 const SILENCES = "Alertmanager's documentation, High Availability (silence management, persistence)";
 
-/** Returns why an acknowledged silence update may be lost by design, or undefined if none may be lost. */
-function whyUpdatesMayBeLost({ retentionMs }: AlertmanagerSettings, conditions: Conditions): string | undefined {
-  const { kinds, livesLost } = conditions;
-  if (retentionMs < 120 * HOUR_MS) {
-    return `expired silences are retained for only ${retentionMs} ms (default: 120 h)`;
-  }
-  if (kinds.some((kind) => kind.startsWith('clock-'))) {
-    return 'documented: last write wins, by the wall clock of the member that accepted it';
-  }
-  // A clean shutdown writes a snapshot of the silences.
-  return mayStopUncleanly(conditions, SHUTDOWN_MS) || livesLost.length > 0
-    ? 'by design: silences are persisted periodically, so a member that goes down may lose changes that it has not gossiped yet'
-    : undefined;
+/** Members rejoin their seeds at each refresh, even forgotten ones, so the reconnect timeout matters only once those are gone. */
+function forgottenPeers(chosen: AlertmanagerSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  if (hasStableSeed(conditions)) return [];
+  const { reconnectTimeoutMs: timeoutMs, reconnectIntervalMs, tcpTimeoutMs = TCP_TIMEOUT_MS } = chosen;
+  const why = `no seed kept its address, and peers were lost for the reconnect timeout of ${formatDuration(timeoutMs)}`;
+  const reconnectMs = reconnectIntervalMs + conditions.n * tcpTimeoutMs;
+  return forgottenMembers({ why, timeoutMs, reconnectMs }, conditions, run);
+}
+
+const disconnectedPeers = (chosen: AlertmanagerSettings, conditions: Conditions, run: RunEvidence): Exemption[] => [
+  ...forgottenPeers(chosen, conditions, run),
+  ...membersWithoutSeeds(conditions),
+];
+
+function losableChanges(chosen: AlertmanagerSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  const { convergenceMs = Infinity } = bounds(chosen, conditions);
+  // Members that are still apart at the end cannot have each other's silences.
+  const apart = disconnectedPeers(chosen, conditions, run).filter(({ members = [] }) =>
+    run
+      .suspicions()
+      .some(
+        ({ observer, subject, untilMs }) =>
+          members.includes(observer) && untilMs >= run.finalAtMs && !conditions.stayDown?.includes(subject),
+      ),
+  );
+  return [...apart, ...losableSilences({ ...chosen, convergenceMs }, conditions, run)];
 }
 
 const claims: readonly Claim<AlertmanagerSettings>[] = [
   guaranteed('convergence', {
     statement: 'After the heal, all members list exactly the running members as peers, and store the same silences.',
     source: `${DOCUMENTATION}: --cluster.reconnect-interval, --cluster.reconnect-timeout, --cluster.pushpull-interval`,
-    beyond: ({ reconnectTimeoutMs }, conditions) =>
-      reconnectTimeoutMs < 6 * HOUR_MS
-        ? `lost peers are forgotten after ${reconnectTimeoutMs} ms (default: 6 h)`
-        : whySeedsMayBeLost(conditions),
+    exemptions: disconnectedPeers,
   }),
   guaranteed('detection', {
     statement: 'Every member removes a crashed member from its peer list in bounded time.',
     source: `${DOCUMENTATION}: --cluster.probe-interval, --cluster.probe-timeout; memberlist's SuspicionMult`,
-    beyond: (_, conditions) =>
-      hasStatelessRestarts(conditions)
-        ? 'members restart without state, and their addresses do not distinguish the new member from the old one'
-        : undefined,
   }),
   guaranteed('ghosts', {
     statement: 'Peers that are gone, and the earlier names of restarted ones, are removed from every peer list.',
@@ -190,8 +210,7 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
   guaranteed('lost-writes', {
     statement: 'Every silence ends in the state of its last acknowledged change, even after a partition.',
     source: SILENCES,
-    beyond: whyUpdatesMayBeLost,
-    staysBeyond: true,
+    exemptions: losableChanges,
   }),
   guaranteed('phantom-values', {
     statement: 'Every silence that clients read was written by a client.',
@@ -228,8 +247,6 @@ interface Silence {
 
 /** The label that silences match on. Its value is the workload's key. */
 const LABEL = 'key';
-/** Longer than any run and any injected clock skew. */
-const SILENCE_DURATION_MS = 30 * 24 * HOUR_MS;
 
 class AlertmanagerClient implements MemberClient {
   readonly holdsAllData = true;

@@ -1,7 +1,17 @@
 /** Apache Cassandra's guarantees, their time bounds, and the settings that both depend on. */
 import { convictionRangeMs, cassandraSettings as modelSettings } from '../../../../impl/cassandra/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
-import { type Bounds, type Claim, type Conditions, type SettingsSpec, settingsOf } from '../../../../impl/protocol.ts';
+import {
+  type Bounds,
+  type Claim,
+  type Conditions,
+  type Exemption,
+  type RunEvidence,
+  type SettingsSpec,
+  settingsOf,
+} from '../../../../impl/protocol.ts';
+import { activeIn, disruptive } from './disruptions.ts';
+import { clockErrorMs, exemptWrites, mayBeReordered } from './exempt-writes.ts';
 import { maxUnavailable } from './max-unavailable.ts';
 
 export type CassandraSystemSettings = {
@@ -63,10 +73,46 @@ export function cassandraBounds({ phiThreshold }: CassandraSystemSettings, condi
 
 const GOSSIP = "Cassandra's documentation: Dynamo, gossip";
 
-function whyCannotRejoin({ livesLost, stayDown = [] }: Conditions): string | undefined {
-  return livesLost.length > stayDown.length
-    ? 'documented: a member that lost its data can return only as a replacement, started by an operator'
+const CANNOT_REJOIN =
+  'documented: a member that lost its data can return only as a replacement, started by an operator';
+
+const whyCannotRejoin = ({ livesLost, stayDown = [] }: Conditions): string | undefined =>
+  livesLost.length > stayDown.length ? CANNOT_REJOIN : undefined;
+
+/** Exempts each member that is restarted without its data, from when it lost it. Its new process may never come up. */
+function emptiedMembers({ livesLost, stayDown = [] }: Conditions, run: RunEvidence): Exemption[] {
+  return livesLost.flatMap((name) => {
+    const last = run.processes().findLast(({ member, life }) => member === name && life === 1);
+    return stayDown.includes(name) ? [] : { why: CANNOT_REJOIN, members: [name], fromMs: last?.untilMs ?? 0 };
+  });
+}
+
+/** The default of write_request_timeout. */
+const WRITE_TIMEOUT_MS = 2000;
+/** The part of that timeout that is left for the write itself. */
+const WRITE_MS = 500;
+/** The commit log is synced this often (commitlog_sync_period). */
+export const COMMIT_LOG_SYNC_MS = 10_000;
+
+function whyRequestsMayExpire({ effects, roster = [] }: Conditions): string | undefined {
+  const [first = 0, second = 0] = roster.map((member) => clockErrorMs(effects, member)).sort((a, b) => b - a);
+  return first + second > WRITE_TIMEOUT_MS - WRITE_MS
+    ? "documented: a member drops requests that look expired by the sender's wall clock (internode_timeout)"
     : undefined;
+}
+
+function losableWrites(settings: CassandraSystemSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  const faults = run.faults();
+  const { convergenceMs = Infinity } = cassandraBounds(settings, conditions);
+  const clocks = whyRequestsMayExpire(conditions) ? faults.filter(({ wallErrorMs }) => wallErrorMs) : [];
+  const dropping = settings.consistency === 'ONE' ? [...disruptive(faults), ...clocks] : [];
+  return exemptWrites(run, (write, ofKey) => {
+    if (mayBeReordered(faults, write, ofKey))
+      return "documented: last write wins, by coordinators' clocks that were wrong by more than the time between the writes";
+    return activeIn(dropping, write.fromMs - convergenceMs, write.untilMs + COMMIT_LOG_SYNC_MS).length > 0
+      ? 'documented: at consistency ONE, a read may reach a replica that missed a write during a fault'
+      : undefined;
+  });
 }
 
 /** Returns why too few replicas of a row may be up to accept a write, or undefined if enough are. */
@@ -84,7 +130,7 @@ export const cassandraClaims: readonly Claim<CassandraSystemSettings>[] = [
     statement:
       'After the heal, all members mark exactly the running members up, and reads return the same rows on all of them.',
     source: GOSSIP,
-    beyond: (_, conditions) => whyCannotRejoin(conditions),
+    exemptions: (_, conditions, run) => emptiedMembers(conditions, run),
   }),
   guaranteed('cluster-isolation', {
     statement: 'Clusters with different names never merge.',
@@ -109,23 +155,13 @@ export const cassandraClaims: readonly Claim<CassandraSystemSettings>[] = [
     statement: 'Every running member accepts writes while enough replicas of each row are up.',
     source: "Cassandra's documentation: Dynamo, tunable consistency",
     beyond: (settings, conditions) =>
-      conditions.kinds.some((kind) => kind.startsWith('clock-'))
-        ? "documented: a member drops requests that look expired by the sender's wall clock (internode_timeout)"
-        : (whyTooFewReplicas(settings, conditions) ?? whyCannotRejoin(conditions)),
+      whyRequestsMayExpire(conditions) ?? whyTooFewReplicas(settings, conditions) ?? whyCannotRejoin(conditions),
   }),
   guaranteed('lost-writes', {
     statement: 'Every row ends with the value of its last acknowledged write, or of a later one.',
     source: "Cassandra's documentation: Dynamo, data versioning and tunable consistency",
-    staysBeyond: true,
-    beyond: ({ consistency }, conditions) => {
-      const { kinds } = conditions;
-      if (kinds.some((kind) => kind.startsWith('clock-'))) {
-        return 'documented: last write wins, by the wall clock of the coordinator';
-      }
-      return consistency === 'ONE' && kinds.length > 0
-        ? 'documented: at consistency ONE, a read may reach a replica that has not received the write yet'
-        : whyCannotRejoin(conditions);
-    },
+    beyond: (_, conditions) => whyCannotRejoin(conditions),
+    exemptions: losableWrites,
   }),
   guaranteed('phantom-values', {
     statement: 'Every value that clients read was written to that row.',

@@ -17,6 +17,7 @@ import type {
 } from '../../../model/system.ts';
 import {
   type CassandraSystemSettings,
+  COMMIT_LOG_SYNC_MS,
   cassandraBounds,
   cassandraClaims,
   cassandraSettings,
@@ -284,7 +285,7 @@ function configFilesOf(member: Member<CassandraSystemSettings>): Record<string, 
     partitioner: 'org.apache.cassandra.dht.Murmur3Partitioner',
     commitlog_sync: 'periodic',
     // The name in 4.0. Later versions call it commitlog_sync_period, but still accept this one.
-    commitlog_sync_period_in_ms: 10_000,
+    commitlog_sync_period_in_ms: COMMIT_LOG_SYNC_MS,
     listen_address: address,
     rpc_address: address,
     start_native_transport: true,

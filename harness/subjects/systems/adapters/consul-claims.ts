@@ -1,14 +1,24 @@
 /** Consul's guarantees, their time bounds, and the settings that both depend on. */
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
+import { endsProcess } from '../../../../impl/primitives/effects.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
-import type { Bounds, Claim, Conditions, DepartedEntry, SettingsSpec } from '../../../../impl/protocol.ts';
+import type {
+  Bounds,
+  Claim,
+  Conditions,
+  DepartedEntry,
+  Exemption,
+  RunEvidence,
+  SettingsSpec,
+} from '../../../../impl/protocol.ts';
 import { encryptSetting, isolatedByKey } from './cluster-identity.ts';
 import { configValue } from './config-rules.ts';
 import { rolePlace, withoutRemovals } from './deployments.ts';
+import { mayDisconnect, tcpStallMs } from './disruptions.ts';
 import { maxUnavailable } from './max-unavailable.ts';
-import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
-import { serfRetentionMs, whyForgottenEarly } from './serf-retention.ts';
+import { memberlistBounds, serfReconnectMs } from './memberlist.ts';
+import { reapedMembers, serfRetentionMs } from './serf-retention.ts';
 
 export type ConsulSettings = {
   readonly servers: number;
@@ -28,8 +38,6 @@ export type ConsulSettings = {
 };
 
 export const RECONNECT_TIMEOUT_MS = 72 * 3_600_000;
-/** Consul documents this as the minimum of reconnect_timeout, but does not enforce it. */
-const MIN_RECONNECT_TIMEOUT_MS = 8 * 3_600_000;
 
 export const consulSettings: SettingsSpec<ConsulSettings> = {
   servers: {
@@ -161,6 +169,9 @@ function electionMs({ raftMultiplier }: ConsulSettings, { linkLatencyMs, schedul
   return elections * 2 * timeoutMs;
 }
 
+const mayCutLinks = ({ effects }: Conditions): boolean =>
+  mayDisconnect(effects.filter(({ process }) => process === undefined));
+
 export function consulBounds(settings: ConsulSettings, conditions: Conditions): Bounds {
   const { probeIntervalMs, probeTimeoutMs, retryIntervalMs } = settings;
   const suspicionMultiplier = settings.suspicionMult ?? consulProfiles.lan.suspicionMultiplier;
@@ -168,7 +179,7 @@ export function consulBounds(settings: ConsulSettings, conditions: Conditions): 
   const bounds = memberlistBounds(memberlist, serfReconnectMs(retryIntervalMs, RECONNECT_MS), conditions);
   const serviceMs = electionMs(settings, conditions);
   // A partitioned client agent knows no servers until gossip has merged, and a restarted server has no vote at first.
-  const mergeMs = conditions.longestLinkFaultMs === 0 ? 0 : (bounds.convergenceMs ?? 0);
+  const mergeMs = mayCutLinks(conditions) ? (bounds.convergenceMs ?? 0) : 0;
   const backInServiceMs = serviceMs + settings.stabilizationMs + mergeMs;
   return { ...bounds, serviceMs, backInServiceMs };
 }
@@ -189,14 +200,17 @@ const mayBeServer = ({ servers, mixedRoles }: ConsulSettings, conditions: Condit
 const withoutRemovedClients = (settings: ConsulSettings, conditions: Conditions): Conditions =>
   withoutRemovals(conditions, (_, place) => !mayBeServer(settings, conditions, place));
 
+const serversAmong = (settings: ConsulSettings, conditions: Conditions, members: readonly string[]): number =>
+  members.filter((name) => mayBeServer(settings, conditions, conditions.roster?.indexOf(name) ?? 0)).length;
+
 /** Returns why there may be no leader after the heal, or undefined if there must be one. */
 function whyLeaderlessAfterHeal(settings: ConsulSettings, conditions: Conditions): string | undefined {
   const { servers } = settings;
-  const { stayDown = [], away: downSets = [], kinds } = withoutRemovedClients(settings, conditions);
+  const { stayDown = [], away: downSets = [] } = withoutRemovedClients(settings, conditions);
   const tolerated = (servers - 1) >> 1;
   const isServer = (index: number): boolean => mayBeServer(settings, conditions, index);
   const isMajorityDown = downSets.some((down) => down.filter(isServer).length > tolerated);
-  return stayDown.length > tolerated && (isMajorityDown || kinds.includes('partition'))
+  return serversAmong(settings, conditions, stayDown) > tolerated && (isMajorityDown || mayCutLinks(conditions))
     ? `a majority of the ${servers} servers may stay down, which leaves no quorum`
     : undefined;
 }
@@ -208,7 +222,7 @@ function whyQuorumMayBeLost(settings: ConsulSettings, planned: Conditions): stri
   const tolerated = (servers - 1) >> 1;
   const maxDown = maxUnavailable(conditions, (index) => mayBeServer(settings, conditions, index));
   // A server that restarts without its files cannot vote for a while.
-  return Math.max(maxDown, conditions.livesLost.length) > tolerated
+  return Math.max(maxDown, serversAmong(settings, conditions, conditions.livesLost)) > tolerated
     ? `a majority of the ${servers} servers may be unavailable simultaneously, which leaves no quorum`
     : undefined;
 }
@@ -227,38 +241,47 @@ function whyServersMayLeave(settings: ConsulSettings, conditions: Conditions): s
 
 /** Returns why the cluster may stay split or leaderless after the heal. */
 const whyNoRecovery = (settings: ConsulSettings, conditions: Conditions): string | undefined =>
-  whyLeaderlessAfterHeal(settings, conditions) ??
-  whyServersMayLeave(settings, conditions) ??
-  whyForgottenEarly(settings, conditions, MIN_RECONNECT_TIMEOUT_MS);
+  whyLeaderlessAfterHeal(settings, conditions) ?? whyServersMayLeave(settings, conditions);
 
-/** Returns why the user's limits may reject writes that the cluster could commit. */
-function whyRateLimited({ config }: Conditions): string | undefined {
-  const { mode } = (configValue(config, 'limits.request_limits') ?? {}) as { readonly mode?: unknown };
-  if (mode === 'enforcing') return 'configured: limits.request_limits rejects requests above its rate';
-  return Number(configValue(config, 'limits.rpc_rate')) > 0
-    ? 'configured: limits.rpc_rate rejects requests above its rate'
-    : undefined;
+/** If a server was forgotten, any member may be left without a leader. */
+function forgottenAgents(settings: ConsulSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  const { reconnectTimeoutMs = RECONNECT_TIMEOUT_MS } = settings;
+  return reapedMembers({ reconnectTimeoutMs, reconnectIntervalMs: RECONNECT_MS }, conditions, run).map((one) =>
+    serversAmong(settings, conditions, one.members ?? []) > 0 ? { ...one, members: undefined } : one,
+  );
 }
 
-/** Faults that never cause a leader change, at any intensity. */
-const BENIGN_FAULTS = ['add', 'duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
+/** Exempts the writes that the user's limits rejected (`ErrRPCRateExceeded`, `ErrRetryElsewhere` and `ErrRetryLater`). */
+function rateLimitedWrites(_: ConsulSettings, { config }: Conditions, run: RunEvidence): Exemption[] {
+  const { mode } = (configValue(config, 'limits.request_limits') ?? {}) as { readonly mode?: unknown };
+  const isLimited = mode === 'enforcing' || Number(configValue(config, 'limits.rpc_rate')) > 0;
+  const rejected = isLimited ? run.writes().filter(({ error }) => error?.includes('rate limit exceeded')) : [];
+  const why = 'configured: a rate limit rejected writes';
+  return rejected.map(({ member, fromMs, untilMs }) => ({ why, members: [member], fromMs, untilMs }));
+}
 
-function whyReadsMayBeStale({ reads }: ConsulSettings, { kinds, newRoles }: Conditions): string | undefined {
+/** A leader that has not heard from a majority for this multiple of `raftMultiplier` steps down (LeaderLeaseTimeout). */
+const LEASE_MS = 500;
+
+function whyReadsMayBeStale(
+  { reads, raftMultiplier }: ConsulSettings,
+  { effects, newRoles }: Conditions,
+): string | undefined {
   if (reads === 'consistent') return undefined;
   if (reads === 'stale') return 'documented: any server serves stale reads, even one that lags';
   // Without a leader change, no deposed leader can serve stale reads.
   if (newRoles?.includes('leader') === false) return undefined;
-  const disruptiveKind = kinds.find((kind) => !BENIGN_FAULTS.includes(kind));
-  return disruptiveKind === undefined
-    ? undefined
-    : `documented: an old leader may briefly serve default reads after an election, which ${disruptiveKind} may cause`;
+  const mayElect =
+    effects.some((effect) => endsProcess(effect) || effect.operatorStep !== undefined) ||
+    tcpStallMs(effects) >= LEASE_MS * raftMultiplier;
+  return mayElect ? 'documented: an old leader may briefly serve default reads after an election' : undefined;
 }
 
 function whyWritesMayBeLost(settings: ConsulSettings, conditions: Conditions): string | undefined {
   const { servers } = settings;
-  const { livesLost } = withoutRemovedClients(settings, conditions);
-  return livesLost.length > (servers - 1) >> 1
-    ? `${livesLost.length} members may lose their state, but a majority of the ${servers} servers must keep it`
+  const lost = serversAmong(settings, conditions, conditions.livesLost);
+  return lost > (servers - 1) >> 1
+    ? `${lost} members may lose their state, but a majority of the ${servers} servers must keep it`
     : undefined;
 }
 
@@ -269,15 +292,12 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
       'servers know a leader.',
     source: `${GOSSIP}; Serf's documentation: internals/gossip (full state sync, recovery from partitions); ${CONSENSUS}`,
     beyond: whyNoRecovery,
+    exemptions: forgottenAgents,
   }),
   isolatedByKey("Consul's documentation: gossip encryption"),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed or left in bounded time.',
     source: `${GOSSIP}; memberlist's ProbeInterval, SuspicionMult and SuspicionMaxTimeoutMult`,
-    beyond: (_, conditions) =>
-      hasStatelessRestarts(conditions)
-        ? 'members restart without state, and the others cannot distinguish the new member from the old one'
-        : undefined,
   }),
   guaranteed('ghosts', {
     statement: 'Failed members are gone from every view after reconnect_timeout, and left ones after 24 h.',
@@ -290,12 +310,14 @@ export const consulClaims: readonly Claim<ConsulSettings>[] = [
   guaranteed('service', {
     statement: 'Every running member accepts writes while a majority of servers is up.',
     source: `${CONSENSUS}; the timeouts of hashicorp/raft`,
-    beyond: (settings, conditions) => whyQuorumMayBeLost(settings, conditions) ?? whyRateLimited(conditions),
+    beyond: whyQuorumMayBeLost,
+    exemptions: rateLimitedWrites,
   }),
   guaranteed('final-availability', {
     statement: 'After the heal, the servers have a leader, unless a majority of them stays down or loses its state.',
     source: CONSENSUS,
     beyond: (settings, conditions) => whyNoRecovery(settings, conditions) ?? whyWritesMayBeLost(settings, conditions),
+    exemptions: forgottenAgents,
   }),
   guaranteed('lost-writes', {
     statement: 'No acknowledged write is lost while a majority of servers keeps its state.',

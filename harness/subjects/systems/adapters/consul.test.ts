@@ -4,6 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { type Conditions, settingsOf } from '../../../../impl/protocol.ts';
 import { consul, readMembers } from './consul.ts';
 import { consulBounds, consulProblem } from './consul-claims.ts';
+import { effect } from './scripted-run.testkit.ts';
 
 const settings = settingsOf(consul.settings, 'default');
 /** Loopback addresses unique to this test process. */
@@ -249,7 +250,7 @@ it('a leader is guaranteed as long as a majority of servers can return', () => {
   const outOfModelReason = (stayDown: string[], ...away: number[][]) =>
     consul.claims
       .find(({ property }) => property === 'convergence')
-      ?.beyond?.(settings, { stayDown, away, kinds: ['kill'] } as unknown as Conditions);
+      ?.beyond?.(settings, { stayDown, away, effects: [] } as unknown as Conditions);
   expect(outOfModelReason(['n1', 'n2'], [0], [0, 1])).toMatchInlineSnapshot(
     `"a majority of the 3 servers may stay down, which leaves no quorum"`,
   );
@@ -257,14 +258,18 @@ it('a leader is guaranteed as long as a majority of servers can return', () => {
 });
 
 it.each([
-  ['consistent', ['partition'], false],
+  ['consistent', [{ lossRate: 1 }], false],
   ['default', [], false],
-  ['default', ['partition'], true],
+  ['default', [{ delayMs: 1 }], false],
+  ['default', [{ lossRate: 1 }], true],
   ['stale', [], true],
-] as const)('%s reads may be stale only where Consul documents it: %j', (reads, kinds, expected) => {
+] as const)('%s reads may be stale only where Consul documents it: %j', (reads, faults, expected) => {
   for (const property of ['stale-reads', 'linearizability']) {
     const claim = consul.claims.find((one) => one.property === property);
-    const why = claim?.beyond?.({ ...settings, reads }, { kinds, livesLost: [] } as unknown as Conditions);
+    const why = claim?.beyond?.({ ...settings, reads }, {
+      effects: faults.map(effect),
+      livesLost: [],
+    } as unknown as Conditions);
     expect(why !== undefined).toBe(expected);
     if (expected) expect(why).toMatchSnapshot();
   }

@@ -17,6 +17,7 @@ import { consul } from './consul.ts';
 import { readConsulConfig } from './consul-config.ts';
 import { pekko } from './pekko.ts';
 import { redis } from './redis.ts';
+import { effect, ScriptedRun } from './scripted-run.testkit.ts';
 import { serf } from './serf.ts';
 
 function planOf(system: AnySystem, nemesis: RequestedNemesis, text: string | true, graceMs?: number): Plan {
@@ -40,16 +41,12 @@ const configOf = (system: AnySystem, fields: Partial<Member>, settings = {}) =>
   JSON.parse(Object.values(system.command(memberOf(system, fields, settings)).files ?? {})[0] ?? '');
 
 describe('claims', () => {
-  it.each([redis, alertmanager])('$name keeps its writes if it has the time to shut down', (system) => {
-    expect(exemptionOf(system, 'lost-writes', planOf(system, replace, 'n1'))).toBeUndefined();
-    for (const graceMs of [0, 100])
-      expect(exemptionOf(system, 'lost-writes', planOf(system, replace, 'n1', graceMs))).toBeDefined();
-  });
+  const strandedBy = ({ faults }: Plan) =>
+    new ScriptedRun(alertmanager, faults, { n: 6 }).exemptions('convergence')[0]?.members;
 
   it('Alertmanager need not converge if a member loses all its seeds and nobody remembers it', () => {
-    const exemption = (targets: string) =>
-      exemptionOf(alertmanager, 'convergence', planOf(alertmanager, replace, targets));
-    expect(exemption('n1,n2,n3,n4')).toBe('all seeds of n5 move to new addresses, and it knows them only by address');
+    const exemption = (targets: string) => strandedBy(planOf(alertmanager, replace, targets));
+    expect(exemption('n1,n2,n3,n4')).toEqual(['n5', 'n6']);
     // n4 remembers it; n1 stays; it restarts with the new addresses.
     for (const targets of ['n1,n2,n3', 'n2,n3,n4', 'all']) expect(exemption(targets)).toBeUndefined();
   });
@@ -58,20 +55,21 @@ describe('claims', () => {
     'Alertmanager must converge after the rollout %s, unless it is partitioned',
     (text) => {
       const plan = planOf(alertmanager, rollout, text);
-      expect(exemptionOf(alertmanager, 'convergence', plan)).toBeUndefined();
+      expect(strandedBy(plan)).toBeUndefined();
       const cuts = [{ from: ['n5'], to: ['n1'] }];
       const cut = { id: 'cut', type: 'partition', shape: 'one', cuts, atMs: 0, untilMs: 1000 } as const;
-      expect(exemptionOf(alertmanager, 'convergence', { ...plan, faults: [...plan.faults, cut] })).toBeDefined();
+      expect(strandedBy({ ...plan, faults: [...plan.faults, cut] })).toBeDefined();
     },
   );
 
   it("Alertmanager's bound allows for a refresh of its peers only after wrong seeds", () => {
     const plan = planOf(alertmanager, replace, 'n1');
     const conditions = conditionsOf(plan, 'sim');
-    const boundWith = (kinds: readonly string[]) =>
-      alertmanager.bounds(settingsOf(alertmanager.settings, 'default'), { ...conditions, kinds }).convergenceMs ?? 0;
+    const boundWith = (fields: object) =>
+      alertmanager.bounds(settingsOf(alertmanager.settings, 'default'), { ...conditions, effects: [effect(fields)] })
+        .convergenceMs ?? 0;
     // The interval of 15 s, and a timeout of 10 s for each of three stale seeds.
-    expect(boundWith(['discovery']) - boundWith(['loss'])).toBe(45_000);
+    expect(boundWith({ disturbsSeeds: true }) - boundWith({ lossRate: 0.1 })).toBe(45_000);
   });
 
   it.each([redis, consul])('$name serves while added members come and go, but not without a majority', (system) => {

@@ -1,16 +1,27 @@
 /** How graceful stops and scaling enter the claims of real systems. */
-import type { Absence, Conditions } from '../../../../impl/protocol.ts';
+import type { Absence, Conditions, ObservedProcess } from '../../../../impl/protocol.ts';
 import { concurrentAbsences } from '../../../model/conditions.ts';
 
 /** Whether the members get SIGTERM, and more than `shutdownMs` until SIGKILL. */
 export const stopsCleanly = ({ graceMs = 0 }: Absence, shutdownMs: number): boolean => graceMs > shutdownMs;
 
-/** Whether a member may end without a clean shutdown, which takes up to `shutdownMs`, or leaves by a command. */
-export function mayStopUncleanly({ kinds, absences = [] }: Conditions, shutdownMs: number): boolean {
-  const stops = absences.filter(({ restarts }) => restarts);
-  if (kinds.includes('leave')) return true;
-  return kinds.includes('kill') && (stops.length === 0 || !stops.every((stop) => stopsCleanly(stop, shutdownMs)));
+/** Whether a process got SIGTERM and completed its shutdown, which takes up to `shutdownMs`. */
+export function hasShutDown(
+  { member, leftAtMs, untilMs }: ObservedProcess,
+  { roster = [], absences = [] }: Conditions,
+  shutdownMs: number,
+): boolean {
+  if (leftAtMs === undefined) return false;
+  const own = absences.filter(({ places, atMs }) => places.includes(roster.indexOf(member)) && atMs <= untilMs);
+  const stop = own.toSorted((a, b) => a.atMs - b.atMs).findLast(({ restarts }) => restarts);
+  return stop !== undefined && stopsCleanly(stop, Math.max(shutdownMs, untilMs - leftAtMs));
 }
+
+/** Returns the processes that started without the state of their member's previous one. */
+export const statelessRestarts = (processes: readonly ObservedProcess[]): ObservedProcess[] =>
+  processes.filter(
+    (one) => one.life > 1 && one === processes.find(({ member, life }) => member === one.member && life === one.life),
+  );
 
 /** Returns the number of members that the cluster starts with. */
 export const initialMembers = ({ n, added = [] }: Conditions): number => n - added.length;

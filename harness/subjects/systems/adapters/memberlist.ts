@@ -1,5 +1,6 @@
 /** Time bounds of systems that are built on HashiCorp's memberlist. */
 import { type ConsulGossipSettings, longestSuspicionMs, pushPullPeriodMs } from '../../../../impl/consul/settings.ts';
+import { combinedDelayMs, combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type { Bounds, Conditions } from '../../../../impl/protocol.ts';
 import { syncRounds } from '../../../../impl/theory/sync-rounds.ts';
 
@@ -18,30 +19,41 @@ export function serfReconnectMs(retryIntervalMs: number, reconnectIntervalMs: nu
   };
 }
 
+/** The loss at which a member's local health is taken to reach its worst score. */
+const SATURATING_LOSS = 0.1;
+/** The consecutive messages of an indirect probe. */
+const PROBE_HOPS = 4;
+
 /**
- * Whether any member restarts without its state: more members lose it (`livesLost`) than stay down. Views list only names or addresses, so
- * the restarted member looks like the old one.
+ * Returns the factor by which Lifeguard may lengthen a failed probe. Local health degrades only if a member misses nacks or has to refute
+ * (`probeNode` and `refute` in state.go), so only lost and late messages count, in proportion to their rate and their delay.
  */
-export const hasStatelessRestarts = ({ livesLost, stayDown = [] }: Conditions): boolean =>
-  livesLost.length > stayDown.length;
+function healthMultiplier({ awarenessMax, probeTimeoutMs }: ConsulGossipSettings, { effects }: Conditions): number {
+  const lateMs = effects.reduce((sum, { stallMs = 0 }) => sum + stallMs, PROBE_HOPS * combinedDelayMs(effects));
+  const severity = combinedLossRate(effects) / SATURATING_LOSS + lateMs / probeTimeoutMs;
+  return 1 + (awarenessMax - 1) * Math.min(1, severity);
+}
 
 /** `reconnectMs` bounds the time to reach the other side of a partition, given the number of permanently down members. */
 export function memberlistBounds(
   memberlist: ConsulGossipSettings,
   reconnectMs: (downCount: number) => number,
-  { n, kinds, livesLost, stayDown = livesLost, schedulingMs }: Conditions,
+  conditions: Conditions,
 ): Bounds {
-  // Lifeguard: faults other than starts and stops can degrade a member's local health, which slows its probes.
-  const healthMultiplier = kinds.every((kind) => ['kill', 'leave', 'add'].includes(kind)) ? 1 : memberlist.awarenessMax;
-  const probeMs = healthMultiplier * memberlist.probeIntervalMs + schedulingMs;
+  const { n, livesLost, stayDown = livesLost, absences = [], schedulingMs } = conditions;
+  const probeMs = memberlist.probeIntervalMs + schedulingMs;
+  const slowdownMs = (healthMultiplier(memberlist, conditions) - 1) * memberlist.probeIntervalMs;
   // Worst case: each member detects the crash alone, by round-robin probing that is reshuffled each pass, with no confirmations.
-  const detectionMs = (2 * (n - 1) + 1) * probeMs + longestSuspicionMs(memberlist, n) + schedulingMs;
+  const probes = 2 * (n - 1) + 1;
+  // A probe ends with its ack, so poor health slows only those of absent members, once in each of the two passes.
+  const failedProbes = Math.min(probes, 2 * Math.max(1, new Set(absences.flatMap(({ places }) => places)).size));
+  const detectionMs = probes * probeMs + failedProbes * slowdownMs + longestSuspicionMs(memberlist, n) + schedulingMs;
   const downCount = Math.max(0, Math.min(stayDown.length, n - 2));
   const contactMs = reconnectMs(downCount) + schedulingMs;
   const disseminationMs = syncRounds(n, MISS_PROBABILITY / n) * (pushPullPeriodMs(memberlist, n) + schedulingMs);
   const convergenceMs = contactMs + disseminationMs + (downCount > 0 ? detectionMs : 0);
   // A suspicion raised during a fault ends in a refutation or a dead message, and gossip disseminates either.
-  const refutationMs = longestSuspicionMs(memberlist, n) + probeMs + schedulingMs;
+  const refutationMs = longestSuspicionMs(memberlist, n) + probeMs + slowdownMs + schedulingMs;
   return {
     detectionMs: Math.ceil(detectionMs),
     convergenceMs: Math.ceil(convergenceMs),

@@ -6,11 +6,14 @@ import {
   type Bounds,
   type Claim,
   type Conditions,
+  type Exemption,
+  type RunEvidence,
   type SettingsSpec,
   settingsOf,
 } from '../../../../impl/protocol.ts';
 import { concurrentAbsences, SEEDS } from '../../../model/conditions.ts';
 import { stopsCleanly } from './deployments.ts';
+import { disruptive, disturbedSince, mayDisconnect, retransmissionMs } from './disruptions.ts';
 import { maxUnavailable } from './max-unavailable.ts';
 
 export type PekkoSettings = {
@@ -86,11 +89,14 @@ const LEADER_MS = 10_000;
 /** Linux's maximum TCP retransmission timeout (TCP_RTO_MAX). */
 const TCP_RTO_MAX_MS = 120_000;
 
-export function pekkoBounds(settings: PekkoSettings, { schedulingMs, longestLinkFaultMs = 0 }: Conditions): Bounds {
+export function pekkoBounds(
+  settings: PekkoSettings,
+  { effects, schedulingMs, longestLinkFaultMs = 0 }: Conditions,
+): Bounds {
   const detectionMs = maxSilenceMs(settings) + 2000 + 2 * schedulingMs;
   // Members use TCP connections that survive a partition. Retransmissions back off exponentially, so after the heal they may stay silent
   // for as long as the partition lasted.
-  const reconnectMs = Math.min(longestLinkFaultMs, TCP_RTO_MAX_MS);
+  const reconnectMs = Math.min(longestLinkFaultMs, retransmissionMs(effects), TCP_RTO_MAX_MS);
   const downingMs = settings.downing === 'off' ? 0 : 2 * settings.stableAfterMs;
   // A restarted member is admitted only after its previous incarnation has been removed.
   const convergenceMs = Math.ceil(reconnectMs + detectionMs + downingMs + JOIN_RETRY_MS + LEADER_MS);
@@ -106,7 +112,7 @@ function whyOperatorNeeded({ downing }: PekkoSettings, conditions: Conditions): 
   const { absences = [] } = conditions;
   // On SIGTERM a member leaves (coordinated shutdown), unless an unreachable member keeps the leader from acting.
   const leaves = (absence: Absence): boolean => stopsCleanly(absence, LEADER_MS);
-  const areAllLeaves = absences.length > 0 && absences.every(leaves) && conditions.longestLinkFaultMs === 0;
+  const areAllLeaves = absences.length > 0 && absences.every(leaves) && !mayDisconnect(conditions.effects);
   const { livesLost } = conditions;
   return downing === 'off' && livesLost.length > 0 && !areAllLeaves
     ? 'documented: without downing, a permanently failed member stays in the cluster and blocks joins until an operator removes it'
@@ -134,6 +140,33 @@ const whyClusterMaySplit = ({ n, away: downSets = [] }: Conditions): string | un
     ? 'documented: if all seeds stop simultaneously, they form a new cluster on restart instead of joining the others'
     : undefined;
 
+/** Returns why a number may be lost even though it had been replicated. */
+function whyReplicasMayBeLost(settings: PekkoSettings, conditions: Conditions): string | undefined {
+  const { effects, n, away = [] } = withRejoinTime(settings, conditions);
+  const kills = effects.some(({ process }) => process === 'kill');
+  if (!kills && settings.downing === 'off') return undefined;
+  // A restarted member receives the set only once it is admitted.
+  const operatorReason = kills ? whyOperatorNeeded(settings, conditions) : undefined;
+  if (operatorReason !== undefined) return operatorReason;
+  return away.some((down) => 2 * down.length >= n)
+    ? 'documented: the set is only in memory, and half or more of the members may be unavailable simultaneously'
+    : undefined;
+}
+
+/** With local writes, exempts each member that went down within the convergence bound of a write to it. */
+function unreplicatedWrites(settings: PekkoSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  if (settings.writes !== 'local') return [];
+  const { convergenceMs = Infinity } = pekkoBounds(settings, conditions);
+  const why = 'by design: a number stored on only one member is lost with that member';
+  const [faults, writes] = [disruptive(run.faults()), run.writes()];
+  return run.processes().flatMap(({ member, untilMs }) => {
+    if (untilMs === Infinity) return [];
+    const fromMs = disturbedSince(faults, untilMs, convergenceMs) - convergenceMs;
+    const hasWrite = writes.some((one) => one.member === member && fromMs <= one.untilMs && one.fromMs <= untilMs);
+    return hasWrite ? { why, members: [member], fromMs, untilMs } : [];
+  });
+}
+
 export const pekkoClaims: readonly Claim<PekkoSettings>[] = [
   guaranteed('convergence', {
     statement: 'After the heal, all members mark exactly the running members up and reachable, and store the same set.',
@@ -153,7 +186,9 @@ export const pekkoClaims: readonly Claim<PekkoSettings>[] = [
     statement: 'A member that the split brain resolver or an operator has downed is removed from every view.',
     source: DOWNING,
     beyond: (settings, conditions) =>
-      settings.downing === 'off' && conditions.kinds.includes('operator') && conditions.livesLost.length > 1
+      settings.downing === 'off' &&
+      conditions.effects.some(({ operatorStep }) => operatorStep) &&
+      conditions.livesLost.length > 1
         ? 'documented: without downing, the leader removes no member while another is unreachable'
         : whyClusterMaySplit(withRejoinTime(settings, conditions)),
   }),
@@ -184,18 +219,8 @@ export const pekkoClaims: readonly Claim<PekkoSettings>[] = [
   guaranteed('lost-writes', {
     statement: 'All members end with every number that a client added, even after a partition.',
     source: `${DOCUMENTATION}: distributed data (consistency, durable storage)`,
-    beyond: (settings, conditions) => {
-      const { writes, downing } = settings;
-      const { kinds, n, away = [] } = withRejoinTime(settings, conditions);
-      if (!kinds.includes('kill') && (downing === 'off' || kinds.length === 0)) return undefined;
-      if (writes === 'local') return 'by design: a number stored on only one member is lost with that member';
-      // A restarted member receives the set only once it is admitted.
-      const operatorReason = kinds.includes('kill') ? whyOperatorNeeded(settings, conditions) : undefined;
-      if (operatorReason !== undefined) return operatorReason;
-      return away.some((down) => 2 * down.length >= n)
-        ? 'documented: the set is only in memory, and half or more of the members may be unavailable simultaneously'
-        : undefined;
-    },
+    beyond: whyReplicasMayBeLost,
+    exemptions: unreplicatedWrites,
   }),
   guaranteed('phantom-values', {
     statement: 'The set contains only numbers that clients added.',

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { type Absence, type Conditions, settingsOf } from '../../../../impl/protocol.ts';
 import { pekko, readPekkoMembers } from './pekko.ts';
+import { effect } from './scripted-run.testkit.ts';
 
 const NAMES = new Map([1, 2, 3].map((i) => [`198.18.1.${i}`, `n${i}`]));
 const node = (i: number): string => `pekko://hearsay@198.18.1.${i}:17355`;
@@ -114,25 +115,20 @@ it('configures a service in a custom image through JAVA_TOOL_OPTIONS, whatever i
   expect(command).toEqual({ args: [], environment: { JAVA_TOOL_OPTIONS: args.join(' ') } });
 });
 
-const faultFree = { n: 5, livesLost: [], kinds: [], schedulingMs: 50 } as unknown as Conditions;
+const faultFree = { n: 5, livesLost: [], effects: [], schedulingMs: 50 } as unknown as Conditions;
 
-it('does not guarantee a write stored only on a member that the resolver may shut down', () => {
+it('does not guarantee writes if a restarted member cannot be admitted', () => {
   const { beyond } = pekko.claims.find(({ property }) => property === 'lost-writes') ?? {};
-  const settings = { ...settingsOf(pekko.settings, 'default'), writes: 'local' } as const;
-  const partitioned = { ...faultFree, kinds: ['partition'] };
-  expect(beyond?.(settings, partitioned)).toBeUndefined();
-  expect(beyond?.({ ...settings, downing: 'split-brain-resolver' }, partitioned)).toMatchInlineSnapshot(
-    `"by design: a number stored on only one member is lost with that member"`,
-  );
+  const [kill, leave] = [effect({ process: 'kill' }), effect({ process: 'leave' })];
   // One member has left permanently, so a restarted member is not admitted and gets no data.
-  const withLostMember = { ...partitioned, livesLost: ['n1'] } as const;
+  const withLostMember = { ...faultFree, livesLost: ['n1'] } as const;
   const majority = { ...settings, writes: 'majority' } as const;
-  expect(beyond?.(majority, { ...withLostMember, kinds: ['kill', 'leave'] })).toMatchInlineSnapshot(
+  expect(beyond?.(majority, { ...withLostMember, effects: [kill, leave] })).toMatchInlineSnapshot(
     `"documented: without downing, a permanently failed member stays in the cluster and blocks joins until an operator removes it"`,
   );
-  expect(beyond?.(majority, { ...withLostMember, kinds: ['leave'] })).toBeUndefined();
+  expect(beyond?.(majority, { ...withLostMember, effects: [leave] })).toBeUndefined();
   const resolver = { ...majority, downing: 'split-brain-resolver' } as const;
-  expect(beyond?.(resolver, { ...withLostMember, kinds: ['kill', 'leave'] })).toBeUndefined();
+  expect(beyond?.(resolver, { ...withLostMember, effects: [kill, leave] })).toBeUndefined();
 });
 
 it('does not guarantee convergence if all seeds are unavailable at the same time', () => {

@@ -1,9 +1,12 @@
 /** Redis Cluster's guarantees, their time bounds, and the settings that both depend on. */
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
-import type { Bounds, Claim, Conditions, SettingsSpec } from '../../../../impl/protocol.ts';
-import { initialMembers, mayStopUncleanly, rolePlace, withoutRemovals } from './deployments.ts';
+import type { Bounds, Claim, Conditions, Exemption, RunEvidence, SettingsSpec } from '../../../../impl/protocol.ts';
+import { initialMembers, rolePlace, statelessRestarts, withoutRemovals } from './deployments.ts';
+import { disruptive, tcpStallMs, undisturbedAt } from './disruptions.ts';
 import { isAnotherMemberAway } from './max-unavailable.ts';
 import { redisDirectives } from './redis-directives.ts';
+import { losableWrites } from './redis-durability.ts';
+import { keepsSlots } from './redis-failovers.ts';
 
 export type RedisSettings = {
   readonly nodeTimeoutMs: number;
@@ -85,19 +88,19 @@ export const redisSettings: SettingsSpec<RedisSettings> = {
 
 export const MIN_MASTERS = 3;
 
-type RedisTopology = Pick<RedisSettings, 'replicas' | 'spareMasters' | 'mixedRoles'>;
+type RedisTopology = Pick<RedisSettings, 'replicas' | 'spareMasters'>;
 
 /**
  * Returns the number of masters with slots, which are the first members. The rest are assigned to them round-robin as replicas, except the
  * spare masters at the end.
  */
-export function masterCount(n: number, { replicas, spareMasters }: Omit<RedisTopology, 'mixedRoles'>): number {
+export function masterCount(n: number, { replicas, spareMasters }: RedisTopology): number {
   const used = n - spareMasters;
   return Math.min(used, Math.max(MIN_MASTERS, Math.floor(used / (1 + replicas))));
 }
 
 /** Returns the maximum number of masters that may be unavailable at the same time. */
-function maxMastersDown(settings: RedisTopology, conditions: Conditions): number {
+function maxMastersDown(settings: RedisSettings, conditions: Conditions): number {
   const masters = masterCount(initialMembers(conditions), settings);
   const { absences = [] } = conditions;
   const wasReplica = (member: number): boolean => {
@@ -124,7 +127,7 @@ export function redisBounds(settings: RedisSettings, conditions: Conditions): Bo
   const retryMs = 2 * Math.max(2 * nodeTimeoutMs, 2000);
   // After earlier faults (`isLater`), a replica whose election failed when a fault ended must also wait for the retry, even if its master
   // crashes meanwhile.
-  const earlierElections = mayHaveElection(conditions) || conditions.isLater === true ? 1 : 0;
+  const earlierElections = mayHaveElection(settings, conditions) || conditions.isLater === true ? 1 : 0;
   const retries = Math.max(0, maxMastersDown(settings, conditions) - 1) + earlierElections;
   const failoverMs = detectionMs + electionMs + retries * (retryMs + electionMs) + 1000;
   // Documented: a restarted master with slots is marked alive again after two node timeouts. Failed links are retried after one.
@@ -138,24 +141,28 @@ export function redisBounds(settings: RedisSettings, conditions: Conditions): Bo
 
 const SPECIFICATION = "Redis' documentation: cluster specification";
 
-/** Faults that never cause a failover, at any intensity. */
-const BENIGN_FAULTS = ['add', 'duplicate', 'reorder', 'clock-skew', 'clock-strobe'];
-
-/** Whether the faults may have caused a false positive, and with it a replica election. */
-const mayHaveElection = ({ kinds }: Conditions): boolean =>
-  kinds.some((kind) => kind !== 'kill' && kind !== 'pause' && !BENIGN_FAULTS.includes(kind));
+/** Whether faults other than crashes and pauses may have started an election: by a false positive, a leave or an operator. */
+const mayHaveElection = ({ nodeTimeoutMs }: RedisSettings, { effects }: Conditions): boolean =>
+  effects.some(({ process, operatorStep }) => process === 'leave' || operatorStep !== undefined) ||
+  tcpStallMs(effects.filter(({ process }) => process === undefined)) >= nodeTimeoutMs;
 
 /** Whether the first members are still the masters when members go down, because no earlier fault can have caused a failover. */
-function areMastersKnown({ mixedRoles }: RedisTopology, conditions: Conditions): boolean {
+function areMastersKnown(settings: RedisSettings, conditions: Conditions): boolean {
   const { isLater: followsFaults, away: downSets = [] } = conditions;
-  return mixedRoles !== true && followsFaults !== true && downSets.length < 2 && !mayHaveElection(conditions);
+  return (
+    settings.mixedRoles !== true &&
+    followsFaults !== true &&
+    downSets.length < 2 &&
+    !mayHaveElection(settings, conditions)
+  );
 }
 
 /** Scaling adds replicas. Removing them again costs no shard anything, unless a failover may have promoted one. */
-function withoutAddedReplicas(conditions: Conditions): Conditions {
+function withoutAddedReplicas(settings: RedisSettings, conditions: Conditions): Conditions {
   const isAdded = (place: number): boolean => rolePlace(conditions, place) >= initialMembers(conditions);
   const rest = withoutRemovals(conditions, (_, place) => isAdded(place));
-  const mayBePromoted = rest.absences?.length !== 0 || conditions.isLater === true || mayHaveElection(conditions);
+  const mayBePromoted =
+    rest.absences?.length !== 0 || conditions.isLater === true || mayHaveElection(settings, conditions);
   return mayBePromoted ? conditions : rest;
 }
 
@@ -214,10 +221,9 @@ function whyTooFewReplicas(settings: RedisSettings, conditions: Conditions, unav
 /** Returns why writes may fail for longer than a failover takes. */
 function whyWritesMayFail(settings: RedisSettings, conditions: Conditions): string | undefined {
   const { n, away: downSets = [] } = conditions;
-  const unavailable = mayHaveElection(conditions) ? n : Math.max(0, ...downSets.map((down) => down.length));
-  const mayNeedFailover = mayHaveElection(conditions) || maxMastersDown(settings, conditions) > 0;
+  const unavailable = mayHaveElection(settings, conditions) ? n : Math.max(0, ...downSets.map((down) => down.length));
+  const mayNeedFailover = mayHaveElection(settings, conditions) || maxMastersDown(settings, conditions) > 0;
   return (
-    whyIdentityIsLost(conditions) ??
     whyNoMaster(settings, conditions) ??
     (mayNeedFailover ? whyReplicaAbstains(settings, conditions) : undefined) ??
     whyTooFewReplicas(settings, conditions, unavailable)
@@ -236,7 +242,7 @@ function whyNoRecovery(settings: RedisSettings, conditions: Conditions): string 
 
 /** Returns why slots may permanently have no master, or undefined if they always get one. */
 function whyNoMaster(settings: RedisSettings, planned: Conditions): string | undefined {
-  const conditions = withoutAddedReplicas(planned);
+  const conditions = withoutAddedReplicas(settings, planned);
   const { stayDown = [], away: downSets = [] } = conditions;
   const reason = whyNoReplica(settings, conditions);
   return reason === undefined && stayDown.length > 0 && downSets.length > 1
@@ -244,34 +250,39 @@ function whyNoMaster(settings: RedisSettings, planned: Conditions): string | und
     : reason;
 }
 
-const whyIdentityIsLost = ({ livesLost, stayDown = [] }: Conditions): string | undefined =>
-  livesLost.length > stayDown.length
-    ? 'members restart without state, and Redis treats them as new members'
-    : undefined;
+/** Returns how long after a fault the replicas are in sync again. */
+const resyncMs = (settings: RedisSettings, conditions: Conditions): number =>
+  (redisBounds(settings, conditions).backInServiceMs ?? 0) + redisDirectives(conditions.config).syncDelayMs;
 
-/** Returns why acknowledged writes may be lost, or undefined if none may be lost. */
-function whyWritesMayBeLost({ appendOnly }: RedisSettings, conditions: Conditions): string | undefined {
-  const { kinds, newRoles, away = [], isLater: followsFaults } = conditions;
-  const { evictionPolicy, syncsEveryWrite, savesOnShutdown, shutdownWaitMs } = redisDirectives(conditions.config);
-  if (evictionPolicy !== undefined) return `configured: maxmemory-policy ${evictionPolicy} may evict any key`;
-  // On SIGTERM Redis waits for its replicas to catch up, and then saves.
-  const isUnclean = mayStopUncleanly(conditions, shutdownWaitMs);
-  if (kinds.includes('kill') && !isUnclean && !appendOnly && !savesOnShutdown)
-    return 'configured: without save points or appendonly, a member that shuts down loses its data';
-  const survivesCrash = appendOnly && syncsEveryWrite && conditions.livesLost.length === 0;
-  const mayLoseData =
-    (isUnclean && !survivesCrash) || (kinds.includes('kill') && whyIdentityIsLost(conditions) !== undefined);
-  // Only a failover or such a restart loses writes; a pause or partition without a failover does not.
-  if (!mayLoseData && newRoles?.includes('master') === false) return undefined;
-  const isOnlyStop = away.flat().length === 1 && kinds.every((kind) => kind === 'kill' || BENIGN_FAULTS.includes(kind));
-  // The replica that takes over from a master that shut down has all its writes.
-  const hasHandedOver = !isUnclean && shutdownWaitMs > 0 && isOnlyStop && followsFaults !== true;
-  if (!mayLoseData && hasHandedOver) return undefined;
-  const disruptiveKinds = kinds.filter((kind) => !BENIGN_FAULTS.includes(kind));
-  return disruptiveKinds.length === 0
-    ? undefined
-    : `documented: ${disruptiveKinds.join(' or ')} may cause a failover, which loses the latest writes, ` +
-        'or a restart, which loses all data without persistence';
+/**
+ * A member that restarts without state is a new node, and is exempt until it has joined. Its old entry loses its address and is never
+ * marked failed, so slots that it still had get no other master, and have no vote.
+ */
+function newNodes(settings: RedisSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  return statelessRestarts(run.processes()).map(({ member, fromMs }) => {
+    if (keepsSlots(run, member, fromMs))
+      return { why: `the master ${member} restarted without state before a failover, as a new node`, fromMs };
+    const joinedMs = undisturbedAt(disruptive(run.faults()), fromMs, resyncMs(settings, conditions));
+    const untilMs = settings.autoJoin === false ? undefined : joinedMs;
+    return { why: 'a member that restarted without state is a new node to Redis', members: [member], fromMs, untilMs };
+  });
+}
+
+/** Adds to `newNodes` the later crashes and pauses of masters that no replica replaced: a new node may replicate any master, or none. */
+function newReplicas(settings: RedisSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  const exempt = newNodes(settings, conditions, run);
+  const sinceMs = Math.min(...exempt.map(({ fromMs }) => fromMs));
+  const orphaned = run.faults().flatMap(({ process, targets, atMs, untilMs }) => {
+    const master = targets.find((member) => process && untilMs > sinceMs && keepsSlots(run, member, untilMs));
+    const why = `the replica of ${master} may have been one that restarted without state`;
+    return master === undefined ? [] : { why, fromMs: Math.max(atMs, sinceMs), untilMs };
+  });
+  return [...exempt, ...orphaned];
+}
+
+function unsafeWrites(settings: RedisSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  const { appendOnly, mixedRoles: isAttached = false } = settings;
+  return losableWrites({ appendOnly, isAttached, resyncMs: resyncMs(settings, conditions) }, conditions, run);
 }
 
 export const redisClaims: readonly Claim<RedisSettings>[] = [
@@ -286,27 +297,29 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed while a majority of masters is up.',
     source: `${SPECIFICATION} (failure detection)`,
-    beyond: (settings, conditions) => whyIdentityIsLost(conditions) ?? whyNoMajority(settings, conditions),
+    beyond: whyNoMajority,
+    exemptions: newNodes,
   }),
   guaranteed('ghosts', {
     statement: 'A node that all others were told to forget is gone from every view. Any other stays listed.',
     source: "Redis' documentation: CLUSTER FORGET",
     beyond: (_, conditions) =>
-      conditions.kinds.includes('operator') && isAnotherMemberAway(conditions)
+      conditions.effects.some(({ operatorStep }) => operatorStep === 'forget') && isAnotherMemberAway(conditions)
         ? 'documented: a member that is down misses CLUSTER FORGET, and gossips the node back in'
         : undefined,
   }),
   guaranteed('failover', {
     statement: 'If a master crashes and has a running replica, the replica takes over its slots.',
     source: `${SPECIFICATION} (replica election and promotion)`,
-    beyond: (settings, conditions) =>
-      whyIdentityIsLost(conditions) ?? whyNoMaster(settings, conditions) ?? whyReplicaAbstains(settings, conditions),
+    beyond: (settings, conditions) => whyNoMaster(settings, conditions) ?? whyReplicaAbstains(settings, conditions),
+    exemptions: newReplicas,
   }),
   guaranteed('service', {
     statement:
       'Every running member accepts writes while a majority of masters is up and every failed master has a running replica.',
     source: `${SPECIFICATION} (availability)`,
     beyond: whyWritesMayFail,
+    exemptions: newReplicas,
   }),
   guaranteed('final-availability', {
     statement: 'After the heal, all slots are served, unless a shard or a majority of masters is permanently lost.',
@@ -322,14 +335,14 @@ export const redisClaims: readonly Claim<RedisSettings>[] = [
     source: `hearsay; ${SPECIFICATION} gives no loss rate`,
   }),
   guaranteed('lost-writes', {
-    statement: 'Without a failover or crash, no acknowledged write is lost.',
+    statement: 'No acknowledged write is lost, except around a failover, or if its master restarts without it.',
     source: `${SPECIFICATION} (write safety)`,
-    beyond: whyWritesMayBeLost,
+    exemptions: unsafeWrites,
   }),
   guaranteed('stale-reads', {
-    statement: 'Without a failover or crash, reads return the last acknowledged value or a newer one.',
+    statement: 'Except for such losses and during a failover, reads return the last acknowledged value or a newer one.',
     source: `${SPECIFICATION} (write safety)`,
-    beyond: whyWritesMayBeLost,
+    exemptions: unsafeWrites,
   }),
   guaranteed('phantom-values', {
     statement: 'Every value that clients read was written to that key.',

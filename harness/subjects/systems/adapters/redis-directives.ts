@@ -13,6 +13,7 @@ export interface RedisDirectives {
   readonly minReplicas: number;
   /** The `maxmemory-policy`, if it lets Redis evict keys that have no expiry. */
   readonly evictionPolicy: string | undefined;
+  readonly maxMemoryBytes: number;
   /** `appendfsync always`: with `appendonly yes`, a write is on disk before it is acknowledged. */
   readonly syncsEveryWrite: boolean;
   /** Whether SIGTERM writes a snapshot: `save` and `shutdown-on-sigterm`. */
@@ -20,6 +21,8 @@ export interface RedisDirectives {
   /** How long a master waits for lagging replicas on SIGTERM: `shutdown-timeout`, or 0 with `shutdown-on-sigterm now`. */
   readonly shutdownWaitMs: number;
 }
+
+const UNIT_BYTES: Readonly<Record<string, number>> = { k: 1e3, kb: 2 ** 10, m: 1e6, mb: 2 ** 20, g: 1e9, gb: 2 ** 30 };
 
 /** Reads the lines that `readRedisConfig` returned. As in Redis, the last of several wins, and `slave` is an alias of `replica`. */
 export function redisDirectives(lines: readonly string[] = []): RedisDirectives {
@@ -44,6 +47,7 @@ export function redisDirectives(lines: readonly string[] = []): RedisDirectives 
     syncDelayMs: 1000 * number('repl-diskless-sync-delay', 5),
     minReplicas: number('min-replicas-max-lag', 10) === 0 ? 0 : number('min-replicas-to-write', 0),
     evictionPolicy: number('maxmemory', 0) > 0 && policy?.startsWith('allkeys-') ? policy : undefined,
+    maxMemoryBytes: number('maxmemory', 0) * (UNIT_BYTES[values.get('maxmemory')?.replace(/^\d+/, '') ?? ''] ?? 1),
     syncsEveryWrite: values.get('appendfsync') === 'always',
     savesOnShutdown: onSigterm.includes('save') || (hasSavePoints && !onSigterm.includes('nosave')),
     shutdownWaitMs: onSigterm.includes('now') ? 0 : 1000 * number('shutdown-timeout', 10),

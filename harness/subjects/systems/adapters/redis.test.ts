@@ -5,6 +5,7 @@ import { claim, TestHistory } from '../../../facts/history.testkit.ts';
 import { redis } from './redis.ts';
 import { masterCount, redisBounds } from './redis-claims.ts';
 import { readAvailability, readNodes, rolesOf } from './redis-client.ts';
+import { effect } from './scripted-run.testkit.ts';
 
 const NAMES = new Map([
   ['198.18.0.2', 'n1'],
@@ -148,23 +149,16 @@ describe('Redis claims', () => {
     expect(why([])).toBeUndefined();
   });
 
-  it('exempt writes that a failover may lose', () => {
-    const lost = (kinds: string[]) =>
-      redis.claims.find(({ property }) => property === 'lost-writes')?.beyond?.(settings, { ...conditions, kinds });
-    expect(lost(['clock-skew'])).toBeUndefined();
-    expect(lost(['clock-skew', 'partition'])).toMatchInlineSnapshot(
-      `"documented: partition may cause a failover, which loses the latest writes, or a restart, which loses all data without persistence"`,
-    );
-  });
-
   it('allow one more election if an earlier fault may have caused a failed one', () => {
     // Observed after a 3 s partition of all links: the replica requested votes just as it healed, and its master crashed 0.7 s later.
     const tookMs = 8200;
-    const bound = (kinds: string[]) =>
-      redisBounds(settingsOf(redis.settings, 'quick'), { ...conditions, kinds, away: [[0]] }).failoverMs;
-    expect(bound(['kill', 'partition'])).toBeGreaterThan(tookMs);
+    const bound = (fields: object) =>
+      redisBounds(settingsOf(redis.settings, 'quick'), { ...conditions, effects: [effect(fields)], away: [[0]] })
+        .failoverMs;
+    expect(bound({ lossRate: 1, untilMs: 3000 })).toBeGreaterThan(tookMs);
     // Control: without a disruptive fault there is no earlier election.
-    expect(bound(['clock-skew', 'kill'])).toBeLessThan(tookMs);
+    for (const mild of [{ wallErrorMs: 500 }, { lossRate: 0.01 }, { delayMs: 50 }])
+      expect(bound(mild)).toBeLessThan(tookMs);
   });
 
   it('allow one more election for each additional master that crashes at the same time', () => {

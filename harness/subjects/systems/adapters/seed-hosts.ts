@@ -1,5 +1,6 @@
 /** The seeds in the forms that the built-in adapters need. */
-import type { Conditions } from '../../../../impl/protocol.ts';
+import type { Conditions, Exemption } from '../../../../impl/protocol.ts';
+import { MAX_TOLERATED_LOSS } from '../../../facts/link-outages.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member } from '../../../model/system.ts';
 
@@ -13,18 +14,18 @@ export const seedHostsOf = (member: Seeded): string[] =>
   member.seedName === undefined ? seedAddressesOf(member) : [member.seedName];
 
 /**
- * For a system that uses `seedHostsOf` and forgets its peers at a restart: returns why a member may end up with no way into the cluster. All
+ * For a system that uses `seedHostsOf` and forgets its peers at a restart: exempts a member that has no way into the cluster. All
  * its seeds move while it runs, it is nobody's seed, and the one member that leads to it restarts or may never have met it.
  */
-export function whySeedsMayBeLost({ roster = [], kinds, absences = [], added = [] }: Conditions): string | undefined {
+export function membersWithoutSeeds({ roster = [], effects, absences = [], added = [] }: Conditions): Exemption[] {
   // Seeds are then given by name.
-  if (kinds.includes('discovery')) return undefined;
+  if (effects.some(({ disturbsSeeds }) => disturbsSeeds)) return [];
   const restartsOf = (place: number) => absences.filter(({ places, restarts }) => restarts && places.includes(place));
   // In a rollout each seed stops only after the member before has rejoined, and so learned of all others again.
   const isRollout = absences.every(
     ({ places, isGated }) => isGated === true || places.every((place) => place >= SEEDS),
   );
-  if (isRollout && !kinds.includes('partition') && !kinds.includes('pause')) return undefined;
+  if (isRollout && !effects.some(({ lossRate = 0, stallMs }) => lossRate > MAX_TOLERATED_LOSS || stallMs)) return [];
   const mayBeLost = (place: number): boolean => {
     const restarts = restartsOf(place);
     if (restarts.some(({ isForGood }) => isForGood)) return false;
@@ -33,9 +34,17 @@ export function whySeedsMayBeLost({ roster = [], kinds, absences = [], added = [
     const mayBeUnknown = added.some((member) => member.place === place) || restartsOf(SEEDS).length > 0;
     return mayBeUnknown && Array.from({ length: SEEDS }).every((_, seed) => hasMoved(seed));
   };
-  const lost = roster.find((_, place) => place > SEEDS && mayBeLost(place));
-  return lost && `all seeds of ${lost} move to new addresses, and it knows them only by address`;
+  const members = roster.filter((_, place) => place > SEEDS && mayBeLost(place));
+  const firstMoves = Array.from({ length: SEEDS }, (_, seed) => restartsOf(seed).find(({ moves }) => moves)?.atMs ?? 0);
+  const why = 'all seeds moved to new addresses, and a running member knows them only by address';
+  return members.length === 0 ? [] : [{ why, members, fromMs: Math.max(...firstMoves) }];
 }
+
+/** Whether one of the first members, which are everybody's seeds, keeps its address and runs at the end. */
+export const hasStableSeed = ({ absences = [] }: Conditions): boolean =>
+  Array.from({ length: SEEDS }).some((_, seed) =>
+    absences.every(({ places, moves, isForGood }) => !places.includes(seed) || !(moves ?? isForGood)),
+  );
 
 /** For a system whose members share one list, which includes the seeds themselves. A member that is given no seeds is its own. */
 export function sharedSeedsOf(member: Seeded & Pick<Member, 'address' | 'place'>): string[] {

@@ -3,6 +3,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { decodeMultiStream, encode } from '@msgpack/msgpack';
 import { afterEach, describe, expect, it } from 'vitest';
 import { settingsOf } from '../../../../impl/protocol.ts';
+import { effect } from './scripted-run.testkit.ts';
 import { readMembers, serf, serfBounds } from './serf.ts';
 import { SerfRpc } from './serf-rpc.ts';
 
@@ -141,13 +142,18 @@ describe("Serf's time bounds", () => {
     load: new Map(),
   };
 
-  it('fit into a kill in a run of default duration, and are longer under other faults', () => {
+  it('fit into a kill in a run of default duration, and are widened only by lost and late messages', () => {
     const settings = settingsOf(serf.settings, 'default');
     const { detectionMs = 0 } = serfBounds(settings, conditions);
     // A kill lasts for 60% of the load phase.
     expect(detectionMs).toBeLessThan(0.6 * serf.usualTimeMs - 1500);
     // Two probe passes over the peers, plus the maximum suspicion timeout.
     expect(detectionMs).toBeGreaterThan(10_000 + 24_000);
-    expect(serfBounds(settings, { ...conditions, kinds: ['loss'] }).detectionMs).toBeGreaterThan(2 * detectionMs);
+    const addedMs = (fields: object): number =>
+      (serfBounds(settings, { ...conditions, effects: [effect(fields)] }).detectionMs ?? 0) - detectionMs;
+    expect([{ duplicateRate: 0.5 }, { wallErrorMs: 3_600_000 }].map(addedMs)).toEqual([0, 0]);
+    // Two failed probes take 8 s each instead of 1 s.
+    expect([{ lossRate: 1 }, { stallMs: 5000 }].map(addedMs)).toEqual([14_000, 14_000]);
+    expect(addedMs({ lossRate: 0.01 })).toBeCloseTo(1400, -1);
   });
 });

@@ -5,18 +5,27 @@
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
-import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
+import type {
+  Bounds,
+  Claim,
+  Conditions,
+  Exemption,
+  MemberStatus,
+  RunEvidence,
+  SettingsSpec,
+} from '../../../../impl/protocol.ts';
 import type { MemberView, System } from '../../../model/system.ts';
 import { encryptSetting, gossipKeyOf, isolatedByKey } from './cluster-identity.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { configValue } from './config-rules.ts';
+import { successorOf } from './disruptions.ts';
 import { unlessStarted } from './ignored-settings.ts';
-import { hasStatelessRestarts, memberlistBounds, serfReconnectMs } from './memberlist.ts';
+import { memberlistBounds, serfReconnectMs } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { withClient } from './poll-until.ts';
 import { seedHostsOf } from './seed-hosts.ts';
 import { parseJsonProperties, readSerfConfig } from './serf-config.ts';
-import { SERF_RETENTION_MS, serfRetentionMs } from './serf-retention.ts';
+import { reapedMembers, SERF_RETENTION_MS, serfRetentionMs } from './serf-retention.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
 import { serfSteps } from './serf-steps.ts';
 import { type NamedEntry, viewOfEntries } from './view-entries.ts';
@@ -113,18 +122,22 @@ export function serfBounds(chosen: SerfSettings, conditions: Conditions): Bounds
   return memberlistBounds(consulProfiles[profile], serfReconnectMs(retryIntervalMs, reconnectIntervalMs), conditions);
 }
 
-/** Returns why the user's configuration keeps a member out of the cluster after a graceful restart. */
-function whyMemberStaysOut(
+/** Exempts the members that the user's configuration keeps out of the cluster after a graceful restart. */
+function membersStayingOut(
   { seedsAtReturn, snapshot, leaveOnTerminate }: SerfSettings,
-  { config, absences = [] }: Conditions,
-): string | undefined {
-  const leaves =
-    (leaveOnTerminate ?? configValue(config, 'leave_on_terminate')) === true &&
-    absences.some(({ isGraceful, isForGood }) => isGraceful && !isForGood);
+  { config }: Conditions,
+  run: RunEvidence,
+): Exemption[] {
+  const leaves = (leaveOnTerminate ?? configValue(config, 'leave_on_terminate')) === true;
   const rejoins = seedsAtReturn || (snapshot && configValue(config, 'rejoin_after_leave') === true);
-  return leaves && !rejoins
-    ? 'configured: with leave_on_terminate, a member without seeds rejoins only with a snapshot and rejoin_after_leave'
-    : undefined;
+  if (!leaves || rejoins) return [];
+  const why =
+    'configured: with leave_on_terminate, a member without seeds rejoins only with a snapshot and rejoin_after_leave';
+  const processes = run.processes();
+  const stayingOut = processes.filter(
+    (one) => one.leftAtMs !== undefined && successorOf(processes, one)?.life === one.life,
+  );
+  return stayingOut.map(({ member, untilMs }) => ({ why, members: [member], fromMs: untilMs }));
 }
 
 const claims: readonly Claim<SerfSettings>[] = [
@@ -132,19 +145,12 @@ const claims: readonly Claim<SerfSettings>[] = [
     statement: 'After the heal, all members on both sides of a partition mark exactly the running members alive.',
     source:
       "Serf's documentation: internals/gossip (full state sync, recovery from partitions), agent/options (reconnect_interval)",
-    beyond: (chosen, conditions) =>
-      chosen.reconnectTimeoutMs < 86_400_000
-        ? `failed members are forgotten after ${chosen.reconnectTimeoutMs} ms (default: 24 h)`
-        : whyMemberStaysOut(chosen, conditions),
+    exemptions: (...given) => [...reapedMembers(...given), ...membersStayingOut(...given)],
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed in bounded time.',
     source:
       "Serf's documentation: internals/gossip; memberlist's ProbeInterval, SuspicionMult and SuspicionMaxTimeoutMult",
-    beyond: (_, conditions) =>
-      hasStatelessRestarts(conditions)
-        ? 'members restart without state, and Serf cannot distinguish the new member from the old one'
-        : undefined,
   }),
   guaranteed('ghosts', {
     statement:

@@ -8,6 +8,7 @@ import { type Conditions, type Setting, settingsOf } from '../../../../impl/prot
 import { callCli } from '../../../cli/call-cli.testkit.ts';
 import type { AnySystem, Member } from '../../../model/system.ts';
 import { systems } from '../registry.ts';
+import { effect, isolate, kill, ScriptedRun } from './scripted-run.testkit.ts';
 
 // The command of Cassandra's image copies an installed agent.
 beforeAll(() => {
@@ -45,13 +46,13 @@ const down = (...places: number[]) => ({
   absences: [{ places, atMs: 0, untilMs: 9e4, restarts: true }],
 });
 const CONDITIONS: readonly Conditions[] = [
-  { kinds: ['kill'], ...down(0) },
-  { kinds: ['kill'], ...down(2, 5, 8) },
-  { kinds: ['kill'], ...down(3, 4) },
-  { kinds: ['kill'], ...down(0, 1), livesLost: ['n1', 'n2'], stayDown: ['n1', 'n2'] },
-  { kinds: ['partition'], longestLinkFaultMs: 90_000 },
+  { effects: [effect({ process: 'kill' })], ...down(0) },
+  { effects: [effect({ process: 'kill' })], ...down(2, 5, 8) },
+  { effects: [effect({ process: 'kill' })], ...down(3, 4) },
+  { effects: [effect({ process: 'kill' })], ...down(0, 1), livesLost: ['n1', 'n2'], stayDown: ['n1', 'n2'] },
+  { effects: [effect({ lossRate: 1 })], longestLinkFaultMs: 90_000 },
   {
-    kinds: ['kill'],
+    effects: [effect({ process: 'kill' })],
     away: [[0, 1]],
     absences: [{ places: [0, 1], atMs: 0, untilMs: 9, restarts: true, isGraceful: true as const }],
   },
@@ -78,7 +79,21 @@ function clusterOf(system: AnySystem, settings: Settings, config?: readonly stri
   return JSON.stringify([commands, system.probing ? system.probing.shards?.(settings, N) : undefined]);
 }
 
-function guaranteesOf({ claims, bounds, retentionMs }: AnySystem, settings: Settings): string {
+function guaranteesOf(system: AnySystem, settings: Settings): string {
+  const { claims, bounds, retentionMs } = system;
+  // A year is longer than every retention time and reconnect timeout.
+  const faults = [kill('n1', 2000, 3000), kill('n2,n3', 4000, 5000, 'never'), isolate('n4', 1000, 365 * 86_400_000)];
+  const moved = {
+    id: 'moved',
+    type: 'replace',
+    targets: ['n1'],
+    restart: 'with-state',
+    atMs: 6000,
+    untilMs: 7000,
+  } as const;
+  const run = new ScriptedRun(system, [...faults, moved], { n: N, set: settings });
+  run.reportsOwner('n2', 'n1', 0).writes('n1', null, 1900).marks('n5', 'n4', 'dead', 9000);
+  const exemptions = claims.map(({ property }) => run.exemptions(property));
   const under = (conditions: Conditions) => [
     bounds(settings, conditions),
     claims.map(({ beyond }) => beyond?.(settings, conditions)),
@@ -86,7 +101,7 @@ function guaranteesOf({ claims, bounds, retentionMs }: AnySystem, settings: Sett
       (status) => typeof retentionMs === 'function' && retentionMs(settings, { status }, conditions),
     ),
   ];
-  return JSON.stringify(CONDITIONS.map(under));
+  return JSON.stringify([CONDITIONS.map(under), exemptions]);
 }
 
 /** Returns whether the system's client reads the setting. */

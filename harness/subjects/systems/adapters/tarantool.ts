@@ -3,8 +3,19 @@
  * small program that starts the module, joins, and serves the member table over HTTP.
  */
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
-import type { Bounds, Claim, Conditions, MemberStatus, SettingsSpec } from '../../../../impl/protocol.ts';
+import { combinedLossRate } from '../../../../impl/primitives/effects.ts';
+import type {
+  Bounds,
+  Claim,
+  Conditions,
+  Exemption,
+  MemberStatus,
+  RunEvidence,
+  SettingsSpec,
+} from '../../../../impl/protocol.ts';
 import type { ListedEntry, MemberClient, MemberView, System } from '../../../model/system.ts';
+import { forgottenMembers } from './forgotten-members.ts';
+import { maxUnavailable } from './max-unavailable.ts';
 import { namesByAddress } from './names-by-address.ts';
 import { seedAddressesOf } from './seed-hosts.ts';
 
@@ -64,13 +75,31 @@ function retentionMs({ gcMode, heartbeatMs, ackTimeoutMs }: TarantoolSettings, _
   return gcMode === 'on' ? 2 * n * heartbeatMs + LOST_PINGS * ackTimeoutMs : Number.POSITIVE_INFINITY;
 }
 
-/** Whether faults may last long enough for running members to be marked dead. No ping counts as lost within one ack timeout. */
-function mayEvictRunningMembers(ackTimeoutMs: number, conditions: Conditions): boolean {
-  const { kinds, absences = [], longestLinkFaultMs = Number.POSITIVE_INFINITY, isLater: followsFaults } = conditions;
-  if (kinds.every((kind) => ['kill', 'leave', 'add'].includes(kind))) return false;
-  const longestMs = Math.max(longestLinkFaultMs, ...absences.map(({ atMs, untilMs }) => untilMs - atMs));
-  // Earlier faults may already have caused lost pings.
-  return followsFaults === true || longestMs >= ackTimeoutMs;
+/** Exempts the running members that others marked dead and then deleted. */
+function collectedMembers(chosen: TarantoolSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
+  if (chosen.gcMode === 'off' || !run.suspicions().some(({ wasUp, deadAtMs }) => wasUp && deadAtMs !== undefined))
+    return [];
+  const why = 'documented: with gc_mode on, members that were marked dead are forgotten, and never contacted again';
+  const { detectionMs = 0 } = tarantoolBounds(chosen, conditions);
+  return forgottenMembers({ why, timeoutMs: 0, reconnectMs: detectionMs }, conditions, run);
+}
+
+/** The members through which a suspect is also pinged: INDIRECT_PING_COUNT in swim.c. */
+const PROXIES = 2;
+/** Accepted probability that a ping to a running member leads to its being marked dead. */
+const FALSE_POSITIVE_PROBABILITY = 1e-6;
+
+/** Returns why packet loss may get a member marked dead, if it may. Members whose link loses everything are not connected. */
+function whyPingsMayBeLost(conditions: Conditions): string | undefined {
+  const lossy = conditions.effects.filter(({ lossRate = 1 }) => lossRate < 1);
+  const inBursts = lossy.map(({ lossRate = 0, lossBurst = 1 }) => ({
+    lossRate: Math.max(lossRate, 1 - 1 / lossBurst),
+  }));
+  const failure = (messages: number): number => 1 - (1 - combinedLossRate(inBursts)) ** messages;
+  const proxies = Math.max(0, Math.min(PROXIES, conditions.n - 2 - maxUnavailable(conditions)));
+  return failure(2) ** LOST_PINGS * failure(4) ** proxies > FALSE_POSITIVE_PROBABILITY
+    ? `packet loss is high enough for ${LOST_PINGS} consecutive lost pings, which mark a member dead`
+    : undefined;
 }
 
 const DOCUMENTATION = "Tarantool's documentation, module swim";
@@ -79,10 +108,7 @@ const claims: readonly Claim<TarantoolSettings>[] = [
   guaranteed('convergence', {
     statement: 'After the heal, all members mark exactly the running members alive.',
     source: `${DOCUMENTATION}: overview (anti-entropy), gc_mode`,
-    beyond: ({ gcMode, ackTimeoutMs }, conditions) =>
-      gcMode === 'on' && mayEvictRunningMembers(ackTimeoutMs, conditions)
-        ? 'documented: with gc_mode on, dead members are forgotten, and two sides that have forgotten each other never merge'
-        : undefined,
+    exemptions: collectedMembers,
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member dead, or removes it, in bounded time.',
@@ -93,12 +119,9 @@ const claims: readonly Claim<TarantoolSettings>[] = [
     source: `${DOCUMENTATION}: gc_mode, quit`,
   }),
   guaranteed('accuracy', {
-    statement: 'Without packet loss, no running, connected member is marked dead.',
+    statement: 'No running, connected member is marked dead, even with 2% packet loss if four members run.',
     source: `${DOCUMENTATION}: overview (indirect pings); it gives no loss rate`,
-    beyond: (_, { kinds }) =>
-      kinds.includes('loss') || kinds.includes('corrupt')
-        ? `there is packet loss, and ${LOST_PINGS} consecutive lost pings mark a member dead`
-        : undefined,
+    beyond: (_, conditions) => whyPingsMayBeLost(conditions),
   }),
 ];
 

@@ -1,0 +1,41 @@
+/** Decides which operations on unversioned keys a claim's exemptions cover. All times are in ns. */
+import { addTo } from '../../impl/primitives/entries.ts';
+import type { Exemptions } from './exemptions.ts';
+
+const MS = 1e6;
+
+/** Writes from `since` to `until` may be lost, from `from` on. */
+interface LossWindow {
+  readonly since: number;
+  readonly from: number;
+  readonly until: number;
+}
+
+export class DataExemptions {
+  /** Those for all keys are under undefined. */
+  readonly #byKey = new Map<string | undefined, LossWindow[]>();
+
+  /** An exemption that does not name its writes lasts for another `recoveryMs`. */
+  constructor({ list }: Exemptions, recoveryMs: number) {
+    for (const { fromMs, untilMs = Infinity, writes } of list) {
+      addTo(this.#byKey, writes?.key, {
+        since: Math.round((writes?.sinceMs ?? -Infinity) * MS),
+        from: Math.round(fromMs * MS),
+        until: Math.round((untilMs + (writes === undefined ? recoveryMs : 0)) * MS),
+      });
+    }
+  }
+
+  coversRead(key: string, start: number, end: number): boolean {
+    return this.#some(key, ({ from, until }) => start < until && from < end);
+  }
+
+  /** Whether a write may have been lost by `time`. */
+  coversWrite(key: string, start: number, end: number, time: number): boolean {
+    return this.#some(key, ({ since, from, until }) => start < until && since <= end && from < time);
+  }
+
+  #some(key: string, covers: (window: LossWindow) => boolean): boolean {
+    return [undefined, key].some((name) => this.#byKey.get(name)?.some(covers));
+  }
+}
