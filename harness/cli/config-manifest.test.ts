@@ -105,6 +105,22 @@ describe("Alertmanager's flags", () => {
   it.each([
     ['a ConfigMap', configMap('am', { ARGS: flags.join(' ') })],
     ['a start script', configMap('am', { 'start.sh': `#!/bin/sh\nexec alertmanager ${flags.join(' ')}\n` })],
+    [
+      "a ConfigMap with another program's flags",
+      configMap('am', { ARGS: flags.join(' '), CURL_ARGS: '--user a:hunter2' }),
+    ],
+    [
+      'a shell in a container',
+      statefulSet('am', {
+        name: 'main',
+        command: ['sh', '-c'],
+        args: [`curl --user a:hunter2; alertmanager ${flags.join(' ')}`],
+      }),
+    ],
+    [
+      'a container beside Prometheus',
+      statefulSet('am', { name: 'prometheus', args: ['--config.file=x'] }, { name: 'main', args: flags }),
+    ],
     ['a container beside a sidecar', statefulSet('am', sidecar, { name: 'alertmanager', args: flags })],
   ])('are read from %s', async (_, object) => {
     expect(await configOf('alertmanager', rendered(routes, object))).toMatchObject({
@@ -136,6 +152,15 @@ it.each([
   expect(errorLine(stderr)).toMatchSnapshot();
   expect(stderr).not.toContain('hunter2');
   expect(code).toBe(64);
+});
+
+it.each([
+  ['redis', statefulSet('r', { name: 'main', command: ['redis-server', '--requirepass', 'hunter2'] }), '#main'],
+  ['redis', configMap('r', { init: 'redis-cli -a hunter2 ping' }), ''],
+  ['serf', configMap('app', { 'app.json': '{"database": {"password": "hunter2"}}' }), ''],
+])('does not take other text for a configuration of %s', async (system, object, selector) => {
+  const { code, stdout, stderr } = await planWith(system, stringify(object), selector);
+  expect([code, stdout + stderr]).toEqual([64, expect.not.stringContaining('hunter2')]);
 });
 
 it('a plain file may mention a ConfigMap in a comment', async () => {

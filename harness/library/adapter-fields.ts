@@ -53,6 +53,7 @@ const FIELDS: Record<keyof AnySystem, true> = {
   leaveSignal: true,
   stopSignal: true,
   readConfig: true,
+  ownFlag: true,
   configFile: true,
   command: true,
   form: true,

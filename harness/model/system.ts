@@ -271,6 +271,11 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
   readonly stopSignal?: 'SIGTERM' | 'SIGINT' | undefined;
   /** Parses the system's native configuration file (`--config`). Throws if `text` is not one. Omit if no file is supported. */
   readConfig?(text: string): ConfigTaken;
+  /**
+   * For a system that is configured by flags: matches one that other programs do not have. hearsay then finds the server's command in the
+   * file, and `readConfig` gets only its flags, one per line.
+   */
+  readonly ownFlag?: RegExp | undefined;
   /** Describes the expected file in error messages, such as `a redis.conf`. Defaults to `the file with the settings of NAME`. */
   readonly configFile?: string | undefined;
   command(member: Member<Settings>): MemberCommand;

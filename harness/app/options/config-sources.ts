@@ -24,7 +24,10 @@ export interface ConfigSources {
 }
 
 /** Reads the sources named by `argument`, which is `PATH` or `PATH#SELECTOR`. Throws a UserError. */
-export function readConfigSources(argument: string, adapter: Pick<EntrySearch, 'system' | 'read'>): ConfigSources {
+export function readConfigSources(
+  argument: string,
+  adapter: Pick<EntrySearch, 'system' | 'read'> & { readonly takesFlags: boolean },
+): ConfigSources {
   const hashIndex = existsSync(argument) ? -1 : argument.lastIndexOf('#');
   const [path, selector] =
     hashIndex > 0 ? [argument.slice(0, hashIndex), argument.slice(hashIndex + 1)] : [argument, undefined];
@@ -35,7 +38,10 @@ export function readConfigSources(argument: string, adapter: Pick<EntrySearch, '
   }));
   const manifest = sources.find(({ name, text }) => name === path && isManifest(text));
   if (manifest !== undefined) {
-    const entries = chooseEntries(manifestEntries(manifest.text, path), { ...adapter, path, selector });
+    const all = manifestEntries(manifest.text, path).map((entry) =>
+      adapter.takesFlags ? { ...entry, text: entry.source } : entry,
+    );
+    const entries = chooseEntries(all, { ...adapter, path, selector });
     return {
       label: `${basename(path)}#${entries.map(entryName).join(',')}`,
       sources: entries.map((entry) => ({ name: `${basename(path)}#${entryName(entry)}`, text: entry.text })),

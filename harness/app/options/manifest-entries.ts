@@ -1,6 +1,7 @@
 /** Lists the places in a Kubernetes manifest that can hold a system's configuration: ConfigMap keys and container command lines. */
 import { LineCounter, parseAllDocuments } from 'yaml';
 import { UserError } from '../../model/errors.ts';
+import { joinWords } from '../server-flags/shell-script.ts';
 
 export interface ManifestEntry {
   /** Name of the ConfigMap or workload. */
@@ -8,6 +9,8 @@ export interface ManifestEntry {
   /** The key under `data`, or the name of the container. */
   readonly key: string;
   readonly text: string;
+  /** Like `text`, but with what shows whose flags these are: the whole container, or the name of the variable. */
+  readonly source: string;
   /** A script or a container's command line, which may belong to any program. */
   readonly isCommand: boolean;
 }
@@ -53,7 +56,9 @@ function dataEntries(configMap: unknown): ManifestEntry[] {
     if (typeof value !== 'string') return [];
     // `kubectl create configmap --from-file` keeps the byte-order mark and the line endings of the file.
     const text = value.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n');
-    return [{ owner: nameOf(configMap), key, text, isCommand: key.endsWith('.sh') || text.startsWith('#!') }];
+    const isVariable = /^[A-Z_]+$/.test(key) && text.startsWith('--');
+    const source = isVariable ? `${key}=${joinWords([text])}` : text;
+    return [{ owner: nameOf(configMap), key, text, source, isCommand: key.endsWith('.sh') || text.startsWith('#!') }];
   });
 }
 
@@ -63,6 +68,7 @@ function containerEntries(workload: unknown): ManifestEntry[] {
     owner: nameOf(workload),
     key: String(at(container, 'name')),
     text: [...listAt(container, 'command'), ...listAt(container, 'args')].join(' '),
+    source: JSON.stringify(container),
     isCommand: true,
   }));
 }

@@ -9,6 +9,7 @@ import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { plural } from '../../util/format.ts';
+import { readServerFlags } from '../server-flags/server-flags.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { type ConfigSource, readConfigSources } from './config-sources.ts';
 
@@ -23,7 +24,7 @@ export interface SystemConfig {
 
 /** Reads the configuration at `path` through the system's adapter. Throws a UserError. */
 export function readSystemConfig(path: string, subject: Subject): SystemConfig {
-  const { only: system, readConfig } = subject;
+  const { only: system, readConfig, ownFlag } = subject;
   if (system === undefined) throw new UserError('--config needs --system', path, 'add --system redis, or leave it out');
   const { configFile = `the file with the settings of ${system.name}` } = subject;
   if (readConfig === undefined && 'readConfig' in system) {
@@ -35,6 +36,8 @@ export function readSystemConfig(path: string, subject: Subject): SystemConfig {
     throw new UserError(`${system.name} takes no configuration file`, path, hint);
   }
   const hint = `pass ${configFile}`;
+  const readText = (text: string): ConfigTaken =>
+    ownFlag === undefined ? readConfig(text) : readServerFlags(text, { name: system.name, ownFlag }, readConfig);
   const read = ({ name: file, text }: ConfigSource): ConfigTaken => {
     if (text.trim() === '') throw new UserError('the configuration file is empty', file, hint);
     if (text.includes('\u0000')) throw new UserError('the configuration file is not text', file, hint);
@@ -42,7 +45,7 @@ export function readSystemConfig(path: string, subject: Subject): SystemConfig {
   };
   const parse = (text: string, file: string): ConfigTaken => {
     try {
-      const parsed = readConfig(text);
+      const parsed = readText(text);
       if (!Array.isArray(parsed?.lines)) throw new Error('the adapter returned no lines');
       return parsed;
     } catch (error) {
@@ -50,7 +53,11 @@ export function readSystemConfig(path: string, subject: Subject): SystemConfig {
       throw new UserError(`the configuration file cannot be read: ${excerpt(why)}`, file, hint);
     }
   };
-  const { label, sources } = readConfigSources(path, { system: system.name, read: readConfig });
+  const { label, sources } = readConfigSources(path, {
+    system: system.name,
+    read: readText,
+    takesFlags: ownFlag !== undefined,
+  });
   const configs = sources.map(read);
   const lines = configs.flatMap((config) => config.lines);
   const parsed: Required<ConfigTaken> = {

@@ -145,6 +145,7 @@ export function managedSystem(
     flags,
     readConfig: system.readConfig?.bind(system),
     configFile: system.configFile,
+    ownFlag: system.ownFlag,
     version,
     describe: async (plan) => settingsText(plan, system, await version()),
     defaults: {

@@ -1,7 +1,4 @@
-/**
- * Extracts Alertmanager's command-line flags from free text: `ARGS="..."` in /etc/default/prometheus-alertmanager, a systemd unit, or a
- * container's argument list.
- */
+/** Imports Alertmanager's command-line flags, given one per line. */
 import type { Data } from '../../../../impl/protocol.ts';
 import type { ConfigTaken } from '../../../model/system.ts';
 import { EXTERNAL_FILE, type Exclusions, goDurationMs, SET_BY_HEARSAY, whyExcluded } from './config-rules.ts';
@@ -36,23 +33,13 @@ const SETTINGS: Readonly<Record<string, string>> = {
   'data.maintenance-interval': 'maintenanceIntervalMs',
 };
 
-/** Matches an unquoted value. A comma may be part of the value, or separate the arguments of a list. */
-const UNQUOTED = /(?:[^\s"',\\]|,(?!--)(?=[^\s"',\\]))*/.source;
-const IS_UNQUOTED = new RegExp(`^${UNQUOTED}$`);
-/** A flag with its value, after = or a space. A shell variable does not count as a value. */
-const FLAG = new RegExp(`(?<![\\w-])--([a-z][\\w.-]*)(?:(?:=|[ \\t]+(?![-$\\\\]))("[^"]*"|'[^']*'|${UNQUOTED}))?`, 'g');
-/** Matches `ARGS=""`, the file as the package installs it. */
-const EMPTY_ARGS = /^\s*\w+=(["']?)\s*\1\s*$/m;
+const FLAG = /^--([a-z][\w.-]*)(?:=(.*))?$/gm;
 
 export function readAlertmanagerFlags(text: string): Required<ConfigTaken> {
-  const uncommented = text.replace(/^\s*#.*$/gm, '');
-  const flags = [...uncommented.matchAll(FLAG)];
-  if (flags.length === 0 && !EMPTY_ARGS.test(uncommented))
-    throw new Error('it contains no flags such as --cluster.gossip-interval=200ms');
   const settings: Record<string, Data> = {};
   const lines: string[] = [];
   const excluded: Record<string, string> = {};
-  for (const [, flag = '', quoted] of flags) {
+  for (const [line, flag = '', quoted] of text.matchAll(FLAG)) {
     const value = quoted?.replace(/^(["'])(.*)\1$/s, '$2');
     if (flag === 'cluster.listen-address' && value === '')
       throw new Error('its empty --cluster.listen-address disables clustering');
@@ -61,7 +48,7 @@ export function readAlertmanagerFlags(text: string): Required<ConfigTaken> {
     if (flag === 'cluster.label' && value) settings.label = true;
     if (reason !== undefined) excluded[flag] = reason;
     else if (setting !== undefined) settings[setting] = goDurationMs(value ?? '');
-    else lines.push(value === undefined ? `--${flag}` : `--${flag}=${IS_UNQUOTED.test(value) ? value : quoted}`);
+    else lines.push(line);
   }
   return { settings, lines, left: excluded };
 }

@@ -404,8 +404,9 @@ export const alertmanager: System<AlertmanagerSettings> = {
   leaveSignal: 'SIGTERM',
   restartMs: 6000,
   readConfig: readAlertmanagerFlags,
+  ownFlag: /^--cluster\./,
   configFile:
-    'the file with its startup flags, such as /etc/default/prometheus-alertmanager; alertmanager.yml has no cluster settings',
+    'the file with its startup flags, such as /etc/default/prometheus-alertmanager, or just the flags; alertmanager.yml has no cluster settings',
   discovery: 'name',
   command(member) {
     const { address, settings: chosen, config = [] } = member;

@@ -10,12 +10,12 @@ export const EXTERNAL_FILE = 'ignored as references to other files';
 export type Exclusions = Readonly<Record<string, readonly string[]>>;
 
 /** Catches secrets that no exclusion list knows: keys of later versions, modules or other programs. */
-const SECRET_KEY_PATTERN = /auth|pass|secret|token/i;
+export const isSecretName = (name: string): boolean => /auth|pass|secret|token/i.test(name);
 
 export function whyExcluded(rules: Exclusions, name: string): string | undefined {
   const matches = (rule: string): boolean => (rule.endsWith('*') ? name.startsWith(rule.slice(0, -1)) : name === rule);
   const why = Object.keys(rules).find((reason) => rules[reason]?.some(matches));
-  return why ?? (SECRET_KEY_PATTERN.test(name) ? SECRET : undefined);
+  return why ?? (isSecretName(name) ? SECRET : undefined);
 }
 
 /** Returns a key's value from imported lines that are each one JSON property. Undefined if it is missing, or the lines are not JSON. */

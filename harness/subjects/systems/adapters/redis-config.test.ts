@@ -50,13 +50,17 @@ it('extracts settings and pass-through directives, excluding passwords, addresse
   expect(readRedisConfig(lines.join('\n'))).toEqual({ settings: {}, lines, left: {} });
 });
 
-it('rejects text that is not a redis.conf', () => {
-  expect(() => readRedisConfig('{ "bind": "x" }')).toThrowErrorMatchingInlineSnapshot(
-    `[Error: unknown redis.conf directive {]`,
-  );
-  expect(() => readRedisConfig('"req"uirepass x')).toThrowErrorMatchingInlineSnapshot(
-    `[Error: unknown redis.conf directive "req"uirepass]`,
-  );
+it.each([
+  '{ "bind": "x" }',
+  '"req"uirepass x',
+  'redis-server --requirepass hunter2',
+  'docker-entrypoint.sh --requirepass hunter2',
+  'export REDIS_PASSWORD=hunter2',
+  'REDIS_PASSWORD=hunter2',
+  'ENV REDIS_PASSWORD hunter2',
+  'stats auth admin:hunter2',
+])('rejects %j without quoting it', (line) => {
+  expect(() => readRedisConfig(`hz 10\n${line}`)).toThrow(/^line 2 (?!.*hunter2)/);
 });
 
 it("puts imported lines first in a member's file, so that hearsay's settings take precedence", () => {

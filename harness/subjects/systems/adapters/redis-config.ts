@@ -41,18 +41,31 @@ const SETTINGS: Readonly<Record<string, (value: string) => readonly [name: strin
   appendonly: (value) => ['appendOnly', { yes: true, no: false }[value.toLowerCase()] ?? value],
 };
 
+/** The directives that members get and whose name is a single word. Any other such word is a command, or belongs to another program. */
+const ONE_WORD =
+  /^(active(defrag|rehashing)|append\w+|\w+(dir|file)name|databases|hz|loglevel|maxclients|maxmemory|mptcp|rdb\w+|save|timeout)$/;
+/** Matches a line with a program of Redis, or with command-line options. */
+const COMMAND = /^(redis|valkey)-|^[\w-]+\.sh\s|\s--?[a-z]/i;
+const URL_WITH_PASSWORD = /:\/\/[^\s/]*:[^\s/]*@/;
+
 const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/, '$2');
 
 export function readRedisConfig(text: string): Required<ConfigTaken> {
   const settings: Record<string, Data> = {};
   const lines: string[] = [];
   const excluded: Record<string, string> = {};
-  for (const line of text.split('\n').map((raw) => raw.trim())) {
+  for (const [index, line] of text
+    .split('\n')
+    .map((raw) => raw.trim())
+    .entries()) {
     if (line === '' || line.startsWith('#')) continue;
     const [, name = '', value = ''] = /^(\S+)\s*(.*)$/s.exec(line) ?? [];
     const directive = unquoted(name).toLowerCase();
-    if (!/^[\w.-]+$/.test(directive)) throw new Error(`unknown redis.conf directive ${name}`);
-    const reason = whyExcluded(EXCLUDED, directive);
+    const reason = whyExcluded(EXCLUDED, directive) ?? (URL_WITH_PASSWORD.test(value) ? SECRET : undefined);
+    const isDirective = (/\w[-_.]\w/.test(directive) || ONE_WORD.test(directive)) && !COMMAND.test(line);
+    // The line is not quoted, because it may hold a password.
+    if (!/^[\w.-]+$/.test(directive) || (reason === undefined && !isDirective))
+      throw new Error(`line ${index + 1} is not a redis.conf directive`);
     const setting = SETTINGS[directive]?.(unquoted(value));
     if (reason !== undefined) excluded[directive] = reason;
     else if (setting !== undefined) settings[setting[0]] = setting[1];

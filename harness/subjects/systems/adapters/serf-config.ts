@@ -24,6 +24,27 @@ const EXCLUDED: Exclusions = {
   [EXTERNAL_FILE]: ['event_handlers', 'keyring_file', 'tags_file', 'profile_path'],
 };
 
+/** The other keys of `Config` in Serf's cmd/serf/command/agent/config.go. Serf rejects a file with any further key. */
+const PASSED = [
+  'role',
+  'tags',
+  'disable_coordinates',
+  'log_level',
+  'protocol',
+  'replay_on_join',
+  'query_response_size_limit',
+  'query_size_limit',
+  'user_event_size_limit',
+  'skip_leave_on_interrupt',
+  'tombstone_timeout',
+  'disable_name_resolution',
+  'rejoin_after_leave',
+  'enable_compression',
+  'broadcast_timeout',
+  'validate_node_names',
+  'msgpackusenewtimeformat',
+];
+
 /** Maps a configuration key to the adapter setting that it sets. */
 const SETTINGS: Readonly<Record<string, (value: unknown) => readonly [name: string, value: Data]>> = {
   profile: (value) => ['profile', value as Data],
@@ -53,6 +74,8 @@ export function readSerfConfig(text: string): Required<ConfigTaken> {
     const key = name.toLowerCase();
     const reason = whyExcluded(EXCLUDED, key);
     const setting = SETTINGS[key]?.(value);
+    if (reason === undefined && setting === undefined && !PASSED.includes(key))
+      throw new Error(`serf has no key ${name}`);
     if (key === 'encrypt_key' && value !== '') settings.encrypt = true;
     if (reason !== undefined) excluded[key] = reason;
     else if (setting !== undefined) settings[setting[0]] = setting[1];
