@@ -1,12 +1,13 @@
 /** All workloads, by name. */
 
-import type { CreateChecker } from '../harness/facts/checker.ts';
+import type { CreateChecker, NamedChecker } from '../harness/facts/checker.ts';
 import type { Workload } from '../harness/model/workload.ts';
 import { aggregate } from './aggregate.ts';
 import { applicationStates } from './application-states.ts';
 import { broadcast } from './broadcast.ts';
 import { createAccuracyChecker } from './checkers/accuracy.ts';
 import { createAggregateChecker } from './checkers/aggregate.ts';
+import { watchEpochs } from './checkers/aggregate-watch.ts';
 import { createBroadcastSafetyChecker } from './checkers/broadcast-safety.ts';
 import { createClusterIsolationChecker } from './checkers/cluster-isolation.ts';
 import { createConsensusChecker } from './checkers/consensus.ts';
@@ -56,9 +57,7 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
   ].map((workload) => [workload.name, workload]),
 );
 
-export interface RegisteredChecker {
-  readonly name: string;
-  readonly create: CreateChecker;
+export interface RegisteredChecker extends NamedChecker {
   /** The properties that the checker may report. Used by `hearsay list` and for protocols' claims. */
   readonly properties: readonly { readonly name: string; readonly doc: string }[];
 }
@@ -148,11 +147,14 @@ export const checkers: readonly RegisteredChecker[] = [
   checker('broadcast-safety', createBroadcastSafetyChecker, {
     'broadcast-safety': 'each broadcast is delivered by all correct members, once and unchanged, or by none',
   }),
-  checker('aggregate', createAggregateChecker, {
-    'mass-conservation':
-      'an exchange adds to one member exactly what it subtracts from the other; nothing else changes their values',
-    estimate: "in a fault-free epoch, every member's estimate is close to the true average, sum and count",
-  }),
+  {
+    ...checker('aggregate', createAggregateChecker, {
+      'mass-conservation':
+        'an exchange adds to one member exactly what it subtracts from the other; nothing else changes their values',
+      estimate: "in a fault-free epoch, every member's estimate is close to the true average, sum and count",
+    }),
+    watch: watchEpochs,
+  },
   checker('consensus', createConsensusChecker, {
     'consensus-safety':
       'all members decide the same value for an instance, only once, and only a value that was proposed',

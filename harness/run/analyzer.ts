@@ -1,7 +1,7 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import { type CheckContext, type Checker, type CreateChecker, type LineKind, lineKindOf } from '../facts/checker.ts';
+import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
@@ -15,8 +15,6 @@ import type { Plan } from '../model/plan.ts';
 import { propertiesTestedBy } from '../model/tested-properties.ts';
 import type { ClientSummary, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
 import { defenceCaveats } from './defence-caveats.ts';
-
-type NamedChecker = { readonly name: string; readonly create: CreateChecker };
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
 export interface AnalyzerDependencies {
