@@ -1,4 +1,5 @@
 /** What claims and bounds know about a plan, and what exemptions know about a run. Part of the contract in protocol.ts. */
+import type { MemberStatus } from './observation.ts';
 
 /** What a fault does, in the worst case. A field is undefined if the fault has no such effect. */
 export interface FaultEffect {
@@ -137,6 +138,8 @@ export interface ObservedSuspicion {
   readonly deadAtMs: number | undefined;
   /** When it was listed as alive again, or the observer's process or the run ended. */
   readonly untilMs: number;
+  /** The last status of the period. */
+  readonly status: MemberStatus;
   /** The subject's process was up, if perhaps paused, when it was marked dead, or else when it was first suspected. */
   readonly wasUp: boolean;
 }
@@ -151,6 +154,8 @@ export interface ObservedProcess {
   readonly untilMs: number;
   /** When it was told to leave or got SIGTERM, if it did. */
   readonly leftAtMs: number | undefined;
+  /** When it reported a new incarnation of itself. */
+  readonly renewedAtMs: readonly number[];
 }
 
 /** A client's attempt to change data. */
@@ -193,6 +198,10 @@ export interface RunEvidence {
   writes(): readonly ObservedWrite[];
   /** Returns a real system's reports of shard owners, in order. */
   owners(): readonly ObservedOwner[];
+  /** Returns the members that run at the end, in groups whose processes never got to know each other. The largest comes first. */
+  groups(): readonly (readonly string[])[];
+  /** Returns the members of which a view still has a departed process at the end, with any status. */
+  ghosts(): readonly string[];
 }
 
 /**

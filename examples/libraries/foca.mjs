@@ -51,8 +51,8 @@ export default {
     ),
     claim('detection', 'Every member marks a crashed member down.', 'SWIM, sections 3.1 and 4.2'),
   ],
-  assistance: ({ announceUntilActive }, { kinds }) =>
-    kinds.length === 0
+  assistance: ({ announceUntilActive }, { effects }) =>
+    effects.length === 0
       ? undefined
       : `the wrapper, not foca, announces a member to its seeds while it is alone${announceUntilActive ? ' or not active' : ''}`,
   bounds({ timeScale, joinRetryMs }, { n }) {

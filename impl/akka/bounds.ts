@@ -2,6 +2,8 @@
  * Time bounds for Akka membership, derived from its settings and gossip theory. Each applies once no fault affects the members involved.
  * Correct code exceeds one with probability far below 1e-9 per run. They sum worst cases, so they are several times the typical duration.
  */
+
+import { endsProcess } from '../primitives/effects.ts';
 import { stretchForDrift } from '../primitives/timer-drift.ts';
 import type { Bounds, Conditions } from '../protocol.ts';
 import { roundsToAll } from '../theory/dissemination.ts';
@@ -38,8 +40,7 @@ export function akkaBounds(settings: AkkaSettings, conditions: Conditions): Boun
   // A new incarnation requests to join, its predecessor is downed and removed, it retries, is admitted and goes up. It may have joined a
   // group that the others have lost track of. Then either group's leader finds the other, which takes the same steps: request, removal of
   // old incarnations, retry, and merge of the two states.
-  const hasNewIncarnations =
-    conditions.kinds.some((kind) => kind === 'kill' || kind === 'leave') || settings.downing !== 'off';
+  const hasNewIncarnations = conditions.effects.some(endsProcess) || settings.downing !== 'off';
   const joinRequestMs = settings.seedTimeoutMs + settings.joinRetryMs + noiseMs + 6 * hopMs;
   const joinMs = (hasNewIncarnations ? 5 : 1) * joinRequestMs + (hasNewIncarnations ? 7 : 1) * leaderActionMs;
   const downingMs = settings.downing === 'off' ? 0 : settings.stableAfterMs + 2 * leaderActionMs;

@@ -3,24 +3,8 @@ import { guaranteed } from '../primitives/common-claims.ts';
 import { driftOutOfModelReason } from '../primitives/timer-drift.ts';
 import { allButOne, allButTwo } from '../primitives/tolerance.ts';
 import type { Claim, Conditions, Tolerance } from '../protocol.ts';
-import { formationMs } from './bounds.ts';
+import { convergenceExemptions, detectionExemptions, mayLoseMajority, maySeparate } from './exemptions.ts';
 import type { AkkaSettings } from './settings.ts';
-
-/** Faults that can make a live member unreachable. */
-const SEPARATING_FAULTS = [
-  'partition',
-  'loss',
-  'delay',
-  'reorder',
-  'corrupt',
-  'bandwidth',
-  'pause',
-  'slow',
-  'cpu',
-  'disk-full',
-  'timer-drift',
-  'discovery',
-];
 
 function timingOutOfModelReason(settings: AkkaSettings, conditions: Conditions): string | undefined {
   const drift = driftOutOfModelReason(conditions);
@@ -33,58 +17,16 @@ function timingOutOfModelReason(settings: AkkaSettings, conditions: Conditions):
   );
 }
 
-/** Returns why the plan is outside the fault model, if it is. Which lost lives are tolerated depends on the downing strategy. */
-function outOfModelReason(settings: AkkaSettings, conditions: Conditions): string | undefined {
-  const timingReason = timingOutOfModelReason(settings, conditions);
-  if (timingReason !== undefined) return timingReason;
-  const lost = conditions.livesLost.length;
-  if (settings.downing === 'off') {
-    if (lost === 0) return undefined;
-    return (
-      'members are lost and downing is off: an unreachable member stays in the cluster and prevents convergence, and with it the ' +
-      'removal of former incarnations'
-    );
-  }
-  const separating = conditions.kinds.filter((kind) => SEPARATING_FAULTS.includes(kind));
-  if (separating.length > 0) {
-    return (
-      `keep-majority downs live members when ${separating.join(', ')} makes them unreachable, and unless all ` +
-      'see the same split, sides that downed each other remain two clusters'
-    );
-  }
-  if (2 * lost >= conditions.n) return 'keep-majority needs a majority; without one, all members are downed';
-  return losesMemberInBootstrap(settings, conditions)
-    ? 'a member is lost permanently during bootstrap: keep-majority counts only members that are up, and only the first member ' +
-        'of the plan forms a cluster'
-    : undefined;
-}
-
-/** Whether a member is lost permanently before bootstrap is sure to be complete. Each temporary outage extends the bootstrap. */
-function losesMemberInBootstrap(settings: AkkaSettings, conditions: Conditions): boolean {
-  const { absences = [], stayDown = [], longestLinkFaultMs = 0 } = conditions;
-  if (stayDown.length === 0) return false;
-  // The absence of a member that never restarts lasts until the end of the run.
-  const endMs = Math.max(...absences.map(({ untilMs }) => untilMs));
-  const formingMs = formationMs(settings, conditions);
-  let formedMs = formingMs + longestLinkFaultMs;
-  for (const { atMs, untilMs } of [...absences].sort((a, b) => a.atMs - b.atMs)) {
-    if (atMs >= formedMs) return false;
-    if (untilMs === endMs) return true;
-    formedMs = Math.max(formedMs, untilMs + formingMs);
-  }
-  return false;
-}
-
 export const akkaClaims: readonly Claim<AkkaSettings>[] = [
   guaranteed('convergence', {
     statement:
       'After the heal, all members have the same state: the same members with the same lifecycle status, and all ' +
-      'running members reachable, including previously unreachable ones, on both sides of a partition. If ' +
-      'members are lost, this holds only with keep-majority, which guarantees nothing once faults separate live members, or if a member ' +
-      'is lost during bootstrap.',
+      'running members reachable, including previously unreachable ones, on both sides of a partition. Without ' +
+      'downing, an unreachable member holds up those that leave or restart. With keep-majority, a majority must never be downed. ' +
+      'Only the first member forms a cluster.',
     source: 'Akka 2.6 Cluster Membership Service: gossip, convergence',
-    beyond: outOfModelReason,
-    staysBeyond: true,
+    beyond: timingOutOfModelReason,
+    exemptions: convergenceExemptions,
   }),
   guaranteed('detection', {
     statement:
@@ -94,16 +36,17 @@ export const akkaClaims: readonly Claim<AkkaSettings>[] = [
     beyond: (settings, conditions) =>
       settings.downing === 'off'
         ? 'downing is off, so a crashed member is never marked dead'
-        : outOfModelReason(settings, conditions),
+        : timingOutOfModelReason(settings, conditions),
     staysBeyond: true,
+    exemptions: detectionExemptions,
   }),
   guaranteed('reinstatement', {
     statement:
       'A live member that was unreachable becomes reachable in bounded time after the links are healed. If it was ' +
       'downed meanwhile, it returns as its next incarnation; no earlier incarnation ever returns.',
     source: 'Akka 2.6 Cluster: reachability, failure detector',
-    beyond: outOfModelReason,
-    staysBeyond: true,
+    beyond: timingOutOfModelReason,
+    exemptions: convergenceExemptions,
   }),
   guaranteed('membership-legality', {
     statement:
@@ -116,8 +59,16 @@ export const akkaClaims: readonly Claim<AkkaSettings>[] = [
 export const akkaGhosts: Claim<AkkaSettings> = guaranteed('ghosts', {
   statement: 'With keep-majority, members that crashed or left, and old incarnations, are removed from every view.',
   source: 'Akka 2.6 Cluster Membership Service, membership life cycle',
-  beyond: outOfModelReason,
-  staysBeyond: true,
+  // This also decides whether a run waits for removals, so it goes by the plan.
+  beyond(settings, conditions) {
+    if (settings.downing === 'off' && conditions.livesLost.length > 0)
+      return 'downing is off, so a member that is lost may stay in the cluster';
+    if (settings.downing !== 'off' && maySeparate(settings, conditions.effects))
+      return 'running members may become unreachable, and sides that down each other remain two clusters';
+    return mayLoseMajority(settings, conditions)
+      ? 'keep-majority needs a majority of the members that are up; without one, all are downed'
+      : timingOutOfModelReason(settings, conditions);
+  },
 });
 
 export const akkaTolerates: readonly Tolerance<AkkaSettings>[] = [

@@ -1,7 +1,7 @@
 import { guaranteed, MONOTONIC_VERSIONS, NO_PHANTOM_VALUES } from '../primitives/common-claims.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
 import { allButOne, allButTwo, MAPS_IGNORE_REPEATS, whereSigned } from '../primitives/tolerance.ts';
-import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
+import type { Bounds, Claim, Conditions, Exemption, RunEvidence, Tolerance } from '../protocol.ts';
 import { disseminationRounds, overlayProblem } from '../theory/overlay.ts';
 import type { AntiEntropySettings } from './settings.ts';
 
@@ -12,10 +12,20 @@ const FAILURE_PROBABILITY = 1e-9;
 /** Sequential messages in the longest exchange: four hash tree probes, a digest, a key request, the entries, and two to open streams. */
 const EXCHANGE_HOPS = 9;
 
-function dropsTombstones(settings: AntiEntropySettings): string | undefined {
-  return settings.tombstoneTtlMs > 0
-    ? 'tombstones are dropped, so a stale member may resurrect a deleted value'
-    : undefined;
+/** Exempts the time from which a tombstone could have expired: by its age, or by the errors of its writer's and its holder's clocks. */
+function expiredTombstones({ tombstoneTtlMs }: AntiEntropySettings, _: Conditions, run: RunEvidence): Exemption[] {
+  const first =
+    tombstoneTtlMs === 0 ? undefined : run.writes().find(({ isDelete, outcome }) => isDelete && outcome !== 'fail');
+  if (first === undefined) return [];
+  const expiryMs = first.fromMs + tombstoneTtlMs;
+  let fromMs = expiryMs;
+  let errorMs = 0;
+  for (const { atMs, wallErrorMs = 0 } of run.faults()) {
+    errorMs += 2 * wallErrorMs;
+    fromMs = Math.min(fromMs, Math.max(atMs, first.fromMs, expiryMs - errorMs));
+  }
+  const why = 'tombstones were old enough to be dropped, so a stale member may resurrect a deleted value';
+  return fromMs < run.endMs ? [{ why, fromMs }] : [];
 }
 
 const TAMPERING = ['forge', 'corrupt'];
@@ -42,12 +52,12 @@ export const antiEntropyClaims: readonly Claim<AntiEntropySettings>[] = [
     beyond: (_settings, conditions) => overlayProblem(withoutTamperers(conditions)),
   }),
   NO_PHANTOM_VALUES,
-  { ...MONOTONIC_VERSIONS, beyond: dropsTombstones },
+  { ...MONOTONIC_VERSIONS, exemptions: expiredTombstones },
   guaranteed('stale-reads', {
     statement:
       "Within a life, a member's reads are monotonic and include its own writes. A read may miss writes from other members that have not propagated yet: this is measured, but not guaranteed.",
     source: DEMERS,
-    beyond: dropsTombstones,
+    exemptions: expiredTombstones,
   }),
 ];
 

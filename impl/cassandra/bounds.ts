@@ -37,9 +37,6 @@ export function discoveryRounds(n: number, crashed: number, miss: number): numbe
   return Math.ceil(Math.log(miss) / Math.log(roundMissProbability));
 }
 
-/** Faults that delay messages, so that a response can arrive after the requester has restarted. */
-const DELAYING_FAULTS = ['pause', 'slow', 'cpu', 'delay', 'bandwidth', 'reorder'];
-
 /**
  * Returns the rounds until every pair of members has exchanged states directly, except with probability `miss`. In each round, both members
  * of a pair pick one random peer.
@@ -78,11 +75,11 @@ export function cassandraBounds(settings: CassandraGossipSettings, conditions: C
     discoveryRounds(n, crashed, MISS_PROBABILITY) * roundMs +
     roundsToAll('push', n, 1, MISS_PROBABILITY / n, crashed) * roundMs;
   // A member that left and rejoined is ignored while its former life is quarantined: once on leaving, and possibly again on eviction.
-  const quarantineMs = conditions.kinds.includes('leave') ? 2 * settings.quarantineMs : 0;
+  const quarantineMs = conditions.effects.some(({ process }) => process === 'leave') ? 2 * settings.quarantineMs : 0;
   const settleMs = crashed > 0 ? convictionMs : 0;
   // A delayed response omits the states that the requester had before its restart. Only a state's owner sends it again.
   const mayMissStates =
-    DELAYING_FAULTS.some((kind) => conditions.kinds.includes(kind)) &&
+    conditions.effects.some(({ delayMs, stallMs }) => (delayMs ?? stallMs) !== undefined) &&
     conditions.absences?.some((absence) => absence.restarts);
   const directMs = mayMissStates === true ? bootMs + directRounds(n, MISS_PROBABILITY) * roundMs : 0;
   const convergenceMs = Math.max(bootMs + discoveryMs + mergeMs + quarantineMs + settleMs + echoMs, directMs);

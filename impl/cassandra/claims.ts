@@ -1,14 +1,16 @@
 /** The guarantees of this Cassandra model, and their fault model. */
 import { guaranteed } from '../primitives/common-claims.ts';
-import { driftOutOfModelReason } from '../primitives/timer-drift.ts';
+import { driftExemptions, driftOutOfModelReason } from '../primitives/timer-drift.ts';
 import { allButTwo } from '../primitives/tolerance.ts';
 import type { Claim, Conditions, DepartedEntry, Tolerance } from '../protocol.ts';
 import { MAX_GENERATION_AHEAD } from './liveness.ts';
 import { type CassandraGossipSettings, convictionRangeMs } from './settings.ts';
 
 function outOfModelReason(settings: CassandraGossipSettings, conditions: Conditions): string | undefined {
-  const drift = driftOutOfModelReason(conditions);
-  if (drift !== undefined) return drift;
+  return driftOutOfModelReason(conditions) ?? whyGossipFails(settings, conditions);
+}
+
+function whyGossipFails(settings: CassandraGossipSettings, conditions: Conditions): string | undefined {
   // SYN, ACK, ACK2 (three hops each) and an echo (two) must take less than a quarter of the shortest silence that convicts.
   const exchangeMs = 11 * (conditions.linkLatencyMs + conditions.schedulingMs);
   const minSilenceMs = convictionRangeMs(settings).min;
@@ -32,7 +34,8 @@ export const cassandraClaims: readonly Claim<CassandraGossipSettings>[] = [
       'loss, partitions, crashes, restarts or convictions, on both sides of a partition. No member is Byzantine; ' +
       'a member that left and joined again has to wait for its quarantine.',
     source: 'Apache Cassandra 4.1 Gossiper; van Renesse et al. 1998 (gossip-style failure detection)',
-    beyond: outOfModelReason,
+    beyond: whyGossipFails,
+    exemptions: (_settings, _conditions, run) => driftExemptions(run),
   }),
   guaranteed('detection', {
     statement:
@@ -47,7 +50,8 @@ export const cassandraClaims: readonly Claim<CassandraGossipSettings>[] = [
       "is missing at the end. A member's view of a peer never reverts to an earlier life or generation, " +
       'nor from having left, until the member restarts and relearns everything.',
     source: 'Apache Cassandra 4.1 Gossiper.applyStateLocally, markAlive, handleMajorStateChange',
-    beyond: outOfModelReason,
+    beyond: whyGossipFails,
+    exemptions: (_settings, _conditions, run) => driftExemptions(run),
   }),
 ];
 

@@ -40,7 +40,7 @@ describe('consulBounds', () => {
 });
 
 it('claims name exactly the conditions that are outside the fault model', () => {
-  const drifting = consulClaims[0]?.beyond?.(quick, { ...faultFree, timerDrift: 0.6 });
+  const drifting = consulClaims[1]?.beyond?.(quick, { ...faultFree, timerDrift: 0.6 });
   const slowLinks = consulClaims[0]?.beyond?.(quick, { ...faultFree, linkLatencyMs: 100 });
   expect([drifting, slowLinks]).toEqual([expect.any(String), expect.any(String)]);
   expect({ drifting, slowLinks }).toMatchInlineSnapshot(`
@@ -51,7 +51,7 @@ it('claims name exactly the conditions that are outside the fault model', () => 
   `);
   for (const claim of consulClaims) {
     expect(claim.beyond?.(quick, faultFree)).toBeUndefined();
-    expect(claim.beyond?.(quick, { ...faultFree, timerDrift: 0.6 })).toBe(drifting);
+    if (claim.property === 'detection') expect(claim.beyond?.(quick, { ...faultFree, timerDrift: 0.6 })).toBe(drifting);
     expect(claim.beyond?.(quick, { ...faultFree, linkLatencyMs: 100 })).toBe(slowLinks);
     expect(claim.beyond?.(quick, { ...faultFree, byzantine: ['n1'], livesLost: ['n2'] })).toBeUndefined();
   }

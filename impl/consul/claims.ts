@@ -1,12 +1,12 @@
 /** The guarantees of this Consul model, and their fault model. */
 import { guaranteed, PARTITIONS_MERGE, SUSPECTS_REFUTE } from '../primitives/common-claims.ts';
-import { joiningOutOfModelReason, probingOutOfModelReason } from '../primitives/probe-assumptions.ts';
+import { JOINING_FAULT_MODEL, probingOutOfModelReason } from '../primitives/probe-assumptions.ts';
 import { allButTwo } from '../primitives/tolerance.ts';
 import type { Claim, Tolerance } from '../protocol.ts';
 import type { ConsulGossipSettings } from './settings.ts';
 
 export const consulClaims: readonly Claim<ConsulGossipSettings>[] = [
-  { ...PARTITIONS_MERGE, source: 'memberlist push-pull; Serf reconnect', beyond: joiningOutOfModelReason },
+  { ...PARTITIONS_MERGE, source: 'memberlist push-pull; Serf reconnect', ...JOINING_FAULT_MODEL },
   guaranteed('detection', {
     statement:
       'A crashed member is marked dead, or replaced by a later life, at every correct connected ' +
@@ -17,7 +17,7 @@ export const consulClaims: readonly Claim<ConsulGossipSettings>[] = [
   {
     ...SUSPECTS_REFUTE,
     source: "SWIM section 4.2; memberlist refute; Lifeguard's buddy system",
-    beyond: joiningOutOfModelReason,
+    ...JOINING_FAULT_MODEL,
   },
 ];
 

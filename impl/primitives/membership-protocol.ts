@@ -1,5 +1,5 @@
 /** Seed handling and client operations, shared by all membership protocols. */
-import type { Conditions, Context, Data, Setting } from '../protocol.ts';
+import type { Conditions, Context, Data, Exemption, RunEvidence, Setting } from '../protocol.ts';
 import type { OperationEvent } from './steps.ts';
 
 /** The members considered up, as sorted `name/life`. `alive` includes self. Members that are dead or have left are omitted. */
@@ -39,10 +39,16 @@ export function refreshSeeds(state: SeedState, ctx: SeedSource): boolean {
   return true;
 }
 
-/** Returns why a member may be unable to rejoin: it has no seeds, and can neither recall its peers nor count on their looking for it. */
-export function whySeedlessIsLost({ seedless = [], livesLost }: Conditions): string | undefined {
-  const lost = seedless.find((name) => livesLost.includes(name));
-  return lost && `${lost} has no seeds, so it cannot find the cluster once it has lost its state`;
+/** Exempts a member without seeds that lost its state and was not found by the cluster, together with those that joined it. */
+export function seedlessExemptions({ seedless = [] }: Conditions, run: RunEvidence): Exemption[] {
+  const wiped = run.processes().filter(({ member, life }) => life > 1 && seedless.includes(member));
+  const groups = wiped.length === 0 ? [] : run.groups();
+  if (groups.length < 2) return [];
+  return wiped.map(({ member, fromMs }) => ({
+    why: `${member} has no seeds, and did not find the cluster after it had lost its state`,
+    members: groups.find((group) => group.includes(member)) ?? groups.slice(1).flat(),
+    fromMs,
+  }));
 }
 
 /** Replies to the `members` operation with `value()`, and fails any other operation. */

@@ -1,7 +1,7 @@
 /** Every guarantee of a probing membership protocol assumes that a healthy round trip fits in one probe interval. */
-import type { Conditions } from '../protocol.ts';
-import { whySeedlessIsLost } from './membership-protocol.ts';
-import { driftOutOfModelReason } from './timer-drift.ts';
+import type { Claim, Conditions } from '../protocol.ts';
+import { seedlessExemptions } from './membership-protocol.ts';
+import { driftExemptions, driftOutOfModelReason } from './timer-drift.ts';
 
 interface ProbeTiming {
   readonly probeTimeoutMs: number;
@@ -10,8 +10,10 @@ interface ProbeTiming {
 
 /** Returns why a plan is outside a probing protocol's fault model, or undefined if it is inside. */
 export function probingOutOfModelReason(settings: ProbeTiming, conditions: Conditions): string | undefined {
-  const drift = driftOutOfModelReason(conditions);
-  if (drift !== undefined) return drift;
+  return driftOutOfModelReason(conditions) ?? whyProbesTimeOut(settings, conditions);
+}
+
+export function whyProbesTimeOut(settings: ProbeTiming, conditions: Conditions): string | undefined {
   const roundTripMs = 2 * (conditions.linkLatencyMs + conditions.schedulingMs);
   if (roundTripMs < settings.probeIntervalMs) return undefined;
   return (
@@ -20,10 +22,11 @@ export function probingOutOfModelReason(settings: ProbeTiming, conditions: Condi
   );
 }
 
-/** Like `probingOutOfModelReason`, for the claims that need every member to find the cluster. */
-export function joiningOutOfModelReason(settings: ProbeTiming, conditions: Conditions): string | undefined {
-  return probingOutOfModelReason(settings, conditions) ?? whySeedlessIsLost(conditions);
-}
+/** The fault model of the claims that need every member to find the cluster. */
+export const JOINING_FAULT_MODEL: Pick<Claim<ProbeTiming>, 'beyond' | 'exemptions'> = {
+  beyond: whyProbesTimeOut,
+  exemptions: (_, conditions, run) => [...driftExemptions(run), ...seedlessExemptions(conditions, run)],
+};
 
 /** Returns an error if the probe timeout leaves no time for indirect probes. */
 export function probeTimeoutProblem({ probeTimeoutMs, probeIntervalMs }: ProbeTiming): string | undefined {

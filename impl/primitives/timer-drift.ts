@@ -1,12 +1,20 @@
 /** How timer drift affects guarantees: up to a limit, it only stretches the time bounds. */
-import type { Conditions } from '../protocol.ts';
+import type { Conditions, Exemption, RunEvidence } from '../protocol.ts';
 
 /** Maximum timer drift in the fault model of membership protocols. */
 const MAX_TIMER_DRIFT = 0.5;
 
-export function driftOutOfModelReason({ timerDrift }: Conditions): string | undefined {
+export function driftOutOfModelReason({ timerDrift }: Pick<Conditions, 'timerDrift'>): string | undefined {
   if (timerDrift <= MAX_TIMER_DRIFT) return undefined;
   return `timers drift by ${timerDrift}; the guarantee covers at most ${MAX_TIMER_DRIFT}`;
+}
+
+/** Exempts the time in which timers drifted too much. A drift below 1 may slow them, and a timer that was set then can outlast the run. */
+export function driftExemptions(run: RunEvidence): Exemption[] {
+  return run.faults().flatMap(({ timerDrift = 0, atMs, untilMs }) => {
+    const why = driftOutOfModelReason({ timerDrift });
+    return why === undefined ? [] : { why, fromMs: atMs, untilMs: timerDrift >= 1 ? untilMs : undefined };
+  });
 }
 
 interface MembershipTimes {

@@ -1,4 +1,5 @@
 import { DELIVERED_ONCE } from '../primitives/common-claims.ts';
+import { combinedDelayMs, combinedLossRate } from '../primitives/effects.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
 import { allButOne, allButTwo, whereSigned } from '../primitives/tolerance.ts';
 import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
@@ -56,17 +57,25 @@ export function rumorBounds(settings: RumorSettings, conditions: Conditions): Bo
 
 /**
  * Returns why the planned broadcasts may not fit in one round's datagrams, or undefined if they do. Counts all rumors that arrive while one
- * is hot. Without faults a rumor is hot for at most the delivery bound; with faults for up to `maxRounds`, because lost messages bring no
- * feedback.
+ * is hot. Without faults a rumor is hot for at most the delivery bound. Lost messages and silent members bring no feedback,
+ * which keeps it hot for longer, up to `maxRounds`.
  */
 function overloadReason(settings: RumorSettings, conditions: Conditions): string | undefined {
   const planned = conditions.load.get('broadcast');
   if (planned === undefined) return undefined;
   const roundMs = slowTimerMs(settings.intervalMs, conditions);
   const maxHotMs = (settings.maxRounds + 1) * roundMs;
-  const deliveryMs = rumorBounds(settings, conditions).deliveryMs ?? maxHotMs;
-  const isFaultFree = conditions.kinds.length === 0 && conditions.livesLost.length === 0;
-  const seconds = Math.ceil((isFaultFree ? Math.min(maxHotMs, deliveryMs) : maxHotMs) / 1000);
+  const { effects, livesLost } = conditions;
+  const delayed = { ...conditions, linkLatencyMs: conditions.linkLatencyMs + combinedDelayMs(effects) };
+  const deliveryMs = rumorBounds(settings, delayed).deliveryMs ?? maxHotMs;
+  const mayBeSilent =
+    livesLost.length > 0 ||
+    effects.some(
+      ({ process, stallMs, isByzantine, disturbsSeeds }) =>
+        (process ?? stallMs ?? isByzantine ?? disturbsSeeds) !== undefined,
+    );
+  const feedbackRate = mayBeSilent ? 0 : (1 - combinedLossRate(effects)) ** 2;
+  const seconds = Math.ceil(Math.min(maxHotMs, deliveryMs / feedbackRate) / 1000);
   // Longer values are rejected.
   const valueBytes = Math.min(planned.valueBytes, MAX_VALUE_BYTES);
   const perDatagram = Math.floor(DATAGRAM_BYTES / entryBytes(conditions.nameBytes, valueBytes, settings.signed));

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import {
   faultFreeConditions,
   largestBytes,
+  lastingEffect,
   ProtocolCluster,
   type ProtocolClusterOptions,
 } from '../protocol.testkit.ts';
@@ -356,7 +357,9 @@ describe('claims', () => {
       `"the plan has 100 broadcasts per second, and a rumor can be hot for 4 s: at most 9 per second fit into the 1 datagrams of a round"`,
     );
     expect(outOfModelReason(200)).toBeUndefined();
-    expect(outOfModelReason(200, { kinds: ['loss'] })).toBeDefined();
+    expect(outOfModelReason(200, { effects: [lastingEffect({ lossRate: 0.5 })] })).toBeDefined();
+    for (const mild of [{ lossRate: 0.01 }, { delayMs: 1 }, { wallErrorMs: 100 }])
+      expect(outOfModelReason(200, { effects: [lastingEffect(mild)] })).toBeUndefined();
     expect(
       outOfModelReason(100, { load: new Map([['broadcast', { perSecond: 100, valueBytes: 500 }]]) }),
     ).toBeDefined();

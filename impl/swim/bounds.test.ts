@@ -38,7 +38,7 @@ describe('settings and claims', () => {
   });
 
   it('names exactly the conditions that are outside the fault model', () => {
-    const drifting = swimClaims[0]?.beyond?.(quick, { ...faultFree, timerDrift: 0.6 });
+    const drifting = swimClaims[1]?.beyond?.(quick, { ...faultFree, timerDrift: 0.6 });
     const slowLinks = swimClaims[0]?.beyond?.(quick, { ...faultFree, linkLatencyMs: 100 });
     expect([drifting, slowLinks]).toEqual([expect.any(String), expect.any(String)]);
     expect({ drifting, slowLinks }).toMatchInlineSnapshot(`
@@ -49,7 +49,8 @@ describe('settings and claims', () => {
     `);
     for (const claim of swimClaims) {
       expect(claim.beyond?.(quick, faultFree)).toBeUndefined();
-      expect(claim.beyond?.(quick, { ...faultFree, timerDrift: 0.6 })).toBe(drifting);
+      if (claim.property === 'detection')
+        expect(claim.beyond?.(quick, { ...faultFree, timerDrift: 0.6 })).toBe(drifting);
       expect(claim.beyond?.(quick, { ...faultFree, linkLatencyMs: 100 })).toBe(slowLinks);
       expect(claim.beyond?.(quick, { ...faultFree, byzantine: ['n1'], livesLost: ['n2'] })).toBeUndefined();
     }

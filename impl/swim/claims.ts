@@ -1,6 +1,6 @@
 /** The guarantees of this SWIM implementation, and their fault model. */
 import { guaranteed, PARTITIONS_MERGE, SUSPECTS_REFUTE } from '../primitives/common-claims.ts';
-import { joiningOutOfModelReason, probingOutOfModelReason } from '../primitives/probe-assumptions.ts';
+import { JOINING_FAULT_MODEL, probingOutOfModelReason } from '../primitives/probe-assumptions.ts';
 import { allButTwo, whereSigned } from '../primitives/tolerance.ts';
 import type { Claim, Tolerance } from '../protocol.ts';
 import type { SwimSettings } from './settings.ts';
@@ -9,7 +9,7 @@ export const swimClaims: readonly Claim<SwimSettings>[] = [
   {
     ...PARTITIONS_MERGE,
     source: 'Demers et al. 1987 (anti-entropy); memberlist push-pull and gossip to the dead',
-    beyond: joiningOutOfModelReason,
+    ...JOINING_FAULT_MODEL,
   },
   guaranteed('detection', {
     statement:
@@ -18,7 +18,7 @@ export const swimClaims: readonly Claim<SwimSettings>[] = [
     source: 'SWIM sections 3.1 and 4.3 (time-bounded completeness)',
     beyond: probingOutOfModelReason,
   }),
-  { ...SUSPECTS_REFUTE, source: "SWIM section 4.2; Lifeguard's buddy system", beyond: joiningOutOfModelReason },
+  { ...SUSPECTS_REFUTE, source: "SWIM section 4.2; Lifeguard's buddy system", ...JOINING_FAULT_MODEL },
 ];
 
 export const swimTolerates: readonly Tolerance<SwimSettings>[] = [

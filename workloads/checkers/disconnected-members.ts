@@ -1,6 +1,7 @@
 /** Exempts the members that no protocol could have connected to the cluster. */
 import type { CheckContext } from '../../harness/facts/checker.ts';
-import { endOf, upAtEnd } from '../../harness/facts/timeline.ts';
+import { endOf, type Timeline, upAtEnd } from '../../harness/facts/timeline.ts';
+import type { ViewHistory } from '../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { hasExactTimes } from '../../harness/model/conditions.ts';
 import { names } from '../../harness/util/format.ts';
@@ -20,7 +21,7 @@ export function strandedExemptions(context: CheckContext, membership: CheckedCha
   const joinMs = membership.bounds.convergenceMs ?? Number.POSITIVE_INFINITY;
   const stranded = strandedMembers(plan, conditions, joinMs, hasExactTimes(context) ? 0 : REAL_JOIN_MARGIN_MS);
   if (seeds.length + stranded.length === 0) return [];
-  const groups = acquaintedGroups(context, membership);
+  const groups = acquaintedGroups(context.timeline, context.facts.views.get(membership.name));
   if (groups.length < 2) return [];
   return groups.flatMap((members) => {
     const lost = members.filter((name) => seeds.includes(name) || stranded.includes(name));
@@ -33,9 +34,8 @@ export function strandedExemptions(context: CheckContext, membership: CheckedCha
 }
 
 /** Splits the processes that run at the end into groups, so that no two of different groups have ever listed each other. */
-function acquaintedGroups({ facts, timeline }: CheckContext, membership: CheckedChannel): string[][] {
+export function acquaintedGroups(timeline: Timeline, views: ViewHistory | undefined): string[][] {
   const up = upAtEnd(timeline);
-  const views = facts.views.get(membership.name);
   const knows = (observer: string, subject: string): boolean => {
     const log = views?.of(observer, subject, (timeline.uptimes.get(observer)?.length ?? 0) - 1);
     const entries = [log?.recalled, ...(log?.entries ?? [])];
@@ -51,7 +51,7 @@ function acquaintedGroups({ facts, timeline }: CheckContext, membership: Checked
     }
     groups.push([...group]);
   }
-  return groups;
+  return groups.sort((a, b) => b.length - a.length);
 }
 
 function lastLifeStartMs({ timeline }: CheckContext, member: string): number {

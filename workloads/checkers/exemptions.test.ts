@@ -96,7 +96,7 @@ it('shows a claim what occurred', () => {
     },
   });
   expect(runs[0]?.suspicions().filter(({ wasUp }) => wasUp)).toEqual([
-    { observer: 'n1', subject: 'n2', fromMs: 5000, deadAtMs: 5000, untilMs: 15_000, wasUp: true },
+    { observer: 'n1', subject: 'n2', fromMs: 5000, deadAtMs: 5000, untilMs: 15_000, status: 'dead', wasUp: true },
   ]);
   expect(runs[0]?.processes().filter(({ untilMs }) => untilMs < Infinity)).toMatchObject([
     { member: 'n5', untilMs: 2000 },

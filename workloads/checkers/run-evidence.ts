@@ -1,7 +1,9 @@
 /** Shows a claim what occurred in the run, and collects the exemptions that it derives from that. */
 import type { CheckContext } from '../../harness/facts/checker.ts';
+import { ghostsAt } from '../../harness/facts/membership/ghosts.ts';
 import { FAIL, OK, OPEN } from '../../harness/facts/operations.ts';
 import { endOf, uptimeAt } from '../../harness/facts/timeline.ts';
+import type { ViewHistory } from '../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { observedEffect } from '../../harness/model/effects.ts';
 import { PRELOAD_VALUE_BYTES } from '../../harness/model/preload.ts';
@@ -15,6 +17,7 @@ import type {
   RunEvidence,
 } from '../../impl/protocol.ts';
 import { effectOf } from '../../nemesis/registry.ts';
+import { acquaintedGroups } from './disconnected-members.ts';
 import { activeWindows, withObservedEffects } from './exempt-intervals.ts';
 
 const MS = 1e6;
@@ -43,14 +46,21 @@ function isExemption(given: Partial<Exemption> | undefined, roster: ReadonlySet<
 
 function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence {
   const { timeline, facts } = context;
+  const views = facts.views.get(channel.name) ?? [...facts.views.values()][0];
   return {
     endMs: timeline.lastTime / MS,
     finalAtMs: (timeline.finalAt ?? timeline.lastTime) / MS,
     preloadBytes: (context.plan.preload?.keys ?? 0) * PRELOAD_VALUE_BYTES,
     writes: () => writesOf(context, channel),
     owners: () => facts.ownership.reports(),
-    suspicions: () => suspicionsOf(context, channel),
-    processes: () => processesOf(context),
+    suspicions: () => suspicionsOf(context, views),
+    processes: () => processesOf(context, views),
+    ghosts: () => [
+      ...new Set(
+        [...ghostsAt(context, channel, timeline.finalAt ?? timeline.lastTime)].flatMap(({ subject }) => subject ?? []),
+      ),
+    ],
+    groups: () => acquaintedGroups(timeline, views),
     faults: () =>
       activeWindows(context)
         .filter(({ fault }) => timeline.faults.some(({ id }) => id === fault.id))
@@ -63,31 +73,35 @@ function evidenceOf(context: CheckContext, channel: CheckedChannel): RunEvidence
   };
 }
 
-function suspicionsOf({ facts, timeline }: CheckContext, channel: CheckedChannel): ObservedSuspicion[] {
-  const views = facts.views.get(channel.name) ?? [...facts.views.values()][0];
+function suspicionsOf({ timeline }: CheckContext, views: ViewHistory | undefined): ObservedSuspicion[] {
   const suspicions = (views?.suspicionPeriods() ?? []).map(({ log, first, dead, end }) => {
     const { observer, subject, uptimeIndex } = log;
-    const observerEnd = timeline.uptimes.get(observer)?.[uptimeIndex]?.until ?? Infinity;
+    const uptime = timeline.uptimes.get(observer)?.[uptimeIndex];
+    const observerEnd = uptime === undefined ? Infinity : endOf(uptime);
     return {
       observer,
       subject,
       fromMs: first.time / MS,
       deadAtMs: dead && dead.time / MS,
       untilMs: (end?.time ?? Math.min(observerEnd, timeline.lastTime)) / MS,
+      status: (log.entries.at(end === undefined ? -1 : log.entries.indexOf(end) - 1) ?? first).status,
       wasUp: uptimeAt(timeline, subject, (dead ?? first).time)?.life === (dead ?? first).life,
     };
   });
   return suspicions.sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function processesOf({ timeline }: CheckContext): ObservedProcess[] {
+function processesOf({ timeline }: CheckContext, views: ViewHistory | undefined): ObservedProcess[] {
   const processes = [...timeline.uptimes].flatMap(([member, uptimes]) =>
-    uptimes.map((uptime) => ({
+    uptimes.map((uptime, index) => ({
       member,
       life: uptime.life,
       fromMs: uptime.from / MS,
       untilMs: endOf(uptime) / MS,
       leftAtMs: uptime.leftAt === undefined ? undefined : uptime.leftAt / MS,
+      renewedAtMs: (views?.of(member, member, index)?.entries ?? [])
+        .filter(({ incarnation }, at, entries) => incarnation > (entries[at - 1]?.incarnation ?? Infinity))
+        .map(({ time }) => time / MS),
     })),
   );
   return processes.sort((a, b) => a.fromMs - b.fromMs);

@@ -6,8 +6,13 @@ import { consulBounds } from '../../../impl/consul/bounds.ts';
 import { consulProfiles } from '../../../impl/consul/profiles.ts';
 import { type ConsulGossipSettings, consulSettings } from '../../../impl/consul/settings.ts';
 import { guaranteed, PARTITIONS_MERGE } from '../../../impl/primitives/common-claims.ts';
-import { whySeedlessIsLost } from '../../../impl/primitives/membership-protocol.ts';
-import { probeTimeoutProblem, probingOutOfModelReason } from '../../../impl/primitives/probe-assumptions.ts';
+import { seedlessExemptions } from '../../../impl/primitives/membership-protocol.ts';
+import {
+  probeTimeoutProblem,
+  probingOutOfModelReason,
+  whyProbesTimeOut,
+} from '../../../impl/primitives/probe-assumptions.ts';
+import { driftExemptions } from '../../../impl/primitives/timer-drift.ts';
 import {
   type Bounds,
   type Claim,
@@ -182,15 +187,18 @@ const outOfModelReason = (given: LibrarySettings, conditions: Conditions): strin
 
 const rejoins = ({ rejoin = true }: LibrarySettings): boolean => rejoin;
 
-const whyCannotRejoin = (given: LibrarySettings, conditions: Conditions): string | undefined =>
-  outOfModelReason(given, conditions) ?? (rejoins(given) ? whySeedlessIsLost(conditions) : undefined);
+const whyLinksAreTooSlow = (given: LibrarySettings, conditions: Conditions): string | undefined =>
+  whyProbesTimeOut(effectiveSettings(given), conditions);
 
-const forgotten: NonNullable<Claim<LibrarySettings>['exemptions']> = (given, conditions, run) =>
-  reapedMembers(
+const lostMembers: NonNullable<Claim<LibrarySettings>['exemptions']> = (given, conditions, run) => [
+  ...driftExemptions(run),
+  ...reapedMembers(
     { ...effectiveSettings(given), profile: 'lan', reconnectTimeoutMs: given.reconnectTimeoutMs ?? SERF_RETENTION_MS },
     conditions,
     run,
-  );
+  ),
+  ...(rejoins(given) ? seedlessExemptions(conditions, run) : []),
+];
 
 /** memberlist removes dead members each time it has probed all members, and a degraded member probes more slowly (`resetNodes`). */
 function memberlistRetentionMs(given: LibrarySettings, _: unknown, { n }: Conditions): number {
@@ -202,8 +210,8 @@ const claims: readonly Claim<LibrarySettings>[] = [
   {
     ...PARTITIONS_MERGE,
     source: 'memberlist push-pull; Serf reconnect',
-    beyond: whyCannotRejoin,
-    exemptions: forgotten,
+    beyond: whyLinksAreTooSlow,
+    exemptions: lostMembers,
   },
   guaranteed('detection', {
     statement: 'Every running member marks a crashed member dead in bounded time.',
@@ -223,8 +231,8 @@ const claims: readonly Claim<LibrarySettings>[] = [
   guaranteed('reinstatement', {
     statement: 'A running, reachable member that was suspected or marked dead is marked alive again in bounded time.',
     source: 'memberlist refute; Serf reconnect',
-    beyond: whyCannotRejoin,
-    exemptions: forgotten,
+    beyond: whyLinksAreTooSlow,
+    exemptions: lostMembers,
   }),
   guaranteed('cluster-isolation', {
     statement: 'Clusters with different labels never merge.',
@@ -265,7 +273,7 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Service<Lib
     claims,
     bounds: boundsOf,
     retentionMs: library === 'serf' ? serfRetentionMs : memberlistRetentionMs,
-    assistance: (given, { kinds }) => (rejoins(given) && kinds.length > 0 ? ASSISTANCE[library] : undefined),
+    assistance: (given, { effects }) => (rejoins(given) && effects.length > 0 ? ASSISTANCE[library] : undefined),
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS, bindsNameToAddress: true } : { sharedState: {} }),
     settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
     kindOfDatagram: kindOf,

@@ -62,8 +62,8 @@ describe('reliable broadcast with n = 4, f = 1', () => {
     const delivery = lines.find((line) => isKind('deliver')(line) && line.member === 'n1');
     const duplicated = delivery === undefined ? lines : insertAfter(lines, delivery, delivery);
     const mutated = propertyOf(checkHistory(plan, duplicated), 'broadcast-safety');
-    expect(mutated.verdict).toBe(side === 'within' ? 'invalid' : 'not-applicable');
-    expect(mutated).toMatchObject({ violations: original.violations + 1, details: { noDuplication: 1 } });
+    // The first delivery precedes the faults that exceed f.
+    expect(mutated).toMatchObject({ verdict: 'invalid', violations: 1, details: { noDuplication: 1 } });
     expect(mutated.witness?.summary).toMatch(/n1/);
   });
 });
