@@ -2,19 +2,29 @@
 import type { UptimeInterval } from '../timeline.ts';
 import { entryAt, type ViewEntry } from '../views.ts';
 import { DurationLog, type Durations, downAt, endOfWait } from './durations.ts';
+import type { Change } from './reported-entries.ts';
 import type { MembershipSource } from './source.ts';
 
 export interface Rejoins extends Durations {
-  /** For each boot after a member's first: when the last observer listed it as alive, or stopped waiting. */
+  /** For each boot after a member's first: when the last observer listed it as alive, at any address, or stopped waiting. */
   readonly rejoinedAt: ReadonlyMap<UptimeInterval, number>;
 }
 
-export function rejoinsOf({ views, timeline, separations, byzantine }: MembershipSource): Rejoins {
+export function rejoinsOf({ views, entries, timeline, separations, byzantine }: MembershipSource): Rejoins {
   const durations = new DurationLog();
   const rejoinedAt = new Map<UptimeInterval, number>();
   for (const [member, uptimes] of timeline.uptimes) {
     if (byzantine.has(member)) continue;
-    for (const uptime of uptimes.slice(1)) {
+    const changesAt = (observer: string, boot: number) =>
+      entries?.changesOf(timeline.actualUptimes.get(observer)?.[boot], member) ?? [];
+    const own = uptimes.map((_, boot) =>
+      changesAt(member, boot)
+        .flat()
+        .filter(({ status }) => status === 'alive'),
+    );
+    for (const [boot, uptime] of uptimes.entries()) {
+      if (boot === 0) continue;
+      const isStale = stalenessOf(own[boot] ?? [], own.slice(0, boot).flat());
       const { from, life } = uptime;
       const isBack = (entry: ViewEntry | undefined): boolean =>
         entry?.status === 'alive' && (!views.reportsLives || entry.life >= life);
@@ -27,8 +37,9 @@ export function rejoinsOf({ views, timeline, separations, byzantine }: Membershi
         if (observerUptime === undefined || log === undefined) continue;
         const wasListed = isBack(entryAt(log.entries, from) ?? log.recalled);
         const at = wasListed ? from : log.entries.find((entry) => entry.time > from && isBack(entry))?.time;
-        const { until, outcome } = endOfWait(observerUptime, uptime, at, timeline.lastTime);
-        last = Math.max(last, until);
+        last = Math.max(last, endOfWait(observerUptime, uptime, at, timeline.lastTime).until);
+        const currentAt = at === undefined ? undefined : firstCurrent(changesAt(observer, index), at, isStale);
+        const { until, outcome } = endOfWait(observerUptime, uptime, currentAt, timeline.lastTime);
         const { after } = separations.connected(observer, member, from, until);
         if (after !== undefined) durations.add(outcome, until - after);
       }
@@ -36,4 +47,30 @@ export function rejoinsOf({ views, timeline, separations, byzantine }: Membershi
     }
   }
   return { ...durations.end(), rejoinedAt };
+}
+
+/** Returns a test for entries with an id or an address that a member has given up, from its own entries in this boot and in earlier ones. */
+function stalenessOf(current: readonly Change[], earlier: readonly Change[]): (entry: Change) => boolean {
+  const givenUp = (keyOf: (own: Change) => string | undefined): ReadonlySet<string | undefined> => {
+    const kept = current.flatMap((own) => keyOf(own) ?? []);
+    return new Set(
+      kept.length === 0 ? [] : earlier.flatMap((own) => keyOf(own) ?? []).filter((key) => !kept.includes(key)),
+    );
+  };
+  const [ids, addresses] = [givenUp(({ id }) => id), givenUp(({ host, address }) => host ?? address)];
+  return ({ id, address }) => ids.has(id) || addresses.has(address);
+}
+
+/** Returns `from`, unless the live entries were all stale then. In that case, returns when one was current, if ever. */
+function firstCurrent(
+  entries: readonly (readonly Change[])[],
+  from: number,
+  isStale: (entry: Change) => boolean,
+): number | undefined {
+  const listed = entries
+    .flatMap((changes) => changes.findLast(({ time }) => time <= from) ?? [])
+    .filter(({ status }) => status === 'alive');
+  if (listed.length === 0 || !listed.every(isStale)) return from;
+  const later = entries.flat().filter((entry) => entry.time > from && entry.status === 'alive' && !isStale(entry));
+  return later.sort((a, b) => a.time - b.time)[0]?.time;
 }

@@ -6,7 +6,11 @@ import type { Timeline, UptimeInterval } from '../timeline.ts';
 import { type Entry, type EntrySource, type Ghost, type Lives, ViewSize } from './entries.ts';
 
 /** An entry from `time` on, or its removal. */
-type Change = Omit<Entry, 'status'> & { readonly status: MemberStatus | 'removed' };
+export type Change = Omit<Entry, 'status'> & {
+  readonly status: MemberStatus | 'removed';
+  /** In a member's own entry: the address at which it runs. */
+  readonly host?: string | undefined;
+};
 
 const isListed = (change: Change | undefined): change is Entry => change !== undefined && change.status !== 'removed';
 
@@ -37,9 +41,9 @@ export class ReportedEntries implements EntrySource {
     return this.#views.size === 0;
   }
 
-  add(observer: string, { id, subject, status, address, time }: Change): void {
+  add(observer: string, { id, subject, status, address, host, time }: Change): void {
     const view = entryOf(this.#views, this.#lastUptime(observer), () => new Map());
-    addTo(view, id, { id, subject, status, address, time });
+    addTo(view, id, { id, subject, status, address, time, ...(host && { host }) });
     if (status === 'removed') return;
     entryOf(this.#firstSeen, id, () => time);
     if (subject !== undefined) entryOf(this.#ids, subject, () => new Set()).add(id);
@@ -60,6 +64,12 @@ export class ReportedEntries implements EntrySource {
   viewAt(observer: string, time: number): Entry[] {
     const view = this.#views.get(this.#lastUptime(observer))?.values() ?? [];
     return [...view].map((changes) => changes.findLast((change) => change.time <= time)).filter(isListed);
+  }
+
+  /** Returns the changes of each entry that the observer's process had for a member. */
+  changesOf(observer: UptimeInterval | undefined, member: string): (readonly Change[])[] {
+    const view = this.#views.get(observer);
+    return [...(this.#ids.get(member) ?? [])].map((id) => view?.get(id)).filter((changes) => changes !== undefined);
   }
 
   /** Returns the entry under which a member lists its current incarnation: of its entries about itself, the newest that is alive. */

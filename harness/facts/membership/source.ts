@@ -1,10 +1,12 @@
 /** What the quality of service of one failure detector is derived from. */
 import type { Timeline } from '../timeline.ts';
 import type { ViewHistory } from '../views.ts';
+import type { ReportedEntries } from './reported-entries.ts';
 import type { Separations } from './separations.ts';
 
 export interface MembershipSource {
   readonly views: ViewHistory;
+  readonly entries: ReportedEntries | undefined;
   readonly timeline: Timeline;
   readonly separations: Separations;
   /** Left out as observers, and as subjects of suspicions: they need not follow the protocol. */

@@ -110,6 +110,26 @@ describe('rejoin', () => {
     expect(fixture.read('return_ms.max')?.value).toBe(1400);
   });
 
+  it.each([
+    ['waits for a new address', { address: 'b' }, {}, { never: 2, min: 700 }],
+    ['waits for a new id', { id: 'y' }, {}, { never: 2, min: 700 }],
+    [
+      'waits for a new address that the member does not advertise',
+      { address: 'b' },
+      { address: 'a', host: 'b' },
+      { never: 2, min: 700 },
+    ],
+    ['is 0 if the entry is still right', {}, {}, { max: 0 }],
+  ])('%s', (_, change, own, expected) => {
+    const old = { kind: 'entry', id: 'x', subject: 'n4', status: 'alive', address: 'a' } as const;
+    const fixture = restarted();
+    for (const member of MEMBERS) fixture.observe(1, member, 'swim', old);
+    fixture
+      .observe(3001, 'n4', 'swim', { ...old, ...change, ...own })
+      .observe(3700, 'n1', 'swim', { ...old, ...change });
+    expect(fixture.measure().metrics.return_ms).toMatchObject({ count: 3, ...expected });
+  });
+
   it('starts when a partition between the two ends', () => {
     const fixture = restarted(HALVES).marks('n1', 'n4', { 1900: 'dead', 5200: 'alive' });
     expect(fixture.read('return_ms.max')?.value).toBe(200);

@@ -68,11 +68,32 @@ export function listingsOf(run: Run, channel: string, subject: Boot): { observer
   });
 }
 
+/** Returns when, from `listedAt` on, the observer no longer had only entries of the member's earlier boots; Infinity if never. */
+function currentEntryAt(run: Run, channel: string, observer: Boot, subject: Boot, listedAt: number): number {
+  const all = run.observed('entry').filter((line) => line.channel === channel && line.subject === subject.member);
+  const own = all.filter(
+    ({ member, status, time }) => member === subject.member && status === 'alive' && time < subject.next,
+  );
+  const isGivenUp = (lines: typeof own): boolean =>
+    lines.length > 0 && lines.every(({ time }) => time < subject.from) && own.some(({ time }) => time >= subject.from);
+  const isOld = ({ id, address }: (typeof all)[number]): boolean =>
+    isGivenUp(own.filter((line) => line.id === id)) ||
+    (address !== undefined && isGivenUp(own.filter((line) => (line.host ?? line.address) === address)));
+  const lines = all.filter(
+    ({ member, time }) => member === observer.member && time >= observer.from && time < observer.next,
+  );
+  const view = new Map(lines.filter(({ time }) => time <= listedAt).map((line) => [line.id, line]));
+  const alive = [...view.values()].filter(({ status }) => status === 'alive');
+  if (alive.length === 0 || !alive.every(isOld)) return listedAt;
+  return lines.find((line) => line.time > listedAt && line.status === 'alive' && !isOld(line))?.time ?? Infinity;
+}
+
 export function recountRejoin(run: Run, tally: Tally): void {
   for (const { name } of run.channels.filter(({ role }) => role === 'membership')) {
     const waits: Wait[] = [];
     for (const subject of run.boots.filter(({ isRestart, member }) => isRestart && !run.isByzantine(member, name))) {
-      for (const { observer, time } of listingsOf(run, name, subject)) {
+      for (const { observer, time: listedAt } of listingsOf(run, name, subject)) {
+        const time = currentEntryAt(run, name, observer, subject, listedAt);
         const stop = Math.min(time, observer.until, subject.until, run.end);
         const outcome = stop === time ? 'alive' : stop === run.end ? 'end of run' : 'down';
         const earlier = separationsOf(run, observer.member, subject.member).filter(({ from }) => from < stop);

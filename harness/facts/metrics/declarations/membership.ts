@@ -74,19 +74,20 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
   }),
   distribution('return_ms', 'ms', ['channel'], {
     title: 'rejoin',
-    doc: 'Time from the restart of a member until an observer lists it as alive; 0 if it still did.',
+    doc: 'Time from the restart of a member until an observer lists it as alive at its current address; 0 if it still did.',
     sample:
       'one restart and one observer that was up then and has a status of the member in that boot. Left out are Byzantine members, and ' +
       'pairs that are still separated (see false_deaths_per_member_hour) when the clock stops. After its own restart, an observer lists ' +
       'only what it recalled or has reported since',
     clock: {
       from: 'the restart, or the end of the last separation of the two if that is later',
-      until: 'the observer lists the current life of the member as alive',
+      until:
+        'the observer lists the current life of the member as alive, and not only under an id or at an address that the member had in an earlier boot and has given up',
       never: INTERRUPTED,
     },
     resolution: TIME_RESOLUTION,
     changed:
-      'An observer that never lists the member can no longer meet a threshold; time in a partition or pause is excluded, which lowers it.',
+      'An observer that never lists the member, or only its old id or address, can no longer meet a threshold; time in a partition or pause is excluded, which lowers it.',
     compared: [{ statistic: 'max', least: LEAST_RECOVERY_MS }],
   }),
   distribution('refutation_ms', 'ms', ['channel'], {
