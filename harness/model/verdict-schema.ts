@@ -135,6 +135,7 @@ export function createVerdictSchema(z: typeof Zod) {
   const clients = failures.extend({
     onDownMembers: count,
     withoutEffect: count,
+    membershipReads: count.optional(),
     onByzantineMembers: count.optional(),
     probes: z.strictObject({ members: count, of: count, addsTraffic: z.boolean() }).optional(),
     faults: z.array(faultImpact),

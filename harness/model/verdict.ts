@@ -146,6 +146,8 @@ export interface ClientSummary extends Failures {
   readonly onDownMembers: number;
   /** No-ops, such as deleting a key that does not exist. */
   readonly withoutEffect: number;
+  /** Reads of the membership, which a member serves even while it is unavailable. Undefined in older verdicts. */
+  readonly membershipReads?: number | undefined;
   /** Operations sent to a Byzantine member. Undefined if there were none. */
   readonly onByzantineMembers?: number | undefined;
   readonly faults: readonly FaultImpact[];

@@ -121,3 +121,9 @@ test('says why failure detection went unchecked', () => {
   const checked = [...two, property('detection', 'redis')];
   expect(whyDetectionUnchecked({ properties: checked, metrics: crashMetrics })).toBeUndefined();
 });
+
+test('accounts for every operation of the run', () => {
+  expect(clientsText({ ...FAILED, onDownMembers: 5, membershipReads: 19 })).toMatch(
+    / 219 .* of 195 .* 5 other .* 19 other /,
+  );
+});

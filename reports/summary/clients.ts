@@ -36,12 +36,24 @@ export function downMembersText(measurements: Measurements): string | undefined 
  * 195 operations on running members failed, sent between 14 and 29.8 s: 70 of 95 key writes (CLUSTERDOWN)`
  */
 export function clientsText(clients: ClientSummary, workloads: Workloads = []): string {
-  const { operations, failed, errors, onDownMembers, withoutEffect: noOps, onByzantineMembers = 0 } = clients;
+  const {
+    operations,
+    failed,
+    errors,
+    onDownMembers,
+    withoutEffect: noOps,
+    onByzantineMembers = 0,
+    membershipReads,
+  } = clients;
+  const total = operations + onDownMembers + noOps + onByzantineMembers + (membershipReads ?? 0);
+  const ofTotal =
+    membershipReads === undefined || total === operations ? '' : `${plural(total, 'operation')} in total; `;
   const others = (count: number, what: string) => (count === 0 ? '' : `; ${plural(count, 'other operation')} ${what}`);
   const excluded =
     others(onDownMembers, 'went to a crashed or paused member') +
     others(noOps, 'had nothing to change') +
-    others(onByzantineMembers, 'went to a Byzantine member');
+    others(onByzantineMembers, 'went to a Byzantine member') +
+    others(membershipReads ?? 0, 'read the membership');
   const missing = missingEvidence('served', { operations });
   if (missing !== undefined) {
     const who = onDownMembers === 1 ? 'one' : `all ${formatNumber(onDownMembers)}`;
@@ -54,8 +66,11 @@ export function clientsText(clients: ClientSummary, workloads: Workloads = []): 
   const [outcome, reasons] = why === 'timeout' ? ['timed out', ''] : ['failed', why && ` (${why})`];
   const count = `${formatNumber(failed)} of ${plural(operations, 'operation')} on running members ${outcome}`;
   const indeterminate = why === 'timeout' ? '; a timed-out operation may still take effect' : '';
-  const views = workloads.some(({ name }) => name === 'membership') ? '; membership reads are not counted' : '';
-  return `clients: ${count}${whenText(clients)}${breakdownText(clients, workloads)}${reasons}${indeterminate}${excluded}${views}`;
+  const views =
+    membershipReads === undefined && workloads.some(({ name }) => name === 'membership')
+      ? '; membership reads are not counted'
+      : '';
+  return `clients: ${ofTotal}${count}${whenText(clients)}${breakdownText(clients, workloads)}${reasons}${indeterminate}${excluded}${views}`;
 }
 
 /** Formats an outage as its metric is shown: `3.9-4.1 s`, or `> 12 s` if no success followed. */
