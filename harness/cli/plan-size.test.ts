@@ -1,5 +1,5 @@
 /** Oversized plans are rejected before they are built. The tests prove this with a heap too small to build them. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,6 +29,8 @@ test.each([
   [`${LARGE} --kill --fault-every 1s --time 1h`, ['5,000,000']],
   [`${PLAN} --rate 20/s --time 24h`, ['5,000,000']],
   [`${PLAN} --protocol swim --regions us:999999,eu:999999 --between 80ms`, ['1,999,998', '10,000']],
+  [`${PLAN} --protocol anti-entropy --scale +994`, ['1,001', '--scale']],
+  [`${PLAN} --protocol swim --members 30 --rollout min-ready=1h`, ['24 hours', '--rollout']],
   ['explore --time 1s-24h --rate 1000/s', ['5,000,000']],
   ['capacity --time 24h --rate 20/s', ['5,000,000']],
 ])('%s', async (call, expected) => {
@@ -66,4 +68,18 @@ test('a plan with exactly the maximum number of faults is written, and can be re
   expect((await callCli(...PLAN.split(' '), ...flags, '--time', '200s')).code).toBe(0);
   const { stdout } = await callCli(...PLAN.split(' '), '--plan', join(out, 'plan.json'));
   expect((JSON.parse(stdout) as Plan).faults).toHaveLength(10_000);
+});
+
+test('a plan that could not be read again is not written', async () => {
+  const file = join(root, 'redis.conf');
+  writeFileSync(file, 'save 1 1\n'.repeat(10_001));
+  const { code, stderr } = await callCli(...PLAN.split(' '), '--system', 'redis', '--config', file);
+  expect([code, stderr]).toEqual([64, expect.stringContaining('config.lines')]);
+});
+
+test('the plans of a series with the longest seed can be read again', async () => {
+  const out = join(root, 'series');
+  const flags = ['--cluster', 'sim', '--protocol', 'swim', '--time', '1s', '--runs', '2', '--out', out];
+  await callCli('nemesis', ...flags, '--seed', 's'.repeat(64));
+  expect((await callCli(...PLAN.split(' '), '--plan', join(out, 'run-2', 'plan.json'))).code).toBe(0);
 });

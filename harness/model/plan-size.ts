@@ -3,6 +3,14 @@ import { UserError } from './errors.ts';
 import { type FaultBase, linksOf, targetsOf } from './fault.ts';
 import { PLAN_LIMITS } from './plan-limits.ts';
 
+const HOUR_MS = 3_600_000;
+
+interface PlanSize {
+  readonly members: readonly unknown[];
+  readonly hasFormed?: true | undefined;
+  readonly closing: { readonly healAtMs: number };
+}
+
 const withCommas = (count: number): string => String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ',');
 
 function check(count: number, max: number, what: string, hint: string): void {
@@ -24,6 +32,23 @@ export function checkFaultCount(count: number, hint = 'raise --fault-every, or l
 
 export function checkFaultNameCount(count: number, hint = 'raise --fault-every, or lower --time or --members'): void {
   check(count, PLAN_LIMITS.faultNames, 'member names in its faults', hint);
+}
+
+/** Checks the limits that several options reach together, once the faults are planned. */
+export function checkPlanSize({ members, hasFormed, closing }: PlanSize): void {
+  if (hasFormed !== true)
+    check(
+      members.length,
+      PLAN_LIMITS.joining,
+      'members that join',
+      'lower --members, or add fewer with --scale or --rollout',
+    );
+  check(
+    Math.ceil(closing.healAtMs / HOUR_MS),
+    PLAN_LIMITS.timeMs / HOUR_MS,
+    'hours',
+    'use fewer steps or shorter waits in --rollout or --scale',
+  );
 }
 
 /** Can run only once the operations exist, because their values vary in length. */

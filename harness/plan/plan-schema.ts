@@ -5,7 +5,7 @@
 import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
-import { NAME_PATTERN, PLAN_LIMITS, PROTOCOL_PATTERN, SEED_PATTERN } from '../model/plan-limits.ts';
+import { NAME_PATTERN, PLAN_LIMITS, PLAN_SEED_PATTERN, PROTOCOL_PATTERN } from '../model/plan-limits.ts';
 import { MAX_PRELOAD_KEYS } from '../model/preload.ts';
 
 /** The schema is strict: an unknown key is an error. */
@@ -101,7 +101,7 @@ export function createPlanSchema(z: typeof Zod) {
   return z.strictObject({
     format: z.literal(PLAN_FORMAT),
     version: z.literal(PLAN_VERSION),
-    seed: z.string().regex(SEED_PATTERN, { error: '1 to 64 printable characters' }),
+    seed: z.string().regex(PLAN_SEED_PATTERN, { error: '1 to 128 printable characters' }),
     members: perMember(z.strictObject({ name, startAtMs: timeMs, publicKey: publicKey.optional() })),
     channels: z.array(channel).min(1).max(PLAN_LIMITS.channels),
     workloads: z.array(workload).max(PLAN_LIMITS.workloads),
