@@ -1,4 +1,5 @@
 /** Runs a reference protocol whose behaviour is known exactly, and compares the metrics with that truth. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { metricSpec } from '../../facts/metrics/catalogue.ts';
 import { notDueReason, readMetric, splitStatistic } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 /**
  * A true value; a range, where it depends on message latency (0.5 to 1 ms in `sim`); `neverWithin`, for an event that never completed,
@@ -69,14 +71,12 @@ export async function truthsOf(calibration: Calibration): Promise<Record<string,
   }
 }
 
-/** A stalled host says nothing about the metrics' resolution, so such a run is repeated. */
-const ATTEMPTS = 3;
-
 export async function expectCalibrated(calibration: Calibration, cluster: string): Promise<void> {
-  let { verdict, plan } = await measure(calibration, cluster);
-  for (let attempt = 1; attempt < ATTEMPTS && (verdict.isOverloaded || verdict.stalledMs !== undefined); attempt++) {
-    ({ verdict, plan } = await measure(calibration, cluster));
-  }
+  // A stalled host says nothing about the metrics' resolution.
+  const { verdict, plan } = await retryIfOverloaded(async () => {
+    const measured = await measure(calibration, cluster);
+    return { ...measured.verdict, ...measured };
+  });
   const errors = Object.entries(calibration.truths).flatMap(([name, truth]) => {
     const expected = typeof truth === 'function' ? truth(plan) : truth;
     if (isTrue(verdict, name, expected)) return [];
