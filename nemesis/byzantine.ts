@@ -131,10 +131,9 @@ function planChannel(
   const { within } = argument;
   const toleratedBy = (claims: 'all' | 'some'): readonly string[] =>
     requested.filter((behaviour) => context.tolerated(channel, behaviour)[claims] >= byzantineMembers.length);
-  const candidates = within === undefined ? requested : toleratedBy(within);
-  // Few protocols keep all their guarantees with Byzantine members. If one runs alone, settle for some; among several, its failure could
-  // break the others' guarantees.
-  const eligible = candidates.length === 0 && channelsOf(context).length === 1 ? toleratedBy('some') : candidates;
+  // If a protocol runs alone, some guarantees are enough, or its strongest attacks would be rare. Among several, its failure could break
+  // the others' guarantees.
+  const eligible = within === undefined ? requested : toleratedBy(channelsOf(context).length === 1 ? 'some' : within);
   // If no guarantee tolerates a Byzantine member, all members stay correct in this protocol.
   if (eligible.length === 0) return [];
   const assignments = byzantineMembers.map((name) => [name, eligible[context.random.int(eligible.length)]] as const);
