@@ -201,6 +201,8 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
   guaranteed('accuracy', {
     statement: 'Every running, connected member stays listed, even with 10% packet loss.',
     source: 'hearsay; the documentation gives no loss rate',
+    // Such a member rightly removes the old processes of its peers, and never meets the new ones.
+    exemptions: (_, conditions) => membersWithoutSeeds(conditions),
   }),
   guaranteed('cluster-isolation', {
     statement: 'Clusters with different labels never merge.',

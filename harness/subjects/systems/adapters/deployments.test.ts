@@ -41,12 +41,13 @@ const configOf = (system: AnySystem, fields: Partial<Member>, settings = {}) =>
   JSON.parse(Object.values(system.command(memberOf(system, fields, settings)).files ?? {})[0] ?? '');
 
 describe('claims', () => {
-  const strandedBy = ({ faults }: Plan) =>
-    new ScriptedRun(alertmanager, faults, { n: 6 }).exemptions('convergence')[0]?.members;
+  const strandedBy = ({ faults }: Plan, property = 'convergence') =>
+    new ScriptedRun(alertmanager, faults, { n: 6 }).exemptions(property)[0]?.members;
 
   it('Alertmanager need not converge if a member loses all its seeds and nobody remembers it', () => {
     const exemption = (targets: string) => strandedBy(planOf(alertmanager, replace, targets));
     expect(exemption('n1,n2,n3,n4')).toEqual(['n5', 'n6']);
+    expect(strandedBy(planOf(alertmanager, replace, 'n1,n2,n3,n4'), 'accuracy')).toEqual(['n5', 'n6']);
     // n4 remembers it; n1 stays; it restarts with the new addresses.
     for (const targets of ['n1,n2,n3', 'n2,n3,n4', 'all']) expect(exemption(targets)).toBeUndefined();
   });

@@ -3,6 +3,7 @@ import { type ConsulGossipSettings, longestSuspicionMs, pushPullPeriodMs } from 
 import { combinedDelayMs, combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type { Bounds, Conditions } from '../../../../impl/protocol.ts';
 import { syncRounds } from '../../../../impl/theory/sync-rounds.ts';
+import { maxUnavailable } from './max-unavailable.ts';
 
 /** Accepted probability that an update misses the bound if only push-pull syncs carry it. Gossip is much faster. */
 const MISS_PROBABILITY = 1e-6;
@@ -28,7 +29,10 @@ const PROBE_HOPS = 4;
  * Returns the factor by which Lifeguard may lengthen a failed probe. Local health degrades only if a member misses nacks or has to refute
  * (`probeNode` and `refute` in state.go), so only lost and late messages count, in proportion to their rate and their delay.
  */
-function healthMultiplier({ awarenessMax, probeTimeoutMs }: ConsulGossipSettings, { effects }: Conditions): number {
+function healthMultiplier({ awarenessMax, probeTimeoutMs }: ConsulGossipSettings, conditions: Conditions): number {
+  const { n, effects } = conditions;
+  // Crashed members send no nacks either. While half run, acks restore health and confirmations shorten the suspicion.
+  if (2 * maxUnavailable(conditions) > n) return awarenessMax;
   const lateMs = effects.reduce((sum, { stallMs = 0 }) => sum + stallMs, PROBE_HOPS * combinedDelayMs(effects));
   const severity = combinedLossRate(effects) / SATURATING_LOSS + lateMs / probeTimeoutMs;
   return 1 + (awarenessMax - 1) * Math.min(1, severity);

@@ -156,4 +156,15 @@ describe("Serf's time bounds", () => {
     expect([{ lossRate: 1 }, { stallMs: 5000 }].map(addedMs)).toEqual([14_000, 14_000]);
     expect(addedMs({ lossRate: 0.01 })).toBeCloseTo(1400, -1);
   });
+
+  it('allow for slow probes once most members are down', () => {
+    const boundMs = (...places: number[]): number => {
+      const absences = [{ places, atMs: 0, untilMs: 60_000, restarts: true }];
+      return (
+        serfBounds(settingsOf(serf.settings, 'default'), { ...conditions, absences, away: [places] }).detectionMs ?? 0
+      );
+    };
+    expect(boundMs(0, 1, 2)).toBe(boundMs(0));
+    expect(boundMs(0, 1, 2, 3) - boundMs(0)).toBe(8 * 7000);
+  });
 });
