@@ -55,6 +55,6 @@ it('min-replicas-to-write adds the time to sync a replica to the service bound',
 });
 
 it('refuses Alertmanager flags that disable clustering', () => {
-  for (const text of ['--cluster.listen-address=', 'ARGS="--cluster.listen-address=\'\'"'])
+  for (const text of ['--cluster.listen-address=', "--cluster.listen-address=''"])
     expect(() => alertmanager.readConfig?.(text)).toThrow('disables clustering');
 });
