@@ -9,7 +9,7 @@ import {
   plannedImpairments,
   timingMarginMs,
 } from '../../workloads/checkers/fault-free-intervals.ts';
-import { isMild, severeIntervals } from '../../workloads/checkers/mild-faults.ts';
+import { falsePositiveScaleMs, isMild, severeIntervals } from '../../workloads/checkers/mild-faults.ts';
 import { detectionDueMs, needsDetection, REAL_PLAN_MARGIN_MS } from '../../workloads/checkers/planned-detection.ts';
 import type { PlanContext } from '../facts/checker.ts';
 import { type CheckedChannel, checkedChannels } from '../model/channel-claims.ts';
@@ -77,11 +77,12 @@ function shortMildFaults(context: PlanContext, channel: CheckedChannel): ShortWi
   const { refutationMs } = channel.bounds;
   if (refutationMs === undefined) return [];
   const all = plannedImpairments(plan, timingMarginMs(context));
-  const mild = all.find(({ effect }) => isMild([effect], refutationMs));
+  const scaleMs = falsePositiveScaleMs(channel, refutationMs);
+  const mild = all.find(({ effect }) => isMild([effect], scaleMs));
   const fault = plan.faults.find(({ id }) => id === mild?.effect.fault);
   if (fault === undefined || !isClaimedUnder(context, channel, 'accuracy', fault)) return [];
   const exempt = mergeIntervals(
-    severeIntervals(all, refutationMs).map(([from, until]) => [from, until + refutationMs * MS]),
+    severeIntervals(all, scaleMs).map(([from, until]) => [from, until + refutationMs * MS]),
   );
   const plannedMs = plan.closing.healAtMs - coveredLength(exempt, plan.closing.healAtMs * MS) / MS;
   return plannedMs < refutationMs ? [{ property: 'accuracy', fault, plannedMs, neededMs: refutationMs }] : [];

@@ -14,6 +14,7 @@ import type { Measurements } from '../model/measurements.ts';
 import type { Plan } from '../model/plan.ts';
 import { propertiesTestedBy } from '../model/tested-properties.ts';
 import type { ClientSummary, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
+import { isExempt, isUnchecked } from '../model/verdict-display.ts';
 import { defenceCaveats } from './defence-caveats.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
@@ -146,9 +147,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
 
 /** Marks a property that a fault is meant to test as open if the run is exempt from it. Excused violations are shown anyway. */
 function openIfExempt(property: PropertyResult): PropertyResult {
-  const { verdict, beyondClaims, judged, violations } = property;
-  const isExempt = verdict === 'not-applicable' && beyondClaims !== undefined && judged > 0 && violations === 0;
-  return isExempt ? { ...property, isOpen: true } : property;
+  return isUnchecked(property) && isExempt(property) && property.judged > 0 ? { ...property, isOpen: true } : property;
 }
 
 /** Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/overload.ts). */

@@ -11,9 +11,9 @@ const PAUSE: PlannedFault = { id: 'p', type: 'pause', targets: ['n3'], atMs: 100
 const KILL: PlannedFault = { id: 'k', type: 'kill', targets: ['n3'], restart: 'with-state', atMs: 1000, untilMs: 3000 };
 
 /** Checks a run in which n1 declares `subject` dead at `atMs` under the given faults. The refutation bound is 1 s. */
-function checkAccuracy(faults: readonly PlannedFault[], atMs: number, subject = 'n3') {
+function checkAccuracy(faults: readonly PlannedFault[], atMs: number, subject = 'n3', settings = {}) {
   const bounds = { refutationMs: 1000 };
-  const channels = [{ name: 'swim', role: 'membership', claims: [claim('accuracy')], bounds }];
+  const channels = [{ name: 'swim', role: 'membership', claims: [claim('accuracy')], bounds, settings }];
   const history = new TestHistory({ channels, faults });
   for (const { id, type, atMs: from } of faults) history.fault(from, id, type, 'start');
   if (faults.includes(KILL)) history.member('n3', 1000, 'crash').up('n3', 3000, 1, 2);
@@ -34,6 +34,16 @@ describe('accuracy', () => {
     const result = checkAccuracy(faults, atMs, subject);
     expect(result).toMatchObject({ verdict: 'invalid', violations: 1, isLate: true });
     expect(result.witness?.lines).toMatchObject([{ time: atMs * 1e6, member: 'n1', subject, status: 'dead' }]);
+  });
+
+  it.each(['corrupt', 'duplicate'] as const)('is not excused by --%s 0.1', (type) => {
+    expect(checkAccuracy([{ ...ALL, id: 'f', type, probability: 0.1 }], 3000).verdict).toBe('invalid');
+  });
+
+  it('is excused by a short delay only if a round trip exceeds a timeout', () => {
+    const delay: PlannedFault = { ...ALL, id: 'd', type: 'delay', delayMs: 15, jitterMs: 0 };
+    const verdicts = [40, 20].map((probeTimeoutMs) => checkAccuracy([delay], 3000, 'n3', { probeTimeoutMs }).verdict);
+    expect(verdicts).toEqual(['invalid', 'valid']);
   });
 
   it('describes a false declaration of death', () => {

@@ -12,7 +12,7 @@ import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from './claims.ts';
 import type { Exemptions } from './exemptions.ts';
-import { observedImpairments, severeIntervals } from './mild-faults.ts';
+import { falsePositiveScaleMs, observedImpairments, severeIntervals } from './mild-faults.ts';
 
 export function createGracefulLeaveChecker(context: CheckContext): Checker {
   return { end: () => context.channels.flatMap((channel) => check(context, channel)) };
@@ -28,7 +28,11 @@ function findMissedLeaves(context: CheckContext, channel: CheckedChannel, exempt
   const { timeline, facts } = context;
   const views = facts.views.get(channel.name);
   // A leave may be announced only once, so no loss is mild.
-  const disturbed = severeIntervals(observedImpairments(context), channel.bounds.detectionMs ?? 0, 0);
+  const disturbed = severeIntervals(
+    observedImpairments(context),
+    falsePositiveScaleMs(channel, channel.bounds.detectionMs ?? 0),
+    0,
+  );
   const hasLives = views?.reportsLives !== false;
   const leaves = [...timeline.uptimes].flatMap(([member, uptimes]) =>
     uptimes.flatMap(({ leftAt, endedBy, life, until }, index) =>

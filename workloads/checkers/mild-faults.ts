@@ -1,6 +1,8 @@
 /** Tells mild faults, under which a property is still checked, from severe ones. Faults that are active together count together. */
+
 import type { CheckContext } from '../../harness/facts/checker.ts';
 import { MAX_TOLERATED_LOSS } from '../../harness/facts/link-outages.ts';
+import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { observedEffect } from '../../harness/model/effects.ts';
 import { combinedDelayMs, combinedLossRate } from '../../impl/primitives/effects.ts';
 import type { FaultEffect } from '../../impl/protocol.ts';
@@ -74,6 +76,16 @@ export function isMild(effects: readonly FaultEffect[], boundMs: number, maxLoss
     sum('wallErrorMs') <= MAX_WALL_ERROR_FRACTION * boundMs &&
     sum('timerDrift') <= MAX_TIMER_DRIFT + ROUNDING
   );
+}
+
+/**
+ * Returns the bound by which to tell the faults that cannot cause a false positive. A bound sums the longest timeouts, but a false positive
+ * takes only the shortest, so a mild round trip must also fit into each setting that is named as a timeout.
+ */
+export function falsePositiveScaleMs({ plan }: CheckedChannel, boundMs: number): number {
+  const settings = [plan.settings, plan.upgrade?.settings ?? {}].flatMap((side) => Object.entries(side));
+  const timeouts = settings.flatMap(([key, ms]) => (/timeoutMs$/i.test(key) && Number(ms) > 0 ? Number(ms) : []));
+  return Math.min(boundMs, Math.min(...timeouts) / 2 / MAX_DELAY_FRACTION);
 }
 
 /** Returns the intervals (ns) in which the faults are not mild. */

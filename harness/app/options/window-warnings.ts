@@ -31,9 +31,11 @@ function describe({ property, fault, plannedMs, neededMs }: ShortWindow): string
     : `accuracy needs ${needed} without severe faults, and the load has ${planned}`;
 }
 
-function planFix({ registry }: Subject, plan: Plan, { property, fault, neededMs }: ShortWindow): string {
+function planFix({ registry, defaults }: Subject, plan: Plan, { property, fault, neededMs }: ShortWindow): string {
   if (property === 'accuracy')
     return `set closing.healAtMs to ${Math.ceil(plan.closing.healAtMs + 3 * neededMs)} in the plan`;
+  if (defaults.hasFixedTimes)
+    return `set its untilMs and closing.healAtMs to at least ${Math.ceil(fault.atMs + neededMs)}`;
   const extended = withExtendedCrashes(plan, registry.catalog.protocols).faults.find(({ id }) => id === fault.id);
   return `give it "extendMs": ${extended?.extendMs} in the plan`;
 }

@@ -2,6 +2,7 @@
  * `npm run -s decisive` runs random `nemesis` commands on correct subjects, and counts those that exit with 0 and have checked what their
  * faults are for. It also follows each `--time` that a warning suggests. `--cli FILE` measures another version of hearsay.
  */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { execa } from 'execa';
 import type { Plan } from '../../model/plan.ts';
 import { propertiesTestedBy } from '../../model/tested-properties.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import { isExempt } from '../../model/verdict-display.ts';
 import { percent } from '../../util/format.ts';
 import { split } from '../../util/rng.ts';
 import { randomCommand } from './random-commands.testkit.ts';
@@ -32,7 +34,7 @@ function gapsOf({ properties }: RunVerdict, { faults }: Plan): string[] {
     properties.flatMap(({ verdict, channel, name }) => (verdict === 'valid' ? `${channel}/${name}` : [])),
   );
   return properties.flatMap(({ verdict, channel, name, reason, isOpen, beyondClaims }) => {
-    const isGap = verdict !== 'not-applicable' || isOpen === true || (tested.has(name) && beyondClaims !== undefined);
+    const isGap = verdict !== 'not-applicable' || isOpen === true || (tested.has(name) && isExempt({ beyondClaims }));
     return isGap && !held.has(`${channel}/${name}`) ? `${channel ?? 'harness'}/${name} is ${verdict}: ${reason}` : [];
   });
 }
