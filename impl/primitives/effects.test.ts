@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { lastingEffect } from '../protocol.testkit.ts';
+import { plannedEffects } from '../protocol.testkit.ts';
 import type { PlannedEffect } from '../protocol.ts';
 import { attemptsNeeded, combinedLossRate, maySilenceFor } from './effects.ts';
 
@@ -20,5 +20,5 @@ it.each<[Partial<PlannedEffect>, boolean]>([
   [{ lossRate: 1, untilMs: 500 }, false],
   [{ stallMs: 2000 }, true],
 ])('whether %j may silence a member for 2 s is %s', (effect, expected) => {
-  expect(maySilenceFor({ effects: [lastingEffect(effect)] }, 2000, 200)).toBe(expected);
+  expect(maySilenceFor({ effects: plannedEffects(effect) }, 2000, 200)).toBe(expected);
 });

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import {
   faultFreeConditions,
   largestBytes,
-  lastingEffect,
   ProtocolCluster,
   type ProtocolClusterOptions,
+  plannedEffects,
 } from '../protocol.testkit.ts';
 import { type Conditions, settingsOf } from '../protocol.ts';
 import { rumorBounds, rumorClaims, rumorResidue } from './claims.ts';
@@ -357,9 +357,9 @@ describe('claims', () => {
       `"the plan has 100 broadcasts per second, and a rumor can be hot for 4 s: at most 9 per second fit into the 1 datagrams of a round"`,
     );
     expect(outOfModelReason(200)).toBeUndefined();
-    expect(outOfModelReason(200, { effects: [lastingEffect({ lossRate: 0.5 })] })).toBeDefined();
+    expect(outOfModelReason(200, { effects: plannedEffects({ lossRate: 0.5 }) })).toBeDefined();
     for (const mild of [{ lossRate: 0.01 }, { delayMs: 1 }, { wallErrorMs: 100 }])
-      expect(outOfModelReason(200, { effects: [lastingEffect(mild)] })).toBeUndefined();
+      expect(outOfModelReason(200, { effects: plannedEffects(mild) })).toBeUndefined();
     expect(
       outOfModelReason(100, { load: new Map([['broadcast', { perSecond: 100, valueBytes: 500 }]]) }),
     ).toBeDefined();
