@@ -50,6 +50,7 @@ export function describePeak({ resource }: NonNullable<PlannedEffect['limit']>, 
 
 export class Effects {
   readonly #tallies = new Map<string, EffectTally>();
+  readonly #enforced = new Set<string>();
 
   /** Returns a fault's tally, for the caller to increment. */
   of(fault: string): EffectTally {
@@ -67,6 +68,11 @@ export class Effects {
     if (isAffected) tally.affected++;
   }
 
+  /** Notes that a limit is enforced. It creates no tally yet, because their order is a part of the history. */
+  enforce(fault: string): void {
+    this.#enforced.add(fault);
+  }
+
   add(counts: EffectCounts): void {
     for (const [fault, [seen, affected, peak]] of Object.entries(counts)) {
       const tally = this.of(fault);
@@ -78,6 +84,8 @@ export class Effects {
 
   /** Returns the counts since the last call, and resets them. */
   take(): EffectCounts {
+    for (const fault of this.#enforced) recordDemand(this.of(fault), 0);
+    this.#enforced.clear();
     const counts: Record<string, EffectCounts[string]> = {};
     for (const [fault, tally] of this.#tallies) {
       const { seen, affected, peak } = tally;

@@ -6,7 +6,6 @@
 import type { RecordsByChannel } from '../../../impl/member/member.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { Effects } from '../../model/effects.ts';
-import { recordDemand } from '../../model/effects.ts';
 import { durableCopy } from './durable.ts';
 import type { HostCounts } from './host-counts.ts';
 
@@ -59,7 +58,7 @@ export class SimDisk {
   /** Sets the active `disk-full` faults. If there are none, buffered records are stored and their reports become due. */
   setFull(faultIds: readonly string[]): void {
     this.#faultIds = faultIds;
-    for (const fault of faultIds) recordDemand(this.#effects.of(fault), 0);
+    for (const fault of faultIds) this.#effects.enforce(fault);
     this.#isFull = faultIds.length > 0;
     this.#wasFull ||= this.#isFull;
     if (this.isFull) return;
