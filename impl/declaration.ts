@@ -94,6 +94,8 @@ export interface Claim<Settings = unknown> {
    * that the configuration lacks the guarantee.
    */
   readonly beyond?: (settings: Settings, conditions: Conditions) => string | undefined;
+  /** For `broadcast-safety`: whether a plan that is `beyond` can only keep broadcasts from being delivered, so that the rest is checked. */
+  readonly staysSafe?: (conditions: Conditions) => boolean;
   /** Leaving the fault model has lasting effects, so the claim is not checked afterwards either. */
   readonly staysBeyond?: true;
   /**

@@ -45,6 +45,7 @@ function weakerClaim(
     ...((claim.beyond ?? other.beyond) && { beyond }),
     ...((claim.exemptions ?? other.exemptions) && { exemptions }),
     ...((claim.rate ?? other.rate) && { rate }),
+    ...(claim.staysSafe && { staysSafe: (under) => [claim, other].every(({ staysSafe }) => staysSafe?.(under)) }),
     ...(other.staysBeyond && { staysBeyond: true }),
   };
 }

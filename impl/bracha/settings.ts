@@ -77,6 +77,8 @@ export const brachaClaims: readonly Claim<BrachaSettings>[] = [
       'at most f members are Byzantine or lose their state (killed permanently, restarted without state, left); restarts with state do not count',
     source: 'Bracha 1987; Cachin, Guerraoui, Rodrigues 2011, section 3.10',
     beyond: outOfModelReason,
+    // Without a Byzantine member each broadcast has one value, however many members forget their votes.
+    staysSafe: ({ byzantine }) => byzantine.length === 0,
   }),
 ];
 

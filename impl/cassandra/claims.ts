@@ -78,4 +78,10 @@ export const cassandraTolerates: readonly Tolerance<CassandraGossipSettings>[] =
     statement:
       'all but two may tamper with the states of others or flood: only heartbeats decide which members are alive',
   },
+  {
+    behaviours: ['flood'],
+    byzantineMembers: allButTwo,
+    properties: ['convergence'],
+    statement: 'views converge although all but two flood: an old version never overrides a newer one',
+  },
 ];

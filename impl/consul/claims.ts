@@ -1,7 +1,7 @@
 /** The guarantees of this Consul model, and their fault model. */
 import { guaranteed, PARTITIONS_MERGE, SUSPECTS_REFUTE } from '../primitives/common-claims.ts';
 import { JOINING_FAULT_MODEL, probingOutOfModelReason } from '../primitives/probe-assumptions.ts';
-import { allButTwo } from '../primitives/tolerance.ts';
+import { allButTwo, VIEWS_IGNORE_REPLAYS } from '../primitives/tolerance.ts';
 import type { Claim, Tolerance } from '../protocol.ts';
 import type { ConsulGossipSettings } from './settings.ts';
 
@@ -28,10 +28,5 @@ export const consulTolerates: readonly Tolerance<ConsulGossipSettings>[] = [
     properties: ['detection', 'refutation'],
     statement: 'all but two may refuse to refute or replay old messages; there is no defence against false suspicions',
   },
-  {
-    behaviours: ['replay'],
-    byzantineMembers: allButTwo,
-    properties: ['convergence'],
-    statement: 'views converge although all but two replay old messages: an old update never overrides a newer one',
-  },
+  VIEWS_IGNORE_REPLAYS,
 ];

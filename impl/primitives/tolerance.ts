@@ -28,3 +28,11 @@ export const MAPS_IGNORE_REPEATS: Tolerance = {
   properties: ['convergence', 'lost-writes'],
   statement: 'all but two may replay old messages or flood, and maps still converge: merging is idempotent',
 };
+
+/** For protocols of the SWIM family. */
+export const VIEWS_IGNORE_REPLAYS: Tolerance = {
+  behaviours: ['replay'],
+  byzantineMembers: allButTwo,
+  properties: ['convergence'],
+  statement: 'views converge although all but two replay old messages: an old update never overrides a newer one',
+};

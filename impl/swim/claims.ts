@@ -1,7 +1,7 @@
 /** The guarantees of this SWIM implementation, and their fault model. */
 import { guaranteed, PARTITIONS_MERGE, SUSPECTS_REFUTE } from '../primitives/common-claims.ts';
 import { JOINING_FAULT_MODEL, probingOutOfModelReason } from '../primitives/probe-assumptions.ts';
-import { allButTwo, whereSigned } from '../primitives/tolerance.ts';
+import { allButTwo, VIEWS_IGNORE_REPLAYS, whereSigned } from '../primitives/tolerance.ts';
 import type { Claim, Tolerance } from '../protocol.ts';
 import type { SwimSettings } from './settings.ts';
 
@@ -29,6 +29,7 @@ export const swimTolerates: readonly Tolerance<SwimSettings>[] = [
     statement:
       'all but two may refuse to refute, replay old messages or flood: every member probes every other one itself',
   },
+  VIEWS_IGNORE_REPLAYS,
   {
     behaviours: ['accuse', 'forge', 'sybil', 'bad-signature'],
     byzantineMembers: whereSigned<SwimSettings>(allButTwo),

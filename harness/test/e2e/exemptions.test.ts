@@ -37,6 +37,8 @@ it.each<[bug: string, property: string, ...Parameters<typeof planFor>]>([
   ['antiEntropyTakesOlder', 'version-order', TOMBSTONES, { partition: true }],
   ['swimNeverRefutes', 'refutation', 'swim', FAST_TIMERS],
   ['swimNeverRefutes', 'convergence', 'swim', { discovery: 'founder' }, WIPE, PAUSE],
+  ['brachaDeliversTwice', 'broadcast-safety', 'bracha', {}, { ...WIPE, targets: ['n1', 'n2'], atMs: 1 }],
+  ['swimNeverRefutes', 'convergence', 'swim', { partition: true, byzantine: '1:replay' }],
   ['consulNeverRefutes', 'convergence', 'consul', FAST_TIMERS],
   ['cassandraNeverReinstates', 'reinstatement', 'cassandra', FAST_TIMERS],
 ])('%s violates %s of %s under %j', async (bug, property, ...args) => {
