@@ -67,7 +67,6 @@ function flagsCell(name: string, { options }: CommandUnknownOpts): string {
 
 /** The rows of each generated table, by its header. */
 const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
-  '| command | purpose |': COMMANDS.map((command) => [code(command.name()), command.summary()]),
   '| alias | stands for |': COMMAND_ALIASES.map(({ alias, command, argumentAs, ifFlag }) =>
     [
       [alias, ifFlag],
