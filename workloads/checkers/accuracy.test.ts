@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import { linksBetween } from '../../nemesis/targets.ts';
 import { createAccuracyChecker } from './accuracy.ts';
 
 const ALL = { links: 'all', atMs: 0, untilMs: 6000 } as const;
@@ -80,6 +81,31 @@ describe('accuracy', () => {
     mark(3300, 'dead');
     history.phase(10_000, 'heal').phase(11_000, 'final').end(12_000);
     expect(history.property(createAccuracyChecker, 'accuracy').verdict).toBe(verdict);
+  });
+
+  it('accepts that a member is marked dead which returned from a leave and was then isolated permanently', () => {
+    const channels = [
+      { name: 'swim', role: 'membership', claims: [claim('accuracy')], bounds: { refutationMs: 1000 } },
+    ];
+    const core = ['n1', 'n2'];
+    const isolation: PlannedFault = {
+      id: 'i',
+      type: 'partition',
+      shape: 'outside',
+      cuts: linksBetween(core, ['n3']),
+      atMs: 4000,
+      untilMs: 10_000,
+    };
+    const history = new TestHistory({ channels, faults: [isolation], core });
+    const marked = { kind: 'status', subject: 'n3', subjectLife: 0, incarnation: 0 } as const;
+    history.member('n3', 1000, 'leave').observe(1100, 'n1', 'swim', { ...marked, status: 'left' });
+    history
+      .member('n3', 1500, 'stop')
+      .up('n3', 3000, 2, 1)
+      .observe(3100, 'n1', 'swim', { ...marked, status: 'alive' });
+    history.fault(4000, 'i', 'partition', 'start').observe(6000, 'n1', 'swim', { ...marked, status: 'dead' });
+    history.phase(10_000, 'heal').phase(11_000, 'final').end(12_000);
+    expect(history.property(createAccuracyChecker, 'accuracy').verdict).toBe('valid');
   });
 
   it('is not applicable if faults were active for the whole run', () => {

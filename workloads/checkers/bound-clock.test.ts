@@ -29,6 +29,7 @@ it.each<[FaultEffect[], boolean]>([
   [[{ delayMs: 60 }, { delayMs: 60 }], false],
   [[{ wallErrorMs: 500 }, { timerDrift: 1.1 - 1 }], true],
   [[{ wallErrorMs: 501 }], false],
+  [[{ lossRate: 0.1, lossBurst: 20 }], false],
   [[{ stallMs: 1 }], false],
 ])('with a bound of 5 s, %j is mild: %s', (effects, expected) => {
   expect(isMild(effects, 5000)).toBe(expected);

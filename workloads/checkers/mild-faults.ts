@@ -19,6 +19,8 @@ const MAX_DELAY_FRACTION = 0.02;
 const MAX_WALL_ERROR_FRACTION = 0.1;
 /** Connection and request timeouts do not grow with the bound. */
 const MAX_DELAY_MS = 250;
+/** Members exchange few messages on each link, so a longer burst is an outage of that link. */
+const MAX_LOSS_BURST = 10;
 const MAX_TIMER_DRIFT = 0.1;
 /** The loss that is mild where no bound allows for it and no claim names a rate. Five losses in a row have a probability of 1e-10. */
 export const MAX_UNCLAIMED_LOSS = 0.01;
@@ -71,6 +73,7 @@ export function isMild(effects: readonly FaultEffect[], boundMs: number, maxLoss
       ({ stallMs, process, disturbsSeeds, operatorStep }) =>
         (stallMs ?? process ?? disturbsSeeds ?? operatorStep) === undefined,
     ) &&
+    effects.every(({ lossBurst = 1 }) => lossBurst <= MAX_LOSS_BURST) &&
     combinedLossRate(effects) <= maxLossRate + ROUNDING &&
     combinedDelayMs(effects) <= Math.min(MAX_DELAY_MS, MAX_DELAY_FRACTION * boundMs) &&
     sum('wallErrorMs') <= MAX_WALL_ERROR_FRACTION * boundMs &&
