@@ -117,6 +117,8 @@ export class BandwidthLog {
   readonly #members: ReadonlyMap<string, number>;
   readonly #findBootstrapEnd: () => number | undefined;
   readonly #correction: ProbeCorrection | undefined;
+  /** When the load of an extended run ended, before its heal. */
+  readonly #loadEnd: number;
   #bootstrapEnd: number | undefined;
   readonly #pending: TrafficLine[] = [];
   /** Reused for each line. */
@@ -130,7 +132,9 @@ export class BandwidthLog {
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
     correction?: ProbeCorrection,
+    loadEndMs = Number.POSITIVE_INFINITY,
   ) {
+    this.#loadEnd = loadEndMs * 1e6;
     this.#correction = correction;
     this.#timeline = timeline;
     this.#members = new Map([...timeline.uptimes.keys()].map((name, index) => [name, index]));
@@ -150,7 +154,7 @@ export class BandwidthLog {
   flush(): void {
     this.#bootstrapEnd ??= this.#findBootstrapEnd();
     const bootstrapEnd = this.#bootstrapEnd ?? Number.POSITIVE_INFINITY;
-    const loadEnd = this.#timeline.healedAt ?? Number.POSITIVE_INFINITY;
+    const loadEnd = Math.min(this.#timeline.healedAt ?? Number.POSITIVE_INFINITY, this.#loadEnd);
     const faults = faultsByKind(this.#timeline);
     for (const line of this.#pending.splice(0)) {
       const { since, time } = line;

@@ -77,7 +77,7 @@ export class ProbeTraffic {
     this.#members = plan.members.length;
     this.#startNs = probesStartMs(plan, probes) * MS;
     this.#faultNs = firstFaultMs(plan) * MS;
-    this.#loadEndNs = plan.closing.healAtMs * MS;
+    this.#loadEndNs = (plan.closing.loadEndMs ?? plan.closing.healAtMs) * MS;
     const keys = probes.channels.reduce((sum, { keys, addsTraffic }) => sum + (addsTraffic ? keys : 0), 0);
     this.#probeRate = (keys * Math.min(1, probes.members / this.#members) * 1000) / probes.everyMs;
   }

@@ -64,8 +64,10 @@ export function executedPlan(plan: Plan, lines: Iterable<HistoryLine>): Plan {
   const faults = plan.faults
     .filter((fault) => !isSkipped(fault))
     .map((fault) => withTimes(retargetFault(fault, holders.get(fault.id) ?? [], plan)));
+  const loadEndMs = plan.closing.healAtMs;
+  const closing = healAtMs === loadEndMs ? plan.closing : { ...plan.closing, healAtMs, loadEndMs };
   const skipped = plan.faults.filter(isSkipped);
   const starts = addedBy([...faults, ...skipped.map((fault) => ({ ...fault, atMs: healAtMs }))]);
   const members = plan.members.map((member) => ({ ...member, startAtMs: starts.get(member.name) ?? member.startAtMs }));
-  return { ...plan, members, faults, closing: { ...plan.closing, healAtMs }, ...(skipped.length > 0 && { skipped }) };
+  return { ...plan, members, faults, closing, ...(skipped.length > 0 && { skipped }) };
 }
