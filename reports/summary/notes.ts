@@ -7,7 +7,7 @@ import type { Measurements } from '../../harness/model/measurements.ts';
 import { OVERLOADED, stallText } from '../../harness/model/overload.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { unclaimedAnomalies } from '../../harness/model/verdict-display.ts';
-import { formatNumber, listed, names, plural } from '../../harness/util/format.ts';
+import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { servingText } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
@@ -33,6 +33,7 @@ export function notesOf(run: NoteSource, workloads: Workloads, faults: readonly 
     ...notes('membership', undetectedText(run), ...memberAnomalyTexts(run), falsePositivesText(run, faults)),
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
+    ...notes('evidence', ...properties.map(excusedDetectionsText)),
     ...notes('host', run.overrun ?? overload, stall),
     ...notes('setup', ...(run.caveats ?? [])),
   ];
@@ -78,7 +79,7 @@ function incompleteBroadcasts({ metrics, properties }: NoteSource): string[] {
     const text = `${formatNumber(missing)} of ${plural(all, 'broadcast')}${ofProtocol} missed a member`;
     return [
       isBestEffort
-        ? `${text}, which best-effort delivery allows: the coverage property checks only fault-free broadcasts`
+        ? `${text}, which best-effort delivery allows: the coverage property skips broadcasts during severe faults`
         : text,
     ];
   });
@@ -127,4 +128,10 @@ function falsePositivesText(run: NoteSource, faults: readonly PlannedFault[]): s
       : `. Members marked each other dead ${plural(separatedDeaths, 'time')} because of ${separationsText(faults)}, which is not a false positive`;
   const paused = pausedMembers.length === 0 ? '' : `; marked dead while paused: ${names(pausedMembers)}`;
   return `false positives: ${count}${separated}${paused}`;
+}
+
+function excusedDetectionsText({ verdict, details }: RunVerdict['properties'][number]): string | undefined {
+  if (verdict !== 'valid' || details?.excused === undefined) return undefined;
+  const late = `${plural(Number(details.excused), 'detection')} took longer than the bound of ${formatDuration(Number(details.boundMs))}`;
+  return `${late}, which other faults excuse; --kill alone decides whether the detector is too slow`;
 }

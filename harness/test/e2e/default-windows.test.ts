@@ -1,4 +1,5 @@
 /** A run checks what its faults are for: by its default windows, by extending them, or after a warning that names a length that works. */
+
 import { describe, expect, it } from 'vitest';
 import { type PlanOptions, planFromOptions, planRuns } from '../../app/options/plan-from-options.ts';
 import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
@@ -10,9 +11,17 @@ import type { HistoryLine } from '../../model/history.ts';
 import { type Plan, planText } from '../../model/plan.ts';
 import { parseDuration } from '../../model/units.ts';
 import { combineVerdicts } from '../../model/verdict.ts';
+import { excusedViolations } from '../../model/verdict-display.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
-import { type FaultFlags, propertyOf, requestOf, runOnSim, type SimScenario } from './scenario.testkit.ts';
+import {
+  type FaultFlags,
+  measureOnSim,
+  propertyOf,
+  requestOf,
+  runOnSim,
+  type SimScenario,
+} from './scenario.testkit.ts';
 
 const subject = protocolSubject();
 const faultsOf = (flags: FaultFlags) => requestOf('1', flags).faults;
@@ -68,6 +77,24 @@ describe('a crash without --time', () => {
     const { of, executed } = run(stored, { swap: { swim: await mutantProtocol('swimNeverDetects') } });
     expect(of('detection')).toMatchObject({ verdict: 'invalid', violations: 12 });
     expect(executed.closing.healAtMs).toBeGreaterThan(19_000 + Number(of('detection').details?.boundMs));
+  });
+
+  it('leaves the mean bandwidth that of the planned load', () => {
+    const extended = planFor('swim', { kill: true }, { protocol: ['swim', 'anti-entropy'], set: SLOW_SUSPICIONS });
+    const fixed = {
+      ...extended,
+      faults: extended.faults.map(({ extendMs: _, ...kill }) => ({ ...kill, untilMs: 20_000 })),
+    };
+    const rateOf = (one: Plan) => measureOnSim(one).metrics.bytes_per_member_second;
+    expect(run(extended).executed.closing.healAtMs).toBeGreaterThan(22_000);
+    expect(rateOf(extended)).toBe(rateOf(fixed));
+  });
+
+  it('counts late detections that a severe fault excuses', async () => {
+    const excusedWith = (scenario: SimScenario) => excusedViolations(runOnSim(plan, scenario).properties);
+    expect([excusedWith({}), excusedWith({ swap: { swim: await mutantProtocol('swimDetectsLate') } })]).toEqual([
+      0, 12,
+    ]);
   });
 
   it('ends once a slow but correct detector has detected it', () => {
