@@ -85,7 +85,7 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
     const byzantineMembers = chooseVictims(argument.targets, context.members, context.random, '--byzantine');
     if (byzantineMembers.length >= n) {
       const what = `--byzantine makes ${byzantineMembers.length} of ${n} members Byzantine, so no correct member is left`;
-      throw new UserError(what, describeTargets(argument.targets), `write at most --byzantine ${n - 1}`);
+      throw new UserError(what, describeTargets(argument.targets), 'write fewer, such as --byzantine 1');
     }
     const attacks = argument.behaviours === 'default' ? context.defaultAttacks?.(byzantineMembers.length) : undefined;
     return channelsOf(context).flatMap((channel) => {
