@@ -79,11 +79,18 @@ export function resourceConformance(runScenario: RunScenario): void {
             return fixture.latest - from > ms * MS;
           };
         };
+        let isFull = false;
+        const fill = async (cluster: Cluster): Promise<void> => {
+          isFull = false;
+          cluster.setFaults([full]);
+          await cluster.settled?.();
+          isFull = true;
+        };
         fixture.startAll();
         fixture.sequence([
           [() => fixture.ups.length === 2, (cluster) => write(cluster, 1, 'a')],
-          [() => fixture.reply(1) !== undefined, (cluster) => cluster.setFaults([full])],
-          [afterMs(SETTLE_MS), (cluster) => write(cluster, 2, 'b')],
+          [() => fixture.reply(1) !== undefined, fill],
+          [() => isFull, (cluster) => write(cluster, 2, 'b')],
           [afterMs(500), (cluster) => cluster.invoke('n1', 3, 'anti-entropy', 'read', { key: 'b' })],
           [
             afterMs(500),
@@ -92,8 +99,8 @@ export function resourceConformance(runScenario: RunScenario): void {
               cluster.setFaults([]);
             },
           ],
-          [() => fixture.reply(3) !== undefined, (cluster) => cluster.setFaults([full])],
-          [afterMs(SETTLE_MS), (cluster) => write(cluster, 4, 'c')],
+          [() => fixture.reply(3) !== undefined, fill],
+          [() => isFull, (cluster) => write(cluster, 4, 'c')],
           [
             afterMs(500),
             (cluster) => {
