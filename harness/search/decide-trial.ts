@@ -5,6 +5,7 @@
  */
 
 import type { Plan } from '../model/plan.ts';
+import type { PropertyResult } from '../model/verdict.ts';
 import type { PlanCatalog } from '../plan/check-plan.ts';
 import { withExtendedCrashes } from '../plan/check-windows.ts';
 import { withLongerLoad } from './generate/longer-load.ts';
@@ -26,6 +27,12 @@ interface DecideOptions {
   readonly measures?: boolean | undefined;
 }
 
+/** Returns the protocols whose further load may decide a property. None helps against a failure of the run or of a checker. */
+function channelsToLoad(plan: Plan, { name, channel }: PropertyResult): string[] {
+  if (channel !== undefined) return [channel];
+  return name === 'answered' ? plan.workloads.map((workload) => workload.channel) : [];
+}
+
 export function decideTrial(plan: Plan, { catalog, deps, ratePerSecond, measures }: DecideOptions): FinishedTrial {
   const first = runTrialOrUnknown(plan, deps, { measures });
   // Two searches are compared by the metrics of equal plans, and only one of them may have needed more time.
@@ -35,11 +42,10 @@ export function decideTrial(plan: Plan, { catalog, deps, ratePerSecond, measures
   const channels: string[] = [];
   for (const timeMs of EXTENSIONS_MS) {
     const { properties } = trial.result;
-    // More time does not help against a failure of the run or of a checker, which has no protocol.
-    const undecided = undecidedProperties(properties).filter(({ channel }) => channel !== undefined);
+    const undecided = undecidedProperties(properties).filter((property) => channelsToLoad(plan, property).length > 0);
     if (undecided.length === 0 || violatedProperties(properties).length > 0) break;
     if (undecided.some(({ name }) => name === 'detection')) base = withExtendedCrashes(plan, catalog.protocols);
-    channels.push(...undecided.flatMap(({ channel }) => channel ?? []));
+    channels.push(...undecided.flatMap((property) => channelsToLoad(plan, property)));
     const longer = withLongerLoad(base, { timeMs, channels, ratePerSecond }, catalog);
     if (longer === undefined) break;
     trial = { plan: longer, result: { ...runTrialOrUnknown(longer, deps, {}), metrics, metricBounds } };
