@@ -181,8 +181,14 @@ function resultOfRuns(
       ...(unchecked === 0 ? [] : [`${plural(unchecked, 'property', 'properties')} not checked`]),
       ...excusedPhrase(excused, detail),
     ];
-    const valid = runsCode === EXIT.ok ? [`${verdicts.valid} of ${plural(runs.length, 'run')} valid`, ...gaps] : [];
-    const ofRuns = [...valid, ...counted('invalid', detail), ...counted('unknown', detail), ...unlisted];
+    const valid = runsCode === EXIT.ok ? [`${verdicts.valid} of ${plural(runs.length, 'run')} valid`] : [];
+    const ofRuns = [
+      ...valid,
+      ...counted('invalid', detail),
+      ...counted('unknown', detail),
+      ...unlisted,
+      ...(runsCode === EXIT.ok ? gaps : []),
+    ];
     const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief];
     // What passed is left out beside a failure.
     const own =
