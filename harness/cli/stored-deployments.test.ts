@@ -9,11 +9,11 @@ const root = mkdtempSync(join(tmpdir(), 'hearsay-deployments-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 it.each([
-  ['foreign', ['--foreign-member', 'n3'], 0],
-  ['upgrade', ['--rollout', 'new-names', '--upgrade-to', 'swim.probeIntervalMs=300', '--scale', '+1,-1'], 0],
-  // The first member forms a cluster of its own, which is outside every claim.
-  ['founder', ['--discovery', 'founder', '--rollout', '--restart-without-state'], 2],
-])('%s: %j exits with %i each time', async (name, flags, expected) => {
+  ['foreign', ['--foreign-member', 'n3']],
+  ['upgrade', ['--rollout', 'new-names', '--upgrade-to', 'swim.probeIntervalMs=300', '--scale', '+1,-1']],
+  // The first member forms a cluster of its own, for which it alone is exempt.
+  ['founder', ['--discovery', 'founder', '--rollout', '--restart-without-state']],
+])('%s: %j is valid each time', async (name, flags) => {
   const out = join(root, name);
   const common = ['--cluster', 'sim', '--protocol', 'swim', '--members', '4', '--seed', 'x', '--out', out];
   for (const command of [
@@ -22,6 +22,6 @@ it.each([
     ['replay', out, '--cluster', 'sim'],
   ]) {
     const { code, stdout, stderr } = await callCli(...command);
-    expect(code, stdout + stderr).toBe(expected);
+    expect(code, stdout + stderr).toBe(0);
   }
 });

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import type { RunEvidence } from '../../../impl/protocol.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import { checkedChannels } from '../../model/channel-claims.ts';
 import { conditionsOf } from '../../model/conditions.ts';
@@ -53,6 +54,15 @@ describe('an upgrade of a real system', () => {
   });
 
   it('has the longer bounds and the weaker claims of the two sides', async () => {
+    const none = () => [];
+    const oneWrite = {
+      preloadBytes: 0,
+      writes: () => [{ fromMs: 1000 }],
+      processes: none,
+      faults: none,
+      owners: none,
+      suspicions: none,
+    } as unknown as RunEvidence;
     const channelOf = async (upgradeTo?: string) => {
       const { plan, subject } = await prepare({
         ...redis,
@@ -61,7 +71,8 @@ describe('an upgrade of a real system', () => {
       const conditions = conditionsOf({ ...plan, faults: [] }, 'netns');
       const [channel] = checkedChannels(plan, conditions, subject.choices.protocols);
       const lostWrites = channel?.claims.find(({ property }) => property === 'lost-writes');
-      return { ...channel?.bounds, exemption: lostWrites?.beyond?.(channel?.plan.settings, conditions) };
+      const [exemption] = lostWrites?.exemptions?.(channel?.plan.settings, conditions, oneWrite) ?? [];
+      return { ...channel?.bounds, exemption: exemption?.why };
     };
     const plain = await channelOf();
     expect(plain.exemption).toBeUndefined();

@@ -49,8 +49,9 @@ describe('reliable broadcast with n = 4, f = 1', () => {
     ['one is Byzantine and loses its state', [byzantine('n4'), killWithoutState('n4')], 'within'],
     ['one is Byzantine, two restart with state', [byzantine('n4'), killWithState('n2', 'n3')], 'within'],
     ['one is Byzantine, another loses its state', [byzantine('n4'), killWithoutState('n3')], 'beyond'],
-    ['two lose their state', [killWithoutState('n3', 'n4')], 'beyond'],
-    ['one loses its state, another leaves', [killWithoutState('n3'), leaves('n4')], 'beyond'],
+    // Without a Byzantine member, lost state can cost deliveries, but not safety.
+    ['two lose their state', [killWithoutState('n3', 'n4')], 'within'],
+    ['one loses its state, another leaves', [killWithoutState('n3'), leaves('n4')], 'within'],
   ] as const)('%s', (_, faults, side) => {
     const base = planOf('beyond', {}, { protocols: ['bracha'], nodes: 4, timeMs: 15_000 });
     const plan = { ...base, faults };
