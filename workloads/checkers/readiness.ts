@@ -42,7 +42,9 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
   if (readyMs.length === 0 && context.facts.detectors.get(channel.name)?.isObserved !== true) return [];
   const { convergenceMs = Number.POSITIVE_INFINITY } = channel.bounds;
   return concludeInModel(context, { ...claimed, property: 'readiness' }, (exemptions) => {
-    const unready = allUnready.filter(({ member }) => !exemptions.covers([member], timeline.lastTime));
+    const inModel = [...up.keys()].filter((member) => !exemptions.covers([member], timeline.lastTime));
+    // A member has nobody to join if all others are exempt.
+    const unready = allUnready.filter(({ member }) => inModel.includes(member) && inModel.length > 1);
     const since = Math.max(faultFreeSince(context), exemptions.endFor(unready.map(({ member }) => member)));
     const waitedMs = (timeline.lastTime - since) / MS;
     const [first] = unready;

@@ -132,6 +132,16 @@ describe('a rollout', () => {
     },
   );
 
+  test('of all seeds at once, without state, leaves an added member nobody to join', () => {
+    const plan = swimPlan({ scale: '+1' });
+    const { atMs, untilMs } = plan.faults[0] as PlannedFault;
+    const targets = ['n1', 'n2', 'n3', 'n4'];
+    const restart = { type: 'restart', id: 'all', targets, restart: 'without-state', graceMs: 100, atMs, untilMs };
+    const { order, properties } = run({ ...plan, faults: [restart as PlannedFault, ...plan.faults] });
+    expect(order.findLast((event) => event.startsWith('n5'))).toBe('n5 unready');
+    expect(properties.filter(({ verdict }) => verdict === 'invalid')).toEqual([]);
+  });
+
   test('is unknown if the run ends before its last step', () => {
     const { properties } = run(swimPlan({ rollout: true }, { timeMs: 8000 }), { swap: { swim: slowToRestart } });
     expect(propertyOf(properties, 'fault-effect').verdict).toBe('unknown');
