@@ -48,6 +48,13 @@ describe('service', () => {
     expect(failingUntil(75)).toMatchObject({ verdict: 'not-applicable', isOpen: true });
   });
 
+  it('counts a recovery after the member is back only if its restart was planned', () => {
+    const writes = [...series(7500, 20, () => false), ...series(8500, 50, () => true)];
+    const verdictOf = (fault: PlannedFault) => check(writes, [fault, { ...LOSS, untilMs: 7000 }]).verdict;
+    const restart = { ...KILL, type: 'restart', graceMs: 100 } as PlannedFault;
+    expect([verdictOf(KILL), verdictOf(restart)]).toEqual(['not-applicable', 'valid']);
+  });
+
   it('allows only for the failures that mild loss explains', () => {
     const faults = [KILL, { ...LOSS, probability: 0.01, atMs: 0, untilMs: 9000 }];
     const failingEvery = (nth: number) =>
