@@ -19,7 +19,15 @@ export function strandedExemptions(context: CheckContext, membership: CheckedCha
   // Whether a real system leaves on SIGTERM is up to it.
   const seeds = (membership.plan.system === true ? undefined : seedsLeavingTogether(plan)) ?? [];
   const joinMs = membership.bounds.convergenceMs ?? Number.POSITIVE_INFINITY;
-  const stranded = strandedMembers(plan, conditions, joinMs, hasExactTimes(context) ? 0 : REAL_JOIN_MARGIN_MS);
+  // A member that never met another has no more to go on than one that lost its state.
+  const unjoined = conditions.stayDown?.length ? neverJoined(context, membership) : [];
+  const livesLost = [...conditions.livesLost, ...unjoined];
+  const stranded = strandedMembers(
+    plan,
+    { ...conditions, livesLost },
+    joinMs,
+    hasExactTimes(context) ? 0 : REAL_JOIN_MARGIN_MS,
+  );
   if (seeds.length + stranded.length === 0) return [];
   const groups = acquaintedGroups(context.timeline, context.facts.views.get(membership.name));
   if (groups.length < 2) return [];
@@ -28,9 +36,19 @@ export function strandedExemptions(context: CheckContext, membership: CheckedCha
     if (lost.length === 0) return [];
     const why = lost.some((name) => seeds.includes(name))
       ? `the seeds ${names(seeds)} left together, restarted without state, and did not find the cluster`
-      : `${names(lost)} restarted without state while the seeds were down or isolated, and did not find the cluster`;
+      : `${names(lost)} ${lost.some((name) => conditions.livesLost.includes(name)) ? 'restarted without state' : 'had yet to join'} while the seeds were down or isolated, and did not find the cluster`;
     return { why, members, fromMs: Math.min(...lost.map((name) => lastLifeStartMs(context, name))) };
   });
+}
+
+/** Returns the members of which no process ever listed another member. */
+function neverJoined({ plan, timeline, facts }: CheckContext, membership: CheckedChannel): string[] {
+  const views = facts.views.get(membership.name);
+  if (views === undefined || plan.hasFormed === true) return [];
+  const members = [...timeline.uptimes.keys()];
+  const hasListed = (observer: string, subject: string): boolean =>
+    (timeline.uptimes.get(observer) ?? []).some((_, index) => views.of(observer, subject, index)?.entries.length);
+  return members.filter((observer) => !members.some((subject) => subject !== observer && hasListed(observer, subject)));
 }
 
 /** Splits the processes that run at the end into groups, so that no two of different groups have ever listed each other. */
