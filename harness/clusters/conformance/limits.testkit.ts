@@ -83,7 +83,8 @@ export function resourceConformance(runScenario: RunScenario): void {
         const fill = async (cluster: Cluster): Promise<void> => {
           isFull = false;
           cluster.setFaults([full]);
-          await cluster.settled?.();
+          // The simulator runs synchronously, so it must not await.
+          if (cluster.settled !== undefined) await cluster.settled();
           isFull = true;
         };
         fixture.startAll();
