@@ -1,0 +1,64 @@
+/** Runs the CLI on the services of this directory, which stand for a team's own. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterAll } from 'vitest';
+import { readHistoryLines } from '../../cli/command-run.testkit.ts';
+import type { HistoryLine } from '../../model/history.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+
+/** The path of a file in this directory, such as `adapter.mjs`. */
+export const fixture = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+
+interface CommandResult {
+  readonly code: number | undefined;
+  /** stdout and stderr. */
+  readonly output: string;
+}
+
+/** Runs the CLI in a process of its own, so that tests can be concurrent. */
+export async function hearsay(...args: readonly string[]): Promise<CommandResult> {
+  const { exitCode, all } = await execa(process.execPath, [fixture('../../../dist/cli.js'), ...args], {
+    all: true,
+    reject: false,
+  });
+  return { code: exitCode, output: all };
+}
+
+interface StoredRun extends CommandResult {
+  readonly out: string;
+  verdict(): RunVerdict;
+  lines(): HistoryLine[];
+}
+
+/** Returns a function that runs `nemesis` on `netns` with an adapter of this directory. Call it at the top level of a test file. */
+export function useNemesis(): (adapter: string, ...flags: readonly string[]) => Promise<StoredRun> {
+  const directories: string[] = [];
+  afterAll(() => {
+    for (const directory of directories) rmSync(directory, { recursive: true, force: true });
+  });
+  return async (adapter, ...flags) => {
+    const directory = mkdtempSync(join(tmpdir(), 'hearsay-adoption-'));
+    directories.push(directory);
+    const out = join(directory, 'run');
+    return {
+      ...(await hearsay(
+        'nemesis',
+        '--system',
+        fixture(adapter),
+        '--cluster',
+        'netns',
+        '--seed',
+        '1',
+        '--out',
+        out,
+        ...flags,
+      )),
+      out,
+      verdict: () => JSON.parse(readFileSync(join(out, 'verdict.json'), 'utf8')) as RunVerdict,
+      lines: () => readHistoryLines(out),
+    };
+  };
+}
