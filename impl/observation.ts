@@ -73,6 +73,16 @@ export type Observation =
       readonly deleted?: true | undefined;
       readonly operation?: number | undefined;
     }
+  /**
+   * Whether a read at a member of a real system `found` the write of `operation`, or a newer one. It arrived `after` that time (ns), if an
+   * earlier read missed it. Written on each change; the last such line counts.
+   */
+  | {
+      readonly kind: 'read-back';
+      readonly operation: number;
+      readonly found: boolean;
+      readonly after?: number | undefined;
+    }
   /** In the observer's view, `owner` now serves the shard `part`. A shard's name never changes. */
   | { readonly kind: 'owner'; readonly part: string; readonly owner: string }
   /** From now on the observer has these of its protocol's `memberRoles`, and no others. */

@@ -24,11 +24,14 @@ export function convergenceTimeOf(context: CheckContext, channel: CheckedChannel
   }
   const listed = byStatuses(context, channel.name, since);
   if (listed === undefined) return polled;
+  const readBack = byReadBack(context, channel.name);
   return (moment) => {
     const at = listed(moment);
-    // A real system has membership and data in one protocol, and shows its data only to the polls after the load.
+    const [earliest, latest] = readBack(moment);
+    // A real system has membership and data in one protocol. Polls show its data only after the load.
     const data = hasData && moment >= (context.timeline.healedAt ?? Infinity) ? polled(moment) : 'nothing';
-    return typeof data === 'string' ? [at, at] : [Math.max(at, data[0]), Math.max(at, data[1])];
+    const [low, high] = typeof data === 'string' ? [at, at] : data;
+    return [Math.max(at, earliest, low), Math.max(at, latest, high)];
   };
 }
 
@@ -68,6 +71,19 @@ function byArrivals(context: CheckContext, channel: string): ConvergenceTime | u
     let at = Math.max(moment, everywhereAt[count - 1] ?? 0);
     for (const { lostAt, recoveredAt } of losses) if (lostAt <= moment) at = Math.max(at, recoveredAt);
     return [at, at];
+  };
+}
+
+/** Returns when a real system's members had the writes that were acknowledged by a moment, and read back. */
+function byReadBack({ facts, plan }: CheckContext, channel: string): (moment: number) => ConvergedBetween {
+  const writes = (plan.systemData?.isCompared === true && facts.readBacks.get(channel)?.outcomes()) || [];
+  // If the members agree without a write, it is lost, which is another property.
+  const ifMissing = facts.convergenceOf(channel).equalAt === undefined ? Infinity : 0;
+  return (moment) => {
+    const before = writes.filter(([{ acknowledgedAt }]) => acknowledgedAt <= moment);
+    const lastAt = (side: 0 | 1): number =>
+      before.reduce((last, write) => Math.max(last, write[side].reachedAllAt ?? ifMissing), moment);
+    return [lastAt(0), lastAt(1)];
   };
 }
 

@@ -68,6 +68,8 @@ const FIELDS: Record<keyof AnySystem, true> = {
   readDataDirectory: true,
   isReplicated: true,
   isStateless: true,
+  skipDataChecks: true,
+  hasLocalReads: true,
 };
 
 /** The fields of the adapter contract. Any other field of an adapter object, such as a connection pool, is private to the caller. */

@@ -160,7 +160,7 @@ export interface MemberClient extends MemberReader {
   probeWrite?(key: string): Promise<Outcome>;
   /** Returns the numbers that clients have added, in ascending order (workload `g-set`). */
   numbers?(): Promise<readonly number[]>;
-  /** Set if every member has all client data. Convergence then also compares the data, so reads through `operate` must be fast. */
+  /** Set if every member has all client data. One that fails the read of a key then differs from those that return it. */
   readonly holdsAllData?: true;
   /** Asks the member to leave the cluster permanently. Its process may then exit by itself. The alternative is `leaveSignal`. */
   leave?(): Promise<void>;
@@ -219,6 +219,14 @@ export interface GoSource {
   readonly patches?: Patches | undefined;
   /** Build tags. The tag `hearsay` is always set. */
   readonly tags?: readonly string[] | undefined;
+}
+
+/** The default checks of a data workload that do not apply to a system, each with the reason, which reports show. */
+export interface SkippedDataChecks {
+  /** Why members may return different data forever. Their member lists are still compared. */
+  readonly convergence?: string | undefined;
+  /** Why a read may return a value that no client wrote. */
+  readonly 'phantom-values'?: string | undefined;
 }
 
 export interface System<Settings = unknown> extends Declaration<Settings> {
@@ -315,6 +323,9 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
   readDataDirectory?(member: Member<Settings>): Promise<string | undefined>;
   /** Returns whether each member's data is replicated to other members. Defaults to true. */
   isReplicated?(settings: Settings): boolean;
+  readonly skipDataChecks?: SkippedDataChecks | ((settings: Settings) => SkippedDataChecks) | undefined;
+  /** Set if a member answers reads from its own copy, so that they cause no traffic between members. */
+  readonly hasLocalReads?: true | undefined;
   /** Set if members store no data that could be lost. */
   readonly isStateless?: true | undefined;
 }

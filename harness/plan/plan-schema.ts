@@ -122,6 +122,13 @@ export function createPlanSchema(z: typeof Zod) {
     hasFormed: z.literal(true).optional(),
     tracksRetention: z.literal(true).optional(),
     tracksLimits: flag,
+    systemData: z
+      .strictObject({
+        isCompared: z.boolean(),
+        readsPerSecond: z.number().min(1).max(2000).optional(),
+        hasLocalReads: flag,
+      })
+      .optional(),
     tracksReadiness: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),

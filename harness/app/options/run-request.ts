@@ -32,7 +32,10 @@ export interface RunRequest {
 export function toRunRequest(options: ParsedOptions): RunRequest {
   return {
     subject: pickSubjectFlags(options),
-    planning: pick(options, [...PLANNING_FLAGS, 'set', 'faults', 'plan']),
+    planning: {
+      ...pick(options, [...PLANNING_FLAGS, 'set', 'faults', 'plan']),
+      avoidsReadBack: options.cluster === 'sim' || options.attach !== undefined,
+    },
     backend: pick(options, ['cluster', 'dockerHost', 'port']),
     output: pick(options, ['slo', 'baseline', 'out', 'json', 'markdown', 'verbose']),
     runs: options.runs,

@@ -22,6 +22,7 @@ const PLAN_FIELDS = [
     'loadPollEveryMs',
     'shift',
     'tracksLimits',
+    'systemData',
     'tracksReadiness',
   ],
 ];

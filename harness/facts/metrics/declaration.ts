@@ -49,6 +49,8 @@ interface ComparisonSpec {
   readonly isBetterWhenHigher?: true;
   /** The minimum change that counts, in the metric's unit. Smaller ones are ignored. */
   readonly least: number;
+  /** Earlier versions did not measure it for every subject, so a baseline without any value does not hold up a gate. */
+  readonly mayLackBaseline?: true;
 }
 
 type MetricDetails = Omit<MetricSpec, 'name' | 'unit' | 'shape' | 'scopes'>;

@@ -7,7 +7,7 @@ import type { MetricSink } from './sink.ts';
 const MS = 1e6;
 const NEVER = Number.POSITIVE_INFINITY;
 
-const WRITE_METRICS = [...WRITE_SHARES.map(({ metric }) => metric), 'write_all_ms'];
+export const WRITE_METRICS = [...WRITE_SHARES.map(({ metric }) => metric), 'write_all_ms'];
 const BROADCAST_TIMES = ['delivery_ms', 'broadcast_all_ms'];
 const BROADCAST_COUNTS = ['broadcasts_complete_share', 'broadcasts_missing', 'broadcasts_missing_share'];
 
@@ -16,7 +16,8 @@ export function measureDissemination(sink: MetricSink, context: CheckContext): v
   measureBroadcasts(sink, context);
   // Operations that were sent and not acknowledged were due: a gate on their propagation must not pass.
   const wasSent = (...names: string[]): boolean => context.facts.operations.kinds.some(({ f }) => names.includes(f));
-  if (!wasSent('write', 'delete')) for (const name of WRITE_METRICS) sink.notDue(name, 'no write was sent');
+  if (!wasSent('write', 'delete') && !(context.plan.systemData !== undefined && wasSent('add')))
+    for (const name of WRITE_METRICS) sink.notDue(name, 'no write was sent');
   if (!wasSent('broadcast')) {
     for (const name of [...BROADCAST_TIMES, ...BROADCAST_COUNTS]) sink.notDue(name, 'no broadcast was sent');
   } else if (context.plan.members.length === 1) {
@@ -26,17 +27,22 @@ export function measureDissemination(sink: MetricSink, context: CheckContext): v
 
 function measureWrites(sink: MetricSink, { facts, channels }: CheckContext): void {
   channels.forEach(({ name }, channel) => {
-    for (const write of facts.writes.get(name)?.outcomes() ?? []) {
-      const { op, reached, missed, untilShares } = write;
-      if (reached + missed.length === 0) continue;
+    const record = (earliest: Propagated, latest: Propagated): void => {
+      const { op, reached, missed } = latest;
+      if (reached + missed.length === 0) return;
       const scopes = facts.operations.scopes(op, channel);
-      recordAll(sink, 'write_all_ms', scopes, write);
-      WRITE_SHARES.forEach(({ metric, share }, index) => {
+      const recordShare = (metric: string, share: number, low = Number.NaN, high = Number.NaN): void => {
         const watched = missed[rankOf(share, reached + missed.length) - reached - 1];
-        if (watched === undefined) sink.record(metric, scopes, (untilShares[index] ?? Number.NaN) / MS);
-        else sink.recordBetween(metric, scopes, watched / MS, NEVER);
-      });
-    }
+        if (watched !== undefined) sink.recordBetween(metric, scopes, watched / MS, NEVER);
+        else if (earliest === latest) sink.record(metric, scopes, high / MS);
+        else sink.recordBetween(metric, scopes, low / MS, high / MS);
+      };
+      recordShare('write_all_ms', 1, earliest.slowest, latest.slowest);
+      for (const [index, { metric, share }] of WRITE_SHARES.entries())
+        recordShare(metric, share, earliest.untilShares[index], latest.untilShares[index]);
+    };
+    for (const write of facts.writes.get(name)?.outcomes() ?? []) record(write, write);
+    for (const bounds of facts.readBacks.get(name)?.outcomes() ?? []) record(...bounds);
   });
 }
 

@@ -26,7 +26,11 @@ it('an adapter without claims gets default claims that match its workloads and b
     'mine.mjs',
   );
   expect(claims.map(({ property }) => property)).toEqual(['convergence', 'detection', 'lost-writes', 'phantom-values']);
-  expect(guaranteedProperties({ workloads: ['membership', 'register'] })).toEqual(['convergence', 'detection']);
+  expect(guaranteedProperties({ workloads: ['membership', 'register'] })).toEqual([
+    'convergence',
+    'detection',
+    'phantom-values',
+  ]);
   expect(guaranteedProperties({ workloads: ['membership', 'register'], isLinearizable: true })).toEqual([
     'convergence',
     'detection',

@@ -1,9 +1,12 @@
 /** Validates the default export of a custom adapter module, and fills in defaults for missing optional fields. */
+
 import type { Claim, Conditions } from '../../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
 import { PROTOCOL_PATTERN } from '../../model/plan-limits.ts';
 import type { Adapter, AnySystem } from '../../model/system.ts';
+import { isDataWorkload } from '../../model/system-data.ts';
+import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
 
 const DETECTION_MS = 30_000;
 const CONVERGENCE_MS = 60_000;
@@ -43,9 +46,9 @@ function defaultClaims(adapter: Partial<Adapter<unknown>>) {
   // Many systems may lose writes by design, so a loss is reported, but fails the run only with `--strict`.
   const { isLinearizable = false } = adapter;
   const beyond = isLinearizable ? whyMajorityMayLoseState : () => 'the adapter does not claim this';
-  const dataClaims = [
+  const dataClaims: FallbackClaim[] = [
     claim('lost-writes', 'no acknowledged write is lost, unless a later write replaced it', beyond),
-    claim('phantom-values', 'every stored value was written by a client', beyond),
+    { ...phantomClaimOf(adapter), source: SOURCE, isDefault: true },
   ];
   if (isLinearizable) {
     const statement = 'every key is linearizable';
@@ -55,7 +58,7 @@ function defaultClaims(adapter: Partial<Adapter<unknown>>) {
   const converges = `${CONVERGENCE_MS / 1000} s after the heal, all members list exactly the running members`;
   const detects = `${DETECTION_MS / 1000} s after a member crashes, no other member marks it alive`;
   const membershipClaims = [claim('convergence', converges), claim('detection', detects, whyNoDetectionBound)];
-  return adapter.workloads?.includes('register') ? [...membershipClaims, ...dataClaims] : membershipClaims;
+  return adapter.workloads?.some(isDataWorkload) ? [...membershipClaims, ...dataClaims] : membershipClaims;
 }
 
 const REQUIRED_FIELDS = { name: 'string', program: 'string', command: 'function', connect: 'function' } as const;
@@ -98,5 +101,7 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   };
   // The adapter may be a class instance, so inherit from it instead of copying its fields.
   const missing = Object.entries({ ...DEFAULTS, ...derived }).filter(([field]) => !(field in adapter));
+  checkSkippedDataChecks(adapter, path);
+  if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
   return missing.length === 0 ? adapter : Object.assign(Object.create(adapter), Object.fromEntries(missing));
 }

@@ -57,10 +57,10 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
   writePropagation('write_p95_ms', 'write propagation to 95%', '95%'),
   writePropagation('write_all_ms', 'write propagation', 'all', {
     compared: [
-      { statistic: 'p50', least: 5 },
-      { statistic: 'p95', least: 5 },
-      { statistic: 'p99', least: 5 },
-      { statistic: NEVER_SHARE, least: 0.005 },
+      { statistic: 'p50', least: 5, mayLackBaseline: true },
+      { statistic: 'p95', least: 5, mayLackBaseline: true },
+      { statistic: 'p99', least: 5, mayLackBaseline: true },
+      { statistic: NEVER_SHARE, least: 0.005, mayLackBaseline: true },
     ],
   }),
   number('broadcasts_complete_share', 'share', ['channel'], {

@@ -373,6 +373,7 @@ export const alertmanager: System<AlertmanagerSettings> = {
   workloads: ['membership', 'register'],
   // Every write is gossiped and leaves a silence that cannot be deleted, and every read lists all silences.
   probing: false,
+  hasLocalReads: true,
   settings,
   timers: ['pushPullIntervalMs', 'reconnectIntervalMs', 'probeIntervalMs'],
   syncIntervalScale: pushPullScale,

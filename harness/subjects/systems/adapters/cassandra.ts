@@ -329,6 +329,8 @@ export const cassandra: System<CassandraSystemSettings> = {
   workloads: ['membership', 'register'],
   // Concurrent reads share one query of all token ranges, so probes would change what the clients' reads see.
   probing: false,
+  skipDataChecks: ({ consistency }) =>
+    consistency === 'ONE' ? { convergence: 'at consistency ONE, replicas may differ until a repair' } : {},
   // Each poll reads all rows.
   sharedState: { maxBytes: 512 * 1024 },
   settings: cassandraSettings,

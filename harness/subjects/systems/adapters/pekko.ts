@@ -186,6 +186,7 @@ export const pekko: System<PekkoSettings> = {
   source: 'Pekko 1.7.0, or the version in your service',
   role: 'membership',
   workloads: ['membership', 'g-set'],
+  hasLocalReads: true,
   settings: pekkoSettings,
   tuning: { acceptablePauseMs: [2], stableAfterMs: [1 / 2] },
   checkSettings: ({ actorSystem }) =>

@@ -296,7 +296,7 @@ describe('MemberProxy', () => {
 
   it.each([
     ['keeps the numbers of earlier runs in the same cluster apart', 1000, [7]],
-    ['leaves out no number of a cluster that had no other run', 0, [-1, 7, 999, 7]],
+    ['leaves out no number of a cluster that had no other run', 0, [-1, 7, 7, 999]],
   ])('%s', async (_, firstNumber, reported) => {
     const { client, reports, proxy, start } = setUp(firstNumber);
     const numbers = [-1, 7, 999];

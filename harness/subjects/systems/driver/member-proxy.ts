@@ -1,4 +1,5 @@
 /** Stands in for a member that knows nothing of hearsay: handles the controller's commands, polls its view, and reports changes. */
+
 import { probeArgument } from '../../../../impl/member/dry-run.ts';
 import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../../impl/protocol.ts';
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
@@ -12,6 +13,7 @@ import { names } from '../../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { describeMemberError } from './describe-error.ts';
 import { areEntries, type EntryReporter } from './entry-reporter.ts';
+import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
 import type { PreloadResult } from './preload.ts';
 import type { ProbeKeys } from './probe-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
@@ -69,14 +71,6 @@ export function keyPrefixOf(run: string, cluster: 'attached' | 'reused' | 'singl
   return { attached: `hearsay-${run}-`, reused: `r${run}`, 'single-run': '' }[cluster];
 }
 
-export interface WrittenData {
-  readonly keys: Set<string>;
-  /** Whether any `add` was attempted, so that the set may be non-empty. */
-  hasNumbers: boolean;
-  /** Offset added to this run's g-set elements. Smaller ones belong to earlier runs. */
-  readonly firstNumber: number;
-}
-
 export interface MemberProxyOptions {
   readonly member: string;
   readonly address: string;
@@ -94,6 +88,7 @@ export interface MemberProxyOptions {
   readonly onView: () => void;
   /** What clients have written through any member, for the final reads. */
   readonly written: WrittenData;
+  readonly checks?: DataChecks | undefined;
   /** Prepended to each key, so that a run never touches existing data in the cluster. */
   readonly keyPrefix: string;
   readonly probeKeys: ProbeKeys;
@@ -109,6 +104,7 @@ type ViewRequest = Extract<ControllerCommand, { type: 'poll' | 'operation' }>;
 export class MemberProxy {
   readonly member: string;
   readonly #options: MemberProxyOptions;
+  readonly #data: MemberData;
   /** The last view that was read. */
   view: MemberView | undefined;
   /** Why the last attempt to read a view failed. */
@@ -141,6 +137,12 @@ export class MemberProxy {
   constructor(options: MemberProxyOptions) {
     this.member = options.member;
     this.#options = options;
+    this.#data = new MemberData({
+      ...options,
+      operate: (f, value) => runOperation(options, f, value),
+      observe: (observation) => this.#observe(this.#now(), observation),
+      now: () => this.#now(),
+    });
     void this.#pollLoop();
   }
 
@@ -158,6 +160,7 @@ export class MemberProxy {
         this.#options.report({ type: 'up', time: this.#countedUntil });
         this.#reportReadiness();
         this.#reportChanges();
+        if (this.#options.foreign?.has(this.member) !== true) this.#data.start();
         break;
       case 'operation':
       case 'poll':
@@ -175,6 +178,7 @@ export class MemberProxy {
         break;
       case 'stop':
         this.#isClosed = true;
+        this.#data.stop();
         this.#options.client.close();
         break;
     }
@@ -231,6 +235,7 @@ export class MemberProxy {
   /** Asks the member to leave, and stops reporting its view: only the other members' views show whether it left. */
   #leave(): void {
     this.#reportedView = undefined;
+    this.#data.stop();
     const { client, report } = this.#options;
     if (client.leave !== undefined) client.leave().catch((error) => this.reportRefusal('leave', error));
     else report({ type: 'failed', reason: 'its adapter has neither leaveSignal nor leave(), so it cannot leave' });
@@ -358,13 +363,8 @@ export class MemberProxy {
   }
 
   async #operate({ id, f, value }: Extract<ControllerCommand, { type: 'operation' }>): Promise<void> {
-    const { written, keyPrefix, report } = this.#options;
-    const { key } = value as { readonly key?: string };
-    if (key !== undefined && f !== 'read') written.keys.add(key);
-    if (f === 'add') written.hasNumbers = true;
-    const shifted = f === 'add' ? (value as number) + written.firstNumber : value;
-    const mapped = key === undefined ? shifted : { ...(value as object), key: keyPrefix + key };
-    const outcome = await runOperation(this.#options, f, mapped);
+    const { report } = this.#options;
+    const outcome = await this.#data.operate(id, f, value);
     report({ type: 'reply', time: this.#now(), id, outcome });
   }
 
@@ -379,37 +379,18 @@ export class MemberProxy {
     report({ type: 'reply', time: this.#now(), id, outcome });
   }
 
-  /** Reads back everything that clients have written, omitting what cannot be read. */
-  async #readAll(): Promise<Data | undefined> {
-    const { client, written, keyPrefix } = this.#options;
-    if (written.hasNumbers) {
-      const numbers = await client.numbers?.().catch(() => undefined);
-      const { firstNumber } = written;
-      // Without earlier runs every number counts, even one that no client can have added.
-      const ofThisRun = firstNumber === 0 ? numbers : numbers?.filter((number) => number >= firstNumber);
-      return ofThisRun?.map((number) => number - firstNumber);
-    }
-    const reads = [...written.keys].sort().map(async (key) => {
-      const outcome = await runOperation(this.#options, 'read', { key: keyPrefix + key });
-      return outcome.type === 'ok' ? [[key, (outcome.value as { readonly value: Data }).value] as const] : [];
-    });
-    return Object.fromEntries((await Promise.all(reads)).flat());
-  }
-
   async #respond(request: ViewRequest, view: { readonly [key: string]: Data }): Promise<void> {
-    const { channel, report, written } = this.#options;
+    const { channel, report } = this.#options;
     const time = this.#now();
     if (request.type === 'operation') {
       report({ type: 'reply', time, id: request.id, outcome: { type: 'ok', value: view } });
       return;
     }
     const { round, full } = request;
-    const { holdsAllData = false } = this.#options.client;
-    const hasData = written.keys.size > 0 || written.hasNumbers;
-    const withValues = hasData && (full || holdsAllData) ? { ...view, values: await this.#readAll() } : view;
-    // If keys are sharded, the digest covers only membership: values are read one by one and may differ between members.
-    const digest = digestOf(holdsAllData ? withValues : view);
-    report({ type: 'view', time, round, channel, digest, ...(full ? { view: withValues } : {}) });
+    const reading = this.#data.poll(round, full);
+    const data = reading && (await reading);
+    const digest = digestOf({ ...view, ...data?.compared });
+    report({ type: 'view', time, round, channel, digest, ...(full ? { view: { ...view, ...data?.full } } : {}) });
   }
 }
 

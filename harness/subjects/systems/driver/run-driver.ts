@@ -2,14 +2,16 @@
  * The driver's part in a run: it connects to each boot through the adapter, decides when members are ready, and runs `form`, `join`,
  * operator steps and the preload. It does no I/O itself, so that it runs both in the driver process and in the simulator.
  */
+
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
 import type { StepScheduler } from '../../../model/operator-steps.ts';
 import type { AnySystem, Member, MemberClient } from '../../../model/system.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../adapters/names-by-address.ts';
 import { EntryReporter } from './entry-reporter.ts';
+import { createDataChecks, type DataChecks, type DataPlan, type WrittenData } from './member-data.ts';
 import { MemberLists } from './member-lists.ts';
-import { MemberProxy, nameProblem, type WrittenData } from './member-proxy.ts';
+import { MemberProxy, nameProblem } from './member-proxy.ts';
 import { createStepRunner } from './operators.ts';
 import { type PreloadResponse, type PreloadResult, preloadKeys } from './preload.ts';
 import { ProbeKeys } from './probe-keys.ts';
@@ -24,6 +26,7 @@ export interface DriverCommand {
   readonly absent?: Member['others'] | undefined;
   readonly life?: number | undefined;
   readonly viewEveryMs?: number | undefined;
+  readonly data?: DataPlan | undefined;
   /** With `member`: the run does not wait for the cluster to form. */
   readonly isColdStart?: boolean | undefined;
   readonly command?: ControllerCommand | undefined;
@@ -70,6 +73,8 @@ export class RunDriver {
   readonly #keyPrefix: string;
   readonly #probeKeys: ProbeKeys;
   readonly #written: WrittenData;
+  #dataChecks: DataChecks | undefined;
+  #originNs = 0n;
   readonly #operators: StepScheduler;
   readonly #agreementTimeoutMs: number;
   readonly #entrySubjects = new Map<string, string>();
@@ -114,6 +119,9 @@ export class RunDriver {
   handle(driverCommand: DriverCommand): void {
     const { boot, member, isColdStart, command, probe } = driverCommand;
     this.#startsCold ||= isColdStart === true;
+    const { data } = driverCommand;
+    this.#dataChecks ??= data && createDataChecks(data, () => Number(process.hrtime.bigint() - this.#originNs));
+    if (command?.type === 'start') this.#originNs = BigInt(command.originNs);
     if (probe === true) void this.#reportSilence(boot);
     if (member !== undefined) this.#register(member, driverCommand);
     if (command === undefined) return;
@@ -185,6 +193,7 @@ export class RunDriver {
       onAdapterProblem: (adapterProblem) => send({ boot, adapterProblem }),
       onView: () => this.#reportReady(),
       written: this.#written,
+      checks: this.#dataChecks,
       keyPrefix: this.#keyPrefix,
       probeKeys: this.#probeKeys,
       entries: new EntryReporter({ member, isAttached, subjects: this.#entrySubjects, foreign }),

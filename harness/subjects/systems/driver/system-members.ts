@@ -72,6 +72,7 @@ export class SystemMembers {
       absent: [...this.#absent].map((other) => ({ name: other, address: this.#addresses.addressOf(other).host })),
       life,
       viewEveryMs: this.#plan.viewEveryMs,
+      data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
       isColdStart: this.#plan.faults.some(hitsColdStart),
     });
     return { member, ...this.#commandOf(member), registration };

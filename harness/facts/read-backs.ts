@@ -1,0 +1,67 @@
+/** The propagation of a real system's writes. Reads show it only within bounds: after one that missed a write, and before one that found it. */
+import { entryOf } from '../../impl/primitives/entries.ts';
+import type { ObserveLine } from '../model/history.ts';
+import { OK, type Operations } from './operations.ts';
+import { type Propagated, rankOf } from './propagation.ts';
+import type { Receivers } from './receivers.ts';
+import { WRITE_SHARES } from './write-propagation.ts';
+
+type ReadBackLine = Extract<ObserveLine, { kind: 'read-back' }>;
+
+export class ReadBacks {
+  readonly #roster: readonly string[];
+  readonly #receivers: Receivers;
+  readonly #operations: Operations;
+  /** The last line of each member, by operation. A member without one never served the key, and is no receiver. */
+  readonly #lines = new Map<number, Map<number, ReadBackLine>>();
+
+  constructor(roster: readonly string[], receivers: Receivers, operations: Operations) {
+    this.#roster = roster;
+    this.#receivers = receivers;
+    this.#operations = operations;
+  }
+
+  add(line: ReadBackLine): void {
+    entryOf(this.#lines, line.operation, () => new Map()).set(this.#roster.indexOf(line.member), line);
+  }
+
+  /** Whether no member has returned some write yet that was acknowledged after `since` (ns). Equal data does not show that. */
+  isAnyInvisible(since: number): boolean {
+    return [...this.#lines].some(
+      ([op, lines]) => this.#operations.endedAt.get(op) > since && ![...lines.values()].some(({ found }) => found),
+    );
+  }
+
+  /** Returns the outcome of each write that was read back, if every arrival was as early and as late as the reads allow. */
+  outcomes(): (readonly [earliest: Propagated, latest: Propagated])[] {
+    const remaining = new Set(this.#receivers.remaining());
+    return [...this.#lines].flatMap(([op, lines]) => {
+      if (this.#operations.outcome.get(op) !== OK) return [];
+      const [plannedAt, acknowledgedAt] = [this.#operations.plannedAt.get(op), this.#operations.endedAt.get(op)];
+      const receivers = [...lines].filter(([member]) => this.#receivers.includes(member, plannedAt));
+      const arrivals = receivers.filter(([, { found }]) => found);
+      const missed = receivers
+        .filter(([member, { found }]) => !found && remaining.has(member))
+        .map(([member]) => this.#receivers.watched(member, plannedAt))
+        .sort((a, b) => a - b);
+      const outcomeBy = (timeOf: (line: ReadBackLine) => number): Propagated => {
+        const waits = arrivals
+          .map(([member, line]) => this.#receivers.waited(member, plannedAt, timeOf(line)))
+          .sort((a, b) => a - b);
+        return {
+          op,
+          acknowledgedAt,
+          reachedAllAt:
+            missed.length > 0 ? undefined : Math.max(plannedAt, ...arrivals.map(([, line]) => timeOf(line))),
+          reached: waits.length,
+          slowest: waits.at(-1) ?? 0,
+          missed,
+          untilShares: WRITE_SHARES.map(
+            ({ share }) => waits[rankOf(share, waits.length + missed.length) - 1] ?? Number.NaN,
+          ),
+        };
+      };
+      return [[outcomeBy(({ after = plannedAt }) => after), outcomeBy(({ time }) => time)] as const];
+    });
+  }
+}

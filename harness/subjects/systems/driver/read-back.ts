@@ -1,0 +1,98 @@
+/** Schedules the reads that look for acknowledged writes at each member, within a rate for the whole cluster. Times are in ns. */
+import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
+
+const MS = 1e6;
+const TICK_MS = 5;
+const MAX_IN_FLIGHT = 4;
+/** About how many reads time one write at one member. If the rate does not allow that for all writes, a sample of them is timed. */
+const READS_PER_ARRIVAL = 10;
+/** A read that probably shows nothing new is made this much less often: the last one failed, or returned a concurrent write. */
+const BACKOFF = 8;
+
+/** A running process. `read` passes its result to the tracker, and never rejects. */
+export interface KeyReader {
+  read(key: string): Promise<unknown>;
+}
+
+/** The interval grows with the write's age, so that the error is relative: a quarter up to 400 ms, and a twentieth from 2 s. */
+const intervalMsAt = (ageMs: number): number => Math.max(TICK_MS, Math.min(ageMs / 4, Math.max(100, ageMs / 20)));
+
+class TokenBucket {
+  #tokens = Infinity;
+  #at = 0;
+
+  take(now: number, perSecond: number, burst: number): boolean {
+    this.#tokens = Math.min(Math.max(1, burst), this.#tokens + ((now - this.#at) / 1e9) * perSecond);
+    this.#at = now;
+    if (this.#tokens < 1) return false;
+    this.#tokens--;
+    return true;
+  }
+}
+
+export class ReadBack {
+  readonly tracker = new WriteTracker();
+  readonly #readsPerSecond: number;
+  readonly #now: () => number;
+  /** Every member that has run. */
+  readonly #members = new Set<string>();
+  readonly #running = new Map<string, { readonly reader: KeyReader; readonly inFlight: Set<string> }>();
+  readonly #askedAt = new Map<Replica, number>();
+  readonly #reads = new TokenBucket();
+  readonly #writes = new TokenBucket();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(readsPerSecond: number, now: () => number) {
+    this.#readsPerSecond = readsPerSecond;
+    this.#now = now;
+  }
+
+  start(member: string, reader: KeyReader): void {
+    this.#members.add(member);
+    this.#running.set(member, { reader, inFlight: new Set() });
+    this.#tick();
+  }
+
+  stop(member: string, reader: KeyReader): void {
+    if (this.#running.get(member)?.reader === reader) this.#running.delete(member);
+  }
+
+  acknowledge(write: Write): void {
+    const perSecond = this.#readsPerSecond / (READS_PER_ARRIVAL * this.#members.size);
+    if (!this.#writes.take(this.#now(), perSecond, perSecond)) return;
+    this.tracker.track(write, this.#members);
+    this.#tick();
+  }
+
+  #tick(): void {
+    clearTimeout(this.#timer);
+    const now = this.#now();
+    const waiting = [...this.tracker.pending].filter(({ member }) => this.#running.has(member));
+    if (waiting.length === 0) return;
+    this.#timer = setTimeout(() => this.#tick(), TICK_MS);
+    const due = waiting
+      .map((replica) => ({ replica, urgency: this.#urgency(replica, now) }))
+      .filter(({ urgency }) => urgency >= 1);
+    for (const { replica } of due.sort((a, b) => b.urgency - a.urgency)) {
+      const { member, key } = replica;
+      const process = this.#running.get(member);
+      if (process === undefined || process.inFlight.has(key) || process.inFlight.size >= MAX_IN_FLIGHT) continue;
+      if (!this.#reads.take(now, this.#readsPerSecond, this.#readsPerSecond / 10)) return;
+      this.#askedAt.set(replica, now);
+      process.inFlight.add(key);
+      void process.reader.read(key).then(() => process.inFlight.delete(key));
+    }
+  }
+
+  /** Returns the time since the last read, in intervals. Serving the highest first stretches all intervals alike if the rate is too low. */
+  #urgency(replica: Replica, now: number): number {
+    const newest = replica.awaited.at(-1);
+    const askedAt = this.#askedAt.get(replica) ?? -Infinity;
+    if (newest === undefined || askedAt < newest.write.endedAt) return Number.MAX_VALUE;
+    const ageMs = (askedAt - newest.write.invokedAt) / MS;
+    const isMissing = replica.awaited.some(({ found }) => found === false);
+    // A concurrent write may be replaced at any moment while it is young.
+    const isPromising = isMissing || (newest.found === true && ageMs < 1000);
+    return (now - askedAt) / MS / (isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs));
+  }
+}
