@@ -4,20 +4,20 @@ import type { FaultDefinition } from '../harness/model/nemesis.ts';
 import { perWindow } from './arguments.ts';
 import { parseTargets, resolveTargets, sampleTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 
-export interface KillFault extends MemberFault {
-  readonly type: 'kill';
+export interface KillFault<Type extends string = 'kill'> extends MemberFault {
+  readonly type: Type;
   /** Whether and how the member restarts at `untilMs`. */
   readonly restart: 'with-state' | 'without-state' | 'never';
 }
 
-export const kill: FaultDefinition<KillFault, TargetSpec> = {
-  type: 'kill',
-  summary: 'crash, then restart',
-  flag: '--kill [targets]',
-  doc:
-    'crashes members, then restarts them with their state (see --restart-without-state). ' +
-    `Targets (default: minority): ${TARGETS_HELP}`,
-  colour: '#000000',
+type CrashDefinition<Type extends string> = FaultDefinition<KillFault<Type>, TargetSpec>;
+
+/** Returns what the crash of a process and that of a host have in common. */
+export const crashOf = <Type extends string>(
+  type: Type,
+): Omit<CrashDefinition<Type>, 'summary' | 'doc' | 'colour' | 'needs'> => ({
+  type,
+  flag: `--${type} [targets]`,
   family: 'process',
   // With 30 s of load and the `quick` settings profile, this is long enough for the crashes to be detected before the restart.
   defaultWindow: [0.2, 0.8],
@@ -26,20 +26,29 @@ export const kill: FaultDefinition<KillFault, TargetSpec> = {
   fields: ({ z, targets }) => ({ targets, restart: z.enum(['with-state', 'without-state', 'never']) }),
   strength: ({ restart }) =>
     ({ never: 'permanently', 'with-state': 'restart with state', 'without-state': 'restart without state' })[restart],
-  needs: ['kill'],
   effect: () => ({ process: 'kill' }),
   weaker: (fault) => [
     ...(fault.restart === 'never' ? [{ ...fault, restart: 'without-state' as const }] : []),
     ...(fault.restart === 'with-state' ? [] : [{ ...fault, restart: 'with-state' as const }]),
   ],
-  process: ({ restart }) => ({ action: 'kill', back: restart }),
-  parse: (text) => parseTargets(text, '--kill'),
+  parse: (text) => parseTargets(text, `--${type}`),
   modifiers: () => ['--restart-without-state'],
   plan: (targets, context) =>
     perWindow(context, () => ({
-      type: 'kill',
-      ...resolveTargets(targets, context, '--kill'),
+      type,
+      ...resolveTargets(targets, context, `--${type}`),
       restart: context.withoutState ? 'without-state' : 'with-state',
     })),
   sample: sampleTargets,
+});
+
+export const kill: FaultDefinition<KillFault, TargetSpec> = {
+  ...crashOf('kill'),
+  summary: 'crash, then restart',
+  doc:
+    'crashes members, then restarts them with their state (see --restart-without-state). ' +
+    `Targets (default: minority): ${TARGETS_HELP}`,
+  colour: '#000000',
+  needs: ['kill'],
+  process: ({ restart }) => ({ action: 'kill', back: restart }),
 };

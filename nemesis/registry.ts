@@ -17,6 +17,7 @@ import { discovery, disturbsLookups, isDiscovery } from './discovery.ts';
 import { diskFull } from './disk-full.ts';
 import { duplicate } from './duplicate.ts';
 import { foreignMember } from './foreign-member.ts';
+import { hostFailure } from './host-failure.ts';
 import { kill } from './kill.ts';
 import { loss } from './loss.ts';
 import { mtu } from './mtu.ts';
@@ -39,7 +40,7 @@ export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byza
 export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 
 /** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
-export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, replace, operator] as const;
+export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, hostFailure, replace, operator] as const;
 
 /** The nemeses from which simulator searches generate plans. */
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];
@@ -47,6 +48,7 @@ export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, chur
 /** All nemeses that have a flag, in the order of `--help` and of the plan. */
 export const CLI_NEMESES: readonly RequestedNemesis[] = [
   ...NEMESES,
+  hostFailure,
   replace,
   operator,
   rollout,
@@ -138,6 +140,13 @@ export function processEndOf(fault: FaultBase): ProcessEnd | undefined {
 /** Returns whether the fault terminates its targets' processes, temporarily or permanently. */
 export function endsProcesses(fault: FaultBase): boolean {
   return processEndOf(fault) !== undefined;
+}
+
+/** Returns whether the fault is a plain crash of its targets' processes or hosts, as opposed to a step of a deployment. */
+export function isCrash<Fault extends Pick<FaultBase, 'type'>>(
+  fault: Fault,
+): fault is Extract<Fault, { type: 'kill' | 'host-failure' }> {
+  return fault.type === kill.type || fault.type === hostFailure.type;
 }
 
 /** Returns whether the fault terminates its targets without ever restarting them (`back` is the restart mode). */

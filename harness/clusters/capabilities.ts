@@ -18,18 +18,18 @@ const ADDRESSES = ['new-address', 'reused-address', 'foreign-member'] as const;
 const IN_PROCESS = ['wall-clock', 'timers', 'blocked-io', 'disk', 'byzantine', 'link-latency', ...SEEDS] as const;
 
 const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
-const SIMULATED = [...PROCESSES, ...ADDRESSES] as const;
-const SYSTEM_IN_DOCKER = [...MANAGED, 'wall-clock', 'new-build', 'new-address'] as const;
-const SYSTEM = [...MANAGED, 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
+const SIMULATED = [...PROCESSES, 'host-failure', ...ADDRESSES] as const;
+const SYSTEM_IN_DOCKER = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', 'new-address'] as const;
+const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
 
 const BACKENDS = {
   docker: {
-    protocols: [...MANAGED, ...IN_PROCESS, 'cpu'],
+    protocols: [...MANAGED, ...IN_PROCESS, 'cpu', 'host-failure'],
     system: SYSTEM_IN_DOCKER,
     image: SYSTEM_IN_DOCKER,
     attached: BASIC,
   },
-  netns: { protocols: PROCESSES, system: SYSTEM },
+  netns: { protocols: [...PROCESSES, 'host-failure'], system: SYSTEM },
   local: {
     protocols: PROCESSES,
     program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload'],
@@ -38,7 +38,7 @@ const BACKENDS = {
   sim: { protocols: SIMULATED, program: SIMULATED, system: SYSTEM },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
-    image: MANAGED,
+    image: [...MANAGED, 'host-failure'],
     attached: [...BASIC, 'new-address'],
     unavailable: ['cpu', 'wall-clock', 'new-address'],
   },

@@ -214,9 +214,9 @@ export class ViewHistory {
         if (observer === crash.member) continue;
         const index = uptimes.findIndex((uptime) => uptime.from <= crash.at && uptime.until > crash.at);
         const log = index < 0 ? undefined : this.of(observer, crash.member, index);
-        const known = log === undefined ? undefined : (entryAt(log.entries, crash.at) ?? log.recalled);
+        const known = log === undefined ? undefined : (entryAt(log.entries, crash.since) ?? log.recalled);
         if (log === undefined || known === undefined || known.life !== crash.life || showsCrash(known, crash)) continue;
-        const detection = log.entries.find((entry) => entry.time >= crash.at && showsCrash(entry, crash));
+        const detection = log.entries.find((entry) => entry.time >= crash.since && showsCrash(entry, crash));
         const at = detection?.time;
         if (at !== undefined && at < crash.until) detected.push({ crash, observer, at });
         else {

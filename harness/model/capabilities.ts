@@ -4,6 +4,7 @@
 export const CAPABILITIES = {
   packets: 'network faults',
   kill: 'stopping members',
+  'host-failure': 'host failures',
   pause: 'pausing members',
   leave: 'graceful leaves',
   add: 'adding members',

@@ -54,6 +54,8 @@ export interface ProcessEnd {
   readonly back: 'with-state' | 'without-state' | 'never';
   readonly runsOn?: true | undefined;
   readonly moves?: true | undefined;
+  /** The member's host fails too, so nothing tells its peers. */
+  readonly isSilent?: true | undefined;
   /** A planned restart, which no member has to detect. */
   readonly isMaintenance?: true | undefined;
   readonly graceMs?: number | undefined;

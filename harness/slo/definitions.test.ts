@@ -7,6 +7,7 @@ test('a stored value is comparable only if its definition is known to be the sam
   const revisions = [undefined, DEFINITIONS, DEFINITIONS + 1];
   expect(revisions.map((revision) => isComparable('delivery_ms.p99', revision))).toEqual([false, true, false]);
   expect(revisions.map((revision) => isComparable('usefulness.p50', revision))).toEqual([true, true, false]);
+  expect(['detection_ms.max', 'merge_ms.max'].map((name) => isComparable(name, 2))).toEqual([false, true]);
 });
 
 test('the upgrade notes list every metric whose definition has changed', () => {

@@ -2,10 +2,15 @@
 import { specOfName } from '../facts/metrics/format-metric.ts';
 
 /** The revision of the definitions, stored beside the values. Files without one follow revision 1, from which `changed` describes the step. */
-export const DEFINITIONS = 2;
+export const DEFINITIONS = 3;
+
+/** The metrics whose definition changed from revision 2 to 3. */
+const CHANGED_IN_3: readonly string[] = ['detection_ms', 'first_detection_ms', 'unnoticed_death_ms'];
 
 /** Whether a stored value of this revision means the same as one measured now. Nothing is known about later revisions. */
 export function isComparable(name: string, definitions = 1): boolean {
   if (definitions === DEFINITIONS || name === 'broken') return true;
-  return definitions < DEFINITIONS && specOfName(name)?.changed === undefined;
+  const spec = specOfName(name);
+  if (definitions > DEFINITIONS || CHANGED_IN_3.includes(spec?.name ?? '')) return false;
+  return definitions === 2 || spec?.changed === undefined;
 }

@@ -1,10 +1,11 @@
 /** Determines, before a run, which kernel feature injects each fault, and which of a plan's faults this machine cannot inject. */
 import { UnavailableError } from '../../harness/model/errors.ts';
-import { kindOf, type PlannedFault } from '../registry.ts';
+import { kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
 
 /** Returns the kernel features that can inject the fault, best first. Empty if it is not a packet fault. */
 function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
+  if (processEndOf(fault)?.isSilent) return ['drop'];
   const { link } = kindOf(fault);
   if (link === undefined) return [];
   const filter = link.filter?.(fault).verdict;

@@ -21,6 +21,8 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   readonly addresses: Pick<SimAddresses, 'of' | 'holderOf' | 'changes'>;
   readonly discovery: Discovery;
   readonly faultEffects: Effects;
+  /** The members whose kernels are down too, and respond to no peer. */
+  readonly failedHosts: ReadonlySet<string>;
   /** Undefined if programs' stderr is discarded. */
   readonly log: StderrLogger | undefined;
   /**

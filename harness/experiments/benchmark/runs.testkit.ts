@@ -1,4 +1,5 @@
 /** Stored runs with given values, for tests of the statistics. */
+import { DEFINITIONS } from '../../slo/definitions.ts';
 import type { BenchmarkRun } from './cells.ts';
 import { FIGURES } from './run-figures.ts';
 
@@ -9,7 +10,7 @@ export const runWith = (figures: BenchmarkRun['figures'], overrides: Partial<Ben
   folder: '',
   version: undefined,
   where: '',
-  definitions: 2,
+  definitions: DEFINITIONS,
   ...overrides,
 });
 

@@ -30,22 +30,23 @@ function detectionOf({ views, timeline, separations, byzantine }: MembershipSour
   let acrossPartition = 0;
   for (const [observer, uptimes] of timeline.uptimes) {
     if (observer === crash.member || byzantine.has(observer)) continue;
-    const index = uptimes.findIndex(({ from, until }) => from <= crash.at && until > crash.at);
+    const index = uptimes.findIndex(({ from, until }) => from <= crash.since && until > crash.since);
     const uptime = uptimes[index];
     const log = uptime && views.of(observer, crash.member, index);
     if (uptime === undefined || log === undefined) continue;
-    const known = entryAt(log.entries, crash.at) ?? log.recalled;
+    const known = entryAt(log.entries, crash.since) ?? log.recalled;
     if (known?.life !== crash.life || showsCrash(known, crash)) continue;
     const detection = log.entries.find(
-      (entry) => entry.time >= crash.at && entry.life === crash.life && showsCrash(entry, crash),
+      (entry) => entry.time >= crash.since && entry.life === crash.life && showsCrash(entry, crash),
     );
     const isDetected = detection !== undefined && detection.time <= watchedUntil;
     const until = isDetected ? detection.time : watchedUntil;
-    if (separations.onLink(observer, crash.member, crash.at, until).length > 0) acrossPartition += isDetected ? 1 : 0;
-    else if (downAt(uptime) < until || uptime.pauses.some((pause) => overlaps(pause, crash.at, until))) continue;
-    else if (isDetected) detected.push(until - crash.at);
+    if (separations.onLink(observer, crash.member, crash.since, until).length > 0)
+      acrossPartition += isDetected ? 1 : 0;
+    else if (downAt(uptime) < until || uptime.pauses.some((pause) => overlaps(pause, crash.since, until))) continue;
+    else if (isDetected) detected.push(until - crash.since);
     else missedBy.push(observer);
   }
-  const watchedNs = watchedUntil - crash.at;
+  const watchedNs = watchedUntil - crash.since;
   return { crash, detected, missedBy, watchedNs, hasRestarted: restartAt !== undefined, acrossPartition };
 }

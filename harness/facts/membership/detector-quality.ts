@@ -2,8 +2,10 @@
  * The quality of service of one membership protocol in a finished run. Metrics, anomalies, checkers and reports all read it here. Each part
  * is computed when it is first read.
  */
+
 import { type Accuracy, accuracyOf, healedPartitions, type PartitionRecovery } from './accuracy.ts';
 import { type CrashDetection, detectionsOf } from './detections.ts';
+import { type PartitionDetections, partitionDetectionsOf } from './partition-detections.ts';
 import { type Rejoins, rejoinsOf } from './rejoins.ts';
 import type { MembershipSource } from './source.ts';
 
@@ -12,6 +14,7 @@ export class DetectorQuality {
   /** Whether any member reported a status of another. Without that, nothing can be measured. */
   readonly isObserved: boolean;
   #detections: readonly CrashDetection[] | undefined;
+  #partitionDetections: PartitionDetections | undefined;
   #rejoins: Rejoins | undefined;
   #accuracy: Accuracy | undefined;
 
@@ -24,6 +27,11 @@ export class DetectorQuality {
   get detections(): readonly CrashDetection[] {
     this.#detections ??= detectionsOf(this.source);
     return this.#detections;
+  }
+
+  get partitionDetections(): PartitionDetections {
+    this.#partitionDetections ??= partitionDetectionsOf(this.source);
+    return this.#partitionDetections;
   }
 
   get rejoins(): Rejoins {

@@ -1,7 +1,7 @@
 /** When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times are in ns. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import { isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
-import { linkMatcher, linksOf } from '../../model/fault.ts';
+import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import { type FaultWindow, mergeIntervals, type Timeline } from '../timeline.ts';
 
@@ -21,12 +21,18 @@ export const blocksLinks = (fault: PlannedFault): boolean =>
   isPartitionFault(fault) || lossRateOf(fault) > MAX_CONNECTED_LOSS;
 
 export class Separations {
+  readonly partitions: readonly { window: FaultWindow; cuts: readonly LinkBlock[] }[];
   readonly #timeline: Timeline;
   readonly #linkFaults: readonly { window: FaultWindow; blocks: (from: string, to: string) => boolean }[];
   readonly #absences = new Map<string, readonly Separation[]>();
 
   constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
     this.#timeline = timeline;
+    const cutsByFault = new Map(faults.map(({ id, cuts }) => [id, cuts]));
+    this.partitions = timeline.faults.flatMap((window) => {
+      const cuts = cutsByFault.get(window.id);
+      return cuts === undefined ? [] : [{ window, cuts }];
+    });
     const linksByFault = new Map(faults.filter(blocksLinks).map((fault) => [fault.id, linksOf(fault)]));
     this.#linkFaults = timeline.faults.flatMap((window) => {
       const links = linksByFault.get(window.id);

@@ -41,6 +41,9 @@ function recordSamples(sink: MetricSink, scopes: readonly string[], detector: De
     if (detected.length > 0) sink.record('first_detection_ms', scopes, detected.reduce((a, b) => Math.min(a, b)) / MS);
     else if (missedBy.length > 0) recordNever('first_detection_ms', watchedNs);
   }
+  const { detected, missed } = detector.partitionDetections;
+  for (const ns of detected) sink.record('partition_detection_ms', scopes, ns / MS);
+  for (const [ns, count] of missed) recordNever('partition_detection_ms', ns, count);
   recordAll('return_ms', detector.rejoins);
   recordAll('refutation_ms', detector.accuracy.refutations);
   for (const { after, watchedNs } of detector.recoveries) {
@@ -61,6 +64,13 @@ function measureScope(sink: MetricSink, prefix: string, all: readonly DetectorQu
   const noObserver = 'no running member that listed a crashed one as alive stayed connected to it';
   for (const metric of ['detection_ms', 'first_detection_ms', 'unnoticed_death_ms'])
     explain(metric, hasCrash, 'no member crashed', noObserver);
+  const hasPartition = all.some(({ source }) => source.separations.partitions.length > 0);
+  explain(
+    'partition_detection_ms',
+    hasPartition,
+    'no partition was injected',
+    'no partition made a listed member unreachable',
+  );
   const hasRestart = [...timeline.uptimes.values()].some((uptimes) => uptimes.length > 1);
   explain('return_ms', hasRestart, 'no member restarted', 'no running member was connected to a restarted one');
   explain('refutation_ms', true, 'no running, connected member was suspected during the load');

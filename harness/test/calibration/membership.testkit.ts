@@ -102,6 +102,8 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     isAlsoReal: true,
     truths: {
       ...NO_MISTAKES,
+      'partition_detection_ms.count': 12,
+      'partition_detection_ms.p50': detectionAfter(2000),
       'merge_ms.count': 1,
       'merge_ms.max': nextHeartbeatPlus(700),
       partitions_unmerged: 0,
@@ -132,6 +134,38 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     truths: { 'first_detection_ms.max': (plan) => ({ neverWithin: downtimeMs(plan) }) },
   },
   {
+    name: 'one observer of a host failure is 1 s slower',
+    protocol,
+    settings: { slowMs: 1000 },
+    flags: ['--host-failure', 'n3'],
+    truths: {
+      ...NO_MISTAKES,
+      'detection_ms.count': 4,
+      'detection_ms.min': detectionAfter(TIMEOUT_MS),
+      'detection_ms.max': detectionAfter(TIMEOUT_MS + 1000),
+      'partition_detection_ms.max': 'not due',
+      'return_ms.max': [0.5, MAX_LATENCY_MS],
+    },
+  },
+  {
+    name: 'two observers never detect an isolated member',
+    protocol,
+    settings: { blind: 2 },
+    flags: ['--partition', 'n2'],
+    truths: {
+      'partition_detection_ms.count': 8,
+      'partition_detection_ms.never': 2,
+      'partition_detection_ms.min': detectionAfter(TIMEOUT_MS),
+      'partition_detection_ms.max': (plan) => ({ neverWithin: faultOf(plan).untilMs - faultOf(plan).atMs }),
+    },
+  },
+  {
+    name: 'a bridge leaves every member reachable',
+    protocol,
+    flags: ['--partition', 'bridge'],
+    truths: { 'partition_detection_ms.max': 'not due' },
+  },
+  {
     name: 'nobody detects a permanent crash',
     protocol,
     settings: { blind: 5, failAtMs: 5000 },
@@ -146,7 +180,12 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     name: 'all observers are partitioned from the crashed member (case 1)',
     protocol,
     flags: ['--kill', 'n2', '--partition', 'n2'],
-    truths: { 'detection_ms.max': 'not due', 'first_detection_ms.max': 'not due', unnoticed_death_ms: 'not due' },
+    truths: {
+      'partition_detection_ms.max': detectionAfter(TIMEOUT_MS),
+      'detection_ms.max': 'not due',
+      'first_detection_ms.max': 'not due',
+      unnoticed_death_ms: 'not due',
+    },
   },
   {
     name: 'a restarted member is never listed again',

@@ -3,7 +3,7 @@ import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { type Measurements, notDueReason, readMetric, STATISTICS } from '../../model/measurements.ts';
 import { recountBandwidth } from './bandwidth.testkit.ts';
 import { recountConvergence } from './convergence.testkit.ts';
-import { recountDetection, recountRejoin } from './detection.testkit.ts';
+import { recountDetection, recountPartitionDetection, recountRejoin } from './detection.testkit.ts';
 import { recountDissemination } from './dissemination.testkit.ts';
 import { recountOperations } from './operations.testkit.ts';
 import { recountOutages } from './outages.testkit.ts';
@@ -16,6 +16,7 @@ const FAMILIES = [
   recountBandwidth,
   recountConvergence,
   recountDetection,
+  recountPartitionDetection,
   recountDissemination,
   recountOperations,
   recountOutages,

@@ -97,7 +97,9 @@ function pollStop(run: Run, channel: string, start: number): [number, number] {
 
 export function recountConvergence(run: Run, tally: Tally): void {
   const temporary = run.faults.filter((fault) => !isPermanent(fault) && fault.until < Infinity);
-  const blocking = temporary.filter(({ type }) => ['partition', 'kill', 'leave', 'pause'].includes(type));
+  const blocking = temporary.filter(({ type }) =>
+    ['partition', 'kill', 'host-failure', 'leave', 'pause'].includes(type),
+  );
   const unblocked = (time: number): number => {
     const active = blocking.find((fault) => contains(fault, time));
     return active === undefined ? time : unblocked(active.until);

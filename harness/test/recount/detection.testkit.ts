@@ -1,6 +1,6 @@
 /** Recounts failure detection and rejoin. */
-import { cutsBetween, isAliveIn, isListed, latest, separationsOf, statusesOf } from './beliefs.testkit.ts';
-import { type Boot, contains, MS, type Run, touches } from './run.testkit.ts';
+import { blocks, cutsBetween, isAliveIn, isListed, latest, separationsOf, statusesOf } from './beliefs.testkit.ts';
+import { type Boot, contains, type Fault, MS, type Run, touches } from './run.testkit.ts';
 import { atLeast, exactly, isCensored, longest, type Range, type Tally } from './tally.testkit.ts';
 
 /** A wait for an observer to list a member as alive, and how it ended. */
@@ -53,6 +53,40 @@ export function recountDetection(run: Run, tally: Tally): void {
     all.push(...undetected);
   }
   if (all.length > 0) tally.set('unnoticed_death_ms', longest(all));
+}
+
+function isUnreachable(run: Run, partition: Fault, subject: string, observer: string): boolean {
+  const reached = new Set([subject]);
+  for (const a of reached)
+    for (const b of run.members) if (!blocks(partition, a, b) && !blocks(partition, b, a)) reached.add(b);
+  return blocks(partition, subject, observer) && !reached.has(observer);
+}
+
+export function recountPartitionDetection(run: Run, tally: Tally): void {
+  for (const { name } of run.channels.filter(({ role }) => role === 'membership')) {
+    const statuses = statusesOf(run, name);
+    for (const partition of run.faults.filter(({ type }) => type === 'partition')) {
+      const current = run.boots.filter(({ from, next }) => from <= partition.from && partition.from < next);
+      for (const subject of current.filter(({ member }) => !run.isByzantine(member, name))) {
+        const start = Math.min(partition.from, subject.until);
+        for (const observer of observersAt(run, name, subject, start)) {
+          const lines = statuses(observer, subject.member);
+          const mark = lines.find(
+            (line) => line.time > partition.from && line.time <= partition.until && !isListed(line),
+          );
+          const stop = mark?.time ?? partition.until;
+          const others = [...run.pausesOf(subject.member), ...cutsBetween(run, observer.member, subject.member)];
+          const isSample =
+            isUnreachable(run, partition, subject.member, observer.member) &&
+            isListed(latest(lines, partition.from)) &&
+            observer.until >= stop &&
+            !run.pausesOf(observer.member).some((pause) => touches(pause, start, stop - 1)) &&
+            !others.some(({ from, until }) => from < partition.from && until > start);
+          if (isSample) tally.add('partition_detection_ms', [name], (mark ? exactly : atLeast)((stop - start) / MS));
+        }
+      }
+    }
+  }
 }
 
 /** Returns, for each observer of a restart, when it listed the member as alive; Infinity if it never did. */

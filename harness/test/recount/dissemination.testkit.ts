@@ -22,7 +22,7 @@ function isExcepted(run: Run, channel: string, member: string): boolean {
   const losesState = run.plan.faults.some(
     (fault) =>
       fault.targets?.includes(member) &&
-      (fault.type === 'leave' || (fault.type === 'kill' && fault.restart !== 'with-state')),
+      (fault.type === 'leave' || ('restart' in fault && fault.restart !== 'with-state')),
   );
   return run.isByzantine(member, channel) || (isReliable && losesState);
 }

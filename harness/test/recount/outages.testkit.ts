@@ -34,7 +34,7 @@ function groupBy<T>(items: readonly T[], nameOf: (item: T) => string): T[][] {
 /** Whether a moment at a member counts for this fault. */
 function countsFor(run: Run, fault: Fault, member: string | undefined, time: number): boolean {
   const begun = run.faults.filter(({ from }) => from <= time);
-  const disruptive = begun.filter(({ type }) => ['kill', 'leave', 'pause', 'partition'].includes(type));
+  const disruptive = begun.filter(({ type }) => ['kill', 'host-failure', 'leave', 'pause', 'partition'].includes(type));
   const targeting = disruptive.findLast((each) => contains(each, time) && each.planned.targets?.includes(member ?? ''));
   const candidates = disruptive.length > 0 ? disruptive : begun;
   return candidates.includes(fault) && fault.from === (targeting ?? candidates.at(-1))?.from;

@@ -82,7 +82,7 @@ function randomFault(random: Random, id: string, members: readonly string[], tim
   const bridged = bothWays.map(({ from, to }) => ({ from: from.slice(-2), to: to.slice(0, 1) }));
   return pick<Fault>([
     { ...onMember, type: 'kill', restart: 'with-state' },
-    { ...onMember, type: 'kill', restart: 'without-state' },
+    { ...onMember, type: 'host-failure', restart: 'without-state' },
     { ...onMember, type: 'pause' },
     { ...onMember, type: 'leave', rejoin: true },
     pick<Fault>([

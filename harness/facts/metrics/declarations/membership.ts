@@ -15,6 +15,8 @@ const CAUSE =
   'suspicion began until the mark. By gossip, it also causes a mark if it caused an earlier mark of the same member, in a suspicion that ' +
   'is open or ended less than 1 s ago, at an observer that can send to this one, directly or through that member.';
 
+const CRASH = 'the start of the fault that kills the member; its exit if it was leaving or ended by itself';
+
 const INTERRUPTED =
   'censored at the end of the run. If either member goes down first, censored then if the wait was longer than 1 s and than twice every ' +
   'completed sample of the protocol, and otherwise left out';
@@ -29,19 +31,19 @@ const RATE_RESOLUTION = {
 export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
   distribution('detection_ms', 'ms', ['channel'], {
     title: 'failure detection',
-    doc: 'Time from a crash until an observer marks the member dead.',
+    doc: 'Time from a crash or host failure until an observer marks the member dead.',
     sample:
       'one crash (or stop, except for a restart in a rollout) and one observer that was up and listed the member as alive or suspect. Left out are Byzantine ' +
       'observers, and those that before the clock stopped were paused, went down, or had their link to the member affected in either ' +
       'direction by a partition or by packet loss above 50%',
     clock: {
-      from: 'the crash',
+      from: CRASH,
       until: 'the observer marks that life of the member dead or left',
       never: 'censored at the restart of the member, or at the end of the run',
     },
     resolution: TIME_RESOLUTION,
     changed:
-      'Observers that never detect a crash now count in every statistic, which raises it; paused observers are left out, which lowers it.',
+      'Observers that never detect a crash now count in every statistic, which raises it; paused observers are left out, which lowers it. The clock starts at the signal, which on real backends is earlier than the exit.',
     compared: [
       { statistic: 'p50', least: 5 },
       { statistic: 'max', least: 5 },
@@ -52,7 +54,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     doc: 'The longest downtime that some observer never detected; 0 if all observers detected all crashes.',
     sample: 'the longest of the censored samples of detection_ms',
     clock: {
-      from: 'the crash',
+      from: CRASH,
       until: 'the member restarts',
       never: 'a lower bound if such a member is still down at the end of the run',
     },
@@ -65,12 +67,28 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     doc: 'Time from a crash until the first observer marks the member dead.',
     sample: 'one crash that has samples of detection_ms: the smallest of them',
     clock: {
-      from: 'the crash',
+      from: CRASH,
       until: 'the first of those observers marks the member dead or left',
       never: 'if none does, censored at the restart of the member, or at the end of the run',
     },
     resolution: TIME_RESOLUTION,
     changed: 'A crash that nobody detected now counts, and paused observers are left out, which can raise it.',
+  }),
+  distribution('partition_detection_ms', 'ms', ['channel'], {
+    title: 'partition detection',
+    doc: 'Time until an observer marks an unreachable member dead.',
+    sample:
+      'one partition, one member and one observer that listed it as alive or suspect when the partition began, if that blocks the link ' +
+      'from the member to the observer and leaves no path of two-way links between them. Left out are Byzantine members, observers that ' +
+      'were paused or down while the clock ran, and pairs for which a pause of the member or another blocked link (see detection_ms) ' +
+      'began before the partition and lasted beyond the start of the clock',
+    clock: {
+      from: 'the start of the partition, or when the member went down if it was down then',
+      until: 'the observer marks the member dead or left',
+      never: 'censored at the end of the partition',
+    },
+    resolution: TIME_RESOLUTION,
+    compared: [{ statistic: 'p50', least: LEAST_RECOVERY_MS }],
   }),
   distribution('return_ms', 'ms', ['channel'], {
     title: 'rejoin',

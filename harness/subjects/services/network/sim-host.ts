@@ -10,7 +10,7 @@ type Protocol = 'tcp' | 'udp';
 type Bound = TcpListener | UdpSocket;
 
 /** What a host needs from the network. */
-export interface Uplink extends Pick<PacketPort, 'now' | 'after' | 'isLossy' | 'send'> {
+export interface Uplink extends Pick<PacketPort, 'now' | 'after' | 'isLossy' | 'isDown' | 'send'> {
   /** The host's current address. */
   ip(): number;
 }
@@ -20,6 +20,7 @@ export class SimHost implements PacketPort {
   readonly now: PacketPort['now'];
   readonly after: PacketPort['after'];
   readonly isLossy: PacketPort['isLossy'];
+  readonly isDown: PacketPort['isDown'];
   readonly send: PacketPort['send'];
   /** By port. Sockets can share one if they are bound to different addresses. */
   readonly #bound = { tcp: new Map<number, Bound[]>(), udp: new Map<number, Bound[]>() };
@@ -30,6 +31,7 @@ export class SimHost implements PacketPort {
     this.now = uplink.now;
     this.after = uplink.after;
     this.isLossy = uplink.isLossy;
+    this.isDown = uplink.isDown;
     this.send = uplink.send;
   }
 

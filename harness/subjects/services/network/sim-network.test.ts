@@ -19,6 +19,7 @@ class Pair {
   sentBytes = 0;
   readonly addresses = new SimAddresses(['a', 'b']);
   readonly faultEffects = new Effects();
+  readonly failedHosts = new Set<string>();
   readonly network = new SimNetwork(this, {
     resolve: (name) => (name === 'late' ? { addresses: ['10.0.0.2'], delayMs: 500, fault: 'f' } : { addresses: [] }),
   });

@@ -15,7 +15,10 @@ const DNS_PORT = 53;
 /** Latency on loopback, and to the client and the name server. */
 const LOCAL_LATENCY_NS = 20_000;
 
-export type NetworkContext = Pick<ProgramRunContext, 'now' | 'at' | 'addresses' | 'transmit' | 'faultEffects'>;
+export type NetworkContext = Pick<
+  ProgramRunContext,
+  'now' | 'at' | 'addresses' | 'transmit' | 'faultEffects' | 'failedHosts'
+>;
 
 export interface NetworkOptions {
   /** Returns what a name resolves to, for this member. */
@@ -71,6 +74,7 @@ export class SimNetwork {
     const after: PacketPort['after'] = (delayNs, callback) => env.at(env.now() + Math.round(delayNs), callback);
     const isLossy = (to: number): boolean =>
       member !== undefined && !isLoopback(to) && to !== ip() && !this.#others.has(to);
+    const isDown = (): boolean => member !== undefined && env.failedHosts.has(member);
     const send: PacketPort['send'] = (from, to, protocol, payload, arrive) => {
       // A member that has moved no longer sends from its old address.
       if (member !== undefined && !isLoopback(from) && this.#holderOf(from) !== member) return;
@@ -80,10 +84,11 @@ export class SimNetwork {
         if (receiver !== undefined && this.#holderOf(to) === holder) arrive(receiver);
       };
       if (member === undefined || !isLossy(to)) return after(LOCAL_LATENCY_NS, deliver);
+      if (isDown()) return;
       const kind = protocol === 'udp' ? (this.#options.kindOf?.(payload) ?? protocol) : protocol;
       env.transmit(member, holder ?? NO_HOLDER, new KernelPacket(kind, payload, protocol === 'tcp', deliver));
     };
-    const host = new SimHost({ ip, now: () => env.now(), after, isLossy, send });
+    const host = new SimHost({ ip, now: () => env.now(), after, isLossy, isDown, send });
     return host;
   }
 

@@ -42,6 +42,8 @@ export interface PacketPort {
   after(delayNs: number, callback: () => void): void;
   /** Whether faults can affect packets to this address. */
   isLossy(to: number): boolean;
+  /** Whether the host has failed, and sends nothing to other members. */
+  isDown(): boolean;
   /** Sends a packet, which may be lost, delayed or duplicated. `arrive` runs on the host that then has the address. */
   send(
     from: number,

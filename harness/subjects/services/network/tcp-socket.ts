@@ -162,11 +162,11 @@ export class TcpSocket implements Socket {
     this.#flush();
   }
 
-  /** Sends the remaining data and a FIN, or a reset if there is unread data. */
+  /** Sends the remaining data and a FIN, or a reset if there is unread data. A failed host forgets the connection. */
   close(): void {
     this.#isClosed = true;
     this.onChange = ignoreChange;
-    if (this.#state !== 'open' || this.#received.length > 0 || this.abortsOnClose) this.abort();
+    if (this.#state !== 'open' || this.#received.length > 0 || this.abortsOnClose || this.#host.isDown()) this.abort();
     else this.shutWrite();
   }
 

@@ -152,6 +152,7 @@ export class SystemCluster implements Cluster {
   }
 
   kill = (member: string): void => this.#sim.kill(member);
+  failHost = (member: string): void => this.#sim.failHost(member);
   replace = (member: string): void => this.#sim.replace(member);
   terminate = (member: string, termination: Termination): void => this.#sim.terminate(member, termination);
   stop = (member: string): void => this.#sim.stop(member);
