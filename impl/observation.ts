@@ -117,6 +117,8 @@ export type Observation =
       readonly originLife: number;
       readonly sequence: number;
       readonly value: Data;
+      /** Set if a poll found the delivery, which then occurred up to this long before. */
+      readonly withinMs?: number | undefined;
     }
   /** In the final read of the workload `kafka`, a poll of the log `key` from the offset `from` returned these messages. */
   | {

@@ -18,6 +18,8 @@ export interface Propagated {
   /** How many receivers got it, and the longest time that one of them waited (`Receivers.waited`). */
   readonly reached: number;
   readonly slowest: number;
+  /** The lower bound of `slowest`, if it is known only from polls. */
+  readonly slowestAtLeast?: number;
   /** For each receiver that never got it: how long it was watched, in ascending order. */
   readonly missed: readonly number[];
   /** For each of the options' `shares`: the time until that share of the receivers had it; NaN if never. */
@@ -29,7 +31,7 @@ export interface PropagationOptions {
   readonly includesOrigin: boolean;
   readonly shares?: readonly number[];
   /** Called once for each item and receiver that gets it. */
-  readonly onArrival?: (op: number, waited: number) => void;
+  readonly onArrival?: (op: number, waited: number, waitedAtLeast: number) => void;
 }
 
 export class Propagation {
@@ -45,11 +47,12 @@ export class Propagation {
   readonly #reached = new IntColumn();
   readonly #lastAt = new NumberColumn();
   readonly #slowest = new NumberColumn();
+  readonly #slowestAtLeast = new NumberColumn();
   /** Kept only while a receiver lacks the item: until then it is open how many members a share is. */
   readonly #arrivals = new Map<number, ArrivalTimes>();
   readonly #untilShares: readonly NumberColumn[];
   /** Arrivals of items whose operation is not known yet: lines of different members may be slightly out of order. */
-  readonly #early = new Map<number, (readonly [member: number, time: number])[]>();
+  readonly #early = new Map<number, (readonly [member: number, time: number, earliest: number])[]>();
 
   constructor(receivers: Receivers, operations: Operations, options: PropagationOptions) {
     this.#receivers = receivers;
@@ -70,7 +73,7 @@ export class Propagation {
       this.#expected.set(item, this.#receivers.countAt(plannedAt) - (isOriginLeftOut ? 1 : 0));
       this.#reached.set(item, 0);
     }
-    for (const [member, time] of this.#early.get(item) ?? []) this.#count(item, op, member, time);
+    for (const arrival of this.#early.get(item) ?? []) this.#count(item, op, ...arrival);
     this.#early.delete(item);
   }
 
@@ -79,12 +82,12 @@ export class Propagation {
       this.#acknowledgedAt.set(item, time);
   }
 
-  /** Records that the member has the item. Returns false if it had it before. */
-  arrive(item: number, member: number, time: number): boolean {
+  /** Records that the member got the item between `earliest` and `time`. Returns false if it had it before. */
+  arrive(item: number, member: number, time: number, earliest = time): boolean {
     if (!this.#has.set(item, member)) return false;
     const op = this.#op.get(item);
-    if (op < 0) addTo(this.#early, item, [member, time] as const);
-    else this.#count(item, op, member, time);
+    if (op < 0) addTo(this.#early, item, [member, time, earliest] as const);
+    else this.#count(item, op, member, time, earliest);
     return true;
   }
 
@@ -97,15 +100,18 @@ export class Propagation {
     return !isLeftOut && this.#receivers.includes(member, this.#operations.plannedAt.get(op));
   }
 
-  #count(item: number, op: number, member: number, time: number): void {
+  #count(item: number, op: number, member: number, time: number, earliest: number): void {
     const expected = this.#expected.get(item);
     if (expected < 0 || !this.#isReceiver(op, member)) return;
-    const waited = this.#receivers.waited(member, this.#operations.plannedAt.get(op), time);
+    const plannedAt = this.#operations.plannedAt.get(op);
+    const waited = this.#receivers.waited(member, plannedAt, time);
+    const atLeast = earliest === time ? waited : this.#receivers.waited(member, plannedAt, earliest);
     const reached = this.#reached.get(item) + 1;
     this.#reached.set(item, reached);
     if (!(this.#lastAt.get(item) >= time)) this.#lastAt.set(item, time);
     if (!(this.#slowest.get(item) >= waited)) this.#slowest.set(item, waited);
-    this.#options.onArrival?.(op, waited);
+    if (!(this.#slowestAtLeast.get(item) >= atLeast)) this.#slowestAtLeast.set(item, atLeast);
+    this.#options.onArrival?.(op, waited, atLeast);
     if (this.#untilShares.length === 0) return;
     entryOf(this.#arrivals, item, () => new ArrivalTimes()).add(waited);
     if (reached < expected) return;
@@ -145,12 +151,14 @@ export class Propagation {
         .map((member) => this.#receivers.watched(member, this.#operations.plannedAt.get(op)))
         .sort((a, b) => a - b);
       const lastAt = reached === 0 ? acknowledgedAt : this.#lastAt.get(item);
+      const slowestAtLeast = this.#slowestAtLeast.get(item);
       yield {
         op,
         acknowledgedAt,
         reachedAllAt: missed.length === 0 ? lastAt : undefined,
         reached,
         slowest: reached === 0 ? 0 : this.#slowest.get(item),
+        ...(slowestAtLeast < this.#slowest.get(item) && { slowestAtLeast }),
         missed,
         untilShares: this.#sharesOf(item, reached + missed.length),
       };

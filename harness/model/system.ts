@@ -162,6 +162,13 @@ export interface MemberClient extends MemberReader {
   numbers?(): Promise<readonly number[]>;
   /** Set if every member has all client data. One that fails the read of a key then differs from those that return it. */
   readonly holdsAllData?: true;
+  /** Returns all values that this process has delivered so far, duplicates included (workload `broadcast`). It is polled. */
+  deliveries?(): Promise<readonly Data[]>;
+  /**
+   * Subscribes to the member's deliveries, which gives exact times, unlike `deliveries`. Called once for each process, after its first view
+   * if it has one, and again as long as it rejects. The client is then closed only when the process has ended.
+   */
+  onDelivery?(deliver: (value: Data) => void): unknown;
   /** Asks the member to leave the cluster permanently. Its process may then exit by itself. The alternative is `leaveSignal`. */
   leave?(): Promise<void>;
 }
@@ -334,11 +341,13 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
 export type AnySystem = System<any>;
 
 /** The default export of a custom adapter module. Omitted fields get defaults (custom-adapter.ts). */
-export type Adapter<Settings = Record<string, never>> = Pick<
+export type Adapter<Settings = Record<string, never>, Client = MemberClient> = Pick<
   System<Settings>,
-  'name' | 'program' | 'command' | 'connect'
+  'name' | 'program' | 'command'
 > &
-  Partial<System<Settings>> & {
+  Partial<Omit<System<Settings>, 'connect'>> & {
+    /** `Client` is `Omit<MemberClient, 'view'>` for a system that only reports deliveries. */
+    connect(member: Member<Settings>): Client;
     /**
      * Set if the system guarantees that each key is linearizable, and that no acknowledged write is lost while a majority of members keeps
      * its state. Omit if it does not, or if the adapter declares `claims`.

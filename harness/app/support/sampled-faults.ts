@@ -1,10 +1,10 @@
 /** The faults that a search may sample for a real system. */
-import { settingsOf } from '../../../impl/protocol.ts';
 import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
 import type { AnySystem } from '../../model/system.ts';
+import { clientMethodsOf } from '../../subjects/systems/client-methods.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
 import { supportOn } from './support.ts';
@@ -16,7 +16,7 @@ const withId = (fault: FaultWithoutId<PlannedFault>) => ({ id: '', ...fault }) a
 /** Returns a predicate for the faults whose needs the system and the backend meet. */
 export function supportedBy(system: AnySystem, cluster: ClusterName, kind: SubjectKind = 'system'): FaultFilter {
   const support = supportOn(cluster, kind, [system]);
-  const mayLeave = canLeave(system);
+  const mayLeave = system.leaveSignal !== undefined || clientMethodsOf(system).has('leave');
   return (fault) =>
     needsOf(withId(fault)).every((need) => support(need) === undefined && (mayLeave || need !== 'leave'));
 }
@@ -34,14 +34,4 @@ export async function supportedOnThisMachine(
   if (privilege === undefined) return isSupported;
   const kernel = await probeHostKernel(privilege);
   return (fault) => isSupported(fault) && unsupportedFaults([withId(fault)], kernel).length === 0;
-}
-
-/** Whether members can leave gracefully. Creating a client to find out is safe, because clients connect lazily. */
-function canLeave(system: AnySystem): boolean {
-  if (system.leaveSignal !== undefined) return true;
-  const settings = settingsOf(system.settings, 'default');
-  const member = { name: 'n1', place: 0, address: '127.0.0.1', others: [], settings, isBack: false };
-  const client = system.connect(member);
-  client.close();
-  return client.leave !== undefined;
 }

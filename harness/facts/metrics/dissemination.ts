@@ -66,10 +66,16 @@ function measureBroadcasts(sink: MetricSink, { facts, channels }: CheckContext):
   setCoverage(sink, '', total);
 }
 
-function recordAll(sink: MetricSink, metric: string, scopes: readonly string[], { slowest, missed }: Propagated): void {
+function recordAll(
+  sink: MetricSink,
+  metric: string,
+  scopes: readonly string[],
+  { slowest, slowestAtLeast, missed }: Propagated,
+): void {
   const watched = missed.at(-1);
-  if (watched === undefined) sink.record(metric, scopes, slowest / MS);
-  else sink.recordBetween(metric, scopes, watched / MS, NEVER);
+  if (watched !== undefined) sink.recordBetween(metric, scopes, watched / MS, NEVER);
+  else if (slowestAtLeast === undefined) sink.record(metric, scopes, slowest / MS);
+  else sink.recordBetween(metric, scopes, slowestAtLeast / MS, slowest / MS);
 }
 
 function setCoverage(

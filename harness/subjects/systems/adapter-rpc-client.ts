@@ -21,7 +21,7 @@ export interface AdapterResponse {
 
 /** The response to `describe`. */
 export interface AdapterDescription {
-  readonly facts: Pick<AnySystem, 'name' | 'startMs' | 'unlistedBecause'>;
+  readonly facts: Pick<AnySystem, 'name' | 'role' | 'startMs' | 'unlistedBecause'>;
   readonly functions: readonly string[];
   readonly steps: { readonly [step: string]: Pick<RemoteStep, 'summary' | 'timing'> };
   /** Path of the proxy socket that the driver must open, through which the adapter reaches the members. */

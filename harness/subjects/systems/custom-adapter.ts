@@ -6,6 +6,7 @@ import { UserError } from '../../model/errors.ts';
 import { PROTOCOL_PATTERN } from '../../model/plan-limits.ts';
 import type { Adapter, AnySystem } from '../../model/system.ts';
 import { isDataWorkload } from '../../model/system-data.ts';
+import { withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
 
 const DETECTION_MS = 30_000;
@@ -103,5 +104,7 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   const missing = Object.entries({ ...DEFAULTS, ...derived }).filter(([field]) => !(field in adapter));
   checkSkippedDataChecks(adapter, path);
   if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
-  return missing.length === 0 ? adapter : Object.assign(Object.create(adapter), Object.fromEntries(missing));
+  return withBroadcastDefaults(
+    missing.length === 0 ? adapter : Object.assign(Object.create(adapter), Object.fromEntries(missing)),
+  );
 }

@@ -11,6 +11,7 @@ import type { StepResult } from '../../../model/operator-steps.ts';
 import type { MemberClient, MemberView } from '../../../model/system.ts';
 import { names } from '../../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
+import type { DeliveryReporter } from './delivery-reporter.ts';
 import { describeMemberError } from './describe-error.ts';
 import { areEntries, type EntryReporter } from './entry-reporter.ts';
 import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
@@ -93,6 +94,8 @@ export interface MemberProxyOptions {
   readonly keyPrefix: string;
   readonly probeKeys: ProbeKeys;
   readonly entries?: EntryReporter | undefined;
+  /** Set if the plan has broadcasts. */
+  readonly deliveries?: DeliveryReporter | undefined;
   /** Members of other clusters. Their statuses are reported, but they count neither for agreement nor for readiness. */
   readonly foreign?: ReadonlySet<string> | undefined;
   /** For a foreign member: the previous holder of its address, which adapters that identify members by address take it for. */
@@ -161,6 +164,7 @@ export class MemberProxy {
         this.#reportReadiness();
         this.#reportChanges();
         if (this.#options.foreign?.has(this.member) !== true) this.#data.start();
+        this.#options.deliveries?.start((observation) => this.#observe(this.#now(), observation));
         break;
       case 'operation':
       case 'poll':
@@ -179,6 +183,7 @@ export class MemberProxy {
       case 'stop':
         this.#isClosed = true;
         this.#data.stop();
+        this.#options.deliveries?.close();
         this.#options.client.close();
         break;
     }
@@ -281,10 +286,11 @@ export class MemberProxy {
 
   /** Reads the view. Returns undefined if the member does not respond because it is starting, paused or down. */
   async #read(): Promise<MemberView | undefined> {
-    const { client } = this.#options;
-    const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => client.close());
+    const { client, deliveries } = this.#options;
+    const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => deliveries?.isSubscribed || client.close());
     try {
       const view = await client.view();
+      if (deliveries !== undefined) await deliveries.open();
       const invalid = Object.entries(view).find(([, status]) => !STATUSES.includes(status));
       if (invalid !== undefined)
         throw new Error(`${invalid[0]} is listed as ${invalid[1]}, which is none of ${STATUSES.join(', ')}`);
@@ -363,8 +369,10 @@ export class MemberProxy {
   }
 
   async #operate({ id, f, value }: Extract<ControllerCommand, { type: 'operation' }>): Promise<void> {
-    const { report } = this.#options;
-    const outcome = await this.#data.operate(id, f, value);
+    const { report, deliveries } = this.#options;
+    const outcome = await (f === 'broadcast' && deliveries !== undefined
+      ? deliveries.publish(id, value, (payload) => runOperation(this.#options, f, payload))
+      : this.#data.operate(id, f, value));
     report({ type: 'reply', time: this.#now(), id, outcome });
   }
 
@@ -397,6 +405,7 @@ export class MemberProxy {
 async function runOperation(options: MemberProxyOptions, f: string, value: Data): Promise<Outcome> {
   const { client, onAdapterProblem } = options;
   if (client.operate === undefined) return { type: 'fail', error: `the adapter has no operation ${f}` };
+  if (f === 'write' || f === 'add') options.deliveries?.ignore((value as { readonly value?: Data }).value ?? value);
   try {
     const outcome = await client.operate(f, value);
     const isRead = f === 'read' && (value as { readonly key?: string }).key !== undefined;

@@ -8,6 +8,7 @@ import type { StepScheduler } from '../../../model/operator-steps.ts';
 import type { AnySystem, Member, MemberClient } from '../../../model/system.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../adapters/names-by-address.ts';
+import { DeliveryReporter } from './delivery-reporter.ts';
 import { EntryReporter } from './entry-reporter.ts';
 import { createDataChecks, type DataChecks, type DataPlan, type WrittenData } from './member-data.ts';
 import { MemberLists } from './member-lists.ts';
@@ -15,8 +16,10 @@ import { MemberProxy, nameProblem } from './member-proxy.ts';
 import { createStepRunner } from './operators.ts';
 import { type PreloadResponse, type PreloadResult, preloadKeys } from './preload.ts';
 import { ProbeKeys } from './probe-keys.ts';
+import { PublishedValues } from './published-values.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
 import { findDisagreement } from './view-disagreement.ts';
+import { warmUp } from './warm-up.ts';
 
 /** `boot` identifies one boot of one member. The first command for a boot carries `member`, `life` and `viewEveryMs`. */
 export interface DriverCommand {
@@ -29,6 +32,8 @@ export interface DriverCommand {
   readonly data?: DataPlan | undefined;
   /** With `member`: the run does not wait for the cluster to form. */
   readonly isColdStart?: boolean | undefined;
+  /** With `member`: the plan has broadcasts, so deliveries are reported. */
+  readonly hasBroadcasts?: boolean | undefined;
   readonly command?: ControllerCommand | undefined;
   /** Requests a check whether the member has stopped responding. */
   readonly probe?: true;
@@ -75,6 +80,10 @@ export class RunDriver {
   readonly #written: WrittenData;
   #dataChecks: DataChecks | undefined;
   #originNs = 0n;
+  readonly #published: PublishedValues;
+  /** Of each member's latest boot. */
+  readonly #deliveries = new Map<string, DeliveryReporter>();
+  readonly #hasViews: boolean;
   readonly #operators: StepScheduler;
   readonly #agreementTimeoutMs: number;
   readonly #entrySubjects = new Map<string, string>();
@@ -103,7 +112,9 @@ export class RunDriver {
     this.#keyPrefix = keyPrefix;
     this.#probeKeys = new ProbeKeys(keyPrefix);
     this.#written = { keys: new Set(), hasNumbers: false, firstNumber };
-    this.#formation = system.form === undefined || existing !== undefined ? 'done' : 'pending';
+    this.#published = new PublishedValues(keyPrefix, existing?.isAttached === true);
+    this.#hasViews = system.role !== 'dissemination';
+    this.#formation = this.#hasViews && (system.form === undefined || existing !== undefined) ? 'done' : 'pending';
     this.#agreementTimeoutMs = existing === undefined ? formTimeoutMs(system) : AGREEMENT_TIMEOUT_MS;
     const { members } = this.lists;
     const running = (): string[] => [...this.proxies.values()].flatMap(({ member, isUp }) => (isUp ? member : []));
@@ -168,7 +179,7 @@ export class RunDriver {
     this.#options.send({ boot, adapterProblem: { what, hint } });
   }
 
-  #register(member: Member, { boot, absent, life = 0, viewEveryMs }: DriverCommand): void {
+  #register(member: Member, { boot, absent, life = 0, viewEveryMs, hasBroadcasts }: DriverCommand): void {
     const { send, existing, isCustomAdapter } = this.#options;
     const { name, address, ifRefused } = member;
     const { members, foreign } = this.lists;
@@ -181,6 +192,11 @@ export class RunDriver {
     const client = this.#tryConnect(boot, this.lists.launched(member, absent));
     if (client === undefined) return;
     const isAttached = existing?.isAttached === true;
+    const onAdapterProblem = (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem });
+    if (hasBroadcasts === true && member.isForeign !== true) {
+      const shared = { published: this.#published, pollEveryMs: viewEveryMs, onAdapterProblem };
+      this.#deliveries.set(name, new DeliveryReporter({ member: name, life, client, ...shared }));
+    }
     const proxy = new MemberProxy({
       member: name,
       address,
@@ -190,7 +206,8 @@ export class RunDriver {
       client,
       viewEveryMs,
       report: (report) => send({ boot, report }),
-      onAdapterProblem: (adapterProblem) => send({ boot, adapterProblem }),
+      onAdapterProblem,
+      deliveries: this.#deliveries.get(name),
       onView: () => this.#reportReady(),
       written: this.#written,
       checks: this.#dataChecks,
@@ -214,7 +231,13 @@ export class RunDriver {
       const client = this.#system.connect(member);
       if (typeof client?.view === 'function') return client;
       const what = "the adapter's connect() must return an object with a view() method";
-      send({ boot, adapterProblem: { what, hint: 'return { view, close }' } });
+      send({
+        boot,
+        adapterProblem: {
+          what,
+          hint: "return { view, close }, or report deliveries and declare workloads: ['broadcast']",
+        },
+      });
     } catch (error) {
       send({ boot, adapterProblem: adapterProblemOf('connect()', error) });
     }
@@ -281,7 +304,8 @@ export class RunDriver {
   async #form(lastBoot: string): Promise<void> {
     this.#formation = 'running';
     try {
-      await this.#system.form?.(this.#initialMembers);
+      if (this.#options.existing === undefined) await this.#system.form?.(this.#initialMembers);
+      if (!this.#hasViews) await warmUp(this.#deliveries, this.#keyPrefix, this.#agreementTimeoutMs / 2);
       this.#formation = 'done';
       this.#reportReady();
     } catch (error) {
@@ -315,7 +339,8 @@ export class RunDriver {
       void this.#formDuringRun();
     const isWaiting = this.#formation === 'pending' && initial.length <= (initial[0]?.others.length ?? 0);
     const isFormed =
-      this.#formation === 'done' && all.every(({ view }) => all.every(({ member }) => view?.[member] === 'alive'));
+      this.#formation === 'done' &&
+      (!this.#hasViews || all.every(({ view }) => all.every(({ member }) => view?.[member] === 'alive')));
     const needsOnlyResponse = this.#isRunning || this.#startsCold || isWaiting || this.#options.existing?.isAnyway;
     for (const boot of this.#unready) {
       const hasResponded = this.proxies.get(boot)?.view !== undefined;

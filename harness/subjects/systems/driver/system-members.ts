@@ -73,6 +73,7 @@ export class SystemMembers {
       life,
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
+      ...(this.#plan.workloads.some((load) => load.name === 'broadcast') && { hasBroadcasts: true }),
       isColdStart: this.#plan.faults.some(hitsColdStart),
     });
     return { member, ...this.#commandOf(member), registration };

@@ -1,0 +1,54 @@
+/** The defaults of a custom adapter that reports deliveries. */
+import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/channel-claims.ts';
+import type { AnySystem } from '../../model/system.ts';
+import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
+
+const DELIVERY_MS = 10_000;
+
+const CLAIMS = Object.entries({
+  delivery: 'every delivered value was published, and no process delivers it twice',
+  coverage: 'without faults, every broadcast reaches all other members',
+}).map(
+  ([property, statement]): FallbackClaim => ({
+    property,
+    strength: 'guaranteed',
+    statement,
+    source: `${DEFAULT_CLAIM_SOURCE}: the adapter reports deliveries`,
+    isDefault: true,
+  }),
+);
+
+/** Adds the claims and the bound that the adapter leaves out. Without `view`, the system's role is dissemination. */
+export function withBroadcastDefaults(system: AnySystem): AnySystem {
+  if (!system.workloads.includes('broadcast')) return system;
+  const methods = clientMethodsOf(system);
+  if (!reportsDeliveries(methods)) return system;
+  const hasView = methods.has('view');
+  const kept = system.claims.filter(
+    ({ property, isDefault }: FallbackClaim) =>
+      hasView || !(isDefault && ['convergence', 'detection'].includes(property)),
+  );
+  const overrides: Partial<AnySystem> = {
+    claims: [...kept, ...CLAIMS.filter(({ property }) => kept.every((claim) => claim.property !== property))],
+    bounds: (settings, conditions) => ({
+      ...(conditions.load.has('broadcast') && { deliveryMs: DELIVERY_MS }),
+      ...system.bounds(settings, conditions),
+    }),
+    ...(!hasView && withoutView(system)),
+  };
+  return Object.create(system, Object.getOwnPropertyDescriptors(overrides));
+}
+
+/** Each member lists only itself, so that the driver needs no second kind of client. No property or metric reads these views. */
+function withoutView(system: AnySystem): Partial<AnySystem> {
+  return {
+    role: 'dissemination',
+    converges: false,
+    connect(member) {
+      const client = system.connect(member);
+      client.isReady ??= true;
+      client.view = async () => ({ [member.name]: 'alive' });
+      return client;
+    },
+  };
+}
