@@ -151,6 +151,10 @@ export interface Declaration<Settings> {
   readonly role: ProtocolRole;
   /** Workloads that can drive it. */
   readonly workloads: readonly string[];
+  /** Those that run without `--workload`. Defaults to all. */
+  readonly usualWorkloads?: readonly string[];
+  /** In the workload `register`, each member writes only one key, named after it, as for metadata about itself. */
+  readonly hasKeyPerMember?: true;
   readonly settings: SettingsSpec<Settings>;
   /** True if the views of correct members are claimed to become equal after the heal. */
   readonly converges: boolean;

@@ -28,7 +28,10 @@ export class ReadBacks {
   /** Whether no member has returned some write yet that was acknowledged after `since` (ns). Equal data does not show that. */
   isAnyInvisible(since: number): boolean {
     return [...this.#lines].some(
-      ([op, lines]) => this.#operations.endedAt.get(op) > since && ![...lines.values()].some(({ found }) => found),
+      ([op, lines]) =>
+        this.#operations.outcome.get(op) === OK &&
+        this.#operations.endedAt.get(op) > since &&
+        ![...lines.values()].some(({ found }) => found),
     );
   }
 

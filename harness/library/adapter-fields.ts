@@ -7,6 +7,8 @@ const FIELDS: Record<keyof AnySystem, true> = {
   source: true,
   role: true,
   workloads: true,
+  usualWorkloads: true,
+  hasKeyPerMember: true,
   settings: true,
   converges: true,
   sparse: true,

@@ -34,8 +34,11 @@ export function parsePreload(text: string): number {
 
 /** Returns how many keys a protocol or system can be filled with: 0 if it has no shared state. */
 export function maxPreloadKeys(declaration: AnyDeclaration): number {
-  const { sharedState = isSystem(declaration) && declaration.workloads.includes('register') ? {} : undefined } =
-    declaration;
+  const {
+    sharedState = isSystem(declaration) && declaration.workloads.includes('register') && !declaration.hasKeyPerMember
+      ? {}
+      : undefined,
+  } = declaration;
   if (sharedState === undefined) return 0;
   return Math.min(
     MAX_PRELOAD_KEYS,

@@ -2,6 +2,7 @@
  * HashiCorp Serf. Its membership comes from memberlist, which Consul and Nomad also use. Serf's reconnect loop merges the sides of a
  * partition.
  */
+
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
@@ -20,6 +21,7 @@ import { flagValue, parseEndpoint } from './command-line.ts';
 import { configValue } from './config-rules.ts';
 import { successorOf } from './disruptions.ts';
 import { unlessStarted } from './ignored-settings.ts';
+import { MEMBER_METADATA, metadataClaims } from './member-metadata.ts';
 import { memberlistBounds, serfReconnectMs } from './memberlist.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
 import { withClient } from './poll-until.ts';
@@ -28,6 +30,7 @@ import { parseJsonProperties, readSerfConfig } from './serf-config.ts';
 import { reapedMembers, SERF_RETENTION_MS, serfRetentionMs } from './serf-retention.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
 import { serfSteps } from './serf-steps.ts';
+import { SerfTags } from './serf-tags.ts';
 import { type NamedEntry, viewOfEntries } from './view-entries.ts';
 
 export type SerfSettings = {
@@ -140,12 +143,17 @@ function membersStayingOut(
   return stayingOut.map(({ member, untilMs }) => ({ why, members: [member], fromMs: untilMs }));
 }
 
+const separatedMembers: NonNullable<Claim<SerfSettings>['exemptions']> = (...given) => [
+  ...reapedMembers(...given),
+  ...membersStayingOut(...given),
+];
+
 const claims: readonly Claim<SerfSettings>[] = [
   guaranteed('convergence', {
     statement: 'After the heal, all members on both sides of a partition mark exactly the running members alive.',
     source:
       "Serf's documentation: internals/gossip (full state sync, recovery from partitions), agent/options (reconnect_interval)",
-    exemptions: (...given) => [...reapedMembers(...given), ...membersStayingOut(...given)],
+    exemptions: separatedMembers,
   }),
   guaranteed('detection', {
     statement: 'Every member marks a crashed member failed in bounded time.',
@@ -161,6 +169,7 @@ const claims: readonly Claim<SerfSettings>[] = [
     statement: 'No running, connected member is marked failed, even with 10% packet loss.',
     source: "hearsay; Serf's documentation (internals/gossip) lets a suspected member refute, but gives no loss rate",
   }),
+  ...metadataClaims('tag', "Serf's SetTags, which propagates the change to the rest of the cluster", separatedMembers),
   isolatedByKey("Serf's documentation: agent/encryption, internals/security"),
 ];
 
@@ -213,7 +222,9 @@ export const serf: System<SerfSettings> = {
   summary: 'HashiCorp Serf, the membership layer of Consul and Nomad: one agent per member',
   source: 'serf agent, as installed',
   role: 'membership',
-  workloads: ['membership'],
+  workloads: ['membership', 'register'],
+  usualWorkloads: ['membership'],
+  ...MEMBER_METADATA,
   settings,
   timers: ['reconnectIntervalMs', 'retryIntervalMs'],
   syncIntervalScale: pushPullScale,
@@ -257,6 +268,7 @@ export const serf: System<SerfSettings> = {
     const { name, address, port, password } = member;
     const rpc = new SerfRpc(address, port, password);
     const names = namesByAddress(member);
+    const tags = new SerfTags(() => new SerfRpc(address, port, password));
     // Agents that share an address are identified by their node names instead.
     let isIdentified = names.has(address);
     return {
@@ -273,7 +285,11 @@ export const serf: System<SerfSettings> = {
       async leave() {
         await withClient(new SerfRpc(address, port, password), (leaveRpc) => leaveRpc.call('leave', false));
       },
-      close: () => rpc.close(),
+      operate: (f, value) => tags.operate(f, value),
+      close() {
+        rpc.close();
+        tags.close();
+      },
     };
   },
   readCommand: (text) =>

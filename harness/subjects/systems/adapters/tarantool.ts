@@ -2,20 +2,24 @@
  * Tarantool's `swim` module implements the SWIM paper, including incarnations that refute suspicions. It is a Lua library, so a member is a
  * small program that starts the module, joins, and serves the member table over HTTP.
  */
+
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type {
   Bounds,
   Claim,
   Conditions,
+  Data,
   Exemption,
   MemberStatus,
+  Outcome,
   RunEvidence,
   SettingsSpec,
 } from '../../../../impl/protocol.ts';
 import type { ListedEntry, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { forgottenMembers } from './forgotten-members.ts';
 import { maxUnavailable } from './max-unavailable.ts';
+import { MEMBER_METADATA, metadataClaims } from './member-metadata.ts';
 import { namesByAddress } from './names-by-address.ts';
 import { seedAddressesOf } from './seed-hosts.ts';
 
@@ -123,6 +127,7 @@ const claims: readonly Claim<TarantoolSettings>[] = [
     source: `${DOCUMENTATION}: overview (indirect pings); it gives no loss rate`,
     beyond: (_, conditions) => whyPingsMayBeLost(conditions),
   }),
+  ...metadataClaims('payload', `${DOCUMENTATION}: set_payload`, collectedMembers),
 ];
 
 const SWIM_PORT = 3301;
@@ -140,15 +145,18 @@ local function view()
   local listed = {}
   for _, one in member:pairs() do
     local incarnation = one:incarnation()
-    -- The generation is the start time in microseconds, so adding the version, which counts refutations, keeps the order.
+    -- The generation is the start time in microseconds, so adding the version, which counts refutations and payloads, keeps the order.
     local number = tonumber(incarnation.generation + incarnation.version)
-    table.insert(listed, {uri = one:uri(), status = one:status(), incarnation = number})
+    table.insert(listed, {uri = one:uri(), status = one:status(), incarnation = number, payload = one:payload()})
   end
   return json.encode(listed)
 end
 
 assert(socket.tcp_server(config.host, ${VIEW_PORT}, function(client)
-  local isLeaving = client:read('\\r\\n\\r\\n'):startswith('POST /leave')
+  local request = client:read('\\r\\n\\r\\n')
+  local payload = request:match('^PUT /payload/(%S*)')
+  if payload then assert(member:set_payload(payload ~= '' and payload or nil)) end
+  local isLeaving = request:startswith('POST /leave')
   client:write('HTTP/1.0 200 OK\\r\\n\\r\\n' .. view())
   if not isLeaving then return end
   member:quit()
@@ -171,6 +179,14 @@ const STATUSES: Readonly<Record<string, MemberStatus>> = {
   left: 'left',
 };
 
+interface SwimMember {
+  readonly uri: string;
+  readonly status: string;
+  readonly incarnation: number;
+  /** The member's key and value of the `register` workload, as a query string. */
+  readonly payload?: string;
+}
+
 class TarantoolClient implements MemberClient {
   readonly #address: string;
   readonly #names: ReadonlyMap<string, string>;
@@ -184,8 +200,7 @@ class TarantoolClient implements MemberClient {
   }
 
   async view(): Promise<MemberView> {
-    const response = await fetch(`http://${this.#address}:${VIEW_PORT}/`, { signal: this.#abort.signal });
-    const listed = ((await response.json()) as { uri: string; status: string; incarnation: number }[]).map((entry) => {
+    const listed = (await this.#request('GET', '')).map((entry) => {
       const [address = ''] = entry.uri.split(':');
       const name = this.#names.get(address);
       const status = STATUSES[entry.status];
@@ -198,6 +213,25 @@ class TarantoolClient implements MemberClient {
     listed.sort((a, b) => Number(a.status === 'alive') - Number(b.status === 'alive'));
     this.incarnations = Object.fromEntries(listed.map(({ name, incarnation }) => [name, incarnation]));
     return Object.fromEntries(listed.map(({ name, status }) => [name, status]));
+  }
+
+  async operate(f: string, argument: Data): Promise<Outcome> {
+    const { key, value = '' } = argument as { readonly key: string; readonly value?: string };
+    if (f !== 'read') {
+      await this.#request('PUT', `payload/${f === 'write' ? new URLSearchParams({ [key]: value }) : ''}`);
+      return { type: 'ok' };
+    }
+    const running = (await this.#request('GET', '')).filter(({ status }) => status !== 'dead' && status !== 'left');
+    const [found = null] = running.flatMap(({ payload }) => new URLSearchParams(payload).getAll(key));
+    return { type: 'ok', value: { value: found } };
+  }
+
+  async #request(method: string, path: string): Promise<SwimMember[]> {
+    const response = await fetch(`http://${this.#address}:${VIEW_PORT}/${path}`, {
+      method,
+      signal: this.#abort.signal,
+    });
+    return (await response.json()) as SwimMember[];
   }
 
   async leave(): Promise<void> {
@@ -215,7 +249,9 @@ export const tarantool: System<TarantoolSettings> = {
   summary: "Tarantool's SWIM implementation, the swim module",
   source: 'tarantool, as installed',
   role: 'membership',
-  workloads: ['membership'],
+  workloads: ['membership', 'register'],
+  usualWorkloads: ['membership'],
+  ...MEMBER_METADATA,
   settings,
   converges: true,
   claims,

@@ -85,13 +85,11 @@ export class MemberData {
     if (key === SET) written.hasNumbers = true;
     else written.keys.add(key);
     const write: Write = { operation, key, value, invokedAt: now(), endedAt: Infinity };
-    checks?.readBack?.tracker.begin(write);
+    const end = checks?.readBack?.begin(write);
     const outcome = await operate(f, mapped);
     write.endedAt = { ok: now(), fail: -Infinity, info: Infinity }[outcome.type];
     checks?.rounds?.change();
-    // Deferred, so that the reads do not add to the operation's latency.
-    if (outcome.type === 'ok' && checks?.readBack !== undefined)
-      setTimeout(() => checks.readBack?.acknowledge(write), 0);
+    end?.();
     return outcome;
   }
 

@@ -3,10 +3,12 @@ import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
 
 const MS = 1e6;
 const TICK_MS = 5;
+/** Reads begin at the acknowledgement, or after this time: some systems acknowledge a write only once they have spread it. */
+const SLOW_WRITE_MS = 50;
 const MAX_IN_FLIGHT = 4;
 /** About how many reads time one write at one member. If the rate does not allow that for all writes, a sample of them is timed. */
 const READS_PER_ARRIVAL = 10;
-/** A read that probably shows nothing new is made this much less often: the last one failed, or returned a concurrent write. */
+/** After a second, reads are made this much less often if all have failed, or the last returned a concurrent write. */
 const BACKOFF = 8;
 
 /** A running process. `read` passes its result to the tracker, and never rejects. */
@@ -57,7 +59,23 @@ export class ReadBack {
     if (this.#running.get(member)?.reader === reader) this.#running.delete(member);
   }
 
-  acknowledge(write: Write): void {
+  /** Call when a write is invoked. Returns the function to call once its `endedAt` is set. */
+  begin(write: Write): () => void {
+    this.tracker.begin(write);
+    let isSlow = false;
+    const timer = setTimeout(() => {
+      isSlow = true;
+      this.#sample(write);
+    }, SLOW_WRITE_MS);
+    return () => {
+      clearTimeout(timer);
+      if (!Number.isFinite(write.endedAt)) this.tracker.forget(write);
+      // Deferred, so that the reads do not add to the write's latency.
+      else if (!isSlow) setTimeout(() => this.#sample(write), 0);
+    };
+  }
+
+  #sample(write: Write): void {
     const perSecond = this.#readsPerSecond / (READS_PER_ARRIVAL * this.#members.size);
     if (!this.#writes.take(this.#now(), perSecond, perSecond)) return;
     this.tracker.track(write, this.#members);
@@ -88,11 +106,10 @@ export class ReadBack {
   #urgency(replica: Replica, now: number): number {
     const newest = replica.awaited.at(-1);
     const askedAt = this.#askedAt.get(replica) ?? -Infinity;
-    if (newest === undefined || askedAt < newest.write.endedAt) return Number.MAX_VALUE;
+    if (newest === undefined || askedAt <= newest.write.invokedAt) return Number.MAX_VALUE;
     const ageMs = (askedAt - newest.write.invokedAt) / MS;
     const isMissing = replica.awaited.some(({ found }) => found === false);
-    // A concurrent write may be replaced at any moment while it is young.
-    const isPromising = isMissing || (newest.found === true && ageMs < 1000);
+    const isPromising = isMissing || ageMs < 1000;
     return (now - askedAt) / MS / (isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs));
   }
 }

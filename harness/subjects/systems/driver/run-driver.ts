@@ -162,12 +162,17 @@ export class RunDriver {
 
   /** Deletes the keys that this run wrote to a cluster that outlives it. */
   async removeKeys(): Promise<void> {
-    const [member] = this.#initialMembers;
-    const keys = [...this.#written.keys, ...this.#probeKeys.written].map((key) => this.#keyPrefix + key);
-    if (member === undefined || keys.length === 0) return;
-    const client = this.#system.connect(member);
-    await Promise.all(keys.map((key) => client.operate?.('delete', { key }).catch(() => undefined)));
-    client.close();
+    const written = [...this.#written.keys, ...this.#probeKeys.written];
+    const removals = this.#initialMembers.map(async (member, index) => {
+      const keys = written.filter((key) => (this.#system.hasKeyPerMember ? key === member.name : index === 0));
+      if (keys.length === 0) return;
+      const client = this.#system.connect(member);
+      await Promise.all(
+        keys.map((key) => client.operate?.('delete', { key: this.#keyPrefix + key }).catch(() => undefined)),
+      );
+      client.close();
+    });
+    await Promise.all(removals);
   }
 
   /** Reports an exception that escaped from the adapter's callbacks, or rethrows it if no member is connected. */

@@ -31,7 +31,7 @@ interface Awaited {
 export interface Replica {
   readonly member: string;
   readonly key: string;
-  /** The writes that the member is not yet certain to have, in the order of their acknowledgements. */
+  /** The writes that the member is not yet certain to have, oldest first. */
   awaited: Awaited[];
   /** The latest successful read, and when it began. */
   last?: { readonly value: Data; readonly startedAt: number };
@@ -47,7 +47,7 @@ export class WriteTracker {
     if (write.key !== SET) addTo(this.#byValue, JSON.stringify([write.key, write.value]), write);
   }
 
-  /** Starts to look for an acknowledged write at these members. */
+  /** Starts to look for a write at these members. */
   track(write: Write, members: Iterable<string>): void {
     for (const member of members) {
       const replica = entryOf(this.#replicas, `${member} ${write.key}`, () => ({
@@ -60,6 +60,14 @@ export class WriteTracker {
     }
   }
 
+  /** Stops looking for a write that was not acknowledged. */
+  forget(write: Write): void {
+    for (const replica of this.pending) {
+      replica.awaited = replica.awaited.filter((awaited) => awaited.write !== write);
+      if (replica.awaited.length === 0) this.pending.delete(replica);
+    }
+  }
+
   /** Takes the result of a read, and returns what it changes. */
   read(member: string, key: string, value: Data, startedAt: number): ReadBack[] {
     const replica = this.#replicas.get(`${member} ${key}`);
@@ -67,7 +75,7 @@ export class WriteTracker {
     const changes: ReadBack[] = [];
     replica.awaited = replica.awaited.filter((awaited) => {
       const { write, missedAt } = awaited;
-      if (startedAt < write.endedAt) return true;
+      if (startedAt < write.invokedAt) return true;
       const relation = this.#relate(value, write, replica);
       const found = relation !== 'older';
       // If a write replaces a concurrent one, that one was not newer after all.
