@@ -8,6 +8,7 @@ import { declarationOf } from '../model/declarations.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PropertyResult } from '../model/verdict.ts';
 import type { TrialSpace } from './generate/generate-trial.ts';
+import { withKillsFor } from './generate/host-failures.ts';
 
 export interface ClaimCount {
   /** Trials in which the property was valid or invalid. */
@@ -33,7 +34,7 @@ const TESTED_BY: Readonly<Record<string, readonly string[]>> = {
 
 function allowsFaultsFor(property: string, { program, faults = program?.faults, excludedFaults }: TrialSpace): boolean {
   const isAllowed = (kind: string): boolean =>
-    faults?.includes(kind) !== false && excludedFaults?.includes(kind) !== true;
+    withKillsFor(faults)?.includes(kind) !== false && excludedFaults?.includes(kind) !== true;
   return TESTED_BY[property]?.some(isAllowed) ?? true;
 }
 

@@ -1,6 +1,7 @@
 /** The flags of `hearsay explore` for real systems, and checks for incompatible flags. */
 
 import type { Command } from '@commander-js/extra-typings';
+import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { type ClusterName, clustersFor } from '../../app/cluster-registry.ts';
 import { flagOf } from '../../app/options/aliases.ts';
@@ -34,7 +35,7 @@ export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
 }
 
 const MAX_CLUSTERS = 32;
-const SIMULATED_KINDS = [...NEMESES.map(({ type }) => type), ...DEPLOYMENT_FLAGS];
+const SIMULATED_KINDS = [...NEMESES.map(({ type }) => type), hostFailure.type, ...DEPLOYMENT_FLAGS];
 
 export function addSystemSearchFlags(command: Command): void {
   command

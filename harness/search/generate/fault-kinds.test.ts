@@ -44,7 +44,11 @@ it.each(Object.entries(GENERATORS))('a search of %s leaves out the excluded kind
   const excluded = ['kill', 'partition', 'clock-skew', 'discovery'];
   const [all, rest] = [SEEDS.map((seed) => generate(seed, [])), SEEDS.map((seed) => generate(seed, excluded))];
   expect(kindsIn(all)).toEqual(expect.arrayContaining(excluded));
-  expect(kindsIn(all).filter((kind) => !kindsIn(rest).includes(kind))).toEqual(excluded.toSorted());
+  // A host failure includes a kill.
+  expect(kindsIn(rest)).not.toContain('host-failure');
+  expect(kindsIn(all).filter((kind) => kind !== 'host-failure' && !kindsIn(rest).includes(kind))).toEqual(
+    excluded.toSorted(),
+  );
   expect(rest.filter(Boolean).length).toBeGreaterThan(0.9 * all.filter(Boolean).length);
   // With a list of kinds that names a deployment, every plan would have one.
   expect(rest.filter((plan) => kindsIn([plan]).includes('rollout')).length).toBeLessThan(SEEDS.length / 3);

@@ -2,9 +2,11 @@
  * Generates the faults for a search of a real system. Weights and intensities favour what has broken real systems before: wall-clock jumps,
  * partial partitions, sub-second restarts, leave and rejoin, and partitions that heal just as a member is marked dead.
  */
+
 import type { AnyDeclaration, Random } from '../../../impl/protocol.ts';
 import { churn } from '../../../nemesis/churn.ts';
 import { clockSkew } from '../../../nemesis/clock-skew.ts';
+import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { type KillFault, kill } from '../../../nemesis/kill.ts';
 import { loss } from '../../../nemesis/loss.ts';
 import { type PartitionShape, partition, supportsShape } from '../../../nemesis/partition.ts';
@@ -280,10 +282,10 @@ export function sampleReplacement(
 
 /** The types that faults have in a system's plans. */
 export const PLANNED_TYPES: readonly string[] = [
-  ...new Set([...GENERATORS, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type)),
+  ...new Set([...GENERATORS, hostFailure, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type)),
 ];
 
 /** All fault kinds that a search can generate. */
 export const SAMPLED_KINDS: readonly string[] = [
-  ...new Set([...GENERATORS.map(({ type }) => type), replace.type, ...DEPLOYMENT_FLAGS]),
+  ...new Set([...GENERATORS.map(({ type }) => type), hostFailure.type, replace.type, ...DEPLOYMENT_FLAGS]),
 ];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { changesAddress, type PlannedFault } from '../../../nemesis/registry.ts';
+import { changesAddress, isCrash, type PlannedFault } from '../../../nemesis/registry.ts';
 import { workloads } from '../../../workloads/registry.ts';
 import { supportedBy } from '../../app/support/sampled-faults.ts';
 import { supportOn } from '../../app/support/support.ts';
@@ -41,7 +41,7 @@ it.each([...systems.keys()])('every generated plan is runnable on %s', (name) =>
     expect(plan.faults.length).toBeGreaterThanOrEqual(3);
     expect(obstaclesOf(plan, supportOn('netns', 'system', [systems.get(name) as AnySystem]))).toEqual([]);
     const crash = plan.faults.at(-1);
-    expect(crash?.type).toBe('kill');
+    expect(['kill', 'host-failure']).toContain(crash?.type);
     // The final crash lasts long enough for detection to be checked.
     const faults = plan.faults.map(
       (fault) => ('role' in fault ? { ...fault, targets: ['n1'] } : fault) as PlannedFault,
@@ -84,7 +84,7 @@ it("generates the system's own operator steps, and rejects a plan with a step of
   const [generated] = stepsOf('redis');
   expect(generated?.fault).toMatchObject({ id: 'promote-1', step: 'promote', role: 'replica', howMany: 'one' });
   for (const { plan, fault } of stepsOf('redis').filter(({ fault: { step } }) => step === 'forget')) {
-    const away = plan.faults.find((other) => other.type === 'kill' && other.targets[0] === fault.targets[0]);
+    const away = plan.faults.find((other) => isCrash(other) && other.targets[0] === fault.targets[0]);
     expect(away).toMatchObject({ restart: 'without-state' });
     expect(away?.atMs).toBeLessThanOrEqual(fault.atMs);
     expect(away?.untilMs).toBeGreaterThan(fault.atMs);
@@ -229,4 +229,16 @@ describe('deployments', () => {
     const additions = plan.faults.filter(({ type }) => type === 'add').map(({ id }) => id);
     expect(withoutFaults(plan, additions)).toMatchObject({ members: { length: 6 }, faults: [] });
   });
+});
+
+it.each<[Partial<SystemSpace>, string[]]>([
+  [{}, ['host-failure', 'kill']],
+  [{ kinds: ['host-failure'] }, ['host-failure']],
+  [{ excluded: ['host-failure'] }, ['kill']],
+  [{ supports: ({ type }) => type !== 'host-failure' }, ['kill']],
+])('with %o, the final crashes are %j', (choice, expected) => {
+  const plans = Array.from({ length: 20 }, (_, seed) =>
+    generateSystemPlan(spaceOf('serf', choice), `s-${seed}`, CATALOG),
+  );
+  expect([...new Set(plans.map(({ faults }) => faults.at(-1)?.type))].sort()).toEqual(expected);
 });

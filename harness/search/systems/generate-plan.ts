@@ -2,9 +2,10 @@
  * Generates a random plan for a real system: a few faults, followed by an ordinary crash of one member. Many bugs show only then: all views
  * were correct, but the crash is never detected or no failover happens.
  */
+
 import type { Bounds, Random } from '../../../impl/protocol.ts';
 import { kill } from '../../../nemesis/kill.ts';
-import { addedBy, endsProcesses, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
+import { addedBy, endsProcesses, isCrash, isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import { conditionsOf } from '../../model/conditions.ts';
@@ -17,6 +18,7 @@ import { deadlineOf, makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest, Profile, SettingOverride } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
 import { withEndAfterDetection } from '../generate/after-detection.ts';
+import { withHostFailures, withKillsFor } from '../generate/host-failures.ts';
 import { withIsolation } from '../generate/isolation.ts';
 import { type DeploymentChoice, planDeployments, withoutLostFounder } from './generate-deployments.ts';
 import { type SampledFault, sampleFaults, sampleReplacement } from './generate-faults.ts';
@@ -76,7 +78,7 @@ const sampleRange = ([min, max]: readonly [number, number], random: Random): num
 const withSingleKills = (plan: Plan): Plan => ({
   ...plan,
   faults: plan.faults.map((fault) =>
-    fault.type === 'kill' && fault.role !== undefined ? { ...fault, targets: fault.targets.slice(0, 1) } : fault,
+    isCrash(fault) && fault.role !== undefined ? { ...fault, targets: fault.targets.slice(0, 1) } : fault,
   ),
 });
 
@@ -92,9 +94,7 @@ function planner({ system, profile, overrides, ratePerSecond }: SystemSpace, cat
     boundsOf,
     /** Builds a plan long enough to check the final crash. Faults still active at `crashMs` are extended to the end. */
     planWith(faultFree: Plan, faults: readonly PlannedFault[], crashMs: number): Plan {
-      const hasFinalCrash = faults.some(
-        (fault) => fault.type === kill.type && fault.atMs === crashMs && !isPermanent(fault),
-      );
+      const hasFinalCrash = faults.some((fault) => isCrash(fault) && fault.atMs === crashMs && !isPermanent(fault));
       // Earlier faults can lengthen a system's detection bound, and the final crash is checked only if it outlasts that bound.
       const added = [...addedBy(faults)].map(([name, startAtMs]) => ({ name, startAtMs }));
       const draft = { ...faultFree, members: [...faultFree.members, ...added], faults };
@@ -135,6 +135,12 @@ export const hasSurvivors = ({ members, faults }: Plan): boolean => survivorsOf(
 
 /** Generates a plan. The same space and seed yield the same plan. */
 export function generateSystemPlan(space: SystemSpace, seed: string, catalog: PlanCatalog): Plan {
+  const plan = planWithKills({ ...space, kinds: withKillsFor(space.kinds) }, seed, catalog);
+  const converted = withHostFailures(plan, space.kinds, space.excluded);
+  return converted.faults.filter(isCrash).every(space.supports) ? converted : plan;
+}
+
+function planWithKills(space: SystemSpace, seed: string, catalog: PlanCatalog): Plan {
   const { system, isSimulated = false, isUpgrade } = space;
   const [lightRate] = isSimulated ? split(seed, 'rate').sample(SIMULATED_RATES, 1) : [];
   const ratePerSecond = space.ratePerSecond ?? lightRate;
@@ -225,7 +231,7 @@ export function rescalePlan(space: SystemSpace, plan: Plan, catalog: PlanCatalog
   const { detectionMs: targetBoundMs = 1 } = boundsOf(faultFree);
   const { detectionMs: originalBoundMs = 1 } = boundsOf({ ...plan, faults: [] });
   const stretched = (ms: number): number => Math.round(ms * Math.max(1, targetBoundMs / originalBoundMs));
-  const crash = plan.faults.findLast((fault) => fault.type === kill.type && fault.untilMs === healAtMs);
+  const crash = plan.faults.findLast((fault) => isCrash(fault) && fault.untilMs === healAtMs);
   const crashMs = stretched(crash?.atMs ?? healAtMs);
   const faults = plan.faults.map((fault): PlannedFault => {
     const atMs = stretched(fault.atMs);

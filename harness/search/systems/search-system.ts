@@ -3,9 +3,11 @@
  * which fault it needs. If plans use shortened timeouts, each failure is also retried at the system's defaults. The caller supplies the
  * clock and the clusters.
  */
+
 import type { Plan } from '../../model/plan.ts';
 import { AdaptiveLimiter } from '../../run/adaptive-limiter.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
+import { withKillsFor } from '../generate/host-failures.ts';
 import { EFFECT_PROPERTIES } from '../tally.ts';
 import { tookEffect } from '../trial.ts';
 import { isOverload, kindsOf, occurrenceIn, outcomeOf, type SystemRun, violatedIn } from './outcome.ts';
@@ -123,7 +125,8 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
 /** Whether `plan` has all fault kinds of the finding's plan, so that the finding can explain a violation of the same property. */
 function explains({ plan: small }: SearchFinding, plan: Plan): boolean {
   const kinds = kindsOf(plan);
-  return kindsOf(small).every((kind) => kinds.includes(kind));
+  // A host failure includes a kill.
+  return kindsOf(small).every((kind) => kinds.includes(kind) || withKillsFor(kinds)?.includes(kind));
 }
 
 /** Merges findings of one property if the fault kinds of a confirmed (`sure`) one are a subset of the other's. The confirmed one is kept. */

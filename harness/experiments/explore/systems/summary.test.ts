@@ -78,7 +78,8 @@ it('does not report a pass when no plan could be checked', () => {
     "Faults
       Only fault-free plans were tested.
       Not tested: clock-skew, partition, kill, pause, leave, operator, loss, delay, duplicate, reorder,
-      corrupt, bandwidth, mtu, clock-drift, replace, rollout, scale, discovery, foreign-member.
+      corrupt, bandwidth, mtu, clock-drift, host-failure, replace, rollout, scale, discovery,
+      foreign-member.
       Verdict unknown in 3 plans: 
       Discarded: 2 plans (host overloaded).
 

@@ -1,0 +1,19 @@
+import { expect, it } from 'vitest';
+import { NEMESES } from '../../../nemesis/registry.ts';
+import { createRegistry } from '../../app/registry.ts';
+import { DEFAULT_SPACE, generateTrial, type TrialSpace } from './generate-trial.ts';
+
+const { catalog } = createRegistry();
+
+it.each<[string, Partial<TrialSpace>, string[]]>([
+  ['swim', {}, ['kill']],
+  ['memberlist', {}, ['host-failure', 'kill']],
+  ['memberlist', { faults: ['kill'] }, ['kill']],
+  ['memberlist', { faults: ['host-failure'] }, ['host-failure']],
+  ['memberlist', { excludedFaults: ['host-failure'] }, ['kill']],
+])('a search of %s with %j has the crashes %j', (protocol, choice, expected) => {
+  const space = { ...DEFAULT_SPACE, protocols: [protocol], ...choice };
+  const plans = Array.from({ length: 60 }, (_, trial) => generateTrial(space, `t-${trial}`, catalog, NEMESES));
+  const types = new Set<string>(plans.flatMap((plan) => plan?.faults.map(({ type }) => type) ?? []));
+  expect(['host-failure', 'kill'].filter((type) => types.has(type))).toEqual(expected);
+});
