@@ -104,7 +104,7 @@ function systemNotes(
     ['Traffic', capacity.sent.size === 0 && 'no packets were counted; install nftables, and check with hearsay doctor'],
     [
       'Runs',
-      `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member is killed, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
+      `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member crashes, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
       true,
     ],
     [

@@ -1,4 +1,5 @@
 /** Executes and stores the runs of `capacity --system`. Runs that an earlier call finished are kept. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readText } from '../../app/execution/files.ts';
@@ -12,6 +13,7 @@ import { createAnalyzer } from '../../run/analyzer.ts';
 import { readHistory } from '../../run/store/history-file.ts';
 import { FILES, writeAtomically } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
+import { withKillInstead } from './crash.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
 import { phasesOf, type SystemSetup, systemPlan } from './system-plan.ts';
@@ -31,13 +33,19 @@ export function systemRuns(
   seeds: readonly string[],
   out: string,
 ): SystemRun[] {
-  return seeds.flatMap((seed, index) =>
+  const runs = seeds.flatMap((seed, index) =>
     sizes.map((members) => ({
       plan: systemPlan(setup, members, seed, index + 1),
       directory: join(out, `${members}-members`, `run-${index + 1}`),
     })),
   );
+  // One fit must not mix two kinds of crash.
+  const withKills = runs.map((run) => ({ ...run, plan: withKillInstead(run.plan) }));
+  return withKills.some((run) => isFinished(run) && hasStoredPlan(run)) ? withKills : runs;
 }
+
+const hasStoredPlan = ({ plan, directory }: SystemRun): boolean =>
+  readText(join(directory, FILES.plan), "the run's plan") === planText(plan);
 
 export const isFinished = ({ directory }: SystemRun): boolean => existsSync(join(directory, BUILD_FILE));
 
@@ -46,7 +54,7 @@ function checkStored({ plan, directory }: SystemRun, build: string): void {
   const hint = 'repeat the flags of the earlier call, or choose a new directory with --out';
   const stored = readText(join(directory, BUILD_FILE), "the run's build").trim();
   if (stored !== build) throw new UserError(`a stored run is of another build: ${stored}`, directory, hint);
-  if (readText(join(directory, FILES.plan), "the run's plan") !== planText(plan))
+  if (!hasStoredPlan({ plan, directory }))
     throw new UserError('a stored run has other settings, times or seeds', directory, hint);
 }
 
