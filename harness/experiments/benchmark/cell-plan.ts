@@ -1,9 +1,11 @@
 /** Builds the plan of one benchmark run. All systems get the same members and faults; each run has its own seed and fault times. */
+
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { pickAmong } from '../../../nemesis/targets.ts';
 import { type PlanOptions, planFromOptions, sharedWindowMs } from '../../app/options/plan-from-options.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { DataFields } from '../../facts/data-fields.ts';
+import { declarationOf } from '../../model/declarations.ts';
 import { targetsOf } from '../../model/fault.ts';
 import { type Plan, type PlannedOperation, planText } from '../../model/plan.ts';
 import { type Stratum, shiftOf } from '../../plan/fault-shift.ts';
@@ -12,9 +14,9 @@ import { parsePlan } from '../../plan/read-plan.ts';
 import { split } from '../../util/rng.ts';
 import { type BenchmarkCell, type Column, columnsOf, settingsOf, systemRoleOf } from './cells.ts';
 import { ORDINARY } from './definitions.ts';
-import { measureOf } from './measures.ts';
+import { isDissemination, measureOf } from './measures.ts';
 
-/** Operations per second if lost writes are counted. About half are writes, and each is read back at every member. */
+/** Operations per second if lost writes are counted or dissemination is timed. About half are writes, and each is read back at every member. */
 const COUNTED_RATE = 2;
 /** Views need no fine resolution where only bandwidth is shown, and polling them is most of an idle run's CPU time. */
 const SLOW_VIEW_EVERY_MS = 1000;
@@ -39,8 +41,8 @@ export async function planOf(cell: BenchmarkCell, subject: Subject, stratum: Str
     set: setOf(column),
     profile: 'default',
     protocol: protocol === undefined ? undefined : [protocol],
-    rate: countsLostWrites ? COUNTED_RATE : undefined,
-    workload: scenario.clients === false ? ['membership'] : undefined,
+    rate: countsLostWrites || scenario.shows.some(isDissemination) ? COUNTED_RATE : undefined,
+    workload: workloadsOf(cell, subject),
   };
   const plannedFaults = scenario.faults.map((fault) => ({
     ...withSystemRole(fault, cell, seed),
@@ -60,6 +62,18 @@ export async function planOf(cell: BenchmarkCell, subject: Subject, stratum: Str
   const closing = { ...plan.closing, pollEveryMs: 2 * SLOW_VIEW_EVERY_MS };
   const polled = isBandwidthOnly ? { viewEveryMs: SLOW_VIEW_EVERY_MS, closing } : {};
   return parsePlan(planText({ ...plan, ...probed, ...polled, operations }), scenario.name, subject.registry.catalog);
+}
+
+/** Returns undefined for the system's default workloads. */
+function workloadsOf(
+  { scenario, contender: { protocol = '' } }: BenchmarkCell,
+  subject: Subject,
+): string[] | undefined {
+  if (scenario.clients === false) return ['membership'];
+  if (!scenario.shows.some(isDissemination)) return undefined;
+  const { workloads = [] } = subject.only ?? declarationOf({ protocol }, subject.registry.catalog.protocols) ?? {};
+  const timed = ['broadcast', 'register', 'g-set'].find((name) => workloads.includes(name));
+  return timed === undefined ? undefined : workloads.filter((name) => name === 'membership' || name === timed);
 }
 
 /** A later write of the same key would hide a lost one. So each write gets a key of its own, and nothing is deleted. */
