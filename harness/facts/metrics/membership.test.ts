@@ -242,3 +242,14 @@ describe('partition recovery', () => {
     expect(fixture.marks('n1', 'n3', { 3000: 'dead', 8300: 'alive' }).read('merge_ms.max')?.value).toBe(300);
   });
 });
+
+it('times a detection from the signal, even if it precedes the recorded exit', () => {
+  const history = new Fixture([
+    { id: 'k', type: 'kill', targets: ['n4'], restart: 'never', atMs: 2000, untilMs: 9000 },
+  ]);
+  history.formed().member('n4', 2050, 'crash');
+  history.marks('n1', 'n4', { 2020: 'dead' }).marks('n2', 'n4', { 2030: 'dead' }).marks('n3', 'n4', { 2100: 'dead' });
+  const measured = history.measure();
+  const keys = ['detection_ms.count', 'detection_ms.min', 'detection_ms.max', 'false_deaths_per_member_hour'];
+  expect(keys.map((key) => readMetric(measured, key)?.value)).toEqual([3, 20, 100, 0]);
+});

@@ -247,3 +247,21 @@ describe('UDP', () => {
     expect(pair.faultEffects.of('f').affected).toBe(1);
   });
 });
+
+it('a failed host sends nothing, and has forgotten its connections when it is back', () => {
+  const pair = new Pair();
+  const [client, server] = pair.connected();
+  pair.failedHosts.add('b');
+  server.close();
+  const closedPort = { ip: pair.b.ip(), port: PORT + 1 };
+  const [dialled, datagrams] = [pair.a.connect(closedPort), pair.a.associate(closedPort) as UdpSocket];
+  datagrams.write(new Uint8Array(1));
+  pair.wait(5000);
+  expect([read(client), dialled.connectResult(), read(datagrams)]).toEqual(Array(3).fill(-ERRNO.EAGAIN));
+  pair.failedHosts.clear();
+  pair.wait(60_000);
+  expect([read(client), dialled.connectResult()]).toEqual([-ERRNO.EAGAIN, -ERRNO.ECONNREFUSED]);
+  client.write(new Uint8Array(1));
+  pair.wait(10);
+  expect(read(client)).toBe(-ERRNO.ECONNRESET);
+});
