@@ -5,3 +5,5 @@ export const BROADCAST_PROPERTIES: readonly string[] = ['delivery', 'coverage', 
 
 /** The origin of a delivered value that nobody published. */
 export const UNKNOWN_ORIGIN = '?';
+
+export const BROADCAST_WORKLOADS: readonly string[] = ['broadcast', 'reliable-broadcast'];

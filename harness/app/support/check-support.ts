@@ -6,6 +6,7 @@ import type { Plan } from '../../model/plan.ts';
 import { type Obstacle, omittedFor, Refusal, stepsAround } from '../../model/refusal.ts';
 import { type BackendOptions, type ClusterName, maxMembersOn } from '../cluster-registry.ts';
 import type { Subject } from '../subjects/subject.ts';
+import { checkAdapterGaps } from './adapter-gaps.ts';
 import { dependentFlags, type FaultOptions } from './dependent-flags.ts';
 import { candidatesFor, isInPods, obstaclesOn, whyNotOn } from './support.ts';
 
@@ -27,6 +28,7 @@ export function requestedBackend({ cluster }: BackendOptions, { defaults }: Subj
 /** Throws a Refusal. It depends on declarations only: what this machine lacks is found when the backend opens. */
 export function checkSupport(plan: Plan, subject: Subject, request: SupportRequest): void {
   const { backend, planning = {}, unplanned = [] } = request;
+  checkAdapterGaps(subject.only, plan);
   const requested = requestedBackend(backend, subject);
   const optionOf = (cluster: ClusterName) => {
     const found = obstaclesOn(cluster, plan, subject);

@@ -2,6 +2,7 @@ import { type Obstacle, omittedFor, Refusal } from '../../model/refusal.ts';
 import { type PlannedRuns, type PlanSourceOptions, planRuns } from '../options/plan-from-options.ts';
 import { subjectOf } from '../subjects/choose-subject.ts';
 import type { Subject } from '../subjects/subject.ts';
+import { checkAdapterGaps } from './adapter-gaps.ts';
 import { checkSupport, type SupportRequest } from './check-support.ts';
 import { withoutFlags } from './dependent-flags.ts';
 
@@ -27,5 +28,7 @@ export async function planSupportedRuns(
     }
   }
   checkSupport(planned.first, subjectOf(planned.first, given), { ...request, unplanned });
-  return planned;
+  const gaps = checkAdapterGaps(given.only, planned.first, options.workload);
+  const { warnings } = planned;
+  return { ...planned, warnings: (cluster) => [...gaps, ...warnings(cluster)] };
 }

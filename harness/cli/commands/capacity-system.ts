@@ -58,8 +58,9 @@ export async function measureSystem(
   const setup = { subject, config, options: { profile, set, workload, rate, time, faults: lossFaults(request.loss) } };
   const out = options.out ?? defaultRunDirectory(seed, new Date());
   const runs = systemRuns(setup, request.members, request.seeds, out);
-  const slos = (await readSlo(options.slo, (runs[0] as SystemRun).plan, (text) => io.stderr.write(text), protocols))
-    ?.slos;
+  const slos = (
+    await readSlo(options.slo, (runs[0] as SystemRun).plan, (text) => io.stderr.write(text), { ...subject, protocols })
+  )?.slos;
   const build = (await subject.version?.()) ?? subject.only.name;
 
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;

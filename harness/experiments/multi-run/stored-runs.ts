@@ -62,7 +62,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     plan,
     cluster: verdict.cluster,
     version: storedSummary(dir)?.subject?.version ?? verdict.product,
-    slos: (await readSlo(slo ?? undefined, plan, log, subject.protocols))?.slos,
+    slos: (await readSlo(slo ?? undefined, plan, log, subject))?.slos,
   });
   const add = (checked: RunVerdict): void => {
     series.add(checked);

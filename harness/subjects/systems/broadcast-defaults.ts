@@ -1,5 +1,6 @@
 /** The defaults of a custom adapter that reports deliveries. */
-import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/channel-claims.ts';
+import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/broadcast-claims.ts';
+import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../../model/channel-claims.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 
@@ -20,11 +21,15 @@ const CLAIMS = Object.entries({
 
 /** Adds the claims and the bound that the adapter leaves out. Without `view`, the system's role is dissemination. */
 export function withBroadcastDefaults(system: AnySystem): AnySystem {
-  if (!system.workloads.includes('broadcast')) return system;
+  if (!BROADCAST_WORKLOADS.some((name) => system.workloads.includes(name))) return system;
   const methods = clientMethodsOf(system);
   if (!reportsDeliveries(methods)) return system;
   const hasView = methods.has('view');
-  const kept = system.claims.filter(
+  const declared =
+    system.claims.length > 0
+      ? system.claims
+      : DEFAULT_CLAIMS.filter(({ property }) => !BROADCAST_PROPERTIES.includes(property));
+  const kept = declared.filter(
     ({ property, isDefault }: FallbackClaim) =>
       hasView || !(isDefault && ['convergence', 'detection'].includes(property)),
   );

@@ -6,6 +6,7 @@ import { UserError } from '../../model/errors.ts';
 import { PROTOCOL_PATTERN } from '../../model/plan-limits.ts';
 import type { Adapter, AnySystem } from '../../model/system.ts';
 import { isDataWorkload } from '../../model/system-data.ts';
+import { AdapterSupport } from './adapter-support.ts';
 import { withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
 
@@ -104,7 +105,11 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   const missing = Object.entries({ ...DEFAULTS, ...derived }).filter(([field]) => !(field in adapter));
   checkSkippedDataChecks(adapter, path);
   if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
-  return withBroadcastDefaults(
+  const system = withBroadcastDefaults(
     missing.length === 0 ? adapter : Object.assign(Object.create(adapter), Object.fromEntries(missing)),
   );
+  const { claimCaveats } = new AdapterSupport(system);
+  if (claimCaveats.length === 0) return system;
+  const caveat = [system.caveat ?? [], claimCaveats].flat().join('; ');
+  return Object.create(system, Object.getOwnPropertyDescriptors({ caveat }));
 }

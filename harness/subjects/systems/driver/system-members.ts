@@ -1,10 +1,12 @@
 /** What a system's members are started with, on a real backend and in the simulator: versions, settings, seeds, peers and commands. */
+
 import type { AddedMember } from '../../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import type { Backend } from '../../../clusters/common/backend.ts';
 import type { Launch } from '../../../clusters/common/deployment.ts';
 import { errorLineOf } from '../../../clusters/common/member-process.ts';
 import { addedMembers } from '../../../model/added-members.ts';
+import { BROADCAST_WORKLOADS } from '../../../model/broadcast-claims.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import { formatExitReason } from '../../../model/exit-reason.ts';
 import { foreignNamesOf } from '../../../model/foreign-members.ts';
@@ -73,7 +75,7 @@ export class SystemMembers {
       life,
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
-      ...(this.#plan.workloads.some((load) => load.name === 'broadcast') && { hasBroadcasts: true }),
+      ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
       isColdStart: this.#plan.faults.some(hitsColdStart),
     });
     return { member, ...this.#commandOf(member), registration };

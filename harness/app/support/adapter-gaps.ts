@@ -1,0 +1,39 @@
+/** Names the workloads and claims of a run that its adapter cannot evaluate, with what the adapter lacks. */
+import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { UserError } from '../../model/errors.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { AnySystem } from '../../model/system.ts';
+import { AdapterSupport, whyUnsupported } from '../../subjects/systems/adapter-support.ts';
+import { systems } from '../../subjects/systems/registry.ts';
+import { listed } from '../../util/format.ts';
+
+export const isAdapter = (declaration: AnyDeclaration | undefined): declaration is AnySystem =>
+  declaration !== undefined && 'connect' in declaration;
+
+/** `--strict` and other flags derive an adapter from the built-in one by prototype. */
+export const isBuiltIn = (system: AnySystem): boolean =>
+  [...systems.values()].some((one) => one === system || Object.prototype.isPrototypeOf.call(one, system));
+
+/**
+ * Throws a UserError for a workload that cannot be checked, if it is `requested`, a claim depends on it, or the plan has no other.
+ * Returns a warning for each other such workload, which still runs as load, and for claims that no run could check.
+ */
+export function checkAdapterGaps(
+  system: AnyDeclaration | undefined,
+  { workloads }: Pick<Plan, 'workloads'>,
+  requested: readonly string[] = [],
+): string[] {
+  if (!isAdapter(system) || isBuiltIn(system)) return [];
+  const support = new AdapterSupport(system);
+  const unchecked = workloads.filter(({ name }) => whyUnsupported(support.workload(name)) !== undefined);
+  const warnings = unchecked.map(({ name }) => {
+    const workload = support.workload(name);
+    const claims = support.uncheckedClaims.filter((property) => support.claim(property)?.workloads.includes(name));
+    if (claims.length === 0 && !requested.includes(name) && unchecked.length < workloads.length)
+      return `the workload ${name} runs unchecked: ${whyUnsupported(workload)}`;
+    const claimed = claims.length === 0 ? '' : `, nor its claim of ${listed(claims)}`;
+    const hint = `${workload === undefined ? '' : `add ${workload.missing}, or `}choose another --workload`;
+    throw new UserError(`the adapter cannot check this workload${claimed}`, name, hint);
+  });
+  return [...warnings, ...support.claimCaveats].map((line) => `warning: ${line}`);
+}
