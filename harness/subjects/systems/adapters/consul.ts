@@ -2,6 +2,7 @@
  * HashiCorp Consul: a few servers replicate a key-value store with Raft, and all agents, servers and clients, discover each other with Serf
  * gossip. The `register` workload writes keys through any member.
  */
+import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
@@ -18,6 +19,7 @@ import {
   RECONNECT_TIMEOUT_MS,
 } from './consul-claims.ts';
 import { mergeConfig, readConsulConfig } from './consul-config.ts';
+import { TOPIC, userEventClaims } from './event-claims.ts';
 import { unlessProbesAreFast, unlessStarted, unlessWorkload } from './ignored-settings.ts';
 import { requestWith } from './member-tls.ts';
 import { memberByAlias, namesByAddress, registerAlias } from './names-by-address.ts';
@@ -152,13 +154,20 @@ class ConsulClient implements MemberClient {
     const path = `kv/${encodeURIComponent(key)}`;
     try {
       if (f === 'read') return { type: 'ok', value: { value: await this.#read(key) } };
-      if (f === 'write') await this.#request('PUT', path, text);
+      if (f === 'broadcast') await this.#request('PUT', `event/fire/${TOPIC}`, String(value));
+      else if (f === 'write') await this.#request('PUT', path, text);
       else await this.#request('DELETE', path);
       return { type: 'ok' };
     } catch (error) {
       if (error instanceof ConsulRejection) return { type: 'fail', error: error.message };
       throw error;
     }
+  }
+
+  /** The agent answers from its own ring buffer of recent events. */
+  async deliveries(): Promise<readonly Data[]> {
+    const events = (await this.json(`event/list?name=${TOPIC}`)) as readonly { readonly Payload: string | null }[];
+    return events.map(({ Payload: payload }) => Buffer.from(payload ?? '', 'base64').toString());
   }
 
   /** Reads a key. Concurrent reads share one request, because each member gets up to 100 final reads. */
@@ -281,7 +290,8 @@ export const consul: System<ConsulSettings> = {
   summary: 'HashiCorp Consul: servers with a key-value store, and clients, in one gossip pool',
   source: 'consul agent, as installed',
   role: 'membership',
-  workloads: ['membership', 'register'],
+  workloads: ['membership', 'register', 'broadcast'],
+  usualWorkloads: ['membership', 'register'],
   probing: { shards: () => 1 },
   settings: consulSettings,
   timers: [RECONNECT_MS, 'retryIntervalMs', 'probeIntervalMs'],
@@ -294,7 +304,7 @@ export const consul: System<ConsulSettings> = {
     reads: unlessWorkload('register', workloads),
   }),
   converges: true,
-  claims: consulClaims,
+  claims: [...consulClaims, ...userEventClaims(() => consulProfiles.lan)],
   bounds: consulBounds,
   retentionMs: consulRetentionMs,
   memberRoles: {

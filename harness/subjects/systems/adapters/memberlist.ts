@@ -1,5 +1,6 @@
 /** Time bounds of systems that are built on HashiCorp's memberlist. */
 import { type ConsulGossipSettings, longestSuspicionMs, pushPullPeriodMs } from '../../../../impl/consul/settings.ts';
+import { retransmitLimit } from '../../../../impl/consul/suspicion.ts';
 import { combinedDelayMs, combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type { Bounds, Conditions } from '../../../../impl/protocol.ts';
 import { syncRounds } from '../../../../impl/theory/sync-rounds.ts';
@@ -58,7 +59,13 @@ export function memberlistBounds(
   const convergenceMs = contactMs + disseminationMs + (downCount > 0 ? detectionMs : 0);
   // A suspicion raised during a fault ends in a refutation or a dead message, and gossip disseminates either.
   const refutationMs = longestSuspicionMs(memberlist, n) + probeMs + slowdownMs + schedulingMs;
+  // A member that gossip missed gets a user event in its next full state sync.
+  const deliveryMs =
+    retransmitLimit(memberlist.retransmitMultiplier, n) * memberlist.gossipIntervalMs +
+    pushPullPeriodMs(memberlist, n) +
+    schedulingMs;
   return {
+    ...(conditions.load.has('broadcast') && { deliveryMs }),
     detectionMs: Math.ceil(detectionMs),
     convergenceMs: Math.ceil(convergenceMs),
     refutationMs: Math.ceil(refutationMs),

@@ -136,7 +136,9 @@ export function redisBounds(settings: RedisSettings, conditions: Conditions): Bo
   const { minReplicas, syncDelayMs } = redisDirectives(conditions.config);
   const syncMs = minReplicas > 0 ? syncDelayMs + 2000 : 0;
   const service = { serviceMs: failoverMs + syncMs, backInServiceMs: Math.max(failoverMs, convergenceMs) + syncMs };
-  return { detectionMs, failoverMs, convergenceMs, refutationMs: convergenceMs, ...service };
+  // A message is sent once on each link. A link that stays silent for the node timeout is closed, and its queue is dropped.
+  const delivery = conditions.load.has('broadcast') && { deliveryMs: nodeTimeoutMs + schedulingMs };
+  return { detectionMs, failoverMs, convergenceMs, refutationMs: convergenceMs, ...service, ...delivery };
 }
 
 const SPECIFICATION = "Redis' documentation: cluster specification";

@@ -1,6 +1,7 @@
 /** Client for one Redis Cluster member: reads its view and slots, runs client operations, and makes it leave. */
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import type { ListedEntry, Member, MemberClient, MemberView } from '../../../model/system.ts';
+import { TOPIC } from './event-claims.ts';
 import { memberByAlias, registerAlias } from './names-by-address.ts';
 import { pollUntil } from './poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
@@ -203,8 +204,13 @@ export class RedisClient implements MemberClient {
   }
 
   operate(f: string, value: Data): Promise<Outcome> {
+    if (f === 'broadcast') return this.#run(f, ['PUBLISH', TOPIC, String(value)]);
     const { key, value: text = '' } = value as { readonly key: string; readonly value?: string };
     return this.#run(f, f === 'write' ? ['SET', key, text] : [f === 'delete' ? 'DEL' : 'GET', key]);
+  }
+
+  onDelivery(deliver: (value: Data) => void): Promise<void> {
+    return this.#connections.subscribe(clientAddressOf(this.#member), TOPIC, deliver);
   }
 
   /** SET XX of a missing key passes every check of a write, but stores and replicates nothing. */

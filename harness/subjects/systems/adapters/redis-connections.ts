@@ -74,6 +74,19 @@ export class RedisConnections {
     }
   }
 
+  /** Subscribes on a connection of its own, which can then send no other commands. */
+  async subscribe(address: string, channel: string, onMessage: (message: string) => void): Promise<void> {
+    const opening = connect(address, this.#access, () => undefined);
+    this.#open.set(`${address} ${channel}`, opening);
+    const connection = await opening;
+    try {
+      await connection.subscribe(channel, (message) => onMessage(message));
+    } catch (error) {
+      destroyIfOpen(connection);
+      throw error;
+    }
+  }
+
   /** Opens a connection. If it fails while idle it is evicted immediately, so the next command reconnects, as in a real client. */
   #connect(address: string): Promise<RedisConnection> {
     const opening: Promise<RedisConnection> = connect(address, this.#access, () => this.#evict(address, opening));

@@ -4,6 +4,7 @@
  */
 import type { Endpoint, Member, System } from '../../../model/system.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
+import { publishClaims } from './event-claims.ts';
 import { unlessAsReported, unlessStarted } from './ignored-settings.ts';
 import { pollUntil, succeeds, withClient } from './poll-until.ts';
 import {
@@ -115,7 +116,8 @@ export const redis: System<RedisSettings> = {
   summary: 'Redis Cluster: masters that shard the keys, with replicas for failover',
   source: 'redis-server, as installed',
   role: 'membership',
-  workloads: ['membership', 'register'],
+  workloads: ['membership', 'register', 'broadcast'],
+  usualWorkloads: ['membership', 'register'],
   probing: { shards: (settings, n) => masterCount(n, settings), addsNoTraffic: true },
   settings: redisSettings,
   tuning: { nodeTimeoutMs: [1 / 3, 2 / 3] },
@@ -135,7 +137,7 @@ export const redis: System<RedisSettings> = {
     };
   },
   converges: true,
-  claims: redisClaims,
+  claims: [...redisClaims, ...publishClaims],
   bounds: redisBounds,
   retentionMs: (_, { step }) => (step === 'forget' ? 0 : Number.POSITIVE_INFINITY),
   words: { owner: 'master' },

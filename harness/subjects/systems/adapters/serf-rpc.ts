@@ -31,7 +31,8 @@ export class SerfRpc {
   async call(command: string, hasBody: boolean, values?: object): Promise<unknown> {
     try {
       if (this.#connection === undefined) {
-        const socket = connect(this.#port, this.#host);
+        // Nagle's algorithm would hold a request's arguments back until its header is acknowledged, which takes 40 ms.
+        const socket = connect(this.#port, this.#host).setNoDelay();
         this.#connection = { socket, responses: decodeMultiStream(socket) };
         await this.#request(this.#connection, 'handshake', { Version: 1 }, false);
         if (this.#key !== undefined) await this.#request(this.#connection, 'auth', { AuthKey: this.#key }, false);
@@ -41,6 +42,19 @@ export class SerfRpc {
       this.close();
       throw error;
     }
+  }
+
+  /** Subscribes to events of a type. Each then arrives as a header and a record, until the connection closes. Make no further calls. */
+  async stream(type: string, onRecord: (record: unknown) => void): Promise<void> {
+    await this.call('stream', false, { Type: type });
+    const connection = this.#connection;
+    const forward = async (): Promise<void> => {
+      while (connection !== undefined) {
+        await readNext(connection.responses);
+        onRecord(await readNext(connection.responses));
+      }
+    };
+    forward().catch(() => this.close());
   }
 
   close(): void {

@@ -20,6 +20,7 @@ import { encryptSetting, gossipKeyOf, isolatedByKey } from './cluster-identity.t
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { configValue } from './config-rules.ts';
 import { successorOf } from './disruptions.ts';
+import { userEventClaims } from './event-claims.ts';
 import { unlessStarted } from './ignored-settings.ts';
 import { MEMBER_METADATA, metadataClaims } from './member-metadata.ts';
 import { memberlistBounds, serfReconnectMs } from './memberlist.ts';
@@ -27,6 +28,7 @@ import { memberByAlias, namesByAddress, registerAlias } from './names-by-address
 import { withClient } from './poll-until.ts';
 import { seedHostsOf } from './seed-hosts.ts';
 import { parseJsonProperties, readSerfConfig } from './serf-config.ts';
+import { SerfEvents } from './serf-events.ts';
 import { reapedMembers, SERF_RETENTION_MS, serfRetentionMs } from './serf-retention.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
 import { serfSteps } from './serf-steps.ts';
@@ -170,6 +172,7 @@ const claims: readonly Claim<SerfSettings>[] = [
     source: "hearsay; Serf's documentation (internals/gossip) lets a suspected member refute, but gives no loss rate",
   }),
   ...metadataClaims('tag', "Serf's SetTags, which propagates the change to the rest of the cluster", separatedMembers),
+  ...userEventClaims<SerfSettings>(({ profile }) => consulProfiles[profile]),
   isolatedByKey("Serf's documentation: agent/encryption, internals/security"),
 ];
 
@@ -222,7 +225,7 @@ export const serf: System<SerfSettings> = {
   summary: 'HashiCorp Serf, the membership layer of Consul and Nomad: one agent per member',
   source: 'serf agent, as installed',
   role: 'membership',
-  workloads: ['membership', 'register'],
+  workloads: ['membership', 'register', 'broadcast'],
   usualWorkloads: ['membership'],
   ...MEMBER_METADATA,
   settings,
@@ -269,6 +272,7 @@ export const serf: System<SerfSettings> = {
     const rpc = new SerfRpc(address, port, password);
     const names = namesByAddress(member);
     const tags = new SerfTags(() => new SerfRpc(address, port, password));
+    const events = new SerfEvents(() => new SerfRpc(address, port, password));
     // Agents that share an address are identified by their node names instead.
     let isIdentified = names.has(address);
     return {
@@ -285,10 +289,12 @@ export const serf: System<SerfSettings> = {
       async leave() {
         await withClient(new SerfRpc(address, port, password), (leaveRpc) => leaveRpc.call('leave', false));
       },
-      operate: (f, value) => tags.operate(f, value),
+      operate: (f, value) => (f === 'broadcast' ? events.publish(value) : tags.operate(f, value)),
+      onDelivery: (deliver) => events.subscribe(deliver),
       close() {
         rpc.close();
         tags.close();
+        events.close();
       },
     };
   },
