@@ -1,6 +1,6 @@
 /** Recounts convergence. */
 import { isAliveIn, isListed, latest, statusesOf } from './beliefs.testkit.ts';
-import { acknowledgedWrites, appliesOf, broadcastsOf, writesOf } from './dissemination.testkit.ts';
+import { acknowledgedWrites, appliesOf, broadcastsOf, readBacksOf, writesOf } from './dissemination.testkit.ts';
 import { type Boot, contains, type Fault, MS, type Run } from './run.testkit.ts';
 import { type Tally, unique } from './tally.testkit.ts';
 
@@ -36,7 +36,13 @@ function membershipStop(run: Run, channel: string): Stop {
   return (start) => {
     const stop = [start, ...changes.filter((time) => time > start)].find(isRight) ?? Infinity;
     const [earliest, latest] = hasData && start >= run.loadEnd ? pollStop(run, channel, start) : [stop, stop];
-    return [Math.max(stop, earliest), Math.max(stop, latest)];
+    const endsEqual = pollsOf(run, channel).at(-1)?.isEqual === true;
+    const arrivals = (side: 0 | 1): number[] =>
+      readBacksOf(run)
+        .filter(([{ end }]) => end.time <= start)
+        .map((write) => Math.max(...write[side].arrivals.map(({ time }) => time)))
+        .filter((time) => time < Infinity || !endsEqual);
+    return [Math.max(stop, earliest, ...arrivals(0)), Math.max(stop, latest, ...arrivals(1))];
   };
 }
 

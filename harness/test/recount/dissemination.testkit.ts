@@ -83,6 +83,21 @@ export function writesOf(run: Run): Update[] {
     });
 }
 
+/** Returns each write that was read back, with its earliest and with its latest possible arrivals. */
+export function readBacksOf(run: Run): (readonly [Update, Update])[] {
+  const all = run.observed('read-back');
+  return acknowledgedWrites(run).map((write) => {
+    const last = (member: string) => all.findLast((line) => line.operation === write.op && line.member === member);
+    const by = (field: 'after' | 'time'): Update => {
+      const update = withArrivals(run, write, (member) =>
+        last(member)?.found ? (last(member)?.[field] ?? write.planned) : undefined,
+      );
+      return { ...update, arrivals: update.arrivals.filter(({ member }) => last(member) !== undefined) };
+    };
+    return [by('after'), by('time')];
+  });
+}
+
 function clocksOf(run: Run, { planned, arrivals }: Update): Range[] {
   return arrivals.map(({ member, time }) => {
     const downs = run.boots
@@ -111,13 +126,15 @@ export function recountDissemination(run: Run, tally: Tally): void {
     tally.set(`${prefix}broadcasts_complete_share`, 1 - missing / group.length);
   }
 
-  const writes = writesOf(run);
+  const writes = [...writesOf(run).map((write) => [write, write] as const), ...readBacksOf(run)];
   for (const [name, percent] of Object.entries({ write_p50_ms: 50, write_p95_ms: 95, write_all_ms: 100 })) {
     if (run.operations.some(({ f }) => f === 'write' || f === 'delete')) tally.due.add(name);
-    for (const write of writes) {
-      const ranked = clocksOf(run, write).sort((a, b) => +isCensored(a) - +isCensored(b) || a.low - b.low);
-      const sample = ranked[Math.ceil((ranked.length * percent) / 100) - 1];
-      if (sample !== undefined) tally.add(name, scopesOf(write), sample);
+    for (const bounds of writes) {
+      const [early, late] = bounds.map((write) => {
+        const ranked = clocksOf(run, write).sort((a, b) => +isCensored(a) - +isCensored(b) || a.low - b.low);
+        return ranked[Math.ceil((ranked.length * percent) / 100) - 1];
+      });
+      if (early && late) tally.add(name, scopesOf(bounds[0]), { low: early.low, high: late.high });
     }
   }
 }

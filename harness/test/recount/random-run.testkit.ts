@@ -1,10 +1,12 @@
 /** Random small plans, with random flaws in the reference protocols, and their histories in the simulator. */
+
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Measurements } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
+import { createAnalyzer } from '../../run/analyzer.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { split } from '../../util/rng.ts';
 import { protocolFile } from '../calibration/calibration.testkit.ts';
@@ -123,7 +125,12 @@ function randomPlan(seed: string): Plan {
   };
 }
 
-export function randomRun(seed: string): { readonly run: Run; readonly measured: Measurements } {
+interface MeasuredRun {
+  readonly run: Run;
+  readonly measured: Measurements;
+}
+
+export function randomRun(seed: string): MeasuredRun & { readonly history: readonly HistoryLine[] } {
   const plan = randomPlan(seed);
   const history: HistoryLine[] = [];
   const measured = runPlanSync({
@@ -138,5 +145,40 @@ export function randomRun(seed: string): { readonly run: Run; readonly measured:
     const { role = '', converges = false } = protocols.byName.get(protocol) ?? {};
     return { name, role, converges };
   });
-  return { run: readRun(plan, history, channels), measured };
+  return { run: readRun(plan, history, channels), measured, history };
+}
+
+/** A random run in the shape of a real system's: its membership protocol takes the writes, and random reads show them. */
+export function randomSystemRun(seed: string): MeasuredRun | undefined {
+  const { run, history } = randomRun(seed);
+  const membership = run.channels.find(({ role }) => role === 'membership');
+  const store = run.plan.workloads.find(({ name }) => name === 'register')?.channel;
+  if (membership === undefined || store === undefined) return undefined;
+  const [channel, random] = [membership.name, split(seed, 'read-back')];
+  const reads = run.operations
+    .filter(({ f }) => f === 'write' && random.next() < 0.8)
+    .flatMap(({ op: operation, end }) =>
+      [...run.members, ...run.members].flatMap((member): HistoryLine[] => {
+        const after = end.time + random.int(1e9);
+        const time = after + random.int(2e8);
+        const life = run.bootAt(member, time)?.life;
+        if (life === undefined || time > run.end || random.next() < 0.3) return [];
+        const result = { found: random.next() < 0.95, ...(random.next() < 0.8 && { after }) };
+        return [{ type: 'observe', kind: 'read-back', time, member, life, channel, operation, ...result }];
+      }),
+    );
+  const moved = history.flatMap((line): HistoryLine[] => {
+    if (line.type === 'invoke') return [{ ...line, channel }];
+    return 'channel' in line && line.channel !== channel ? [] : [line];
+  });
+  const plan: Plan = {
+    ...run.plan,
+    channels: run.plan.channels.filter(({ name }) => name === channel),
+    operations: run.plan.operations.map((operation) => ({ ...operation, channel })),
+    systemData: { isCompared: true, readsPerSecond: 300 },
+  };
+  const lines = [...moved, ...reads].filter((line) => 'time' in line).sort((a, b) => a.time - b.time);
+  const analyzer = createAnalyzer(plan, 'sim', protocols.analyzerDeps);
+  for (const line of lines) analyzer.line(line);
+  return { run: readRun(plan, lines, [membership]), measured: analyzer.end() };
 }

@@ -32,18 +32,24 @@ function writePropagation(
     doc: `Time until ${fraction} of the members have an acknowledged write, or a newer version of its key.`,
     sample:
       `a write or delete that a non-Byzantine member acknowledged with a version. ${RECEIVERS}. The writer is a receiver. There are no ` +
-      'samples for real systems, nor for a protocol that reports no applies or whose final views hold a write that it did not report',
+      'samples for a protocol that reports no applies or whose final views hold a write that it did not report. For a real system: an ' +
+      'acknowledged write, delete or addition to a set that was read back, which at most 30 / members are per second. Its receivers are ' +
+      'only those with a read-back line, so not those that fail every read of the key',
     clock: {
       from: FROM,
       until:
         `${fraction} of the receivers (rounded up) have applied that version or a newer one of the key, in any life. A receiver that ` +
-        'had a newer one already gets it when the version is first applied or acknowledged',
+        'had a newer one already gets it when the version is first applied or acknowledged. A member of a real system has it ' +
+        'if its last read-back line found it: a read returned it, or a write that had not ended when it began',
       never:
         'receivers that lack it rank last, in order of their clocks when they are stopped; if the rank falls on one, the sample is ' +
         'censored at its clock',
     },
     resolution: {
-      text: `exact${fraction === 'all' ? '' : ', or to 1% above 256 members'}; includes scheduling delays on a real cluster`,
+      text:
+        `exact${fraction === 'all' ? '' : ', or to 1% above 256 members'}; includes scheduling delays on a real cluster. For a real system, ` +
+        "each arrival lies between that line's `after` (or else the planned time) and its time. Reads are a quarter of the write's age apart, " +
+        'at least 5 ms, and at most 100 ms or a twentieth of that age, unless that takes more than 300 reads per second',
       absolute: 100,
     },
     changed:
