@@ -49,7 +49,8 @@ public class SetMember {
     var member = new SetMember(system);
     var host = config.getString("pekko.remote.artery.canonical.hostname");
     var server = HttpServer.create(new InetSocketAddress(host, PORT), 0);
-    server.setExecutor(Executors.newFixedThreadPool(8));
+    // Writes that wait for a majority must not hold up reads.
+    server.setExecutor(Executors.newCachedThreadPool());
     server.createContext("/numbers", member::serve);
     server.start();
     // install.sh only needs the classes that are loaded at startup.
