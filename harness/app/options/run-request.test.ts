@@ -17,7 +17,7 @@ it('puts every flag of nemesis into a part of the request', () => {
 
   const { subject, planning, backend, output } = toRunRequest(options);
 
-  expect({ ...subject, ...planning, ...backend, ...output }).toEqual(options);
+  expect({ ...subject, ...planning, ...backend, ...output }).toEqual({ ...options, avoidsReadBack: true });
 });
 
 it('gives a part only its own options', () => {
@@ -25,7 +25,7 @@ it('gives a part only its own options', () => {
 
   expect(request).toEqual({
     subject: { system: 'redis', cluster: 'docker' },
-    planning: { members: 3, faults: [] },
+    planning: { members: 3, faults: [], avoidsReadBack: false },
     backend: { cluster: 'docker', port: 7000 },
     output: { json: true },
   });
