@@ -218,7 +218,8 @@ export class ViewHistory {
         if (log === undefined || known === undefined || known.life !== crash.life || showsCrash(known, crash)) continue;
         const detection = log.entries.find((entry) => entry.time >= crash.since && showsCrash(entry, crash));
         const at = detection?.time;
-        if (at !== undefined && at < crash.until) detected.push({ crash, observer, at });
+        if (at !== undefined && at < Math.min(crash.until, crash.hostBackAt ?? Infinity))
+          detected.push({ crash, observer, at });
         else {
           const until = Math.min(crash.until, uptimes[index]?.until ?? 0, this.#timeline.lastTime);
           undetected.push({ crash, observer, forNs: until - crash.at });

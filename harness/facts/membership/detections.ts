@@ -24,7 +24,7 @@ export function detectionsOf(source: MembershipSource): CrashDetection[] {
 
 function detectionOf({ views, timeline, separations, byzantine }: MembershipSource, crash: Crash): CrashDetection {
   const restartAt = timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at)?.from;
-  const watchedUntil = restartAt ?? timeline.lastTime;
+  const watchedUntil = Math.min(restartAt ?? timeline.lastTime, crash.hostBackAt ?? Infinity);
   const detected: number[] = [];
   const missedBy: string[] = [];
   let acrossPartition = 0;

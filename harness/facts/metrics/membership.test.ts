@@ -253,3 +253,12 @@ it('times a detection from the signal, even if it precedes the recorded exit', (
   const keys = ['detection_ms.count', 'detection_ms.min', 'detection_ms.max', 'false_deaths_per_member_hour'];
   expect(keys.map((key) => readMetric(measured, key)?.value)).toEqual([3, 20, 100, 0]);
 });
+
+it('does not count a mark as a detection once the failed host is back and resets connections', () => {
+  const history = new Fixture([
+    { id: 'h', type: 'host-failure', targets: ['n4'], restart: 'with-state', atMs: 2000, untilMs: 4000 },
+  ]);
+  history.formed().member('n4', 2000, 'crash').up('n4', 4500, 1, 2);
+  for (const observer of ['n1', 'n2', 'n3']) history.marks(observer, 'n4', { 4100: 'dead', 4600: 'alive' });
+  expect(readMetric(history.measure(), 'detection_ms.min')).toMatchObject({ low: 2000, high: Infinity });
+});

@@ -30,14 +30,18 @@ export function recountDetection(run: Run, tally: Tally): void {
     const undetected: Range[] = [];
     for (const subject of run.boots.filter(({ exit }) => exit < Infinity)) {
       const crash = subject.exit;
+      const hostFailure = run.faults.find(
+        ({ type, from, planned }) =>
+          type === 'host-failure' && from === crash && planned.targets?.includes(subject.member),
+      );
+      const restart = hostFailure && subject.next < Infinity ? hostFailure.until : subject.next;
       const samples = observersAt(run, name, subject, crash).flatMap((observer) => {
         const lines = statuses(observer, subject.member);
         if (!isListed(latest(lines, crash))) return [];
         const mark = lines.find(
-          (line) =>
-            line.time > crash && line.time < subject.next && !isListed(line) && line.subjectLife >= subject.life,
+          (line) => line.time > crash && line.time < restart && !isListed(line) && line.subjectLife >= subject.life,
         );
-        const stop = mark?.time ?? Math.min(subject.next, run.end);
+        const stop = mark?.time ?? Math.min(restart, run.end);
         const hindrances = [...run.pausesOf(observer.member), ...cutsBetween(run, observer.member, subject.member)];
         if (observer.until < stop || hindrances.some((span) => touches(span, crash, stop - 1))) return [];
         return [(mark === undefined ? atLeast : exactly)((stop - crash) / MS)];

@@ -39,7 +39,8 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
     clock: {
       from: CRASH,
       until: 'the observer marks that life of the member dead or left',
-      never: 'censored at the restart of the member, or at the end of the run',
+      never:
+        'censored at the restart of the member, or at the end of the run. After a host failure the restart is the end of the fault, when the host responds again',
     },
     resolution: TIME_RESOLUTION,
     changed:
