@@ -12,7 +12,7 @@ const BROADCAST_RECEIVERS = `${RECEIVERS}. The origin is not a receiver`;
 const FROM =
   "the operation's planned time; each receiver has its own clock, which is paused while that receiver is down";
 const DELIVERY_RESOLUTION = {
-  text: 'exact; includes scheduling delays on a real cluster. Maelstrom programs are read every 100 ms',
+  text: 'exact; includes scheduling delays on a real cluster. Maelstrom programs are read every 100 ms. A polled list of an adapter gives bounds, 25 ms or more apart',
   absolute: 100,
 };
 const COUNTED = { text: 'one broadcast' };

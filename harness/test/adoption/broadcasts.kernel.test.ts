@@ -1,0 +1,72 @@
+/** Broadcasts through adapters: by a polled list with a view, and by a callback without one. */
+import { describe, it } from 'vitest';
+import { EXIT, type RunVerdict } from '../../model/verdict.ts';
+import { whySystemCannotRun } from '../../subjects/systems/driver/system-runs.testkit.ts';
+import { useNemesis } from './adoption.testkit.ts';
+
+const skipReason = await whySystemCannotRun('node', 'install Node');
+const nemesis = useNemesis();
+const FLAGS = ['--workload', 'broadcast', '--strict', '--time', '4s'];
+
+const namesOf = ({ properties }: RunVerdict, wanted: string): string[] =>
+  properties.filter(({ verdict }) => verdict === wanted).map(({ name }) => name);
+
+describe
+  .skipIf(skipReason !== undefined)
+  .concurrent('a service that claims reliable broadcast', { timeout: 120_000 }, () => {
+    it('is refused if its adapter reports no deliveries', async ({ expect }) => {
+      const { code, output } = await nemesis('claims.mjs', ...FLAGS, '--set', 'service.flaw=drop');
+      expect(code, output).toBe(EXIT.usage);
+      expect(output).toMatch(/broadcast-safety.*onDelivery\(\) or deliveries\(\)/);
+    });
+
+    it('is invalid if it forwards nothing', async ({ expect }) => {
+      const { code, output, verdict } = await nemesis('deliveries.mjs', ...FLAGS, '--set', 'service.flaw=drop');
+      expect(code, output).toBe(EXIT.invalid);
+      expect(namesOf(verdict(), 'invalid')).toContain('coverage');
+      expect(verdict().properties.find(({ name }) => name === 'broadcast-safety')?.violations).toBeGreaterThan(0);
+      expect(verdict().metrics.broadcasts_complete_share).toBe(0);
+    });
+
+    it('is valid without the flaw, although its list has the values of other workloads', async ({ expect }) => {
+      const { code, output, verdict } = await nemesis('deliveries.mjs', '--strict', '--time', '4s');
+      expect(code, output).toBe(EXIT.ok);
+      expect(namesOf(verdict(), 'valid')).toEqual(expect.arrayContaining(['delivery', 'coverage', 'broadcast-safety']));
+      expect(verdict().metrics.broadcasts_complete_share).toBe(1);
+    });
+  });
+
+describe.skipIf(skipReason !== undefined).concurrent('a bus without views or claims', { timeout: 120_000 }, () => {
+  it.for([
+    ['drop', ['coverage']],
+    ['duplicate', ['delivery']],
+    ['garble', ['delivery', 'coverage']],
+  ] as const)('fails with the flaw %s', async ([flaw, violated], { expect }) => {
+    const { code, output, verdict } = await nemesis('bus-adapter.mjs', '--time', '4s', '--set', `bus.flaw=${flaw}`);
+    expect(code, output).toBe(EXIT.invalid);
+    expect(namesOf(verdict(), 'invalid')).toEqual(violated);
+  });
+
+  it('may lose messages during faults', async ({ expect }) => {
+    const { code, output, verdict } = await nemesis('bus-adapter.mjs', '--time', '8s', '--partition', '--kill');
+    expect(code, output).toBe(EXIT.ok);
+    expect(verdict().metrics.broadcasts_missing).toBeGreaterThan(0);
+  });
+});
+
+for (const [system, program] of Object.entries({ serf: 'serf', redis: 'redis-server', consul: 'consul' })) {
+  const isMissing = (await whySystemCannotRun(program, `install ${program}`)) !== undefined;
+  it.skipIf(isMissing).concurrent(`${system} delivers its broadcasts`, { timeout: 180_000 }, async ({ expect }) => {
+    const { code, output, verdict } = await nemesis(
+      system,
+      '--workload',
+      'broadcast',
+      '--members',
+      '3',
+      '--time',
+      '4s',
+    );
+    expect(code, output).toBe(EXIT.ok);
+    expect(namesOf(verdict(), 'valid')).toEqual(expect.arrayContaining(['delivery', 'coverage']));
+  });
+}
