@@ -1,4 +1,5 @@
 /** RPC client for an adapter object that a test defines in another local process. Calls travel as JSON lines over a socket. */
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { AnySystem, Member, MemberClient, MemberView } from '../../model/system.ts';
 import { LineSplitter } from '../../util/line-splitter.ts';
@@ -21,7 +22,7 @@ export interface AdapterResponse {
 
 /** The response to `describe`. */
 export interface AdapterDescription {
-  readonly facts: Pick<AnySystem, 'name' | 'role' | 'startMs' | 'unlistedBecause'>;
+  readonly facts: Pick<AnySystem, 'name' | 'role' | 'clientPort' | 'startMs' | 'unlistedBecause'>;
   readonly functions: readonly string[];
   readonly steps: { readonly [step: string]: Pick<RemoteStep, 'summary' | 'timing'> };
   /** Path of the proxy socket that the driver must open, through which the adapter reaches the members. */
@@ -58,15 +59,27 @@ export async function connectRemoteAdapter(path: string): Promise<AnySystem> {
     ...metadata,
     ...Object.fromEntries(functions.map((method) => [method, (...args: unknown[]) => rpc(method, args)])),
     operatorSteps: Object.fromEntries(remoteSteps),
-    connect: (member: Member) => clientOf(member, ++clients, rpc),
+    connect: (member: Member) => clientOf(member, ++clients, rpc, metadata),
   } as unknown as AnySystem;
 }
 
-function clientOf(member: Member, client: number, rpc: RpcCall): MemberClient {
+function clientOf(
+  member: Member,
+  client: number,
+  rpc: RpcCall,
+  { role, clientPort }: AdapterDescription['facts'],
+): MemberClient {
+  // The forwarded port accepts a subscriber even before the member listens, and without views nothing else waits for that.
+  let awaitedPort = role === 'dissemination' ? clientPort : undefined;
   const connected = rpc('connect', [member], client) as Promise<ClientDescription>;
   const proxy: MemberClient = {
     async view() {
       await connected;
+      if (awaitedPort !== undefined) {
+        const socket = connect(awaitedPort, member.address);
+        await once(socket, 'connect').finally(() => socket.destroy());
+        awaitedPort = undefined;
+      }
       const response = (await rpc('view', [], client)) as ViewResponse;
       Object.assign(proxy, Object.fromEntries(VIEW_FIELDS.map((key) => [key, response[key]])));
       return response.view;
