@@ -5,7 +5,6 @@
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, TrafficLine } from '../model/history.ts';
 import { headerBytes } from '../model/packet-headers.ts';
-import type { ProbeTraffic, Side } from './probe-traffic.ts';
 import { type Intervals, mergeIntervals, type Timeline } from './timeline.ts';
 import { channelOf, type TrafficTotal } from './traffic.ts';
 
@@ -98,12 +97,6 @@ export class ScopeTraffic {
 /** One message in the few milliseconds before a crash must not count as a high rate. */
 const perSecond = (bytes: number, seconds: number): number => bytes / Math.max(1, seconds);
 
-/** Probes whose traffic is taken out of the counts, and whether the log holds the estimate or one of its bounds. */
-export interface ProbeCorrection {
-  readonly probes: ProbeTraffic;
-  readonly side: Side;
-}
-
 export class BandwidthLog {
   /** When a client first read or changed data, in ns. Reads of the member list cause no traffic between members. */
   firstDataOperationAt = Number.POSITIVE_INFINITY;
@@ -116,7 +109,6 @@ export class BandwidthLog {
   readonly #timeline: Timeline;
   readonly #members: ReadonlyMap<string, number>;
   readonly #findBootstrapEnd: () => number | undefined;
-  readonly #correction: ProbeCorrection | undefined;
   /** When the load of an extended run ended, before its heal. */
   readonly #loadEnd: number;
   #bootstrapEnd: number | undefined;
@@ -131,11 +123,9 @@ export class BandwidthLog {
     timeline: Timeline,
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
-    correction?: ProbeCorrection,
     loadEndMs = Number.POSITIVE_INFINITY,
   ) {
     this.#loadEnd = loadEndMs * 1e6;
-    this.#correction = correction;
     this.#timeline = timeline;
     this.#members = new Map([...timeline.uptimes.keys()].map((name, index) => [name, index]));
     this.#byChannel = new Map(channels.map((name) => [name, new Amounts()]));
@@ -169,7 +159,7 @@ export class BandwidthLog {
         if (window[0] <= since && window[1] >= time) scopes.push(`during:${kind}`);
       }
       if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
-      this.#addToScopes(this.#correction?.probes.removeFrom(line, this.#correction.side) ?? line, scopes);
+      this.#addToScopes(line, scopes);
     }
   }
 

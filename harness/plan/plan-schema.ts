@@ -90,6 +90,8 @@ export function createPlanSchema(z: typeof Zod) {
     keys: z.int().min(1).max(1000),
     coversShards: flag,
     addsTraffic: flag,
+    isPaced: flag,
+    writesOneKey: flag,
   });
   const probes = z.strictObject({
     everyMs: z.number().min(10).max(200),

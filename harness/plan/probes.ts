@@ -6,7 +6,7 @@ import { declarationOf } from '../model/declarations.ts';
 import type { Plan, PlannedProbes } from '../model/plan.ts';
 
 const EVERY_MS = 100;
-/** Probes that cause traffic begin late, so that their cost can be measured. This is long enough to hold a whole traffic line. */
+/** Probes that cause traffic count as load, so they begin only shortly before the first fault. */
 const LEAD_MS = 2200;
 /** In a larger cluster only this many members are probed. */
 const MAX_MEMBERS = 16;
@@ -27,13 +27,20 @@ export function withProbes(plan: Plan, protocols: readonly AnyDeclaration[]): Pl
     const addsTraffic = system === true && probing.addsNoTraffic !== true;
     // A run without faults is the one that measures bandwidth, so it must carry no traffic of probes.
     if (addsTraffic && plan.faults.length === 0) return [];
-    const traffic = addsTraffic ? { addsTraffic } : {};
+    const cost = { ...(addsTraffic && { addsTraffic }), ...(system === true && { isPaced: system }) };
     const shards = probing.shards?.(settings, initialSize(plan));
-    if (shards !== undefined) return [{ channel, keys: shards, coversShards: true, ...traffic }];
+    if (shards !== undefined) return [{ channel, keys: shards, coversShards: true, ...cost }];
     const keys = probing.answersLocally === true ? 1 : system === true ? SYSTEM_KEYS : dryRunKeys;
-    return [{ channel, keys, ...traffic }];
+    return [{ channel, keys, ...cost, ...(addsTraffic && { writesOneKey: true }) }];
   });
   if (channels.length === 0) return plan;
   const lead = channels.some(({ addsTraffic }) => addsTraffic) ? { leadMs: LEAD_MS } : {};
   return { ...plan, probes: { everyMs: EVERY_MS, members, ...lead, channels } };
+}
+
+/** Lets probes write all their keys. That meets more shards, and may cost more bandwidth. */
+export function withAllProbeWrites(plan: Plan): Plan {
+  if (plan.probes === undefined) return plan;
+  const channels = plan.probes.channels.map(({ writesOneKey: _, ...channel }) => channel);
+  return { ...plan, probes: { ...plan.probes, channels } };
 }

@@ -3,18 +3,20 @@
  * checker and no other metric sees them.
  */
 import type { Outcome, Probe } from '../../impl/protocol.ts';
-import { StreakEncoder } from '../facts/streaks.ts';
+import { PATIENCE_NS, StreakEncoder } from '../facts/streaks.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
 import { isMutation } from '../model/workload.ts';
+import { duePaths, isWaiting, type PacedPath } from './probe-pacing.ts';
 
 const NS_PER_MS = 1e6;
-/** With this many unanswered probes, a path is probed half as often: each may hold a connection, and servers limit those. */
+/** With this many unanswered probes, a path that is not paced is probed half as often. */
 const BACKLOG = 20;
 
 /** Reads or writes of one key through one member. */
-interface Path extends Omit<Probe, 'id'> {
+interface Path extends Omit<Probe, 'id'>, PacedPath {
+  readonly target: Target;
   readonly streaks: StreakEncoder;
   /** When each unanswered probe was sent, by id, oldest first. */
   readonly pending: Map<number, number>;
@@ -23,7 +25,8 @@ interface Path extends Omit<Probe, 'id'> {
 interface Target {
   readonly member: string;
   readonly channel: string;
-  readonly paths: readonly Path[];
+  readonly isPaced: boolean;
+  readonly paths: Path[];
 }
 
 export class Prober {
@@ -35,6 +38,7 @@ export class Prober {
   readonly #targets: readonly Target[];
   readonly #pathsById = new Map<number, Path>();
   #lastId = 0;
+  #round = 0;
   #isStopped = false;
 
   constructor(
@@ -58,20 +62,23 @@ export class Prober {
       { length: count },
       (_, i) => plan.members[Math.floor((i * plan.members.length) / count)],
     );
-    this.#targets = written.flatMap(({ channel, keys, coversShards }) =>
+    this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, writesOneKey }) =>
       members.map((planned, place) => {
         const member = planned?.name ?? '';
         // Where the shards are unknown, members probe different keys, to meet more of them.
         const first = coversShards === true ? 0 : place * keys;
-        const paths = Array.from({ length: 2 * keys }, (_, index): Path => {
-          const [f, key] = [index < keys ? 'write' : 'read', first + (index % keys)] as const;
+        const numbers = Array.from({ length: keys }, (_, index) => first + index);
+        const target: Target = { member, channel, isPaced, paths: [] };
+        const addPath = (f: Probe['f'], key: number): void => {
           const streaks = new StreakEncoder(
             (streak) => record({ type: 'probes', time: cluster.now(), member, channel, f, key, ...streak }),
             Number.POSITIVE_INFINITY,
           );
-          return { f, key, streaks, pending: new Map() };
-        });
-        return { member, channel, paths };
+          target.paths.push({ target, f, key, streaks, pending: new Map() });
+        };
+        for (const key of writesOneKey === true ? [0] : numbers) addPath('write', key);
+        for (const key of numbers) addPath('read', key);
+        return target;
       }),
     );
   }
@@ -85,25 +92,33 @@ export class Prober {
   #sendRound(round: number): void {
     if (this.#isStopped) return;
     const now = this.#cluster.now();
-    for (const { member, channel, paths } of this.#targets) {
-      if (!this.#isRunning(member)) {
-        for (const path of paths) this.#abandon(path, now);
+    this.#round = round;
+    for (const target of this.#targets) {
+      if (!this.#isRunning(target.member)) {
+        for (const path of target.paths) this.#abandon(path, now);
         continue;
       }
-      const probes: Probe[] = [];
-      for (const path of paths) {
-        if (path.pending.size > 0) this.#expire(path, now);
-        if (path.pending.size >= BACKLOG && round % 2 === 1) continue;
-        const id = --this.#lastId;
-        path.pending.set(id, now);
-        this.#pathsById.set(id, path);
-        probes.push({ id, f: path.f, key: path.key });
-      }
-      if (probes.length > 0) this.#cluster.probe?.(member, channel, probes);
+      for (const path of target.paths) if (path.pending.size > 0) this.#expire(path, now);
+      this.#sendDue(target, now);
     }
     // Rounds that the controller missed are skipped: its own stall is not an outage, and only widens the upper bound.
     const next = Math.max(round, Math.floor(now / this.#everyNs)) + 1;
     this.#cluster.at(next * this.#everyNs, () => this.#sendRound(next));
+  }
+
+  #sendDue({ member, channel, isPaced, paths }: Target, now: number): void {
+    const round = this.#round;
+    const due = isPaced
+      ? duePaths(paths, round, now, this.#timeoutNs)
+      : paths.filter(({ pending }) => pending.size < BACKLOG || round % 2 === 0);
+    const probes = due.map((path): Probe => {
+      const id = --this.#lastId;
+      path.last = { id, sentAt: now, round, isRetry: isWaiting(path) };
+      path.pending.set(id, now);
+      this.#pathsById.set(id, path);
+      return { id, f: path.f, key: path.key };
+    });
+    if (probes.length > 0) this.#cluster.probe?.(member, channel, probes);
   }
 
   reply(id: number, outcome: Outcome, time: number): void {
@@ -114,6 +129,8 @@ export class Prober {
     if (outcome.type === 'ok') this.#succeed(path, sentAt, time);
     else if (outcome.type === 'fail' && outcome.nothingToDo === true) path.streaks.flush();
     else path.streaks.failed(sentAt, time);
+    const { target } = path;
+    if (target.isPaced && this.#isRunning(target.member)) this.#sendDue(target, this.#cluster.now());
   }
 
   #succeed(path: Path, sentAt: number, time: number): void {
@@ -121,7 +138,13 @@ export class Prober {
     let waitingSince = sentAt;
     for (const other of path.pending.values())
       if (other >= path.streaks.lastSuccess) waitingSince = Math.min(waitingSince, other);
-    path.streaks.succeeded(waitingSince, time);
+    path.latency = time - sentAt;
+    // The outage may have ended in a long wait between two probes.
+    const knownUntil = Math.max(...[...path.pending.values()].filter((other) => other < sentAt)) + PATIENCE_NS;
+    if (path.target.isPaced && knownUntil < sentAt) {
+      path.streaks.waited(waitingSince, knownUntil);
+      path.streaks.succeeded(sentAt, time);
+    } else path.streaks.succeeded(waitingSince, time);
   }
 
   memberDown(member: string, time: number): void {
@@ -140,7 +163,9 @@ export class Prober {
     for (const [id, sentAt] of path.pending) {
       if (now - sentAt < this.#timeoutNs) return;
       this.#forget(path, id);
-      path.streaks.waited(sentAt, sentAt + this.#timeoutNs);
+      const lastSentAt = path.last?.sentAt ?? sentAt;
+      const knownUntil = path.target.isPaced && lastSentAt > sentAt ? lastSentAt + PATIENCE_NS : now;
+      path.streaks.waited(sentAt, Math.min(knownUntil, sentAt + this.#timeoutNs));
     }
   }
 

@@ -1,5 +1,7 @@
 /** Tells stored values that follow today's definitions of the metrics from those of another version of hearsay. */
+import { meanKey, RATE_KEYS } from '../facts/metrics/declarations/bandwidth.ts';
 import { specOfName } from '../facts/metrics/format-metric.ts';
+import type { RunValues } from './run-values.ts';
 
 /** The revision of the definitions, stored beside the values. Files without one follow revision 1, from which `changed` describes the step. */
 export const DEFINITIONS = 3;
@@ -13,4 +15,10 @@ export function isComparable(name: string, definitions = 1): boolean {
   const spec = specOfName(name);
   if (definitions > DEFINITIONS || CHANGED_IN_3.includes(spec?.name ?? '')) return false;
   return definitions === 2 || spec?.changed === undefined;
+}
+
+/** Whether a run's stored value is one from which revision 2 subtracted the traffic of probes. Only that gave the mean bandwidth bounds. */
+export function isEstimatedTraffic(name: string, { bounds }: RunValues): boolean {
+  const isTraffic = [...RATE_KEYS, 'messages_per_operation'].includes(specOfName(name)?.name ?? '');
+  return isTraffic && bounds?.[meanKey('bytes')] !== undefined;
 }

@@ -1,7 +1,6 @@
 /** The bandwidth table: what a member sent and received, in total, by protocol and by phase. */
 
 import { busiestKey, meanKey, peakKey } from '../../harness/facts/metrics/declarations/bandwidth.ts';
-import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
 import type { Measurements } from '../../harness/model/measurements.ts';
 import type { BandwidthRow } from './model.ts';
 import { readValue } from './values.ts';
@@ -9,13 +8,7 @@ import { readValue } from './values.ts';
 const MEAN = meanKey('bytes');
 
 export function bandwidthRows(measurements: Measurements, protocols: readonly string[]): BandwidthRow[] {
-  const read = (name: string) => {
-    const reading = readValue(measurements, name);
-    // Only probes give a mean bounds. The upper one includes their traffic, so the estimate says more than the range.
-    const mean = readValue(measurements, name.slice(0, name.lastIndexOf('/') + 1) + MEAN);
-    if (reading === undefined || mean === undefined || mean.low === mean.high) return reading;
-    return { ...reading, text: `~${formatReading(name, { low: reading.value, high: reading.value })}` };
-  };
+  const read = (name: string) => readValue(measurements, name);
   const row = (title: string, scope: string, isPrimary: boolean, bytes: 'bytes' | 'wire_bytes' = 'bytes') => ({
     title,
     sentMean: read(scope + meanKey(bytes)),

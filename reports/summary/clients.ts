@@ -1,4 +1,5 @@
 /** Summarizes the client impact in one sentence. */
+
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
 import { missingEvidence } from '../../harness/model/evidence.ts';
 import type { Measurements } from '../../harness/model/measurements.ts';
@@ -78,11 +79,15 @@ export function formatOutage({ outageMs, boundsMs: [low, high] = [outageMs, outa
   return formatReading('outage_ms', { low, high: high ?? Number.POSITIVE_INFINITY });
 }
 
-/** Says what limits the probes, which measure outages. */
-export function probesText({ probes }: ClientSummary): string | undefined {
+/** Says what limits the probes, which measure outages, and which of hearsay's own requests count as load. */
+export function probesText({ probes }: ClientSummary, { systemData }: Pick<Plan, 'systemData'>): string | undefined {
+  const mayForwardReads = systemData?.readsPerSecond !== undefined && systemData.hasLocalReads !== true;
+  const requests = [probes?.addsTraffic && 'outage probes', mayForwardReads && 'reads that time writes'].filter(
+    Boolean,
+  );
   const parts = [
     probes && probes.members < probes.of && `${probes.members} of ${formatNumber(probes.of)} members were probed`,
-    probes?.addsTraffic && 'the bandwidth is an estimate, with the traffic of probes taken out',
+    requests.length > 0 && `bandwidth includes any traffic caused by ${requests.join(' and by ')}`,
   ];
   return parts.filter(Boolean).join('; ') || undefined;
 }

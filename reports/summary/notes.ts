@@ -5,6 +5,7 @@ import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import type { Measurements } from '../../harness/model/measurements.ts';
 import { OVERLOADED, stallText } from '../../harness/model/overload.ts';
+import type { Plan } from '../../harness/model/plan.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { unclaimedAnomalies } from '../../harness/model/verdict-display.ts';
 import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
@@ -18,7 +19,8 @@ import { readValue } from './values.ts';
 
 type NoteSource = Omit<RunVerdict, 'format' | 'version' | 'runDir'>;
 
-export function notesOf(run: NoteSource, workloads: Workloads, faults: readonly PlannedFault[]): Note[] {
+export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults' | 'systemData'>): Note[] {
+  const { workloads, faults } = plan;
   const { clients, serving, properties } = run;
   const allowed = unclaimedAnomalies({ properties });
   const isClientsNotable = clients !== undefined && (clients.failed > 0 || clients.operations === 0);
@@ -28,7 +30,12 @@ export function notesOf(run: NoteSource, workloads: Workloads, faults: readonly 
   return [
     ...notes('data-loss', allowed.length > 0 && `allowed anomalies: ${listed(allowed)}`),
     ...notes('coverage', ...incompleteBroadcasts(run)),
-    ...notes('outage', outagesText(run, workloads), clients && probesText(clients), serving && servingText(serving)),
+    ...notes(
+      'outage',
+      outagesText(run, workloads),
+      clients && probesText(clients, plan),
+      serving && servingText(serving),
+    ),
     ...notes('clients', isClientsNotable ? clientsText(clients, workloads) : downMembersText(run)),
     ...notes('membership', undetectedText(run), ...memberAnomalyTexts(run), falsePositivesText(run, faults)),
     ...notes('membership', ...assistanceTexts(run)),

@@ -28,7 +28,7 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
     latency: latencyRows(verdict, protocols),
     bandwidth: bandwidthRows(verdict, protocols),
     slos: sloRows(verdict),
-    notes: [...notesOf(verdict, plan.workloads, plan.faults), ...notes('setup', context.caveat)],
+    notes: [...notesOf(verdict, plan), ...notes('setup', context.caveat)],
     next: context.next ?? [],
     result: resultOfRun(verdict),
   };

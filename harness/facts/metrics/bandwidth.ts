@@ -1,24 +1,19 @@
 /** Measures the traffic between members, and bootstrap. */
 import { type BandwidthLog, BYTE_COUNTS, type ScopeTraffic } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
-import type { Side } from '../probe-traffic.ts';
 import { channelOf } from '../traffic.ts';
 import { ADAPTATION_METRICS } from './declarations/adaptation.ts';
-import { busiestKey, MIN_IDLE_SECONDS, meanKey, peakKey } from './declarations/bandwidth.ts';
+import { busiestKey, MIN_IDLE_SECONDS, meanKey, peakKey, RATE_KEYS } from './declarations/bandwidth.ts';
 import type { MetricSink } from './sink.ts';
 
 const MS = 1e6;
-const RATE_KEYS = [
-  meanKey('messages'),
-  ...BYTE_COUNTS.flatMap((count) => [meanKey(count), busiestKey(count), peakKey(count)]),
-];
 
 export function measureBandwidth(sink: MetricSink, context: CheckContext): void {
   const { bandwidth, traffic } = context.facts;
   // A backend that cannot count a real system's packets writes empty traffic lines. They are no evidence of silence.
   const isCounted = traffic.kinds.size > 0 || (context.cluster === 'sim' && traffic.members.size > 0);
   const log = isCounted ? bandwidth : undefined;
-  for (const each of [log, ...(context.facts.bandwidthBounds ?? [])]) each?.flush();
+  log?.flush();
   if (log !== undefined) measureRates(sink, context, log);
   measureBootstrap(sink, context, log);
   measureOverhead(sink, context, isCounted);
@@ -28,12 +23,9 @@ export function measureBandwidth(sink: MetricSink, context: CheckContext): void 
 function measureRates(sink: MetricSink, { facts, timeline }: CheckContext, log: BandwidthLog): void {
   const seconds = log.scopes.get('')?.seconds;
   if (seconds === undefined) return;
-  const [low, high] = facts.bandwidthBounds ?? [log, log];
   for (const kind of [...facts.traffic.kinds.keys()].sort()) {
-    for (const count of ['messages', 'bytes'] as const) {
-      const rateIn = ({ kinds }: BandwidthLog): number => (kinds.get(kind)?.[count] ?? 0) / seconds;
-      setBetween(sink, `${kind}/${meanKey(count)}`, rateIn(log), rateIn(low), rateIn(high));
-    }
+    for (const count of ['messages', 'bytes'] as const)
+      sink.set(`${kind}/${meanKey(count)}`, (log.kinds.get(kind)?.[count] ?? 0) / seconds);
   }
   const scopes = new Map(log.scopes);
   const notDue = (phase: string, reason: string): void => {
@@ -45,32 +37,17 @@ function measureRates(sink: MetricSink, { facts, timeline }: CheckContext, log: 
   }
   if (log.firstDataOperationAt === Number.POSITIVE_INFINITY) notDue('load', 'no client read or wrote data');
   else if (log.firstDataOperationAt < MIN_IDLE_SECONDS * 1000 * MS) notDue('idle', 'clients read or wrote data');
-  for (const [scope, traffic] of scopes) {
-    const prefix = scope === '' ? '' : `${scope}/`;
-    setRates(sink, prefix, traffic, low.scopes.get(scope) ?? traffic, high.scopes.get(scope) ?? traffic);
-  }
+  for (const [scope, traffic] of scopes) setRates(sink, scope === '' ? '' : `${scope}/`, traffic);
 }
 
-function setRates(
-  sink: MetricSink,
-  prefix: string,
-  traffic: ScopeTraffic,
-  low: ScopeTraffic,
-  high: ScopeTraffic,
-): void {
-  const { messages, seconds } = traffic;
-  setBetween(sink, prefix + meanKey('messages'), messages / seconds, low.messages / seconds, high.messages / seconds);
+function setRates(sink: MetricSink, prefix: string, traffic: ScopeTraffic): void {
+  sink.set(prefix + meanKey('messages'), traffic.messages / traffic.seconds);
   for (const count of BYTE_COUNTS) {
     const { mean, busiest, peak } = traffic.rates(count);
-    const [least, most] = [low.rates(count), high.rates(count)];
-    setBetween(sink, prefix + meanKey(count), mean, least.mean, most.mean);
-    setBetween(sink, prefix + busiestKey(count), busiest, least.busiest, most.busiest);
-    sink.set(prefix + peakKey(count), peak[0], [least.peak[0], most.peak[1]]);
+    sink.set(prefix + meanKey(count), mean);
+    sink.set(prefix + busiestKey(count), busiest);
+    sink.set(prefix + peakKey(count), peak[0], peak);
   }
-}
-
-function setBetween(sink: MetricSink, key: string, value: number, low: number, high: number): void {
-  sink.set(key, value, low < high ? [low, high] : undefined);
 }
 
 function measureBootstrap(sink: MetricSink, context: CheckContext, log: BandwidthLog | undefined): void {
@@ -105,13 +82,8 @@ function measureOverhead(sink: MetricSink, { channels, facts }: CheckContext, is
   const { traffic } = facts;
   const all = { kinds: [] as string[], operations: 0, received: 0, updates: 0 };
   const setPerOperation = (prefix: string, kinds: readonly string[], operations: number): void => {
-    const ratio = (side: Side): number => {
-      let sent = 0;
-      for (const kind of kinds)
-        sent += (traffic.kinds.get(kind)?.messages ?? 0) - (facts.probeTraffic?.messagesOf(kind, side) ?? 0);
-      return sent / operations;
-    };
-    setBetween(sink, `${prefix}messages_per_operation`, ratio('estimate'), ratio('low'), ratio('high'));
+    const sent = kinds.reduce((sum, kind) => sum + (traffic.kinds.get(kind)?.messages ?? 0), 0);
+    sink.set(`${prefix}messages_per_operation`, sent / operations);
   };
   for (const { name, role } of channels) {
     const operations = role === 'membership' ? 0 : (facts.operations.changes.get(name) ?? 0);

@@ -79,9 +79,9 @@ it('probes a sample of a large cluster, and says so', async () => {
 });
 
 it.each([
-  [['redis', '--nodes', '8'], [{ channel: 'redis', keys: 4, coversShards: true }]],
+  [['redis', '--nodes', '8'], [{ channel: 'redis', keys: 4, coversShards: true, isPaced: true }]],
   [['redis', '--workload', 'membership', '--kill', 'n1'], undefined],
-  [['consul', '--kill', 'n1'], [{ channel: 'consul', keys: 1, coversShards: true, addsTraffic: true }]],
+  [['consul', '--kill', 'n1'], [{ channel: 'consul', keys: 1, coversShards: true, isPaced: true, addsTraffic: true }]],
   [['consul'], undefined],
 ])('plans the probes of %j', async (flags, channels) => {
   const { plan } = await nemesis('--system', ...flags, '--plan-only');

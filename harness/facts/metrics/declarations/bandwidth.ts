@@ -7,6 +7,10 @@ export const MIN_IDLE_SECONDS = 10;
 export const meanKey = (count: ByteCount | 'messages'): string => `${count}_per_member_second`;
 export const busiestKey = (count: ByteCount): string => `busiest_${count}_per_second`;
 export const peakKey = (count: ByteCount): string => `peak_${count}_per_second`;
+export const RATE_KEYS = [
+  meanKey('messages'),
+  ...BYTE_COUNTS.flatMap((count) => [meanKey(count), busiestKey(count), peakKey(count)]),
+];
 
 const SCOPES: ScopeKind[] = ['channel', 'during', 'phase'];
 const MEAN = meanKey('bytes');
@@ -32,14 +36,7 @@ const ALL_PORTS =
   ". For a real system all TCP and UDP traffic between members counts, not only gossip: also Redis's replication, and Consul's Raft, " +
   "RPC and WAN pool. hearsay's own requests and their responses do not, nor does a member while it is down";
 const INTERVAL = 'a traffic line covers one second, or one for each 1,000 members';
-const PROBES =
-  ". Where a real system's probes cause traffic between members (`addsTraffic` in the plan), every rate is an estimate: lines that end " +
-  'after the probes began are scaled by the fraction of each kind of traffic that remains without them. That fraction comes from the lines ' +
-  'before the probes, corrected to the later rate of writes, and those between their start and the first fault; without such lines it is ' +
-  "the clients' fraction of all writes. So it is for a burst (bytes beyond the busiest of those lines), up to one copy of the clients' writes. " +
-  'The upper bound is the count with the probes. ' +
-  'The lower bound has no bursts, and assumes that writes cause all traffic and a probe costs four of them; of a kind that the probes did not raise, it is half';
-const SAME_PROBES = `. Traffic of probes is taken out as for \`${MEAN}\``;
+const PROBES = ". Traffic that outage probes and read-back cause between a real system's members counts as load";
 
 const COUNTS: Readonly<Record<ByteCount, { title: string; doc: string; sample: string }>> = {
   bytes: {
@@ -72,7 +69,7 @@ function variantsOf(count: ByteCount): MetricSpec[] {
       title,
       doc: `${doc} per member and second during the load.`,
       sample: `${sample}, divided by the total duration of the lines. ${isReleased ? LINES : SAME_LINES}`,
-      resolution: { text: `${INTERVAL}${limits}${isReleased ? PROBES : SAME_PROBES}`, relative: 0.1 },
+      resolution: { text: `${INTERVAL}${limits}${PROBES}`, relative: 0.1 },
       ...(isReleased && {
         changed: `${WHOLE_LOAD}; \`load/\` and \`idle/\` exclude both.`,
         compared: [{ least: 10 }],
@@ -82,7 +79,7 @@ function variantsOf(count: ByteCount): MetricSpec[] {
       title: `${title}, busiest member`,
       doc: `${doc} per second by the member with the highest mean.`,
       sample: `the maximum over members of ${sample}, divided by the duration of that member's lines or by 1 s if that is more. ${SAME_LINES}`,
-      resolution: { text: `${INTERVAL}${limits}${SAME_PROBES}`, relative: 0.1 },
+      resolution: { text: `${INTERVAL}${limits}${PROBES}`, relative: 0.1 },
     }),
     number(peakKey(count), 'bytes/s', SCOPES, {
       title: `${title}, peak second`,
@@ -94,7 +91,7 @@ function variantsOf(count: ByteCount): MetricSpec[] {
       resolution: {
         text:
           `${INTERVAL}, so a burst may be split between two, and a sliding second can hold up to twice as much. For real systems in containers a line can hold the counts of two ` +
-          `seconds${limits}${SAME_PROBES}`,
+          `seconds${limits}${PROBES}`,
         relative: 0.15,
       },
     }),
@@ -139,7 +136,7 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
     title: 'message rate',
     doc: 'Messages sent per member and second during the load; for a real system, packets.',
     sample: `the messages in \`sent\`, divided by the total duration of the lines. ${SAME_LINES}`,
-    resolution: { text: INTERVAL + SAME_PROBES, relative: 0.1 },
+    resolution: { text: INTERVAL + PROBES, relative: 0.1 },
     changed: `${WHOLE_LOAD}.`,
     compared: [{ least: 0.1 }],
   }),
@@ -150,7 +147,7 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
       'all messages sent in the run, divided by the invoked operations other than `read`, over the protocols that have such ' +
       'operations and are not membership protocols',
     resolution: {
-      text: `exact, except that a killed process loses the counts of its last second${SAME_PROBES}`,
+      text: `exact, except that a killed process loses the counts of its last second${PROBES}`,
       relative: 0.1,
     },
   }),
