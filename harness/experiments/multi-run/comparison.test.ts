@@ -26,5 +26,6 @@ it.each([
 it('only the baseline may lack write propagation', () => {
   const [untimed, timed] = [sideOf(0), sideOf(0, { 'write_all_ms.p95': 200 })];
   expect(compareRuns(untimed, timed).missing).toBeUndefined();
+  expect(compareRuns({ ...untimed, definitions: 2 }, timed).missing).toBeUndefined();
   expect(compareRuns(timed, untimed).missing).toContain('write_all_ms.p95');
 });

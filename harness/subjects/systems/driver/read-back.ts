@@ -8,7 +8,8 @@ const SLOW_WRITE_MS = 50;
 const MAX_IN_FLIGHT = 4;
 /** About how many reads time one write at one member. If the rate does not allow that for all writes, a sample of them is timed. */
 const READS_PER_ARRIVAL = 10;
-/** After a second, reads are made this much less often if all have failed, or the last returned a concurrent write. */
+const OLD_MS = 1000;
+/** For an old write, reads are made this much less often if all have failed, or the last returned a concurrent write. */
 const BACKOFF = 8;
 
 /** A running process. `read` passes its result to the tracker, and never rejects. */
@@ -91,10 +92,14 @@ export class ReadBack {
     const due = waiting
       .map((replica) => ({ replica, urgency: this.#urgency(replica, now) }))
       .filter(({ urgency }) => urgency >= 1);
+    // Late ticks are not made up for, so a driver that lacks CPU reads a backlog more slowly instead of delaying the clients.
+    let oldReadsLeft = Math.ceil((this.#readsPerSecond * TICK_MS) / 1000);
     for (const { replica } of due.sort((a, b) => b.urgency - a.urgency)) {
       const { member, key } = replica;
       const process = this.#running.get(member);
       if (process === undefined || process.inFlight.has(key) || process.inFlight.size >= MAX_IN_FLIGHT) continue;
+      const isOld = now - (replica.awaited.at(-1)?.write.invokedAt ?? 0) > OLD_MS * MS;
+      if (isOld && oldReadsLeft-- <= 0) continue;
       if (!this.#reads.take(now, this.#readsPerSecond, this.#readsPerSecond / 10)) return;
       this.#askedAt.set(replica, now);
       process.inFlight.add(key);
@@ -109,7 +114,7 @@ export class ReadBack {
     if (newest === undefined || askedAt <= newest.write.invokedAt) return Number.MAX_VALUE;
     const ageMs = (askedAt - newest.write.invokedAt) / MS;
     const isMissing = replica.awaited.some(({ found }) => found === false);
-    const isPromising = isMissing || ageMs < 1000;
+    const isPromising = isMissing || ageMs < OLD_MS;
     return (now - askedAt) / MS / (isPromising ? Math.min(1000, intervalMsAt(ageMs)) : BACKOFF * intervalMsAt(ageMs));
   }
 }
