@@ -77,3 +77,13 @@ it('reads views slowly where only bandwidth is shown, yet within each round of p
 it('orders the runs so that the first few already span the fault times', () => {
   expect(spreadOrder(10)).toEqual([1, 9, 5, 3, 7, 2, 10, 6, 4, 8]);
 });
+
+it.each([
+  ['serf', 'broadcast'],
+  ['redis', 'broadcast'],
+  ['alertmanager', 'register'],
+  ['tarantool', 'register'],
+])('times dissemination in %s by the workload %s', async (system, expected) => {
+  const [plan] = await plansOf(system, 'dissemination');
+  expect(new Set(plan?.operations.map(({ workload }) => workload))).toEqual(new Set(['membership', expected]));
+});

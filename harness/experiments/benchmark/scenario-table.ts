@@ -3,7 +3,7 @@ import { rankOf } from '../../slo/run-values.ts';
 import { listed, plural } from '../../util/format.ts';
 import { type BenchmarkCell, type BenchmarkRun, settingsOf, systemRoleOf } from './cells.ts';
 import { type Estimate, formatEstimate } from './estimates.ts';
-import { type MeasureName, measureOf, readMeasure } from './measures.ts';
+import { isDissemination, type MeasureName, measureOf, readMeasure } from './measures.ts';
 import { Ranking } from './ranking.ts';
 import { type BenchmarkRow, estimateIn, isCurrent, type ScenarioResult, titleOf } from './results.ts';
 import { FIGURES } from './run-figures.ts';
@@ -103,6 +103,11 @@ function notesOf({ scenario, rows }: ScenarioResult, maxRuns: number): string[] 
     if (outdated > 0) note(`Not comparable: %. ${OUTDATED}`, `${plural(outdated, 'run')} of ${rowTitle(cell)}`);
     if (scenario.shows.includes('writes') && runs.some(hasUnprobedWrites))
       note('No write outage for %: writes were not probed.', titleOf(cell));
+    if (scenario.shows.some(isDissemination) && runs.some(({ figures }) => 'write_all_ms.p50' in figures))
+      note(
+        'Dissemination in % is that of writes. Where members are polled for them, it is an upper bound.',
+        titleOf(cell),
+      );
     if (scenario.shows[0] === 'agree' && markedNobodyDead(row))
       note('Not ranked: % marked no running member dead, and had nothing to recover from.', rowTitle(cell));
     const { omits = {} } = cell.contender;
