@@ -64,7 +64,7 @@ it("merges imported keys into a member's configuration, where adapter settings t
 });
 
 it('suspicionMult raises the detection bound, and has its default in plans that omit it', () => {
-  const conditions = { n: 7, effects: [], livesLost: [], schedulingMs: 0 } as unknown as Conditions;
+  const conditions = { n: 7, effects: [], livesLost: [], load: new Map(), schedulingMs: 0 } as unknown as Conditions;
   const detectionBoundMs = (overrides: object): number =>
     consulBounds({ ...settings, ...overrides }, conditions).detectionMs ?? 0;
   expect(detectionBoundMs({ suspicionMult: 8 })).toBeGreaterThan(detectionBoundMs({}));
