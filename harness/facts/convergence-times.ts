@@ -25,13 +25,15 @@ export function convergenceTimeOf(context: CheckContext, channel: CheckedChannel
   const listed = byStatuses(context, channel.name, since);
   if (listed === undefined) return polled;
   const readBack = byReadBack(context, channel.name);
+  const delivered = byDeliveries(context, channel.name);
   return (moment) => {
     const at = listed(moment);
+    const [deliveredAfter, deliveredBy] = delivered(moment);
     const [earliest, latest] = readBack(moment);
     // A real system has membership and data in one protocol. Polls show its data only after the load.
     const data = hasData && moment >= (context.timeline.healedAt ?? Infinity) ? polled(moment) : 'nothing';
     const [low, high] = typeof data === 'string' ? [at, at] : data;
-    return [Math.max(at, earliest, low), Math.max(at, latest, high)];
+    return [Math.max(at, earliest, deliveredAfter, low), Math.max(at, latest, deliveredBy, high)];
   };
 }
 
@@ -84,6 +86,21 @@ function byReadBack({ facts, plan }: CheckContext, channel: string): (moment: nu
     const lastAt = (side: 0 | 1): number =>
       before.reduce((last, write) => Math.max(last, write[side].reachedAllAt ?? ifMissing), moment);
     return [lastAt(0), lastAt(1)];
+  };
+}
+
+/** Returns when a real system's members had the broadcasts that were accepted by a moment. Those that it lost count against coverage instead. */
+function byDeliveries({ facts }: CheckContext, channel: string): (moment: number) => ConvergedBetween {
+  const broadcasts = facts.propagationOf(channel);
+  return (moment) => {
+    let [earliest, latest] = [moment, moment];
+    for (const { op, acknowledgedAt, reachedAllAt, slowestAtLeast } of broadcasts) {
+      if (acknowledgedAt > moment || reachedAllAt === undefined) continue;
+      const plannedAt = facts.operations.plannedAt.get(op);
+      earliest = Math.max(earliest, slowestAtLeast === undefined ? reachedAllAt : plannedAt + slowestAtLeast);
+      latest = Math.max(latest, reachedAllAt);
+    }
+    return [earliest, latest];
   };
 }
 

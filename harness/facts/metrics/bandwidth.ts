@@ -1,4 +1,5 @@
 /** Measures the traffic between members, and bootstrap. */
+import { isMutation } from '../../model/workload.ts';
 import { type BandwidthLog, BYTE_COUNTS, type ScopeTraffic } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
 import { channelOf } from '../traffic.ts';
@@ -85,8 +86,8 @@ function measureOverhead(sink: MetricSink, { channels, facts }: CheckContext, is
     const sent = kinds.reduce((sum, kind) => sum + (traffic.kinds.get(kind)?.messages ?? 0), 0);
     sink.set(`${prefix}messages_per_operation`, sent / operations);
   };
-  for (const { name, role } of channels) {
-    const operations = role === 'membership' ? 0 : (facts.operations.changes.get(name) ?? 0);
+  for (const { name, role, isSystem } of channels) {
+    const operations = role === 'membership' && isSystem !== true ? 0 : (facts.operations.changes.get(name) ?? 0);
     if (operations === 0) setOverheadNotDue(sink, `${name}/`);
     all.operations += operations;
     if (!isCounted) continue;
@@ -94,6 +95,10 @@ function measureOverhead(sink: MetricSink, { channels, facts }: CheckContext, is
       const kinds = [...traffic.kinds.keys()].filter((kind) => channelOf(kind) === name);
       setPerOperation(`${name}/`, kinds, operations);
       all.kinds.push(...kinds);
+    }
+    if (isSystem === true && facts.operations.kinds.some(({ f }) => isMutation(f) && f !== 'broadcast')) {
+      sink.notDue('redundancy', 'a real system does not report the writes that it applies');
+      continue;
     }
     const updates = (facts.writes.get(name)?.remoteApplies ?? 0) + (facts.broadcasts.get(name)?.remoteDeliveries ?? 0);
     if (updates === 0) continue;

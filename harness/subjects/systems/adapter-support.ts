@@ -67,6 +67,7 @@ function workloadsOf(spec: MetricSpec): readonly string[] {
   if (VIEW_METRICS.includes(spec)) return VIEWS;
   if (DISSEMINATION_METRICS.includes(spec)) return spec.operations?.includes('broadcast') ? BROADCAST_WORKLOADS : DATA;
   if (OUTAGES_METRICS.includes(spec)) return spec.operations === 'any' ? CLIENT_WORKLOADS : KEYS;
+  if (spec.name === 'messages_per_operation') return CLIENT_WORKLOADS;
   return spec.name === 'redundancy' ? BROADCAST_WORKLOADS : [];
 }
 
@@ -96,8 +97,6 @@ export class AdapterSupport {
 
   metric(spec: MetricSpec): Support | undefined {
     const { name } = spec;
-    // The traffic for operations cannot be told from that for membership.
-    if (name === 'messages_per_operation' && this.#has('view')) return undefined;
     return PROTOCOL_METRICS.includes(name) ? undefined : { name, missing: this.#missingFor(workloadsOf(spec)) };
   }
 

@@ -144,8 +144,8 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
     title: 'messages per operation',
     doc: 'Messages between members per client operation. Background messages count too, so it falls as the load rises.',
     sample:
-      'all messages sent in the run, divided by the invoked operations other than `read`, over the protocols that have such ' +
-      'operations and are not membership protocols',
+      'all messages sent in the run, divided by the invoked operations other than reads, over the protocols that have such ' +
+      'operations and are real systems or not membership protocols',
     resolution: {
       text: `exact, except that a killed process loses the counts of its last second${PROBES}`,
       relative: 0.1,
@@ -157,7 +157,7 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
     doc: 'Messages received per update that a member took from another. Digests and acknowledgements count too, so it falls as the load rises.',
     sample:
       'all messages received in the run, divided by the writes applied and broadcasts delivered at members other than their ' +
-      'origin, over the protocols that have any. It is due where `messages_per_operation` is',
+      'origin, over the protocols that have any. It is due where `messages_per_operation` is, but for a real system only if clients write nothing but broadcasts',
     resolution: { text: 'exact, except that a killed process loses the counts of its last second', relative: 0.1 },
   }),
 ];

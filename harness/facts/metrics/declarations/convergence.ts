@@ -16,6 +16,7 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
         'data: every write and broadcast acknowledged by the start has reached all receivers, as in write_all_ms and broadcast_all_ms, and ' +
         'each member that had lost its state by then and runs at the end has again the writes acknowledged before its restart, or newer ' +
         'ones (before its next restart, if it loses its state again first). ' +
+        'Broadcasts that a real system with a member list has lost are left out. ' +
         'Membership: the first moment at which no member is starting or yet to restart, and each running member lists every other one as ' +
         'alive in its current life, and none that is gone as alive or suspect. Byzantine members are ignored. It is 0 if that holds at the start',
       never:
