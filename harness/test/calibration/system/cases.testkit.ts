@@ -1,0 +1,41 @@
+/** The runs of the reference service, and the metrics that each calibrates. */
+import { CLIENTS, OUTAGES } from './clients.testkit.ts';
+import { PROPAGATION } from './data.testkit.ts';
+import { MEMBERS, type Truths } from './event-log.testkit.ts';
+import { HOST_FAILURE, MEMBERSHIP, PARTITION, VICTIM } from './membership.testkit.ts';
+import { REDUNDANCY, TRAFFIC } from './traffic.testkit.ts';
+
+export interface SystemCalibration {
+  readonly flags: readonly string[];
+  /** The service makes mistakes by itself, so that a run without faults has some to measure. */
+  readonly isFlawed: boolean;
+  readonly truths: Truths;
+}
+
+const ALWAYS = { ...TRAFFIC, ...PROPAGATION, ...MEMBERSHIP, ...CLIENTS };
+const ghosts = (count: number): Truths => ({ view_entries: () => MEMBERS.length + count, ghost_entries: () => count });
+
+export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
+  { flags: [], isFlawed: true, truths: { ...ALWAYS, ...ghosts(1) } },
+  {
+    flags: ['--partition', '--loss', '0.1'],
+    isFlawed: false,
+    truths: { ...ALWAYS, ...ghosts(0), ...PARTITION, ...OUTAGES },
+  },
+  {
+    flags: ['--host-failure', VICTIM, '--loss', '0.1', '--workload', 'broadcast'],
+    isFlawed: false,
+    truths: { ...HOST_FAILURE, ...REDUNDANCY },
+  },
+];
+
+const NO_PARAMETERS = 'an adapter cannot report the parameters of an adaptive protocol';
+
+/** Why no system can have these metrics. */
+export const PROTOCOL_ONLY: Readonly<Record<string, string>> = {
+  forming_bytes_per_member: 'a system starts before its traffic is counted',
+  push_probability: NO_PARAMETERS,
+  pull_probability: NO_PARAMETERS,
+  adapted_fanout: NO_PARAMETERS,
+  usefulness: NO_PARAMETERS,
+};

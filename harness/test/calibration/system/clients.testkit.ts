@@ -1,0 +1,68 @@
+/** What clients truly got: the responses that members logged, and the times in which they had no quorum. */
+import { distribution, type EventLog, MEMBERS, MS, type Range, type Truths } from './event-log.testkit.ts';
+
+/** No faster operation counts as degraded on a real cluster. */
+const SLOW_MS = 100;
+
+const countOf = (log: EventLog, outcome: string): number =>
+  log.operations.filter(({ response }) => response.outcome === outcome).length;
+
+const outcomes = (outcome: string): Truths => ({
+  [`operations_${outcome}`]: (log) => countOf(log, outcome),
+  [`operations_${outcome}_share`]: (log) => countOf(log, outcome) / log.operations.length,
+});
+
+export const CLIENTS: Truths = {
+  ...outcomes('ok'),
+  ...outcomes('fail'),
+  ...outcomes('info'),
+  failed_share: (log) => 1 - countOf(log, 'ok') / log.operations.length,
+  ...distribution('operation_ms', (log) =>
+    log.operations.flatMap(
+      ({ invoke, response: { outcome, at } }) => ({ ok: at - invoke.planned / MS, info: Infinity })[outcome] ?? [],
+    ),
+  ),
+};
+
+/** Returns the longest time in which some member gave all its peers one of these statuses. */
+function longestIsolation(log: EventLog, statuses: readonly string[]): number {
+  const durations = MEMBERS.flatMap((name) => {
+    const lost = new Set<string>();
+    let since = Infinity;
+    return log
+      .events('status')
+      .filter(({ member }) => member === name)
+      .map(({ subject, status, at }) => {
+        const duration = at - since;
+        if (statuses.includes(status)) lost.add(subject);
+        else lost.delete(subject);
+        since = lost.size === MEMBERS.length - 1 ? Math.min(since, at) : Infinity;
+        return duration;
+      });
+  });
+  return Math.max(0, ...durations);
+}
+
+/** Applies `measure` to when the degraded operations began, in ms of the fault: the refused ones, and also those that a busy host delayed. */
+function degraded(log: EventLog, measure: (times: number[], all: number) => number): Range {
+  const [from, until] = log.fault;
+  const during = log.operations.filter(({ invoke }) => invoke.time / MS >= from && invoke.time / MS < until);
+  const beyond = (slowMs: number): number => {
+    const found = during.filter(
+      ({ invoke, response }) => response.outcome !== 'ok' || log.acknowledgedAt(invoke) - invoke.time / MS > slowMs,
+    );
+    return measure(
+      found.map(({ invoke }) => invoke.time / MS - from),
+      during.length,
+    );
+  };
+  return [beyond(Infinity), beyond(SLOW_MS)];
+}
+
+export const OUTAGES: Truths = {
+  write_outage_ms: (log) => longestIsolation(log, ['suspect', 'dead']),
+  read_outage_ms: (log) => longestIsolation(log, ['dead']),
+  'register/outage_ms': (log) => longestIsolation(log, ['suspect', 'dead']),
+  'during:partition/impaired_operations_share': (log) => degraded(log, (times, all) => times.length / all),
+  'during:partition/impaired_ms': (log) => degraded(log, (times) => Math.max(0, ...times)),
+};

@@ -1,0 +1,9 @@
+import { expect, it } from 'vitest';
+import { METRICS } from '../../../facts/metrics/catalogue.ts';
+import { metricOf } from '../calibration.testkit.ts';
+import { PROTOCOL_ONLY, SYSTEM_CALIBRATIONS } from './cases.testkit.ts';
+
+it('every metric has either a calibration through an adapter, or a reason why no system can have it', () => {
+  const calibrated = new Set(SYSTEM_CALIBRATIONS.flatMap(({ truths }) => Object.keys(truths).map(metricOf)));
+  expect([...calibrated, ...Object.keys(PROTOCOL_ONLY)].sort()).toEqual(METRICS.map(({ name }) => name).sort());
+});

@@ -1,0 +1,73 @@
+/** The true membership and convergence: the changes of status that members logged. */
+import { replicatedAt } from './data.testkit.ts';
+import { distribution, type EventLog, MEMBERS, MS, type Truths } from './event-log.testkit.ts';
+
+/** The member that the host failure hits, and that falls silent in the flawed service. */
+export const VICTIM = 'n3';
+
+/** Returns each time that an observer gave a member this status, until it listed it as alive again. */
+function marks(log: EventLog, status: string) {
+  const all = log.events('status');
+  return all
+    .filter((mark) => mark.status === status && mark.at > 0 && mark.at < log.healedAt)
+    .map(({ member, subject, at }) => {
+      const end = all.find(
+        (each) => each.member === member && each.subject === subject && each.at > at && each.status === 'alive',
+      );
+      return { subject, at, until: end?.at ?? Infinity };
+    });
+}
+
+function perMemberHour(log: EventLog, status: string): number {
+  const [from, until] = log.fault;
+  const wrong = marks(log, status).filter(({ at }) => !(at >= from && at <= until));
+  const distinct = wrong.filter(
+    ({ subject, at }) => !wrong.some((other) => other.subject === subject && other.at < at && at < other.until),
+  );
+  return (distinct.length * 3_600_000) / (MEMBERS.length * log.healedAt);
+}
+
+const detections = (log: EventLog): number[] => marks(log, 'dead').map(({ at }) => at - log.fault[0]);
+const revivedAt = (log: EventLog): number => Math.max(...marks(log, 'suspect').map(({ until }) => until));
+const convergenceFrom = (log: EventLog, moment: number): number =>
+  Math.max(moment, revivedAt(log), replicatedAt(log, moment)) - moment;
+
+export const MEMBERSHIP: Truths = {
+  forming_ms: (log) => {
+    const firsts = new Map(
+      log
+        .events('status')
+        .toReversed()
+        .map(({ member, subject, at }) => [member + subject, at]),
+    );
+    return Math.max(0, ...firsts.values());
+  },
+  false_suspicions_per_member_hour: (log) => perMemberHour(log, 'suspect'),
+  false_deaths_per_member_hour: (log) => perMemberHour(log, 'dead'),
+  ...distribution('refutation_ms', (log) =>
+    marks(log, 'suspect').map(({ at, until }) => until - Math.max(at, log.fault[1] || 0)),
+  ),
+  // Polls also see the writes that were still in flight when the load ended.
+  'after:load/convergence_ms.max': (log) => {
+    const least = convergenceFrom(log, log.healedAt);
+    return [least, Math.max(least, replicatedAt(log, Infinity) - log.healedAt)];
+  },
+  channels_unequal: (log) => Number(convergenceFrom(log, log.healedAt) === Infinity),
+};
+
+export const PARTITION: Truths = {
+  ...distribution('partition_detection_ms', detections),
+  'merge_ms.max': (log) => revivedAt(log) - log.fault[1],
+  partitions_unmerged: (log) => Number(revivedAt(log) === Infinity),
+  'after:partition/convergence_ms.max': (log) => convergenceFrom(log, log.fault[1]),
+};
+
+const restartedAt = (log: EventLog): number =>
+  (log.lines('member').findLast(({ member, event }) => member === VICTIM && event === 'up')?.time ?? Number.NaN) / MS;
+
+export const HOST_FAILURE: Truths = {
+  ...distribution('detection_ms', detections),
+  'first_detection_ms.max': (log) => Math.min(...detections(log)),
+  unnoticed_death_ms: (log) => (detections(log).length < MEMBERS.length - 1 ? restartedAt(log) - log.fault[0] : 0),
+  ...distribution('return_ms', (log) => marks(log, 'dead').map(({ until }) => Math.max(0, until - restartedAt(log)))),
+};

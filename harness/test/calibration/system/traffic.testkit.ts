@@ -1,0 +1,58 @@
+/** The true traffic: the datagrams that members logged. */
+import type { TrafficLine } from '../../../model/history.ts';
+import { type EventLog, MEMBERS, MS, sum, type Truths } from './event-log.testkit.ts';
+
+const UDP_HEADERS = 28;
+
+type Direction = 'sent' | 'received';
+
+const datagrams = (log: EventLog, direction: Direction, { member, since, time }: TrafficLine) =>
+  log.events(direction).filter((each) => each.member === member && each.at >= since / MS && each.at < time / MS);
+
+const loadOf = (log: EventLog): TrafficLine[] =>
+  log.lines('traffic').filter(({ since, time }) => (since + time) / 2 / MS < log.healedAt);
+
+function rate(
+  log: EventLog,
+  direction: Direction,
+  lines: readonly TrafficLine[],
+  sizeOf: (bytes: number) => number,
+): number {
+  const total = sum(lines.flatMap((line) => datagrams(log, direction, line)).map(({ bytes }) => sizeOf(bytes)));
+  return total / Math.max(1, sum(lines.map(({ since, time }) => (time - since) / 1e9)));
+}
+
+function ratesOf(count: string, direction: Direction, headers: number): Truths {
+  const rateIn = (log: EventLog, lines: readonly TrafficLine[]) =>
+    rate(log, direction, lines, (bytes) => bytes + headers);
+  return {
+    [`${count}_per_member_second`]: (log) => rateIn(log, loadOf(log)),
+    [`busiest_${count}_per_second`]: (log) =>
+      Math.max(
+        ...MEMBERS.map((name) =>
+          rateIn(
+            log,
+            loadOf(log).filter(({ member }) => member === name),
+          ),
+        ),
+      ),
+    [`peak_${count}_per_second`]: (log) => Math.max(...loadOf(log).map((line) => rateIn(log, [line]))),
+  };
+}
+
+const countOf = (log: EventLog, direction: Direction): number =>
+  log.lines('traffic').flatMap((line) => datagrams(log, direction, line)).length;
+
+export const TRAFFIC: Truths = {
+  ...ratesOf('bytes', 'sent', 0),
+  ...ratesOf('wire_bytes', 'sent', UDP_HEADERS),
+  ...ratesOf('received_bytes', 'received', 0),
+  ...ratesOf('received_wire_bytes', 'received', UDP_HEADERS),
+  messages_per_member_second: (log) => rate(log, 'sent', loadOf(log), () => 1),
+  messages_per_operation: (log) => countOf(log, 'sent') / log.events('response').filter(({ f }) => f !== 'read').length,
+};
+
+export const REDUNDANCY: Truths = {
+  redundancy: (log) =>
+    countOf(log, 'received') / log.events('apply').filter(({ origin, member }) => origin !== member).length,
+};
