@@ -49,7 +49,7 @@ function writePropagation(
       text:
         `exact${fraction === 'all' ? '' : ', or to 1% above 256 members'}; includes scheduling delays on a real cluster. For a real system, ` +
         "each arrival lies between that line's `after` (or else the planned time) and its time. Reads are a quarter of the write's age apart, " +
-        'at least 5 ms, and at most 100 ms or a twentieth of that age, unless that takes more than 300 reads per second',
+        'at least 5 ms, and at most 100 ms or a twentieth of that age, unless that takes more than 300 reads per second, or more CPU than is free',
       absolute: 100,
     },
     changed:

@@ -3,6 +3,7 @@ import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
 
 const MS = 1e6;
 const TICK_MS = 5;
+const MAX_TICK_MS = 100;
 /** Reads begin at the acknowledgement, or after this time: some systems acknowledge a write only once they have spread it. */
 const SLOW_WRITE_MS = 50;
 const MAX_IN_FLIGHT = 4;
@@ -83,16 +84,18 @@ export class ReadBack {
     this.#tick();
   }
 
-  #tick(): void {
+  /** If a tick is late, the driver lacks CPU. It then reads less often, instead of delaying the clients. */
+  #tick(dueAt = Infinity): void {
     clearTimeout(this.#timer);
     const now = this.#now();
     const waiting = [...this.tracker.pending].filter(({ member }) => this.#running.has(member));
     if (waiting.length === 0) return;
-    this.#timer = setTimeout(() => this.#tick(), TICK_MS);
+    const pauseMs = Math.min(MAX_TICK_MS, Math.max(TICK_MS, (4 * (now - dueAt)) / MS));
+    this.#timer = setTimeout(() => this.#tick(now + pauseMs * MS), pauseMs);
     const due = waiting
       .map((replica) => ({ replica, urgency: this.#urgency(replica, now) }))
       .filter(({ urgency }) => urgency >= 1);
-    // Late ticks are not made up for, so a driver that lacks CPU reads a backlog more slowly instead of delaying the clients.
+    // A backlog is not read in bursts.
     let oldReadsLeft = Math.ceil((this.#readsPerSecond * TICK_MS) / 1000);
     for (const { replica } of due.sort((a, b) => b.urgency - a.urgency)) {
       const { member, key } = replica;
