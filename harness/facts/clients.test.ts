@@ -138,6 +138,24 @@ describe('client impact', () => {
     expect(fixture.end().writes?.boundsMs).toEqual([1000, 1100]);
   });
 
+  it.each([
+    [0, 1000, 1000],
+    [3000, 1000, 0],
+    [3000, 3000, 3000],
+  ])('with %d ms of CPU wait, gives %d ms of failed probes the lower bound %d', (lateMs, ms, low) => {
+    const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
+    const path = { type: 'probes', member: 'n3', channel: 'kv', f: 'write', key: 0, served: true, gap: 1e8 } as const;
+    const idle = { sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 4000 };
+    const until = 5e9 + ms * 1e6;
+    fixture.history.lines.push(
+      { ...path, time: 6e9, from: 0.1e9, until: 4.9e9 },
+      { ...path, time: until, from: 5e9, until, served: false, gap: 0 },
+      { type: 'traffic', member: 'n3', life: 1, since: 5e9, time: 9e9, lateMs, ...idle },
+      { ...path, time: 12e9, from: until, until: 12e9 },
+    );
+    expect(fixture.end().writes?.boundsMs).toEqual([low, ms + 100]);
+  });
+
   it('counts only failed operations before the probes begin', () => {
     const probes = {
       everyMs: 100,

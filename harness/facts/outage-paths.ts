@@ -7,8 +7,11 @@ import type { CheckContext } from './checker.ts';
 import { OK } from './operations.ts';
 import { type Attribution, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
 import { PATIENCE_NS, type Streak, StreakEncoder } from './streaks.ts';
+import { mergeIntervals } from './timeline.ts';
 
 const MS = 1e6;
+/** A host may stall throughout a run, which must not hide longer outages. */
+const MAX_STALLED_NS = 2000 * MS;
 
 /** The evidence on one type of request to one protocol. */
 export interface Evidence {
@@ -27,9 +30,15 @@ export function outagesOf<Cause>(
   const tally = new OutageTally(attribution);
   const planned = context.plan.probes;
   const start = planned === undefined ? 0 : probesStartMs(context.plan, planned) * MS;
+  const stalls = mergeIntervals([...context.timeline.stalls]);
+  // Probes that may have waited only for the host's CPU count for the upper bound alone.
+  const isConclusive = (streak: Streak): boolean =>
+    streak.served ||
+    streak.until - streak.from > MAX_STALLED_NS ||
+    !stalls.some(([from, until]) => contains({ from, until }, streak));
   for (const each of evidence) {
     const { channel, probes } = each;
-    const probed = [...probeGaps(context, probes, start)];
+    const probed = [...probeGaps(context, probes, start, isConclusive)];
     for (const [gap, member] of probed) tally.add(gap, member);
     const coversAll =
       planned?.members === context.plan.members.length &&
@@ -65,6 +74,7 @@ function* probeGaps(
   { timeline }: CheckContext,
   lines: readonly ProbesLine[],
   start: number,
+  isConclusive: (streak: Streak) => boolean,
 ): Generator<readonly [Gap, string]> {
   const paths = new Map<string, ProbesLine[]>();
   for (const line of lines) addTo(paths, `${line.member} ${line.key}`, line);
@@ -75,7 +85,7 @@ function* probeGaps(
     const watched = runningIntervals(timeline, member, end)
       .filter(([, until]) => until > start)
       .map(([from, until]) => [Math.max(from, start), until] as const);
-    for (const gap of gapsOf(streaks, watched, end)) yield [gap, member];
+    for (const gap of gapsOf(streaks.filter(isConclusive), watched, end)) yield [gap, member];
   }
 }
 

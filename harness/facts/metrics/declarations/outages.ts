@@ -23,6 +23,7 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'The lower bound ends with the last failed request. The upper bound is the longest time without a success on a path (of a key: ' +
         'only around a failure); successes at most 250 ms apart are kept as one streak with its longest gap. ' +
         'With probes every 100 ms they are 200 ms apart, or more if a real system responds slowly or not at all; operations alone give much wider bounds. ' +
+        'Up to 2 s of failed probes while the host stalled count only for the upper bound. ' +
         'Probes that cause traffic between members begin 2.2 s before the first fault; until then only failed operations count.',
       absolute: 200,
     },
