@@ -73,19 +73,26 @@ function describeFound({ members, others }: FoundMembers, clients: readonly Clie
   ].join('; ');
 }
 
-/** Finds the members that match `selector`, the `--attach` argument. Rejects with a UserError if there are none. */
+/** Says how to narrow a whole Compose project down, since another service may run the same program, such as `node`. */
+function selectionHintOf(selector: string, { services }: FoundMembers): string | undefined {
+  if (services.length < 2 || selector.includes(':')) return undefined;
+  return `if a service is not a member, omit it from --attach ${selector}:${services.join()}`;
+}
+
+/** Finds the members that match `attachSpec`, the `--attach` argument. Rejects with a UserError if there are none. */
 export async function attachedSystem(
   system: AnySystem,
   systemSpec: string,
-  selector: string,
+  attachSpec: string,
   options: AttachFlags,
 ): Promise<SystemSubject> {
   const { allowUnconverged: anyway = false, allowDataLoss, ipv4Only } = options;
   const runId = randomBytes(4).toString('hex');
-  const target = await resolveAttachTarget(selector, runId, { ...options, port: system.clientPort });
-  const { platform, cluster, unit, kubernetes } = target;
+  const target = await resolveAttachTarget(attachSpec, runId, { ...options, port: system.clientPort });
+  const { platform, cluster, unit, kubernetes, selector } = target;
   const found = await findMembers(platform, selector, system);
   const { members } = found;
+  const selectionHint = unit === 'container' ? selectionHintOf(selector, found) : undefined;
   const clients = options.partitionClients === true ? clientsOf(found) : [];
   const registry = createRegistry(system);
   const credentials = () => readCredentials(process.env, system);
@@ -147,7 +154,7 @@ export async function attachedSystem(
     clusters: [cluster],
     isSimulated: false,
     flags: [...options.flags, '--attach', selector, ...switches, ...target.flags],
-    describeMembers,
+    describeMembers: () => [describeMembers(), selectionHint ?? []].flat().join('\n'),
     unsafeParts: (plan) => unsafeParts(withRecreations(platform, plan, members), system),
     checkFaults,
     async version() {
@@ -187,7 +194,9 @@ export async function attachedSystem(
         rejoinArgs: system.reunite === undefined ? undefined : rejoinArgs,
         onConnect: (restoration) => restorations.push(restoration),
       });
-      return createOpenSystem(system, systemSpec, opened, { attached: { anyway, access: credentials() } });
+      return createOpenSystem(system, systemSpec, opened, {
+        attached: { anyway, access: credentials(), selectionHint },
+      });
     },
     watch,
     async readSettings() {

@@ -3,7 +3,7 @@ import { textFlag } from './flags.ts';
 
 export const ATTACH_OPTION = [
   '--attach <target>',
-  'Compose project, container names, or statefulset/NAME',
+  'Compose PROJECT[:SERVICE,...], container names, or statefulset/NAME',
   textFlag('--attach'),
 ] as const;
 

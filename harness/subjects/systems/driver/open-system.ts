@@ -23,7 +23,11 @@ export interface SystemOptions {
   readonly hasImages?: boolean;
   readonly newBuild?: NewBuild | undefined;
   /** Set if the members are already running. With `anyway`, they need not agree before the run. */
-  readonly attached?: { readonly anyway: boolean; readonly access: Access };
+  readonly attached?: {
+    readonly anyway: boolean;
+    readonly access: Access;
+    readonly selectionHint?: string | undefined;
+  };
 }
 
 /** `systemArg` is the value of `--system`. The returned function throws a UserError for a plan that the system does not support. */
@@ -74,9 +78,10 @@ export function createOpenSystem(
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (attached !== undefined) {
-        const hint = attached.anyway
+        const remedy = attached.anyway
           ? 'every member must respond'
           : 'fix the cluster first, or add --allow-unconverged';
+        const hint = [attached.selectionHint ?? [], remedy].flat().join('; otherwise ');
         throw new UnavailableError(`the members' views differ before the run: ${error.message}`, undefined, hint);
       }
       throw startFailure(system, error.message);
