@@ -62,6 +62,9 @@ export function checkNoLocalFiles(system: SystemPackage, plan: Plan, image: stri
   throw new UserError(message, file, "remove --image, or return the file in the command's `files`");
 }
 
+/** What the engine sets if an image has no PATH. */
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
 /** Returns the first of the system's program names that exists in the image, checked in a container that is never started. */
 export async function findProgramInImage(
   engine: Docker,
@@ -75,7 +78,7 @@ export async function findProgramInImage(
   const container = await engine.createContainer(options).catch(throwStartFailure);
   try {
     const { Config: config } = await container.inspect();
-    const path = config.Env?.find((text) => text.startsWith('PATH='))?.slice('PATH='.length) ?? '/usr/bin:/bin';
+    const path = config.Env?.find((text) => text.startsWith('PATH='))?.slice('PATH='.length) ?? DEFAULT_PATH;
     for (const program of programs) {
       for (const file of program.includes('/') ? [program] : path.split(':').map((dir) => posix.join(dir, program))) {
         const [lookup] = await Promise.allSettled([container.infoArchive({ path: file })]);
