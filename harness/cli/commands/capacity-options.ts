@@ -31,6 +31,7 @@ type LoadOptions = Pick<
 export interface CapacityOptions extends LoadOptions {
   readonly system?: string | undefined;
   readonly binary?: string | undefined;
+  readonly image?: string | undefined;
   readonly config?: string | undefined;
   readonly slo?: string | undefined;
   readonly members?: readonly number[] | undefined;
@@ -84,7 +85,7 @@ export function checkConflicts(options: CapacityOptions): void {
     if (other !== undefined)
       throw new UserError(`${flagOf(key)} cannot be combined with this flag`, flagOf(other), 'leave one of them out');
   }
-  const unused = isGiven('system') ? undefined : (['binary', 'config', 'parallel'] as const).find(isGiven);
+  const unused = isGiven('system') ? undefined : (['binary', 'image', 'config', 'parallel'] as const).find(isGiven);
   if (unused !== undefined)
     throw new UserError(
       `${flagOf(unused)} needs --system`,

@@ -48,7 +48,7 @@ export async function measureSystem(
   protocols: ProtocolSet,
 ): Promise<number> {
   const log = (line: string): void => void io.stderr.write(`${line}\n`);
-  const subject = await resolveSystem(name, { binary: options.binary });
+  const subject = await resolveSystem(name, { binary: options.binary, image: options.image });
   const config = options.config === undefined ? undefined : readSystemConfig(options.config, subject);
   const earlierSeed = storedSeed(options.out);
   const seed = options.seed ?? earlierSeed ?? generateSeed();

@@ -118,7 +118,7 @@ function systemNotes(
     ],
     [
       'Not measured',
-      `${isIdle ? 'client load, dissemination, ' : ''}bootstrap, and the transfer of a large data set to a restarted member`,
+      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}bootstrap, and the transfer of a large data set to a restarted member`,
     ],
   ];
 }

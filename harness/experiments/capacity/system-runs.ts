@@ -39,9 +39,9 @@ export function systemRuns(
       directory: join(out, `${members}-members`, `run-${index + 1}`),
     })),
   );
-  // One fit must not mix two kinds of crash.
-  const withKills = runs.map((run) => ({ ...run, plan: withKillInstead(run.plan) }));
-  return withKills.some((run) => isFinished(run) && hasStoredPlan(run)) ? withKills : runs;
+  // Runs stored by earlier releases have a kill, and read no data back. One fit must not mix the two kinds.
+  const earlier = runs.map((run) => ({ ...run, plan: { ...withKillInstead(run.plan), systemData: undefined } }));
+  return earlier.some((run) => isFinished(run) && hasStoredPlan(run)) ? earlier : runs;
 }
 
 const hasStoredPlan = ({ plan, directory }: SystemRun): boolean =>
