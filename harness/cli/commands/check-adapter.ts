@@ -1,0 +1,114 @@
+/** `hearsay doctor --system`: tests that an adapter works and that it can fail, and lists what it supports. */
+
+import { randomUUID } from 'node:crypto';
+import { addTo } from '../../../impl/primitives/entries.ts';
+import { NEMESES } from '../../../nemesis/registry.ts';
+import { formatCommand } from '../../app/execution/artifacts.ts';
+import { repeatUntilInterrupt } from '../../app/execution/repeat-until-interrupt.ts';
+import { runOnce } from '../../app/execution/run-once.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import type { SystemSubject } from '../../app/subjects/subject.ts';
+import { markedProcesses } from '../../clusters/common/marked-processes.ts';
+import { runControls } from '../../experiments/controls/run-controls.ts';
+import { paragraphs, resultLine } from '../../experiments/terminal-text.ts';
+import type { Plan } from '../../model/plan.ts';
+import { EXIT, hasViolation, type PropertyResult } from '../../model/verdict.ts';
+import { makePlan } from '../../plan/make-plan.ts';
+import { AdapterSupport, type Support } from '../../subjects/systems/adapter-support.ts';
+import type { CliIo } from '../common/io.ts';
+import { BASE_REQUEST } from '../common/plan-request.ts';
+import { createStepLogger } from '../common/progress.ts';
+
+/** Tests an adapter, prints a line for each check, and returns the exit code. */
+export async function checkSystem(system: SystemSubject, json: boolean, io: CliIo): Promise<number> {
+  const { name } = system.only;
+  const stream = json ? io.stderr : io.stdout;
+  const { timeMs, cluster } = system.defaults;
+  stream.write(`${name}: two runs in parallel, about ${Math.ceil(timeMs / 1000)} s, then negative controls\n`);
+  const envMarker = `HEARSAY_CHECK=${randomUUID()}`;
+  process.env.HEARSAY_CHECK = envMarker.slice(envMarker.indexOf('=') + 1);
+  let runs: readonly (readonly PropertyResult[])[] = [];
+  const log = (line: string): void => void io.stderr.write(`${line}\n`);
+  await repeatUntilInterrupt({
+    arms: ['kill', 'partition'] as const,
+    rounds: 1,
+    concurrency: 2,
+    log,
+    run(fault, _, signal) {
+      const onProgress = createStepLogger((step) => log(`run with a ${fault}: ${step}`));
+      const plan = adapterCheckPlan(system, fault);
+      return runOnce({ plan, cluster, subject: system, signal, onProgress }, undefined);
+    },
+    isConclusive: (run) => hasViolation(run.properties),
+    onRound(results) {
+      runs = results.map(({ result }) => result.properties);
+    },
+  }).finally(() => delete process.env.HEARSAY_CHECK);
+  const [killed, partitioned] = runs;
+  if (killed === undefined || partitioned === undefined) return EXIT.interrupted;
+  const leftovers = markedProcesses(envMarker);
+  for (const line of leftovers) process.kill(Number.parseInt(line, 10), 'SIGKILL');
+  const controls = await runControls(system, log);
+  if (controls === undefined) return EXIT.interrupted;
+  const lines: readonly (readonly [label: string, verdict: PropertyResult['verdict'], reason: string])[] = [
+    [
+      'starts and forms a cluster',
+      'valid',
+      system.only.role === 'dissemination' ? 'all members responded' : 'all members listed each other as alive',
+    ],
+    resultRow('detects a crash', killed, 'detection'),
+    resultRow('accepts a restarted member', killed, 'convergence'),
+    resultRow('recovers from a partition', partitioned, 'convergence'),
+    resultRow('does not crash', [...killed, ...partitioned], 'no-crash'),
+    [
+      'leaves no process behind',
+      leftovers.length === 0 ? 'valid' : 'invalid',
+      leftovers.length === 0 ? 'no process is left' : `had to kill: ${leftovers.join('; ')}`,
+    ],
+    ...controls.map(({ check, verdict, reason }) => [check, verdict, reason] as const),
+  ];
+  const { properties, metrics } = new AdapterSupport(system.only);
+  stream.write(`\n${describeSupport('Properties', properties)}\n${describeSupport('Metrics', metrics)}\n`);
+  for (const [label, verdict, reason] of lines) {
+    const badge = { valid: 'ok  ', invalid: 'FAIL', unknown: '?   ', 'not-applicable': '-   ' }[verdict];
+    stream.write(paragraphs(`${badge} ${label}: ${reason}`));
+  }
+  const checks = lines.map(([check, verdict, reason]) => ({ check, verdict, reason }));
+  if (json) io.stdout.write(`${JSON.stringify({ system: name, checks, properties, metrics })}\n`);
+  const verdicts = lines.map(([, verdict]) => verdict);
+  const exitCode = verdicts.includes('invalid') ? EXIT.invalid : verdicts.includes('unknown') ? EXIT.unknown : EXIT.ok;
+  const next = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')} --partition --loss 0.1`);
+  if (exitCode === EXIT.ok) stream.write(`next: ${next}\n`);
+  const passed = verdicts.filter((verdict) => verdict === 'valid').length;
+  stream.write(`${resultLine(exitCode, `${passed} of ${verdicts.length} checks passed;`)}\n`);
+  return exitCode;
+}
+
+/** Lists what is supported, and groups the rest by the one thing to add. */
+function describeSupport(title: string, all: readonly Support[]): string {
+  const groups = new Map<string, string[]>([['supported', []]]);
+  for (const { name, missing } of all) addTo(groups, missing === undefined ? 'supported' : `add ${missing} for`, name);
+  return paragraphs(title, ...[...groups].map(([label, names]) => `  ${label}: ${names.join(', ') || 'none'}`));
+}
+
+/** Returns a result row for the worst verdict of the property `name`. */
+function resultRow(label: string, properties: readonly PropertyResult[], name: string) {
+  const order = ['invalid', 'unknown', 'not-applicable', 'valid'];
+  const [worst] = properties
+    .filter((property) => property.name === name)
+    .sort((a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict));
+  if (worst === undefined) return [label, 'not-applicable', `the adapter claims no ${name}`] as const;
+  return [label, worst.verdict, worst.witness?.summary ?? worst.reason] as const;
+}
+
+function adapterCheckPlan(
+  { only: system, defaults, choices: catalog }: SystemSubject,
+  type: 'kill' | 'partition',
+): Plan {
+  const faults = NEMESES.filter((nemesis) => nemesis.type === type).map((nemesis) => ({
+    nemesis,
+    argument: nemesis.parse(true),
+  }));
+  const run = { seed: `check-${type}`, nodes: 4, timeMs: defaults.timeMs, protocols: [system.name] };
+  return makePlan({ ...BASE_REQUEST, ...run, profile: 'quick', faults }, catalog);
+}
