@@ -1,7 +1,9 @@
 /** A search samples host failures by converting the kills of some plans, so that they get all timings and combinations that kills have. */
+import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { kill } from '../../../nemesis/kill.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { isProgram } from '../../model/declarations.ts';
 import { originOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
 import { split } from '../../util/rng.ts';
@@ -13,6 +15,13 @@ type Kinds = readonly string[] | undefined;
 /** Returns the kinds to sample before the conversion. */
 export const withKillsFor = (kinds: Kinds): Kinds =>
   kinds && [...new Set(kinds.map((kind) => (kind === hostFailure.type ? kill.type : kind)))];
+
+/** Of protocols, only libraries and services have connections, and so can tell a host failure from a kill. Others get it on request. */
+export const samplesHostFailures = (
+  space: { readonly faults?: Kinds; readonly program?: unknown },
+  searched: readonly AnyDeclaration[],
+): boolean =>
+  space.program === undefined && (searched.some(isProgram) || space.faults?.includes(hostFailure.type) === true);
 
 /** `kinds` and `excluded` are the user's choice. */
 export function withHostFailures(plan: Plan, kinds: Kinds, excluded: Kinds): Plan {
