@@ -61,10 +61,11 @@ function measureScope(sink: MetricSink, prefix: string, all: readonly DetectorQu
     else if (observed.length === all.length) sink.notDue(prefix + metric, noSample);
   };
   const hasCrash = all.some(({ detections }) => detections.length > 0);
+  const hasPartition = all.some(({ source }) => source.separations.partitions.length > 0);
+  const noCrash = `no member crashed${hasPartition ? '; see partition_detection_ms' : ''}`;
   const noObserver = 'no running member that listed a crashed one as alive stayed connected to it';
   for (const metric of ['detection_ms', 'first_detection_ms', 'unnoticed_death_ms'])
-    explain(metric, hasCrash, 'no member crashed', noObserver);
-  const hasPartition = all.some(({ source }) => source.separations.partitions.length > 0);
+    explain(metric, hasCrash, noCrash, noObserver);
   explain(
     'partition_detection_ms',
     hasPartition,
