@@ -3,9 +3,9 @@ import { distribution, type EventLog, MEMBERS, MS, percentile, type Truths } fro
 
 /**
  * Returns each acknowledged update, with when each receiver had it or a newer version of its key. Reads cannot tell which of two concurrent
- * writes is newer, so with `acceptsConcurrent` either one counts.
+ * writes is newer, nor a deleted key from one that was empty before. With `acceptsAmbiguous`, these count too.
  */
-function arrivalsOf(log: EventLog, acceptsConcurrent = false) {
+function arrivalsOf(log: EventLog, acceptsAmbiguous = false) {
   const applies = log.events('apply');
   const updates = log.operations.flatMap(({ invoke, response: { f, outcome, member, key, at } }) => {
     const stamp = applies.findLast((each) => each.member === member && each.at <= at)?.stamp ?? Number.NaN;
@@ -15,12 +15,22 @@ function arrivalsOf(log: EventLog, acceptsConcurrent = false) {
     const isBroadcast = key === undefined;
     const newer = updates.filter(
       (other) =>
-        other.key === key && (acceptsConcurrent ? other.acknowledgedAt >= invoke.time / MS : other.stamp >= stamp),
+        other.key === key && (acceptsAmbiguous ? other.acknowledgedAt >= invoke.time / MS : other.stamp >= stamp),
     );
     const stamps = isBroadcast ? [stamp] : newer.map((other) => other.stamp);
-    const times = MEMBERS.filter((name) => !isBroadcast || name !== invoke.member).map(
-      (name) => applies.find((each) => each.member === name && stamps.includes(each.stamp))?.at ?? Infinity,
+    const deletedAt = newer.flatMap((other) =>
+      acceptsAmbiguous && other.invoke.f === 'delete' ? other.invoke.time / MS : [],
     );
+    const times = MEMBERS.filter((name) => !isBroadcast || name !== invoke.member).map((name) => {
+      const applied = applies
+        .filter((each) => each.member === name && each.key === key)
+        .sort((a, b) => a.stamp - b.stamp);
+      const isEmptyAt = (time: number): boolean => (applied.findLast(({ at }) => at <= time)?.value ?? null) === null;
+      return Math.min(
+        ...applied.flatMap((each) => (stamps.includes(each.stamp) ? each.at : [])),
+        ...deletedAt.filter(isEmptyAt),
+      );
+    });
     return { isBroadcast, acknowledgedAt, times, waits: times.map((time) => time - invoke.planned / MS) };
   });
 }
@@ -34,8 +44,8 @@ export function replicatedAt(log: EventLog, moment: number): number {
 }
 
 function writesTo(key: string, share: number): Truths {
-  const samples = (acceptsConcurrent: boolean) => (log: EventLog) =>
-    arrivalsOf(log, acceptsConcurrent).flatMap(({ isBroadcast, waits }) =>
+  const samples = (acceptsAmbiguous: boolean) => (log: EventLog) =>
+    arrivalsOf(log, acceptsAmbiguous).flatMap(({ isBroadcast, waits }) =>
       isBroadcast ? [] : percentile(waits, share),
     );
   return distribution(key, samples(true), samples(false));
