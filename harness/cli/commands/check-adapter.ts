@@ -39,15 +39,16 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
       const plan = adapterCheckPlan(system, fault);
       return runOnce({ plan, cluster, subject: system, signal, onProgress }, undefined);
     },
-    isConclusive: (run) => hasViolation(run.properties),
+    // No metric is used, so overload matters only if it left a property undecided.
+    isConclusive: ({ properties }) =>
+      hasViolation(properties) || properties.every(({ verdict }) => verdict !== 'unknown'),
     onRound(results) {
       runs = results.map(({ result }) => result.properties);
     },
   }).finally(() => delete process.env.HEARSAY_CHECK);
   const [killed, partitioned] = runs;
   if (killed === undefined || partitioned === undefined) return EXIT.interrupted;
-  const leftovers = markedProcesses(envMarker);
-  for (const line of leftovers) process.kill(Number.parseInt(line, 10), 'SIGKILL');
+  const cleanup = cleanupRow(system, envMarker);
   const controls = await runControls(system, log);
   if (controls === undefined) return EXIT.interrupted;
   const lines: readonly (readonly [label: string, verdict: PropertyResult['verdict'], reason: string])[] = [
@@ -60,11 +61,7 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
     resultRow('accepts a restarted member', killed, 'convergence'),
     resultRow('recovers from a partition', partitioned, 'convergence'),
     resultRow('does not crash', [...killed, ...partitioned], 'no-crash'),
-    [
-      'leaves no process behind',
-      leftovers.length === 0 ? 'valid' : 'invalid',
-      leftovers.length === 0 ? 'no process is left' : `had to kill: ${leftovers.join('; ')}`,
-    ],
+    cleanup,
     ...controls.map(({ check, verdict, reason }) => [check, verdict, reason] as const),
   ];
   const { properties, metrics } = new AdapterSupport(system.only);
@@ -82,6 +79,16 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
   const passed = verdicts.filter((verdict) => verdict === 'valid').length;
   stream.write(`${resultLine(exitCode, `${passed} of ${verdicts.length} checks passed;`)}\n`);
   return exitCode;
+}
+
+/** Kills the processes that members left on this machine, and returns the result row. */
+function cleanupRow({ kind }: SystemSubject, envMarker: string) {
+  const label = 'leaves no process behind';
+  if (kind === 'image') return [label, 'not-applicable', 'processes end with their container'] as const;
+  const leftovers = markedProcesses(envMarker);
+  for (const line of leftovers) process.kill(Number.parseInt(line, 10), 'SIGKILL');
+  if (leftovers.length === 0) return [label, 'valid', 'no process is left'] as const;
+  return [label, 'invalid', `had to kill: ${leftovers.join('; ')}`] as const;
 }
 
 /** Lists what is supported, and groups the rest by the one thing to add. */

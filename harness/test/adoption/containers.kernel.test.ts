@@ -79,7 +79,7 @@ describe.skipIf(skipLoudly('a service in containers'))('a service in containers'
   });
 
   it('capacity measures dissemination under a load', async ({ skip }) => {
-    const flags = '--workload register,broadcast --rate 4/s --members 3 --runs 1 --time 3s --json'.split(' ');
+    const flags = '--workload register,broadcast --rate 4/s --members 3 --runs 1 --time 3s --seed 1 --json'.split(' ');
     const { code, output } = await hearsay('capacity', ...inImage(), ...flags, '--out', join(directory, 'capacity'));
     skip(code !== 0 && output.includes(OVERLOADED), 'capacity discards the runs of an overloaded machine');
     expect(code, output).toBe(0);

@@ -1,6 +1,9 @@
 // local-reads.mjs with a program that starts only in an image.
 import { readFileSync } from 'node:fs';
-import adapter from './local-reads.mjs';
+import local from './local-reads.mjs';
+
+// The service keeps nothing on disk, so under crashes it has only the default claims.
+const { claims: _, ...adapter } = local;
 
 export default {
   ...adapter,
