@@ -46,6 +46,15 @@ it('keeps the peak second and the end of bootstrap in a run of many hours', () =
   expect(metrics['idle/bytes_per_member_second']).toBeCloseTo(100 + 4900 / 13_000);
 });
 
+it('keeps the reads that compare data after the heal out of the load', () => {
+  const heal = { type: 'phase', time: 1.8 * S, phase: 'heal' } as const;
+  const plan = testPlan([], [], MEMBERS);
+  const peaks = [plan, { ...plan, systemData: { isCompared: true } }].map(
+    (each) => measuredFrom(each, [traffic(0, 1, 100), heal, traffic(1, 2, 300)], 'sim').metrics.peak_bytes_per_second,
+  );
+  expect(peaks).toEqual([300, 100]);
+});
+
 it('bounds the peak of a line that covers several seconds, and does not inflate that of a short one', () => {
   const run = measure([traffic(0, 10, 5000), traffic(10, 10.01, 100)]);
   expect(readMetric(run, 'peak_bytes_per_second')).toEqual({ value: 500, low: 500, high: 5000 });

@@ -5,6 +5,7 @@
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, TrafficLine } from '../model/history.ts';
 import { headerBytes } from '../model/packet-headers.ts';
+import type { Plan } from '../model/plan.ts';
 import { type Intervals, mergeIntervals, type Timeline } from './timeline.ts';
 import { channelOf, type TrafficTotal } from './traffic.ts';
 
@@ -111,6 +112,8 @@ export class BandwidthLog {
   readonly #findBootstrapEnd: () => number | undefined;
   /** When the load of an extended run ended, before its heal. */
   readonly #loadEnd: number;
+  /** Polls after the heal read all keys. If members forward those reads, a line that spans the heal has a burst that is no load. */
+  readonly #pollsAddTraffic: boolean;
   #bootstrapEnd: number | undefined;
   readonly #pending: TrafficLine[] = [];
   /** Reused for each line. */
@@ -123,9 +126,10 @@ export class BandwidthLog {
     timeline: Timeline,
     channels: readonly string[],
     findBootstrapEnd: () => number | undefined,
-    loadEndMs = Number.POSITIVE_INFINITY,
+    plan?: Pick<Plan, 'closing' | 'systemData'>,
   ) {
-    this.#loadEnd = loadEndMs * 1e6;
+    this.#loadEnd = (plan?.closing.loadEndMs ?? Number.POSITIVE_INFINITY) * 1e6;
+    this.#pollsAddTraffic = plan?.systemData?.isCompared === true && plan.systemData.hasLocalReads !== true;
     this.#timeline = timeline;
     this.#members = new Map([...timeline.uptimes.keys()].map((name, index) => [name, index]));
     this.#byChannel = new Map(channels.map((name) => [name, new Amounts()]));
@@ -149,7 +153,7 @@ export class BandwidthLog {
     for (const line of this.#pending.splice(0)) {
       const { since, time } = line;
       if (since < bootstrapEnd) this.#addToBootstrap(line, bootstrapEnd);
-      if (time <= since || (since + time) / 2 >= loadEnd) continue;
+      if (time <= since || (this.#pollsAddTraffic ? time : (since + time) / 2) >= loadEnd) continue;
       const scopes = [''];
       let isSteady = since >= bootstrapEnd;
       for (const [kind, windows] of faults) {

@@ -110,7 +110,10 @@ export function recountBandwidth(run: Run, tally: Tally): void {
   const formed = formedAt(run);
   if (formed !== undefined) recountBootstrap(run, tally, formed);
 
-  const lines = run.lines('traffic').filter(({ since, time }) => (since + time) / 2 < run.loadEnd);
+  const { isCompared, hasLocalReads } = run.plan.systemData ?? {};
+  const lines = run
+    .lines('traffic')
+    .filter(({ since, time }) => (isCompared && !hasLocalReads ? time : (since + time) / 2) < run.loadEnd);
   const kinds = unique(run.lines('traffic').flatMap(({ sent }) => Object.keys(sent)));
   recountRates(tally, '', lines);
   for (const part of [...run.channels.map(({ name }) => name), ...kinds]) recountRates(tally, `${part}/`, lines, part);

@@ -16,7 +16,8 @@ const SCOPES: ScopeKind[] = ['channel', 'during', 'phase'];
 const MEAN = meanKey('bytes');
 
 const LINES =
-  'Over the `traffic` lines whose midpoint is before the end of the load. `during:FAULT/` takes those that lie entirely within ' +
+  'Over the `traffic` lines whose midpoint is before the end of the load, or whose end is, if polls compare data by reads that may not be local. ' +
+  '`during:FAULT/` takes those that lie entirely within ' +
   'faults of that type. `idle/` and `load/` take those that overlap no fault and begin at or after the end of bootstrap (where ' +
   '`forming_ms` is not due or no member reports a status: once every member has started). Of these, `load/` has the lines that end after the first data operation ' +
   `(any \`f\` but \`members\`) was invoked, and \`idle/\` the others; \`idle/\` is not due if that operation came in the first ${MIN_IDLE_SECONDS} s`;

@@ -129,8 +129,9 @@ for (const [name, system, program, debianPackage, members, cases] of [
         );
         const healedAt =
           lines.flatMap((line) => (line.type === 'phase' && line.phase === 'heal' ? line.time : []))[0] ?? 0;
+        const hasData = lines.some((line) => line.type === 'invoke' && line.f === 'write');
         const load = lines.flatMap((line) =>
-          line.type === 'traffic' && (line.since + line.time) / 2 < healedAt ? [line] : [],
+          line.type === 'traffic' && (hasData ? line.time : (line.since + line.time) / 2) < healedAt ? [line] : [],
         );
         const seconds = sum(load.map(({ since, time }) => (time - since) / 1e9));
         const origin = findOrigin(load, capture);
@@ -149,8 +150,8 @@ for (const [name, system, program, debianPackage, members, cases] of [
             sum(packets.filter((packet) => packet.isSent === isSent).map((packet) => packet[size])) / seconds;
           const { low = Number.NaN, high = Number.NaN } = readMetric(verdict, key) ?? {};
           await annotate(`${key}: counted ${low.toFixed(0)}, captured ${captured.toFixed(0)}`);
-          expect.soft(low / captured, key).toBeGreaterThan(1 - TOLERANCE);
-          expect.soft(high / captured, key).toBeLessThan(1 + TOLERANCE);
+          expect(low / captured, key).toBeGreaterThan(1 - TOLERANCE);
+          expect(high / captured, key).toBeLessThan(1 + TOLERANCE);
         }
       },
     );
