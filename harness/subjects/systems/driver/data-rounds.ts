@@ -8,7 +8,7 @@ import { canonicalJson } from '../../../model/canonical-json.ts';
 const SWEEP_EVERY_NS = 2e9;
 /** Between two reads of all keys, only this many of those that differed are read: the last written, which tend to converge last. */
 const MAX_RECHECKED = 10;
-/** A member that responds later than this many rounds is no longer waited for. */
+/** A member that responds later than this many rounds is not waited for. */
 const KEPT_ROUNDS = 100;
 
 class DataRound {

@@ -78,10 +78,10 @@ export function createOpenSystem(
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (attached !== undefined) {
-        const remedy = attached.anyway
+        const advice = attached.anyway
           ? 'every member must respond'
           : 'fix the cluster first, or add --allow-unconverged';
-        const hint = [attached.selectionHint ?? [], remedy].flat().join('; otherwise ');
+        const hint = [attached.selectionHint ?? [], advice].flat().join('; otherwise ');
         throw new UnavailableError(`the members' views differ before the run: ${error.message}`, undefined, hint);
       }
       throw startFailure(system, error.message);
