@@ -1,0 +1,88 @@
+/** Admission control: decides whether the host carries another real cluster. */
+import { availableParallelism, cpus, totalmem } from 'node:os';
+import type { HistoryLine } from '../../model/history.ts';
+import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../model/overload.ts';
+
+/** The host is measured over this time after each admission. */
+const WINDOW_MS = 1000;
+/** These leave room for a fault's burst of work, and for the clusters that are admitted next. */
+const MAX_CPU_BUSY = 0.7;
+const MAX_EVENT_LOOP_BUSY = 0.5;
+const MAX_SHARE_OF_OVERLOAD = 0.5;
+const MIN_FREE_MEMORY = 0.25;
+
+/** Fractions, over the time since the previous reading. */
+export interface HostUsage {
+  readonly cpuBusy: number;
+  /** All clusters share the controller's thread. */
+  readonly eventLoopBusy: number;
+  readonly freeMemory: number;
+}
+
+export class Admission {
+  readonly #readUsage: () => HostUsage;
+  readonly #starting = new Set<object>();
+  #sinceMs = performance.now();
+  /** Each member's and controller's CPU wait in this window, as a share of the wait at which a run is overloaded. */
+  #waits: number[] = [];
+
+  constructor(readUsage = createUsageReader()) {
+    this.#readUsage = readUsage;
+  }
+
+  /** Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. */
+  watch(): { line(line: HistoryLine): void; end(): void } {
+    const end = (): void => void this.#starting.delete(watcher);
+    const line = (recorded: HistoryLine): void => {
+      if (recorded.type !== 'traffic' && recorded.type !== 'lateness') return;
+      end();
+      const { lateMs, time, since } = recorded;
+      if (lateMs === undefined || time <= since) return;
+      const programMs = (recorded.type === 'traffic' && recorded.programLateMs) || 0;
+      this.#waits.push((Math.max(lateMs / MAX_CPU_WAIT, programMs / MAX_PROGRAM_CPU_WAIT) * 1e6) / (time - since));
+    };
+    const watcher = { line, end };
+    this.#starting.add(watcher);
+    this.#beginWindow();
+    return watcher;
+  }
+
+  hasRoom(): boolean {
+    if (performance.now() - this.#sinceMs < WINDOW_MS) return false;
+    const wait = this.#waits.reduce((sum, each) => sum + each, 0) / Math.max(1, this.#waits.length);
+    const { cpuBusy, eventLoopBusy, freeMemory } = this.#beginWindow();
+    if (wait > MAX_SHARE_OF_OVERLOAD || eventLoopBusy > MAX_EVENT_LOOP_BUSY || freeMemory < MIN_FREE_MEMORY)
+      return false;
+    // Members that mostly sleep are scheduled promptly beside busy processes, but only a cluster that has started shows that.
+    return this.#starting.size < (cpuBusy > MAX_CPU_BUSY ? 1 : 3 * availableParallelism());
+  }
+
+  #beginWindow(): HostUsage {
+    this.#sinceMs = performance.now();
+    this.#waits = [];
+    return this.#readUsage();
+  }
+}
+
+function createUsageReader(): () => HostUsage {
+  const read = () => {
+    const times = cpus().map((cpu) => cpu.times);
+    return {
+      busy: times.reduce((sum, { user, nice, sys, irq }) => sum + user + nice + sys + irq, 0),
+      idle: times.reduce((sum, { idle }) => sum + idle, 0),
+      loop: performance.eventLoopUtilization(),
+    };
+  };
+  let last = read();
+  return () => {
+    const [before, now] = [last, read()];
+    last = now;
+    const busy = now.busy - before.busy;
+    const memory = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY);
+    return {
+      cpuBusy: busy / Math.max(1, busy + now.idle - before.idle),
+      eventLoopBusy: performance.eventLoopUtilization(now.loop, before.loop).utilization,
+      freeMemory: process.availableMemory() / memory,
+    };
+  };
+}

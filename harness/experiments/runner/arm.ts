@@ -1,0 +1,38 @@
+/** One of the variants that an experiment runs. */
+import { availableParallelism } from 'node:os';
+import type { RunTarget } from '../../app/execution/run-once.ts';
+import { maxConcurrentClusters } from '../../app/subjects/subject.ts';
+import type { CheckContext } from '../../facts/checker.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+
+export interface Arm {
+  readonly target: RunTarget;
+  /** The digest of what is tested. Without it, no stored run is reused. */
+  readonly build?: string | undefined;
+  /** Runs are counted from 1. */
+  planOf(run: number): Plan | Promise<Plan>;
+  /** Returns where a run is stored. Without a directory, it is not. */
+  directoryOf?(run: number): string | undefined;
+  /** Names a run in its history and its JUnit file. */
+  labelOf?(run: number): string | undefined;
+}
+
+export interface CheckedRun {
+  readonly plan: Plan;
+  readonly verdict: RunVerdict;
+  readonly context: CheckContext;
+}
+
+/** Real members are mostly idle. Admission control usually stops below this. */
+const MAX_CLUSTERS_PER_CPU = 10;
+
+/** Returns the most runs that may be under way at once. `parallel` is the user's limit. */
+export function concurrencyOf({ cluster, subject, basePort }: RunTarget, parallel: number | undefined): number {
+  // Such runs would share ports, attached members, a message trace, the caller's adapter object, or the thread.
+  const shared = basePort ?? subject.restoration ?? subject.messages ?? subject.repeat;
+  if (shared !== undefined || cluster === 'sim') return 1;
+  // This host says nothing about what a Kubernetes cluster carries.
+  if (cluster === 'kubernetes') return parallel ?? 1;
+  return parallel ?? maxConcurrentClusters(subject, MAX_CLUSTERS_PER_CPU * availableParallelism());
+}

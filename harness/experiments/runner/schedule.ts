@@ -1,0 +1,208 @@
+/** Decides when each run of an experiment starts, and which runs are repeated. It knows no plans, clusters or files. */
+import { asDiskFull } from '../../model/disk-full.ts';
+import { isStartFailure } from '../../model/errors.ts';
+import { OVERLOADED } from '../../model/overload.ts';
+
+/** After this many retries of one run, or as many futile ones in a row at the lowest concurrency, an overloaded run is kept. */
+const MAX_RETRIES = 3;
+/** Up to this many arms start together, so that they meet the same noise. */
+const MAX_SIDE_BY_SIDE = 3;
+const POLL_MS = 100;
+
+export interface Attempt {
+  readonly isOverloaded: boolean;
+  /** Its result holds whatever the load, so an overloaded run is not repeated. */
+  readonly isConclusive: boolean;
+}
+
+export interface Schedule<Arm, Result extends Attempt> {
+  /** Each runs once per round, so that a slow period of the host affects all of them. Rounds may overlap. */
+  readonly arms: readonly Arm[];
+  /** The numbers of the rounds, in the order in which they start and are reported. */
+  readonly rounds: Iterable<number>;
+  /** A round or a retry starts only if it is expected to finish by this value of `performance.now()`. */
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal;
+  /** The most runs that may be under way while this arm runs. */
+  concurrencyOf(arm: Arm): number;
+  /** Whether the host carries more. Not asked if no run is under way. */
+  hasRoom(arm: Arm): boolean;
+  /** Returns the result of a run that need not be executed. */
+  reuse(arm: Arm, round: number): Result | undefined;
+  /** Resolves to undefined if aborted. */
+  run(arm: Arm, round: number, signal: AbortSignal): Promise<Result | undefined>;
+  /** Receives the results in the order of `arms`, without runs that threw. Rounds after an incomplete one are not reported. */
+  onRound(results: readonly Result[], round: number): void;
+  /** Receives a run's error, and the schedule goes on. If unset, any error ends it; a full disk or a first round without a result always does. */
+  readonly onError?: ((error: unknown, arm: Arm) => void) | undefined;
+  log(line: string): void;
+}
+
+export type StopReason = 'all' | 'budget' | 'interrupted';
+
+interface Task<Arm, Result> {
+  readonly arm: Arm;
+  readonly round: number;
+  retries: number;
+  outcome?: { readonly result?: Result | undefined; readonly error?: unknown } | undefined;
+}
+
+export function runSchedule<Arm, Result extends Attempt>(schedule: Schedule<Arm, Result>): Promise<StopReason> {
+  return new Scheduler(schedule).run();
+}
+
+class Scheduler<Arm, Result extends Attempt> {
+  readonly #schedule: Schedule<Arm, Result>;
+  readonly #failure = new AbortController();
+  readonly #signal: AbortSignal;
+  readonly #groupSize: number;
+  readonly #running = new Set<Task<Arm, Result>>();
+  readonly #queue: Task<Arm, Result>[] = [];
+  readonly #unreported: { round: number; tasks: Task<Arm, Result>[]; startMs?: number }[] = [];
+  /** Additive increase, multiplicative decrease. A run that began before the last decrease does not cause another. */
+  #limit = Number.POSITIVE_INFINITY;
+  #decreases = 0;
+  #futileRetries = 0;
+  #longestRoundMs = 0;
+  #hasResult = false;
+  #wake: () => void = () => undefined;
+
+  constructor(schedule: Schedule<Arm, Result>) {
+    this.#schedule = schedule;
+    this.#signal = AbortSignal.any([schedule.signal, this.#failure.signal]);
+    this.#groupSize = schedule.arms.length <= MAX_SIDE_BY_SIDE ? schedule.arms.length : 1;
+  }
+
+  async run(): Promise<StopReason> {
+    let ended: StopReason = 'all';
+    let turn = 0;
+    for (const round of this.#schedule.rounds) {
+      if (!(await this.#startRound(round, turn++))) {
+        ended = this.#signal.aborted ? 'interrupted' : 'budget';
+        break;
+      }
+    }
+    while (this.#running.size > 0 || (this.#queue.length > 0 && !this.#signal.aborted)) {
+      if (!this.#startSome()) await this.#nextEvent();
+    }
+    this.#failure.signal.throwIfAborted();
+    return this.#unreported.length > 0 ? 'interrupted' : ended;
+  }
+
+  /** Resolves once all runs of the round have started, or to false if they never will. */
+  async #startRound(round: number, turn: number): Promise<boolean> {
+    const { arms, reuse } = this.#schedule;
+    const tasks = arms.map((arm): Task<Arm, Result> => {
+      const result = reuse(arm, round);
+      return { arm, round, retries: 0, outcome: result && { result } };
+    });
+    // Rotate, so that no arm always starts first.
+    const first = turn % tasks.length;
+    const missing = [...tasks.slice(first), ...tasks.slice(0, first)].filter(({ outcome }) => outcome === undefined);
+    const entry = { round, tasks };
+    this.#unreported.push(entry);
+    this.#queue.push(...missing);
+    this.#report();
+    while (this.#queue.length > 0 && !this.#signal.aborted) {
+      if (missing.length > 0 && !('startMs' in entry) && !this.#fitsBudget(this.#longestRoundMs)) {
+        this.#queue.splice(-missing.length);
+        this.#unreported.pop();
+        return false;
+      }
+      if (!this.#startSome()) await this.#nextEvent();
+    }
+    return this.#queue.length === 0;
+  }
+
+  #fitsBudget(ms: number): boolean {
+    return performance.now() + ms <= this.#schedule.deadlineMs;
+  }
+
+  #nextEvent(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, POLL_MS);
+      this.#wake = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  /** Starts the next run together with the others of its round, if there is room for them. */
+  #startSome(): boolean {
+    const { concurrencyOf, hasRoom } = this.#schedule;
+    const [next] = this.#queue;
+    if (next === undefined || this.#signal.aborted) return false;
+    const peers = this.#queue.slice(0, this.#groupSize).filter(({ round }) => round === next.round);
+    const limit = Math.min(this.#limit, ...[...this.#running, ...peers].map(({ arm }) => concurrencyOf(arm)));
+    const group = peers.slice(0, limit);
+    if (this.#running.size > 0 && (this.#running.size + group.length > limit || !hasRoom(next.arm))) return false;
+    const entry = this.#unreported.find(({ round }) => round === next.round);
+    if (entry !== undefined) entry.startMs ??= performance.now();
+    for (const task of group) {
+      this.#queue.splice(this.#queue.indexOf(task), 1);
+      this.#running.add(task);
+      void this.#execute(task)
+        .catch((error: unknown) => this.#failure.abort(error))
+        .finally(() => {
+          this.#running.delete(task);
+          this.#wake();
+        });
+    }
+    return true;
+  }
+
+  async #execute(task: Task<Arm, Result>): Promise<void> {
+    const { run, onError, log } = this.#schedule;
+    // Yield to the event loop: short simulations never do, so Ctrl-C would be handled only after the last one.
+    await new Promise((resolve) => setImmediate(resolve));
+    if (this.#signal.aborted) return;
+    const [startMs, decreases, wasAlone] = [performance.now(), this.#decreases, this.#limit === 1];
+    const outcome: Task<Arm, Result>['outcome'] = await run(task.arm, task.round, this.#signal).then(
+      (result) => ({ result }),
+      (error: unknown) => ({ error }),
+    );
+    const { result, error } = outcome;
+    if (result === undefined && error === undefined) return;
+    this.#hasResult ||= result !== undefined;
+    // Among the first runs, a failed start is the subject's fault. Later, the runs that were added may have caused it.
+    const mayBeLoad = this.#hasResult || task.retries > 0 || task.round !== this.#unreported[0]?.round;
+    const isOverloaded = result?.isOverloaded === true || (mayBeLoad && isStartFailure(error));
+    if (!isOverloaded) this.#limit++;
+    else if (decreases === this.#decreases) {
+      this.#limit = Math.ceil(Math.min(this.#limit, this.#running.size) / 2);
+      this.#decreases++;
+    }
+    const isDiscarded = isOverloaded && result?.isConclusive !== true;
+    this.#futileRetries = isDiscarded ? this.#futileRetries + Number(task.retries > 0 && wasAlone) : 0;
+    const mayRetry = Math.max(task.retries, this.#futileRetries) < MAX_RETRIES;
+    if (isDiscarded && mayRetry && this.#fitsBudget(performance.now() - startMs)) {
+      log(`discarding and repeating a run: ${error instanceof Error ? error.message : OVERLOADED}`);
+      task.retries++;
+      this.#queue.splice(this.#queue.filter(({ retries }) => retries > 0).length, 0, task);
+      return;
+    }
+    if (error !== undefined && (onError === undefined || asDiskFull(error) !== undefined)) throw error;
+    task.outcome = outcome;
+    this.#report();
+  }
+
+  #report(): void {
+    try {
+      while (!this.#failure.signal.aborted && this.#unreported[0]?.tasks.every(({ outcome }) => outcome)) {
+        const { round, tasks, startMs = performance.now() } = this.#unreported[0];
+        this.#unreported.shift();
+        this.#longestRoundMs = Math.max(this.#longestRoundMs, performance.now() - startMs);
+        const results = tasks.flatMap(({ outcome }) => outcome?.result ?? []);
+        for (const { arm, outcome } of tasks) {
+          if (outcome?.error === undefined) continue;
+          if (!this.#hasResult && results.length === 0) throw outcome.error;
+          this.#schedule.onError?.(outcome.error, arm);
+        }
+        this.#schedule.onRound(results, round);
+      }
+    } catch (error) {
+      this.#failure.abort(error);
+    }
+  }
+}
