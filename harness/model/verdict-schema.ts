@@ -151,6 +151,7 @@ export function createVerdictSchema(z: typeof Zod) {
     historyHash: z.string(),
     overrun: z.string().optional(),
     isOverloaded: z.literal(true).optional(),
+    cpuWait: z.object({ fraction: z.number().min(0), maxMs: z.number().min(0) }).optional(),
     stalledMs: z.number().min(0).optional(),
     properties: z.array(property),
     slos: z.array(slo),

@@ -1,6 +1,8 @@
 /** Checker results, and how they map to an exit code. */
+
 import type { Data } from '../../impl/protocol.ts';
 import type { Bounds, Measurements } from './measurements.ts';
+import type { CpuWait } from './overload.ts';
 
 export const VERDICT_FORMAT = 'hearsay-verdict';
 export const VERDICT_VERSION = 1;
@@ -262,6 +264,8 @@ export interface RunVerdict extends Measurements {
   readonly overrun?: string | undefined;
   /** The host was overloaded, so the times in the metrics are unreliable. */
   readonly isOverloaded?: true | undefined;
+  /** Undefined in the simulator, and in older verdicts. */
+  readonly cpuWait?: CpuWait | undefined;
   /** Total time in which some member was starved of CPU, which may have delayed clients. Undefined if none was. */
   readonly stalledMs?: number | undefined;
   readonly properties: readonly PropertyResult[];

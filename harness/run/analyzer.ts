@@ -11,6 +11,7 @@ import { checkedChannels, type Declarations, explicitGuarantees, hasDefaultClaim
 import { conditionsOf, plannedKinds } from '../model/conditions.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Measurements } from '../model/measurements.ts';
+import type { CpuWait } from '../model/overload.ts';
 import type { Plan } from '../model/plan.ts';
 import { propertiesTestedBy } from '../model/tested-properties.ts';
 import type { ClientSummary, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
@@ -39,6 +40,7 @@ export interface Analysis extends Measurements {
   /** The host overload that turned missed time bounds into `unknown`; see RunVerdict. */
   readonly overrun?: string | undefined;
   readonly isOverloaded?: true;
+  readonly cpuWait?: CpuWait | undefined;
   readonly stalledMs?: number | undefined;
 }
 
@@ -117,7 +119,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       });
       const metricsFailure =
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
-      const { overload } = timeline;
+      const { overload, cpuWait } = timeline;
       const extraGuarantees = new Map(channels.map((channel) => [channel.name, explicitGuarantees(channel)]));
       const tested = new Set(planWithoutOps.faults.flatMap(propertiesTestedBy));
       const properties = [...results, ...metricsFailure].map((result) => {
@@ -139,6 +141,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
         ...(hasMissedBound ? { overrun: overload } : {}),
         ...(overload === undefined ? {} : { isOverloaded: true as const }),
+        ...(cpuWait === undefined ? {} : { cpuWait }),
         ...(timeline.stalls.length === 0 ? {} : { stalledMs: lengthOf(timeline.stalls) / 1e6 }),
       };
     },

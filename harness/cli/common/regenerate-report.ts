@@ -18,7 +18,7 @@ import { hasAllHistories, recheckStoredRuns } from '../../experiments/multi-run/
 import { FILES } from '../../run/store/store.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { caveatsOf, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { readSummary } from '../commands/compare.ts';
+import { readSummary } from './read-summary.ts';
 
 type RecheckOptions = Omit<StoredRunOptions, 'write' | 'slo'>;
 

@@ -1,0 +1,30 @@
+/** Reads the summary of stored runs that the user names. */
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { isDirectory, readText } from '../../app/execution/files.ts';
+import { remeasuredSummary } from '../../experiments/multi-run/current-summary.ts';
+import type { StoredRunsOptions } from '../../experiments/multi-run/stored-runs.ts';
+import { UserError } from '../../model/errors.ts';
+import { MAX_RUNS } from '../../slo/compare.ts';
+import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+
+/** Reads a summary. If its values follow other definitions, they are computed again where the histories are there. */
+export async function readCurrentSummary(path: string, options: StoredRunsOptions): Promise<Summary> {
+  const summary = readSummary(path);
+  const dir = basename(path) === SUMMARY_FILE ? dirname(path) : path;
+  return (await remeasuredSummary(summary, dir, options)) ?? summary;
+}
+
+export function readSummary(path: string): Summary {
+  const file = isDirectory(path) ? join(path, SUMMARY_FILE) : path;
+  const hint = 'create runs with: hearsay nemesis --runs 10 --out DIR';
+  if (!existsSync(path)) throw new UserError('the directory does not exist', path, hint);
+  if (!existsSync(file)) {
+    const problem = readdirSync(path).length === 0 ? 'the directory is empty' : 'the directory has no summary of runs';
+    throw new UserError(problem, path, hint);
+  }
+  const summary = parseSummary(readText(file, 'the summary'), file);
+  const { length } = summary.runs;
+  if (length > 0 && length <= MAX_RUNS) return summary;
+  throw new UserError(`a side needs 1 to ${MAX_RUNS} runs`, `${path} has ${length}`, 'repeat it with --runs 10');
+}
