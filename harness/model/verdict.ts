@@ -1,4 +1,4 @@
-/** Checker results, and how they map to an exit code. */
+/** The results of checkers and SLOs, and the verdict of a run. */
 
 import type { Data } from '../../impl/protocol.ts';
 import type { Bounds, Measurements } from './measurements.ts';
@@ -285,6 +285,7 @@ export interface RunVerdict extends Measurements {
   readonly product?: string | undefined;
 }
 
+/** Only exit-code.ts chooses among the first four. */
 export const EXIT = {
   ok: 0,
   invalid: 1,
@@ -296,14 +297,6 @@ export const EXIT = {
   diskFull: 74,
   interrupted: 130,
 } as const;
-
-/** The worst first. */
-const SEVERITY: readonly number[] = [EXIT.interrupted, EXIT.invalid, EXIT.unknown, EXIT.slo, EXIT.ok];
-
-/** Returns the most severe of several runs' exit codes. */
-export function worstExit(codes: readonly number[]): number {
-  return SEVERITY.find((code) => codes.includes(code)) ?? EXIT.ok;
-}
 
 /** Whether any property is violated or, if `name` is given, that property. */
 export function hasViolation(properties: readonly PropertyResult[], name?: string): boolean {
@@ -319,17 +312,4 @@ export function combineVerdicts(properties: readonly PropertyResult[]): 'valid' 
   if (properties.some((property) => property.verdict === 'unknown')) return 'unknown';
   const isChecked = properties.some(({ verdict, channel }) => verdict === 'valid' && channel !== undefined);
   return isChecked ? 'valid' : 'unknown';
-}
-
-/** Whether SLOs were requested but none was due. Such a run must not pass. */
-function allSlosSkipped({ slos, slosLeftOut = [] }: Pick<RunVerdict, 'slos' | 'slosLeftOut'>): boolean {
-  return slos.length === 0 && slosLeftOut.length > 0;
-}
-
-/** Returns a run's exit code. In order of precedence: `invalid`, an `unknown` verdict, a missed SLO, an unknown SLO. */
-export function exitCode(verdict: 'valid' | 'invalid' | 'unknown', evaluation: SloEvaluation): number {
-  if (verdict === 'invalid') return EXIT.invalid;
-  if (verdict === 'unknown' || allSlosSkipped(evaluation)) return EXIT.unknown;
-  const statuses = evaluation.slos.map(sloStatus);
-  return statuses.includes('missed') ? EXIT.slo : statuses.includes('unknown') ? EXIT.unknown : EXIT.ok;
 }

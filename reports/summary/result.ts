@@ -101,8 +101,9 @@ export function runResult(
   const reasonAt = (detail: Detail): string => {
     if (verdict === 'invalid') return counted('invalid', 'violated', detail);
     if (verdict === 'unknown') {
-      if (counts.unknown === 0) return 'no property of the subject was checked';
-      return counted('unknown', counts.unknown === 1 ? 'lacks evidence' : 'lack evidence', detail);
+      const verb = counts.unknown === 1 ? 'lacks evidence' : 'lack evidence';
+      const gap = counts.unknown === 0 ? 'no property of the subject was checked' : counted('unknown', verb, detail);
+      return [...(exitCode === EXIT.slo ? sloPhrases(slos, detail).slice(0, 1) : []), gap].join(', ');
     }
     if (isInterrupted) return heldText(counts, detail);
     return [...(exitCode === EXIT.ok ? [heldText(counts, detail)] : []), ...sloPhrases(slos, detail)].join(', ');

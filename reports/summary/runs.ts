@@ -1,7 +1,9 @@
 /** Builds the summary of several runs. Latency samples are pooled; a mean bandwidth is the median of the runs, and a peak their maximum. */
+
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
+import { worstExit } from '../../harness/model/exit-code.ts';
 import type { Bounds, Measurements } from '../../harness/model/measurements.ts';
-import { EXIT, worstExit } from '../../harness/model/verdict.ts';
+import { EXIT } from '../../harness/model/verdict.ts';
 import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
 import { type RunTotals, sloKey } from '../../harness/slo/run-totals.ts';
 import {
@@ -166,7 +168,7 @@ function resultOfRuns(
     return fitResult(verdicts.invalid > 0 ? 'invalid' : 'unknown', EXIT.interrupted, () => reason);
   }
   const runsCode = exitCodeOfRuns(summary);
-  const exitCode = worstExit([runsCode, comparison?.exitCode ?? EXIT.ok]);
+  const exitCode = worstExit([runsCode, comparison?.exitCode]);
   const counted = (wanted: 'invalid' | 'unknown', detail: Detail): string[] => {
     const found = runs.filter(({ verdict }) => verdict === wanted).flatMap(reasonsOf);
     const text = `${verdicts[wanted]} of ${plural(runs.length, 'run')} ${wanted}`;

@@ -11,6 +11,7 @@ import type { SystemSubject } from '../../app/subjects/subject.ts';
 import { markedProcesses } from '../../clusters/common/marked-processes.ts';
 import { runControls } from '../../experiments/controls/run-controls.ts';
 import { paragraphs, resultLine } from '../../experiments/terminal-text.ts';
+import { exitCodeOfVerdicts } from '../../model/exit-code.ts';
 import type { Plan } from '../../model/plan.ts';
 import { EXIT, hasViolation, type PropertyResult } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
@@ -73,7 +74,7 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
   const checks = lines.map(([check, verdict, reason]) => ({ check, verdict, reason }));
   if (json) io.stdout.write(`${JSON.stringify({ system: name, checks, properties, metrics })}\n`);
   const verdicts = lines.map(([, verdict]) => verdict);
-  const exitCode = verdicts.includes('invalid') ? EXIT.invalid : verdicts.includes('unknown') ? EXIT.unknown : EXIT.ok;
+  const exitCode = exitCodeOfVerdicts(verdicts);
   const next = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')} --partition --loss 0.1`);
   if (exitCode === EXIT.ok) stream.write(`next: ${next}\n`);
   const passed = verdicts.filter((verdict) => verdict === 'valid').length;

@@ -1,4 +1,5 @@
 /** `hearsay explore --system`: runs random plans against a real system until the time budget is spent. */
+
 import { availableParallelism } from 'node:os';
 import type { ClusterName } from '../../app/cluster-registry.ts';
 import { trapInterrupt } from '../../app/execution/interrupt.ts';
@@ -20,6 +21,7 @@ import {
 } from '../../experiments/explore/systems/summary.ts';
 import { knownFailuresOf } from '../../experiments/reproduce/match-known-failure.ts';
 import { UnavailableError, UserError } from '../../model/errors.ts';
+import { exitCodeFor } from '../../model/exit-code.ts';
 import { refuseIfAny } from '../../model/refusal.ts';
 import { EXIT } from '../../model/verdict.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
@@ -114,7 +116,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   if (record.runs === 0) {
     searchDir.abandon();
     if (problem !== undefined) throw problem;
-    return interruption.signal.aborted ? EXIT.interrupted : EXIT.unknown;
+    return exitCodeFor({ interrupted: interruption.signal.aborted, unknown: true });
   }
   const knownFailures = await knownFailuresOf(resolved.only.name);
   const directory = searchDir.path;

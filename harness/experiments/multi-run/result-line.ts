@@ -1,6 +1,8 @@
 /** The result line of `compare`: whether it passed, and if not, why. */
+
 import type { Result } from '../../../reports/summary/model.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
+import { exitCodeFor } from '../../model/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
 import { type ComparedRuns, conclusion, exitCodeOf } from './comparison.ts';
@@ -17,7 +19,7 @@ type ComparisonOutcome = NonNullable<RunsContext['comparison']>;
 export function comparisonOutcome(comparison: ComparedRuns | string, acceptsRegressions = false): ComparisonOutcome {
   if (typeof comparison === 'string') {
     const brief = acceptsRegressions ? 'accepted without a comparison' : 'nothing was compared';
-    return { exitCode: acceptsRegressions ? EXIT.ok : EXIT.unknown, text: brief, brief };
+    return { exitCode: exitCodeFor({ unknown: !acceptsRegressions }), text: brief, brief };
   }
   const exitCode = exitCodeOf(comparison);
   const regressions = comparison.rows.filter(({ change }) => change === 'worse').length;
@@ -25,7 +27,7 @@ export function comparisonOutcome(comparison: ComparedRuns | string, acceptsRegr
   const brief = regressions > 0 ? plural(regressions, 'regression') : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');
   if (!acceptsRegressions || exitCode === EXIT.ok) return { exitCode, text, brief };
-  return { exitCode: EXIT.ok, text: `accepted: ${text}`, brief: `accepted: ${brief}` };
+  return { exitCode: exitCodeFor({}), text: `accepted: ${text}`, brief: `accepted: ${brief}` };
 }
 
 interface ResultLine {

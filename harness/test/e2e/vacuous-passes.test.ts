@@ -2,14 +2,16 @@
  * No vacuous passes: every positive statement needs evidence in the history. Once that evidence is removed, neither the terminal nor the
  * report may make the statement.
  */
+
 import { describe, expect, it } from 'vitest';
 import type { Data } from '../../../impl/protocol.ts';
 import { summarizeRun } from '../../../reports/summary/run.ts';
 import { runText } from '../../../reports/terminal/run.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
+import { exitCode } from '../../model/exit-code.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
-import { combineVerdicts, exitCode, type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../model/verdict.ts';
+import { combineVerdicts, type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../model/verdict.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { prepareSlos } from '../../slo/evaluate.ts';
 import { parseSloFile } from '../../slo/slo-file.ts';

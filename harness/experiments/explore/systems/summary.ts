@@ -1,4 +1,5 @@
 /** Formats the results of a search on a real system. */
+
 import { operator } from '../../../../nemesis/operator.ts';
 import { describePlan } from '../../../../reports/space-time/diagram.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
@@ -6,7 +7,7 @@ import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
 import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { missingEvidence } from '../../../model/evidence.ts';
-import { EXIT } from '../../../model/verdict.ts';
+import { exitCodeFor } from '../../../model/exit-code.ts';
 import type { Profile } from '../../../plan/plan-request.ts';
 import { SAMPLED_KINDS } from '../../../search/systems/generate-faults.ts';
 import type { Rate } from '../../../search/systems/rates.ts';
@@ -46,8 +47,7 @@ export interface SearchSummaryContext {
 }
 
 export function searchExitCode({ finds, held: passed }: SearchRecord): number {
-  if (finds.length > 0) return EXIT.invalid;
-  return passed === 0 ? EXIT.unknown : EXIT.ok;
+  return exitCodeFor({ invalid: finds.length > 0, unknown: passed === 0 });
 }
 
 /** Formats the summary of a search: fault coverage, findings (`finds`; state `sure` means confirmed) and the result. */
