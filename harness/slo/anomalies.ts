@@ -1,27 +1,89 @@
-/** An anomaly that became significantly more frequent is a regression, even if it violates no claim. */
-import { type ComparedRow, estimateOf } from './compare.ts';
-import { mannWhitneyP } from './rank-tests.ts';
+/** Regressions that no metric shows: a new violation, and an anomaly or an unchecked property that became more frequent. */
+import { ALPHA, type ComparedRow, estimateOf } from './compare.ts';
+import type { SelectedRuns } from './compared-runs.ts';
+import { holm, mannWhitneyP } from './rank-tests.ts';
 import { sampleOf } from './run-values.ts';
 import type { SummarizedRun } from './summary.ts';
 
-const NAME = 'anomaly';
+type Runs = readonly SummarizedRun[];
 
-type Runs = readonly Pick<SummarizedRun, 'harm'>[];
+/** Something that a run has or has not. `occursIn` is undefined for a run that cannot show it. */
+interface Finding {
+  readonly name: 'violation' | 'anomaly' | 'unchecked';
+  readonly doc: string;
+  occursIn(run: SummarizedRun): boolean | undefined;
+}
 
-/** Returns a row for each such anomaly: 1 in a run that has it, else 0. They share `alpha` with `otherTests` (Bonferroni correction). */
-export function anomalyRegressions(before: Runs, after: Runs, alpha: number, otherTests: number): ComparedRow[] {
-  const anomalies = before.length === 0 ? [] : [...new Set(after.flatMap(({ harm = [] }) => harm))];
-  return anomalies.flatMap((anomaly) => {
-    const sampleIn = (runs: Runs) =>
-      sampleOf(
-        runs.map(({ harm = [] }) => ({ figures: { [NAME]: Number(harm.includes(anomaly)) } })),
-        NAME,
-      );
-    const [a, b] = [sampleIn(before), sampleIn(after)];
-    const p = mannWhitneyP(a.values, b.values);
-    const row = estimateOf({ name: NAME, doc: anomaly, least: 0 }, a, b, 2 * p);
-    return p <= alpha / (anomalies.length + otherTests) && row.after > row.before
-      ? [{ ...row, change: 'worse' as const }]
-      : [];
+/** On zeros and ones, the Mann-Whitney test is Fisher's exact test. For pairs that share their seed or their noise, it is conservative. */
+function testFrequency({ name, doc, occursIn }: Finding, before: Runs, after: Runs) {
+  const sampleIn = (runs: Runs) =>
+    sampleOf(
+      runs.flatMap((run) => occursIn(run) ?? []).map((occurs) => ({ figures: { [name]: Number(occurs) } })),
+      name,
+    );
+  const [a, b] = [sampleIn(before), sampleIn(after)];
+  const [from = 0, to = 0] = [a, b].map(({ values }) => values.filter(Boolean).length / values.length);
+  const p = mannWhitneyP(a.values, b.values);
+  const estimate = estimateOf({ name, doc, least: 0, isFrequency: true }, a, b, Math.min(1, 2 * p), undefined);
+  return { p, varies: new Set([...a.values, ...b.values]).size > 1, row: { ...estimate, before: from, after: to } };
+}
+
+/** One violation proves a defect, so it needs no test if no run of the baseline violated that property. */
+export function newViolations(before: Runs, after: Runs): ComparedRow[] {
+  const properties = new Set(after.flatMap(({ broken = [] }) => broken.map(({ name }) => name)));
+  return [...properties].flatMap((property) => {
+    // Older files do not list what an invalid run violated.
+    const occursIn = ({ broken, verdict }: SummarizedRun): boolean =>
+      broken?.some(({ name }) => name === property) ?? verdict === 'invalid';
+    const { row } = testFrequency({ name: 'violation', doc: `${property} violated`, occursIn }, before, after);
+    return row.before === 0 ? [{ ...row, change: 'worse' as const }] : [];
+  });
+}
+
+function anomaliesIn(runs: Runs): Finding[] {
+  return [...new Set(runs.flatMap(({ harm = [] }) => harm))].map((doc) => ({
+    name: 'anomaly',
+    doc,
+    occursIn: ({ harm = [] }) => harm.includes(doc),
+  }));
+}
+
+/** Checkers also excuse single violations within a valid property, which are not listed as anomalies. */
+const EXCUSED: Finding = {
+  name: 'anomaly',
+  doc: 'violations were excused',
+  occursIn: ({ excused = 0 }) => excused > 0,
+};
+
+function lostChecks(before: Runs, hasSameProtocols: boolean): Finding[] {
+  const keysOf = ({ checked = [] }: SummarizedRun): readonly string[] =>
+    hasSameProtocols ? checked : checked.map((key) => key.slice(key.lastIndexOf('/') + 1));
+  return [...new Set(before.flatMap(keysOf))].map((key) => ({
+    name: 'unchecked',
+    doc: `${key} not checked`,
+    occursIn: (run) => run.checked && !keysOf(run).includes(key),
+  }));
+}
+
+/** For what only one side ever shows, these p-values ask for more runs (3 of 10), and keep a comparison from passing (5 of 10). */
+const NEW_SUSPECTED_P = 0.125;
+const NEW_UNDECIDED_P = 0.02;
+
+/** Returns a row for each anomaly or unchecked property that became more frequent, or may have. Together they have the level `alpha`. */
+export function anomalyRows({ before, after }: SelectedRuns, alpha: number, hasSameProtocols: boolean): ComparedRow[] {
+  const anomalies = anomaliesIn(after);
+  const isListed = anomalies.some(({ occursIn }) =>
+    [...before, ...after].every((run) => occursIn(run) === EXCUSED.occursIn(run)),
+  );
+  const tests = [...anomalies, ...(isListed ? [] : [EXCUSED]), ...lostChecks(before, hasSameProtocols)]
+    .map((finding) => testFrequency(finding, before, after))
+    .filter(({ varies }) => varies);
+  const isSignificant = holm(tests, ({ p }) => p, tests.length, alpha);
+  return tests.flatMap(({ row, p }, index): ComparedRow[] => {
+    if (isSignificant[index]) return [{ ...row, change: 'worse' }];
+    const isNew = row.figure.name === 'unchecked' ? row.after === 1 : row.before === 0;
+    if (p > (isNew ? NEW_SUSPECTED_P : ALPHA)) return [];
+    const isFarWorse = (isNew && p <= NEW_UNDECIDED_P) || undefined;
+    return [{ ...row, change: 'unclear', isSuspected: true, isFarWorse, runsNeeded: 3 * after.length }];
   });
 }

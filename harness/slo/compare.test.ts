@@ -94,7 +94,7 @@ it('tightens the significance level when one result combines many comparisons', 
     runs('detection_ms.max', [9000, 9100, 9200, 9300]),
   ];
   const changeAmong = (comparisons: number) => compareMetrics(before, after, 0.1, { comparisons }).rows[0]?.change;
-  expect([changeAmong(1), changeAmong(3), changeAmong(4)]).toEqual(['worse', 'worse', 'unclear']);
+  expect([changeAmong(1), changeAmong(2)]).toEqual(['worse', 'unclear']);
   expect(compareMetrics(before, after, 0.1, { metrics: ['failed_share'] }).rows).toEqual([]);
 });
 
@@ -176,8 +176,8 @@ it('is inconclusive if there are too few runs to detect any regression', () => {
       }));
     return compareMetrics(side(0), side(9000), 0.1).isConclusive;
   };
-  // Two metrics vary between runs, and they share the significance level of 0.05.
-  expect([1, 3, 4, 10].map(isConclusive)).toEqual([false, false, true, true]);
+  // Two metrics vary between runs, and they share the level of 0.025 for regressions.
+  expect([1, 4, 5, 10].map(isConclusive)).toEqual([false, false, true, true]);
   // One run against 100: it is the highest with p = 1/101, which is not significant once corrected for all these metrics.
   const metrics = [
     'forming_ms',

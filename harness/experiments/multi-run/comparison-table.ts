@@ -5,8 +5,9 @@ import * as markdown from '../../../reports/markdown/layout.ts';
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../slo/compare.ts';
+import { selectRuns } from '../../slo/compared-runs.ts';
 import { difference } from '../../slo/rank-tests.ts';
-import { countedRuns, type Summary } from '../../slo/summary.ts';
+import type { Summary } from '../../slo/summary.ts';
 import { formatDuration, percent, plural } from '../../util/format.ts';
 import { markdownText } from '../../util/markdown.ts';
 import { storedCaveats } from '../caveat-lines.ts';
@@ -64,7 +65,8 @@ function cellsOf(row: ComparedRow): string[] {
 function sideText(row: ComparedRow, side: 0 | 1): string {
   const middle = side === 0 ? row.before : row.after;
   const { interval } = row.sides[side];
-  if (interval === undefined || middle === 0 || !Number.isFinite(middle)) return medianText(row, side);
+  if (row.figure.isFrequency || interval === undefined || middle === 0 || !Number.isFinite(middle))
+    return medianText(row, side);
   const halfWidth = Math.max(middle - interval[0], interval[1] - middle) / middle;
   return `${medianText(row, side)} ±${Number.isFinite(halfWidth) ? percent(Number(halfWidth.toFixed(2))) : '∞'}`;
 }
@@ -101,7 +103,9 @@ function notesOf(
     const label = row.figure.isBetterWhenHigher ? title : row.figure.name;
     for (const caveat of caveatsOf(row, change)) keysByCaveat.set(caveat, [...(keysByCaveat.get(caveat) ?? []), label]);
   }
-  const [a, b] = [countedRuns(before.runs).length, countedRuns(after.runs).length];
+  const selected = selectRuns(before, after);
+  const [a, b] = [selected.before.length, selected.after.length];
+  const test = selected.look === undefined ? 'Mann-Whitney U' : 'trimmed t-test of pairs, group-sequential';
   const runs = a === b ? `${plural(a, 'run')} per side` : `${plural(a, 'run')} before and ${b} after`;
   return [
     ...[...keysByCaveat].map(([caveat, keys]) => `${keys.join(', ')}: ${caveat}`),
@@ -110,7 +114,7 @@ function notesOf(
     ...faultShiftLines(before, after),
     ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
-      `significant (two-sided Mann-Whitney U, Holm-corrected, α = ${ALPHA}).`,
+      `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}).`,
     'Each run gives one value, whereas the summary of a series pools the samples of all runs.',
   ];
 }
