@@ -4,6 +4,8 @@ import type { SearchedProgram } from './maelstrom/searched-program.ts';
 export interface ProtocolSources {
   /** Paths of custom protocols. */
   readonly files: readonly string[];
+  /** `files` as the command spells them. `--against DIRECTORY` resolves the relative ones there. */
+  readonly spellings?: readonly string[] | undefined;
   /** `files` for members that run the new version of an upgrade, if it is another module. */
   readonly newFiles?: readonly string[] | undefined;
   readonly program?: SearchedProgram | undefined;

@@ -1,4 +1,4 @@
-/** `--upgrade-to`: tells settings, a configuration file and a build apart by their form. */
+/** `--upgrade-to` and `--against`: tells settings, a configuration file and a build apart by their form. */
 import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
@@ -24,20 +24,26 @@ function isConfig(text: string): boolean {
   return findProgram(process.env, resolve(text)) === undefined;
 }
 
-/** Each value may list several parts, separated by commas. Throws a UserError. */
-export function parseUpgrade(values: readonly string[]): UpgradeRequest {
-  const parts = values.flatMap((value) => (existsSync(value) || value.includes('#') ? [value] : value.split(',')));
+export const isSetting = (part: string): boolean => SETTING.test(part.trim());
+
+/** Each value may list several parts, separated by commas. */
+export const splitParts = (values: readonly string[]): string[] =>
+  values.flatMap((value) => (existsSync(value) || value.includes('#') ? [value] : value.split(',')));
+
+/** Throws a UserError that names `flag`. */
+export function parseUpgrade(values: readonly string[], flag = '--upgrade-to'): UpgradeRequest {
+  const parts = splitParts(values);
   if (parts.length === 0 || parts.some((part) => part.trim() === '')) {
     const hint = 'pass a binary, an image, a configuration file, or NAME=VALUE';
-    throw new UserError('--upgrade-to has an empty value', values.join(' '), hint);
+    throw new UserError(`${flag} has an empty value`, values.join(' '), hint);
   }
   const settings = parts.flatMap((part) => {
     const [, name, text = ''] = SETTING.exec(part.trim()) ?? [];
     return name === undefined ? [] : [{ name, text }];
   });
-  const rest = parts.filter((part) => !SETTING.test(part.trim()));
+  const rest = parts.filter((part) => !isSetting(part));
   const atMostOne = (found: readonly string[], what: string): string | undefined => {
-    if (found.length > 1) throw new UserError(`--upgrade-to names several ${what}`, found.join(', '), 'keep one');
+    if (found.length > 1) throw new UserError(`${flag} names several ${what}`, found.join(', '), 'keep one');
     return found[0];
   };
   const builds = rest.filter((part) => !isConfig(part));

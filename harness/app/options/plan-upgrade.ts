@@ -29,11 +29,7 @@ export function withUpgrade(plan: Plan, subject: Subject, profile: Profile = 'de
     const hint = 'add --rollout, or give a fault of the plan "version": "new"';
     throw new UserError(`${FLAG} has no effect without a rollout`, undefined, hint);
   }
-  const known = [...subject.choices.protocols, ...subject.registry.catalog.protocols];
-  const targets = plan.channels.flatMap((channel): Target[] => {
-    const protocol = declarationOf(channel, known);
-    return protocol === undefined ? [] : [{ channel, protocol }];
-  });
+  const targets = targetsOf(plan, subject);
   const config = request.config === undefined ? undefined : readSystemConfig(request.config, subject);
   const overrides = request.settings.map((setting) => resolveSetting(setting, targets));
   const channels = targets.map((target) => {
@@ -50,10 +46,24 @@ export function withUpgrade(plan: Plan, subject: Subject, profile: Profile = 'de
     const hint = 'give values that differ from those at the start, or leave it out';
     throw new UserError(`${FLAG} changes nothing`, given || request.build, hint);
   }
-  return withDeadline({ ...plan, channels }, known);
+  return withDeadline({ ...plan, channels }, knownTo(subject));
 }
 
-function resolveSetting({ name, text }: UpgradeRequest['settings'][number], targets: readonly Target[]) {
+const knownTo = ({ choices, registry }: Subject) => [...choices.protocols, ...registry.catalog.protocols];
+
+export function targetsOf({ channels }: Plan, subject: Subject): Target[] {
+  return channels.flatMap((channel) => {
+    const protocol = declarationOf(channel, knownTo(subject));
+    return protocol === undefined ? [] : [{ channel, protocol }];
+  });
+}
+
+/** Finds the one channel that has the setting. Throws a UserError that names `flag`. */
+export function resolveSetting(
+  { name, text }: UpgradeRequest['settings'][number],
+  targets: readonly Target[],
+  flag = FLAG,
+) {
   const all = targets.flatMap(({ channel, protocol }) =>
     Object.entries<Setting<unknown>>(protocol.settings).map(([key, setting]) => {
       return { channel, key, setting, fullName: `${channel.name}.${key}` };
@@ -63,10 +73,10 @@ function resolveSetting({ name, text }: UpgradeRequest['settings'][number], targ
   if (match === undefined) {
     const names = all.map(({ key, fullName }) => (name.includes('.') ? fullName : key));
     const hint = `hearsay list ${targets[0]?.channel.protocol} shows the settings`;
-    throw unknownName(`${FLAG} names an unknown setting`, name, names, hint);
+    throw unknownName(`${flag} names an unknown setting`, name, names, hint);
   }
   if (more.length > 0) throw new UserError('several protocols have this setting', name, `write ${match.fullName}`);
-  return { ...match, value: parseSetting(match.setting, text, `${FLAG} ${name}`) as Data };
+  return { ...match, value: parseSetting(match.setting, text, `${flag} ${name}`) as Data };
 }
 
 interface Changes {

@@ -30,6 +30,7 @@ import { names } from '../../util/format.ts';
 import { readCredentials } from '../options/credentials.ts';
 import { createRegistry } from '../registry.ts';
 import { type AttachTargetFlags, refuseProduction, resolveAttachTarget } from './attach-target.ts';
+import { unidentified } from './identity/build-inputs.ts';
 import { queryDataDirectories, querySettings } from './query-members.ts';
 import type { RejoinRequest } from './rejoin-pods.ts';
 import { summarizeRestoration } from './restoration-summary.ts';
@@ -148,6 +149,7 @@ export async function attachedSystem(
   );
   return {
     kind: 'attached',
+    buildInputs: () => [unidentified('cluster', selector)],
     only: system,
     choices: registry.catalog,
     registry,

@@ -15,6 +15,14 @@ import type { UpgradeRequest } from '../options/parse-upgrade.ts';
 import { createRegistry } from '../registry.ts';
 import { requireHearsayImage } from './attach-target.ts';
 import type { AttachSwitches } from './attached-system.ts';
+import {
+  adapterInputs,
+  binaryInputs,
+  commandInputs,
+  containerInputs,
+  pulledImage,
+  unidentified,
+} from './identity/build-inputs.ts';
 import { managedPods, type PodFlags } from './managed-pods.ts';
 import { resolveNewBuild } from './new-build.ts';
 import { settingsText } from './settings-text.ts';
@@ -106,6 +114,7 @@ function findBinary(binary: string): string {
 /** Subject overrides for an in-process adapter, which only its own process can run, and only on this host. */
 const IN_PROCESS_OVERRIDES = {
   clusters: [SYSTEMS_CLUSTER],
+  buildInputs: () => [unidentified('adapter', 'object')],
   repeat: (plan: string) => `run({ system: yourAdapter, plan: '${plan}' })`,
 };
 
@@ -116,6 +125,8 @@ interface ImageLocation {
   /** Docker engine address, as in DOCKER_HOST. */
   readonly host: string | undefined;
 }
+
+const imagesOf = (image: string, newBuild: NewBuild | undefined): string[] => [image, newBuild?.image ?? []].flat();
 
 export function managedSystem(
   system: AnySystem,
@@ -147,6 +158,19 @@ export function managedSystem(
     configFile: system.configFile,
     ownFlag: system.ownFlag,
     version,
+    buildInputs: (plan) => [
+      ...(location === undefined
+        ? [...commandInputs(system, plan), ...binaryInputs(system, newBuild)]
+        : [
+            ...imagesOf(location.image, newBuild).map((name) => ({
+              type: 'image' as const,
+              name,
+              host: location.host,
+            })),
+            ...containerInputs(system, plan),
+          ]),
+      ...adapterInputs(systemSpec),
+    ],
     describe: async (plan) => settingsText(plan, system, await version()),
     defaults: {
       nodes: system.usualMembers ?? DEFAULT_MEMBERS,
@@ -178,8 +202,8 @@ function systemInPods(
   const { image, context } = podFlags;
   const pods = managedPods(context);
   const subject = managedSystem(system, systemSpec, [...flags, ...pods.flags]);
-  const version = [image, newBuild?.image]
-    .flatMap((name) => (name === undefined ? [] : withImage(system.name, name)))
+  const version = imagesOf(image, newBuild)
+    .map((name) => withImage(system.name, name))
     .join(UPGRADE_ARROW);
   return {
     ...subject,
@@ -187,6 +211,11 @@ function systemInPods(
     clusters: ['kubernetes'],
     simulated: undefined,
     version: async () => version,
+    buildInputs: (plan) => [
+      ...imagesOf(image, newBuild).map(pulledImage),
+      ...containerInputs(system, plan),
+      ...adapterInputs(systemSpec),
+    ],
     describe: async (plan) => `${settingsText(plan, system, version)}; ${await pods.describe()}`,
     defaults: { ...subject.defaults, cluster: 'kubernetes' },
     async open() {

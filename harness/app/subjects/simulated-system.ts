@@ -10,6 +10,7 @@ import { isPublished, resolveGoSource } from '../../subjects/services/build/go-s
 import type { SystemBuilds } from '../../subjects/services/system/open-sim-system.ts';
 import { systems } from '../../subjects/systems/registry.ts';
 import { isDirectory } from '../execution/files.ts';
+import { adapterInputs, commandInputs } from './identity/build-inputs.ts';
 import { sameBuildError } from './new-build.ts';
 import { settingsText } from './settings-text.ts';
 import type { SystemSubject } from './subject.ts';
@@ -49,6 +50,11 @@ export function simulatedSystem(
       ...real.flags,
       ...(binary === undefined ? [] : ['--binary', go.package]),
       ...(newGo === undefined ? [] : ['--upgrade-to', newGo.package]),
+    ],
+    buildInputs: (plan) => [
+      ...[go, newGo ?? []].flat().map((source) => ({ type: 'service' as const, source })),
+      ...commandInputs(system, plan, { isIsolated: true }),
+      ...adapterInputs(spec),
     ],
     version: async () => version,
     describe: async (plan) => settingsText(plan, system, version),

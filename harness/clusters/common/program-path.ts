@@ -20,6 +20,7 @@ type DistProgram =
   | 'part.js'
   | 'play.js'
   | 'cli.js'
+  | 'program.js'
   | 'bench.js'
   | 'typescript.js';
 

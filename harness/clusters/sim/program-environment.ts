@@ -7,6 +7,7 @@ import type { Cluster, Termination } from '../../model/cluster.ts';
 import type { Effects } from '../../model/effects.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Discovery } from '../../model/seeds.ts';
+import type { GoSource } from '../../model/system.ts';
 import type { KernelPacket } from './opaque-message.ts';
 import type { SimAddresses } from './sim-addresses.ts';
 
@@ -46,6 +47,8 @@ export interface ProgramProtocol extends AnyProtocol {
   inRun(context: ProgramRunContext, newVersion?: AnyProtocol): RunProtocol;
   /** Builds the program before any run starts. Throws a UserError if the build fails. */
   prepare?(): void;
+  /** The Go service, or the path of the program. */
+  programSource?(): GoSource | string;
 }
 
 /**

@@ -41,6 +41,8 @@ export function createService<Settings>(
   { mustStart = false } = {},
 ): ProgramProtocol {
   let loaded: StartProgram | undefined;
+  let resolved: GoSource | undefined;
+  const programSource = (): GoSource => (resolved ??= source());
   const protocol: ServiceProtocol = {
     ...service,
     hasAddresses: true,
@@ -51,7 +53,7 @@ export function createService<Settings>(
     decode: (raw: unknown) => raw,
     kindOf: ({ kind, segment }: OpaqueMessage) => (segment && service.kindOfSegments) ?? kind,
     prepare() {
-      loaded ??= loadService(source());
+      loaded ??= loadService(programSource());
       return loaded;
     },
   };
@@ -83,5 +85,5 @@ export function createService<Settings>(
     };
     return { ...running(protocol), ...(next && { newVersion: running(next as ServiceProtocol) }) };
   };
-  return { ...protocol, inRun };
+  return { ...protocol, inRun, programSource };
 }

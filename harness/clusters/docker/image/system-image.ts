@@ -4,7 +4,7 @@ import { basename, isAbsolute, join, posix } from 'node:path';
 import type Docker from 'dockerode';
 import { UnavailableError, UserError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
-import type { Member } from '../../../model/system.ts';
+import { sampleMember } from '../../../model/sample-member.ts';
 import type { SystemPackage } from '../../common/backend.ts';
 import { searchPath } from '../../requirements.ts';
 import { throwStartFailure } from '../engine/engine.ts';
@@ -110,12 +110,8 @@ function filesBelow(dir: string): string[] {
   return all.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true);
 }
 
-/** Returns the local files that a member's command line refers to, for the first member (`place: 0`) on a fresh start (`isBack: false`). */
+/** Returns the local files that a member's command line refers to. */
 function localFilesOf(system: SystemPackage, plan: Plan): string[] {
-  const [name = '', ...otherNames] = plan.members.map((member) => member.name);
-  const { settings, config } = plan.channels.find(({ protocol }) => protocol === system.name) ?? {};
-  const address = '198.18.0.1';
-  const others = otherNames.map((other) => ({ name: other, address }));
-  const member: Member = { name, address, place: 0, others, settings, config: config?.lines, isBack: false };
+  const member = sampleMember(plan, system.name);
   return system.command(member).args.filter((text) => isAbsolute(text) && existsSync(text) && statSync(text).isFile());
 }

@@ -38,8 +38,19 @@ export function buildService(source: GoSource): Uint8Array {
   });
 }
 
+const builtAhead = new WeakMap<GoSource, Uint8Array>();
+
+/** Builds the program that the next `loadService` of this source loads. Even a build that is up to date takes Go a second or more. */
+export function buildAhead(source: GoSource): Uint8Array {
+  const built = buildService(source);
+  builtAhead.set(source, built);
+  return built;
+}
+
 export function loadService(source: GoSource): StartProgram {
-  return loadProgram(buildService(source), source.package);
+  const built = builtAhead.get(source) ?? buildService(source);
+  builtAhead.delete(source);
+  return loadProgram(built, source.package);
 }
 
 /** Calls `use` with the source's directory in the cache, which no other thread or process uses meanwhile. */

@@ -1,0 +1,105 @@
+/** Identifies what a subject runs, by content: stored runs are reused only for the same build. */
+import { randomBytes } from 'node:crypto';
+import { basename } from 'node:path';
+import type { Data } from '../../../impl/protocol.ts';
+import { programPath } from '../../clusters/common/program-path.ts';
+import { type Build, type BuildPart, isIdentified } from '../../model/build.ts';
+import { canonicalJson } from '../../model/canonical-json.ts';
+import type { Plan, PlannedChannel } from '../../model/plan.ts';
+import { buildAhead } from '../../subjects/services/build/build-service.ts';
+import { isPublished } from '../../subjects/services/build/go-source.ts';
+import { HEARSAY_VERSION } from '../version.ts';
+import { subjectOf } from './choose-subject.ts';
+import type { BuildInput } from './identity/build-inputs.ts';
+import { dependenciesOf, formatOf } from './identity/dependencies.ts';
+import { digestOfFiles, sha256 } from './identity/digest.ts';
+import { sourcesOf } from './identity/package-sources.ts';
+import { revisionAt } from './identity/revision.ts';
+import type { Subject } from './subject.ts';
+
+export interface LocatedPart extends BuildPart {
+  /** Undefined if the part is no file or directory of this machine. */
+  readonly path?: string | undefined;
+  /** The files that the digest was computed from. */
+  readonly files?: readonly string[];
+}
+
+/** Rejects only with the UserError of a Go service that does not compile. What is missing or unreadable is left unidentified. */
+export async function identifyBuild(subject: Subject, plan: Plan): Promise<Build> {
+  const build = await locateBuild(subject, plan);
+  return { ...build, parts: build.parts.map(({ kind, name, digest }) => ({ kind, name, ...(digest && { digest }) })) };
+}
+
+export interface LocatedBuild extends Build {
+  readonly parts: readonly LocatedPart[];
+}
+
+/** Returns the build with the paths of its parts, which results leave out. */
+export async function locateBuild(given: Subject, plan: Plan): Promise<LocatedBuild> {
+  const subject = subjectOf(plan, given);
+  const inputs = subject.buildInputs(plan);
+  const parts = await Promise.all(inputs.filter((input) => input.type !== 'configuration').map(identifyPart));
+  const texts = inputs.flatMap((input) => (input.type === 'configuration' ? input.text : []));
+  const configuration = sha256(
+    canonicalJson([plan.channels.map(configurationOf), texts, subject.flags.includes('--strict')]),
+  );
+  const { revision, isInterpreted } = await firstRevision(parts);
+  // A script may load files that its digest misses. A binary does not change with the sources of another one beside it.
+  const changes = isInterpreted ? revision?.changes : undefined;
+  const all = [parts.map(({ digest }) => digest), configuration, revision?.commit, changes, await ownDigest()];
+  const digest = sha256(isIdentified({ parts }) ? JSON.stringify(all) : randomBytes(32));
+  return { digest, parts, configuration, ...(revision && { revision }) };
+}
+
+/** Leaves out the names of configuration files. */
+function configurationOf({ name, protocol, settings, config, upgrade }: PlannedChannel): Data {
+  return [name, protocol, settings, config?.lines ?? [], upgrade?.settings ?? null, upgrade?.config?.lines ?? null];
+}
+
+async function firstRevision(parts: readonly LocatedPart[]) {
+  for (const { path, files } of parts) {
+    const revision = path === undefined ? undefined : await revisionAt(path);
+    if (path !== undefined && revision !== undefined)
+      return { revision, isInterpreted: files !== undefined && formatOf(path) !== 'native' };
+  }
+  return { revision: undefined, isInterpreted: false };
+}
+
+async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }>): Promise<LocatedPart> {
+  switch (input.type) {
+    case 'given':
+      return input.part;
+    case 'hearsay':
+      return { kind: 'hearsay', name: HEARSAY_VERSION, digest: await ownDigest(), path: programPath('program.js') };
+    case 'image':
+      return { kind: 'image', name: input.name, digest: await imageId(input.name, input.host).catch(() => undefined) };
+    case 'service': {
+      const { package: name } = input.source;
+      const path = isPublished(name) ? undefined : name;
+      return { kind: 'package', name: basename(name), digest: sha256(buildAhead(input.source)), path };
+    }
+    case 'path': {
+      const { kind, path } = input;
+      try {
+        const files = kind === 'package' ? sourcesOf(path) : await dependenciesOf(path);
+        return { kind, name: basename(path), digest: await digestOfFiles(files), path, files };
+      } catch {
+        return { kind, name: basename(path) };
+      }
+    }
+  }
+}
+
+async function imageId(name: string, host: string | undefined): Promise<string> {
+  const { connectEngine } = await import('../../clusters/docker/engine/engine.ts');
+  const { Id } = await (await connectEngine(host)).getImage(name).inspect();
+  return Id.replace(/^sha256:/, '');
+}
+
+let cachedOwnDigest: Promise<string> | undefined;
+
+/** Covers the built-in protocols and adapters, the simulator and the checkers. */
+function ownDigest(): Promise<string> {
+  cachedOwnDigest ??= digestOfFiles((['program.js', 'member.js', 'driver.js'] as const).map(programPath));
+  return cachedOwnDigest;
+}
