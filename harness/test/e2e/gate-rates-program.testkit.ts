@@ -1,36 +1,43 @@
 /**
- * `npm run -s gate-rates` prints the gate's error rates for docs/releases.md. By default every comparison has its own newer runs; fewer
- * `--sides` and `--regressed-sides` reuse them. Further arguments select subjects by their membership protocol.
+ * `npm run -s gate-rates` prints the gate's error rates for docs/releases.md. It prints the rates so far after every 10 comparisons.
+ * Further arguments select subjects by their membership protocol.
  */
 import { parseArgs } from 'node:util';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
-import { GATE_SUBJECTS, gateRates } from './gate-rates.testkit.ts';
+import { GATE_SUBJECTS, type GateRate, gateRates, sizeOf } from './gate-rates.testkit.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seed: { type: 'string', default: 'published' },
     comparisons: { type: 'string', default: '100' },
-    sides: { type: 'string' },
-    'regressed-sides': { type: 'string' },
   },
 });
 const comparisons = Number(values.comparisons);
-const experiment = {
-  seed: values.seed,
-  comparisons,
-  sides: Number(values.sides ?? 2 * comparisons),
-  regressedSides: Number(values['regressed-sides'] ?? comparisons),
-};
+const REPORT_EVERY = 10;
 
-for (const subject of GATE_SUBJECTS) {
-  if (positionals.length > 0 && !positionals.includes(subject.membership)) continue;
-  process.stdout.write(`${subject.membership}, ${subject.data}\n`);
-  for (const { name, count, errors, sizes } of gateRates(subject, experiment)) {
-    const changes = Object.entries(sizes).map(
-      ([metric, pair]) => `; ${metric} ${pair.map((value) => formatMetric(metric, value)).join(' → ')}`,
-    );
-    process.stdout.write(`  ${name}: ${count} of ${comparisons} failed${changes.join('')}\n`);
-    for (const line of errors) process.stdout.write(`    wrong: ${line}\n`);
+function linesOf(rate: GateRate): string[] {
+  const { name, errors, firstLooks, medians } = rate;
+  const sizes = Object.keys(medians).map(
+    (metric) =>
+      `; ${metric} ${sizeOf(rate, metric)
+        .map((value) => formatMetric(metric, value))
+        .join(' → ')}`,
+  );
+  return [
+    `  ${name}: ${errors.paired.length} paired and ${errors.stored.length} stored wrong; ${firstLooks} ended at the first look${sizes.join('')}`,
+    ...Object.entries(errors).flatMap(([design, lines]) => lines.map((line) => `    ${design}: ${line}`)),
+  ];
+}
+
+const subjects = GATE_SUBJECTS.filter(
+  ({ membership }) => positionals.length === 0 || positionals.includes(membership),
+).map((subject) => ({ ...subject, compareOnce: gateRates(subject, values.seed) }));
+
+for (let count = 1; count <= comparisons; count++) {
+  for (const { membership, data, compareOnce } of subjects) {
+    const rates = compareOnce();
+    if (count % REPORT_EVERY !== 0 && count < comparisons) continue;
+    process.stdout.write([`${membership}, ${data}: ${count} comparisons`, ...rates.flatMap(linesOf), ''].join('\n'));
   }
 }

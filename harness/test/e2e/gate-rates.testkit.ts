@@ -3,13 +3,13 @@ import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import { compareRuns } from '../../experiments/multi-run/comparison.ts';
+import { type ComparedRuns, compareRuns } from '../../experiments/multi-run/comparison.ts';
+import { pairedGate, sidesOf } from '../../experiments/multi-run/paired-gate.testkit.ts';
 import { comparisonOutcome, resultLineOf } from '../../experiments/multi-run/result-line.ts';
 import { combineVerdicts, EXIT } from '../../model/verdict.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { withSwaps } from '../../search/trial.ts';
-import { DEFINITIONS } from '../../slo/definitions.ts';
 import { exitCodeOfRuns } from '../../slo/outcome.ts';
 import { median } from '../../slo/rank-tests.ts';
 import { completedOnly, sampleOf } from '../../slo/run-values.ts';
@@ -38,31 +38,32 @@ interface Build {
   readonly swap?: () => Record<string, AnyProtocol>;
 }
 
-/** One side of a comparison: runs with their own seeds and stratified fault times, as `nemesis --runs 10` makes them. */
-type Side = SummarizedRun[];
-
-function runSide({ membership, data }: GateSubject, { overrides = [], swap }: Build, seed: string): Side {
-  return Array.from({ length: RUNS }, (_, index) => {
-    const stratum = { run: index + 1, runs: RUNS };
-    const request = {
-      protocols: [membership, data],
-      nodes: 5,
-      timeMs: 20_000,
-      overrides,
-      stratum,
-    };
-    const plan = planOf(`${seed}-${stratum.run}`, { kill: 'one', loss: '0.05' }, request);
-    const open = createOpenSim(withSwaps(protocols, swap?.() ?? {}));
-    const result = runPlanSync({ plan, cluster: 'sim', open, deps: ANALYZER_DEPENDENCIES });
-    return summarize({ ...result, seed: plan.seed, verdict: combineVerdicts(result.properties) });
-  });
+/** Makes a run of one side, with its own seed and a stratified fault time. */
+function runOf(
+  { membership, data }: GateSubject,
+  { overrides = [], swap }: Build,
+  seed: string,
+  index: number,
+): SummarizedRun {
+  const stratum = { run: (index % RUNS) + 1, runs: RUNS };
+  const request = {
+    protocols: [membership, data],
+    nodes: 5,
+    timeMs: 20_000,
+    overrides,
+    stratum,
+  };
+  const plan = planOf(`${seed}-${index + 1}`, { kill: 'one', loss: '0.05' }, request);
+  const open = createOpenSim(withSwaps(protocols, swap?.() ?? {}));
+  const result = runPlanSync({ plan, cluster: 'sim', open, deps: ANALYZER_DEPENDENCIES });
+  return summarize({ ...result, seed: plan.seed, verdict: combineVerdicts(result.properties) });
 }
 
 /** Returns the median over all runs. For a percentile, only the completed samples count. */
-const medianOf = (sides: readonly Side[], name: string): number =>
+const medianOf = (runs: readonly SummarizedRun[], name: string): number =>
   median(
     sampleOf(
-      sides.flat().map((run) => completedOnly(run, name)),
+      runs.map((run) => completedOnly(run, name)),
       name,
     ).values,
   );
@@ -70,13 +71,16 @@ const medianOf = (sides: readonly Side[], name: string): number =>
 interface Regression {
   readonly name: string;
   readonly build: Build;
-  /** It counts as caught only if a metric with one of these prefixes regressed. */
+  /** It counts as caught only if a metric with one of these prefixes regressed. Empty if nothing changed. */
   readonly caughtBy: readonly string[];
   /** The metrics that show its size. */
   readonly shownBy: readonly string[];
 }
 
-function regressionsOf({ membership, data, slowDetection }: GateSubject, baseline: readonly Side[]): Regression[] {
+function regressionsOf(
+  { membership, data, slowDetection }: GateSubject,
+  baseline: readonly SummarizedRun[],
+): Regression[] {
   const wrapped = (names: readonly string[], wrap: (protocol: AnyProtocol) => AnyProtocol): Build => ({
     swap: () => Object.fromEntries(names.map((name) => [name, wrap(protocols.get(name) as AnyProtocol)])),
   });
@@ -84,6 +88,7 @@ function regressionsOf({ membership, data, slowDetection }: GateSubject, baselin
   const tailFromMs = medianOf(baseline, 'delivery_ms.p90');
   const spread = ['delivery_ms', 'broadcast'];
   return [
+    { name: 'identical builds', build: {}, caughtBy: [], shownBy: [] },
     {
       name: 'doubled detection time',
       build: { overrides: [{ protocol: membership, key, text }] },
@@ -111,65 +116,61 @@ function regressionsOf({ membership, data, slowDetection }: GateSubject, baselin
   ];
 }
 
-export interface GateExperiment {
-  readonly seed: string;
-  readonly comparisons: number;
-  /** How many sides the unchanged build has. An even number; with twice `comparisons`, no two identical comparisons share a run. */
-  readonly sides: number;
-  /** How many sides each regression has. With `comparisons`, none is used twice. */
-  readonly regressedSides: number;
-}
-
 export interface GateRate {
   readonly name: string;
-  /** For identical builds: the comparisons that did not pass. Otherwise: those that caught the regression. */
-  readonly count: number;
-  /** The last lines of the comparisons with a wrong result. */
-  readonly errors: readonly string[];
-  /** The median of all runs without and with the regression, by metric. */
-  readonly sizes: Readonly<Record<string, readonly [before: number, after: number]>>;
+  /** The last lines of the wrong results: of paired gates, and of their first runs compared as stored directories. */
+  readonly errors: { readonly paired: string[]; readonly stored: string[] };
+  /** The paired gates that ended at their first look. */
+  firstLooks: number;
+  /** By metric: the medians of both sides in each comparison. */
+  readonly medians: Record<string, (readonly [before: number, after: number])[]>;
 }
 
-/** Yields the rate for identical builds, and then that for each regression. */
-export function* gateRates(subject: GateSubject, experiment: GateExperiment): Generator<GateRate> {
-  const { seed, comparisons, sides, regressedSides } = experiment;
-  const runSides = (count: number, name: string, build: Build): Side[] =>
-    Array.from({ length: count }, (_, index) => runSide(subject, build, `${seed} ${name} ${index}`));
-  const gates = (sidesOf: (index: number) => (Side | undefined)[]) =>
-    Array.from({ length: comparisons }, (_, index) => {
-      const [before = [], after = []] = sidesOf(index);
-      const comparison = compareRuns(
-        { runs: before, definitions: DEFINITIONS },
-        { runs: after, definitions: DEFINITIONS },
-      );
-      const runsCode = exitCodeOfRuns({ runs: after });
-      const failed = { line: `the newer runs fail; exit code ${runsCode}`, code: runsCode };
-      return {
-        rows: comparison.rows,
-        ...(runsCode === EXIT.ok ? resultLineOf(comparisonOutcome(comparison)) : failed),
-      };
-    });
-  const baseline = runSides(sides, 'unchanged', {});
-  // Even sides are compared with odd ones, at a greater distance each time that they are used up.
-  const identical = gates((i) => [
-    baseline[(2 * i) % sides],
-    baseline[(2 * (i + Math.floor((2 * i) / sides)) + 1) % sides],
-  ]);
-  const failed = identical.filter(({ code }) => code !== EXIT.ok).map(({ line }) => line);
-  yield { name: 'identical builds', count: failed.length, errors: failed, sizes: {} };
-  for (const { name, build, caughtBy, shownBy } of regressionsOf(subject, baseline)) {
-    const regressed = runSides(regressedSides, name, build);
-    const isCaught = ({ change, figure }: { change: string; figure: { name: string } }): boolean =>
-      change === 'worse' && caughtBy.some((prefix) => figure.name.startsWith(prefix));
-    const missed = gates((i) => [baseline[i % sides], regressed[i % regressedSides]]).filter(
-      ({ rows }) => !rows.some(isCaught),
-    );
-    const sizes = shownBy.map((metric) => [metric, [medianOf(baseline, metric), medianOf(regressed, metric)]]);
-    yield {
-      name,
-      count: comparisons - missed.length,
-      errors: missed.map(({ line }) => line),
-      sizes: Object.fromEntries(sizes),
-    };
+/** Returns a metric's typical value without and with the regression. */
+export function sizeOf(rate: GateRate | undefined, metric: string): [before: number, after: number] {
+  const medians = rate?.medians[metric] ?? [];
+  return [median(medians.map(([before]) => before)), median(medians.map(([, after]) => after))];
+}
+
+function errorsOf({ caughtBy }: Regression, comparison: ComparedRuns, after: readonly SummarizedRun[]): string[] {
+  const { line, code } = resultLineOf(comparisonOutcome(comparison));
+  if (caughtBy.length > 0) {
+    const regressed = comparison.rows.filter(({ change }) => change === 'worse');
+    return regressed.some(({ figure }) => caughtBy.some((prefix) => figure.name.startsWith(prefix))) ? [] : [line];
   }
+  const runsCode = exitCodeOfRuns({ runs: after });
+  if (runsCode !== EXIT.ok) return [`the newer runs fail; exit code ${runsCode}`];
+  return code === EXIT.ok ? [] : [line];
+}
+
+/**
+ * Returns a function that makes one more comparison of identical builds and of each regression, from new runs, and returns the rates so
+ * far. The runs of a pair have different seeds, since a real system does not take ours. With one seed, identical builds would always pass.
+ */
+export function gateRates(subject: GateSubject, seed: string): () => readonly GateRate[] {
+  const pilot = Array.from({ length: 2 * RUNS }, (_, index) => runOf(subject, {}, `${seed} pilot`, index));
+  const rates = regressionsOf(subject, pilot).map((regression): GateRate & Regression => ({
+    ...regression,
+    errors: { paired: [], stored: [] },
+    firstLooks: 0,
+    medians: Object.fromEntries(regression.shownBy.map((metric) => [metric, []])),
+  }));
+  let count = 0;
+  return () => {
+    count++;
+    for (const rate of rates) {
+      const label = `${seed} ${rate.name} ${count}`;
+      const { comparison, pairs } = pairedGate(
+        (index) => [runOf(subject, {}, `${label} before`, index), runOf(subject, rate.build, `${label} after`, index)],
+        RUNS,
+      );
+      const [before, after] = sidesOf(pairs.slice(0, RUNS));
+      rate.errors.paired.push(...errorsOf(rate, comparison, sidesOf(pairs)[1].runs));
+      rate.errors.stored.push(...errorsOf(rate, compareRuns(before, after), after.runs));
+      if (pairs.length === RUNS) rate.firstLooks++;
+      for (const [metric, medians] of Object.entries(rate.medians))
+        medians.push([medianOf(before.runs, metric), medianOf(after.runs, metric)]);
+    }
+    return rates;
+  };
 }

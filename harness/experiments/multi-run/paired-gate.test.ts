@@ -1,0 +1,89 @@
+/** The error rates of the paired gate, on seeded random values. `HEARSAY_SEEDS` sets the number of gates. */
+import { expect, it } from 'vitest';
+import { COMPARED_METRICS } from '../../slo/compare.ts';
+import { randomAt, streamKeyOf } from '../../util/rng.ts';
+import { type Pair, pairedGate } from './paired-gate.testkit.ts';
+
+const GATES = Number(process.env.HEARSAY_SEEDS ?? 150);
+const CHANGED = 'detection_ms.p50';
+const METRICS = COMPARED_METRICS.map(({ name }) => name)
+  .filter((name) => /_ms|bytes/.test(name) && !name.includes('share') && name !== CHANGED)
+  .slice(0, 19);
+/** The other metrics vary by 5%. */
+const NOISY_METRICS = 6;
+const CONCURRENT_PAIRS = 5;
+
+type Random = () => number;
+const normal = (random: Random): number => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+const steady = (random: Random): number => Math.exp(0.05 * normal(random));
+
+const SHAPES = {
+  skewed: (random) => -Math.log(1 - random()),
+  bimodal: (random) => (random() < 0.5 ? 1 : 2) + 0.01 * random(),
+  tied: (random) => Math.floor(3 * random()),
+  'heavy-tailed': (random) => 1 / (1 - random()),
+} satisfies Record<string, (random: Random) => number>;
+
+interface Experiment {
+  readonly shape: keyof typeof SHAPES;
+  readonly isNoiseShared?: boolean;
+  readonly runs?: number;
+  readonly factor?: number;
+  /** The first run of this side is five times as slow. */
+  readonly outlier?: 'before' | 'after';
+}
+
+function ratesOf(experiment: Experiment) {
+  const { shape, isNoiseShared, runs = 10, factor = 1, outlier } = experiment;
+  const key = streamKeyOf(JSON.stringify(experiment));
+  let [draws, hostNoise] = [0, 1];
+  const random = () => randomAt(key, draws++);
+  const pairOf = (index: number): Pair => {
+    if (index % CONCURRENT_PAIRS === 0) hostNoise = 1 + 2 * random();
+    const shared = isNoiseShared ? hostNoise * (1 + random()) : 1;
+    const runOf = (side: string, change: number) => {
+      const ms = 1000 * shared * (index === 0 && side === outlier ? 5 : 1);
+      const others = METRICS.map((name, at) => [name, ms * (at < NOISY_METRICS ? SHAPES[shape] : steady)(random)]);
+      const figures = { ...Object.fromEntries(others), [CHANGED]: ms * change * steady(random) };
+      return { figures, harm: random() < 0.3 ? ['acknowledged writes were lost'] : [] };
+    };
+    return [runOf('before', 1), runOf('after', factor)];
+  };
+  const rates = { passed: 0, regressed: 0, firstLook: 0 };
+  for (let gate = 0; gate < GATES; gate++) {
+    const { code, pairs } = pairedGate(pairOf, runs);
+    if (code === 0) rates.passed += 1 / GATES;
+    if (code === 3) rates.regressed += 1 / GATES;
+    if (pairs.length === runs) rates.firstLook += 1 / GATES;
+  }
+  return rates;
+}
+
+/** Returns the lowest result that fits this true rate: three standard errors below it. */
+const atLeast = (rate: number): number => rate - 3 * Math.sqrt((rate * (1 - rate)) / GATES);
+
+it.each(
+  (['skewed', 'bimodal', 'tied', 'heavy-tailed'] as const).flatMap((shape): Experiment[] => [
+    { shape, runs: 7 },
+    { shape },
+    { shape, isNoiseShared: true },
+  ]),
+)('passes identical builds, mostly at the first look: %j', (experiment) => {
+  const { passed, firstLook } = ratesOf(experiment);
+  expect(passed).toBeGreaterThan(atLeast(0.985));
+  expect(firstLook).toBeGreaterThan(atLeast(0.85));
+});
+
+it.each<[Partial<Experiment>, number]>([
+  [{ runs: 7 }, 0.8],
+  [{}, 0.99],
+  [{ isNoiseShared: true }, 0.99],
+  [{ outlier: 'before' }, 0.95],
+  [{ outlier: 'after' }, 0.95],
+  [{ runs: 8, outlier: 'before' }, 0.8],
+  [{ runs: 7, outlier: 'before' }, 0],
+])('detects a factor of 1.5: %j', (experiment, atFirstLook) => {
+  const { regressed, firstLook } = ratesOf({ shape: 'skewed', factor: 1.5, ...experiment });
+  expect(regressed).toBeGreaterThan(atLeast(0.99));
+  expect(firstLook).toBeGreaterThanOrEqual(atLeast(atFirstLook));
+});
