@@ -102,7 +102,7 @@ describe('a metric', () => {
   it('regresses or improves if the change is both significant and large enough to matter', () => {
     expect(changeOf('detection_ms.p50', around(1000, 50), around(1500, 50))).toMatchObject({ change: 'worse' });
     expect(changeOf('detection_ms.p50', around(1500, 50), around(1000, 50))).toMatchObject({ change: 'better' });
-    expect(changeOf('operations_ok_share', around(0.9, 0.01), around(0.5, 0.01))).toMatchObject({ change: 'worse' });
+    expect(changeOf('running_ok_share', around(0.9, 0.01), around(0.5, 0.01))).toMatchObject({ change: 'worse' });
     expect(changeOf('broken', around(0, 0), around(1, 0))).toMatchObject({ change: 'worse', before: 0, after: 1 });
   });
 

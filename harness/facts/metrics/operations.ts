@@ -3,7 +3,7 @@ import { entryOf } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../checker.ts';
 import { impactOf } from '../clients.ts';
-import { INFO, OK, type OperationKind } from '../operations.ts';
+import { INFO, OPEN, type OperationKind } from '../operations.ts';
 import { measureDegradation } from './degradation.ts';
 import type { MetricSink } from './sink.ts';
 
@@ -13,25 +13,30 @@ const COMPLETIONS = ['ok', 'fail', 'info'] as const;
 
 export function measureOperations(sink: MetricSink, context: CheckContext): void {
   addOutcomeMetrics(sink, context.facts.operations.kinds);
-  addLatency(sink, context);
+  addRunningMetrics(sink, context);
   measureDegradation(sink, context);
   if (context.facts.operations.size > 0) return;
   const outcomes = COMPLETIONS.flatMap((type) => [`operations_${type}`, `operations_${type}_share`]);
   for (const name of ['operation_ms', ...outcomes]) sink.notDue(name, 'no operation was sent');
 }
 
-/** An indeterminate operation never got a result. Leaving it out would hide the slowest ones (coordinated omission). */
-function addLatency(sink: MetricSink, { facts: { operations }, timeline, plan, channels }: CheckContext): void {
+/** Measures the operations on running members. Leaving out the latency of indeterminate ones would hide the slowest (coordinated omission). */
+function addRunningMetrics(sink: MetricSink, { facts: { operations }, timeline, plan, channels }: CheckContext): void {
   const byzantine = new Set(channels.flatMap(({ name }) => [...byzantineOn(plan.faults, name)]));
+  const counts = { ok: 0, failed: 0, 'no-op': 0, down: 0, byzantine: 0 };
   for (let op = 0; op < operations.size; op++) {
     const outcome = operations.outcome.get(op);
-    if (outcome !== OK && outcome !== INFO) continue;
+    if (outcome === OPEN) continue;
     const impact = impactOf(operations, timeline, byzantine, op);
+    counts[impact]++;
     const ms = (operations.endedAt.get(op) - operations.plannedAt.get(op)) / MS;
     if (impact === 'ok') sink.record('operation_ms', operations.scopes(op, -1), ms);
-    else if (impact === 'failed')
+    else if (impact === 'failed' && outcome === INFO)
       sink.recordBetween('operation_ms', operations.scopes(op, -1), ms, Number.POSITIVE_INFINITY);
   }
+  const running = counts.ok + counts.failed + counts['no-op'];
+  if (running > 0) sink.set('running_ok_share', counts.ok / running);
+  else sink.notDue('running_ok_share', 'no operation ended on a running member');
 }
 
 function addOutcomeMetrics(sink: MetricSink, kinds: readonly OperationKind[]): void {

@@ -41,6 +41,7 @@ export const OPERATIONS_CALIBRATIONS: readonly Calibration[] = [
       'operation_ms.max': ({ operationTimeoutMs }) => ({ neverWithin: operationTimeoutMs }),
       operations_ok: count(isOk),
       operations_ok_share: share(isOk),
+      running_ok_share: share(isOk),
       operations_fail: count(isRefused),
       operations_fail_share: share(isRefused),
       operations_info: count(isIgnored),

@@ -53,11 +53,18 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
         doc: `Of the client operations that ended: the fraction that ended as ${type}.`,
         sample: `the fraction that ended as ${type}, of ${ENDED}`,
         resolution: { text: 'one operation' },
-        ...(type === 'ok' && {
-          compared: [{ isBetterWhenHigher: true, least: 0.001 }],
-        }),
       }),
     ];
+  }),
+  number('running_ok_share', 'share', [], {
+    title: 'ok on running members',
+    operations: 'any',
+    doc: 'Of the client operations on running members, including reads of views: the fraction that ended as ok.',
+    sample:
+      'the fraction that ended as ok, of the client operations that ended. Left out: operations on Byzantine members, those whose ' +
+      'member was paused before they ended, and failed ones whose member was down or leaving by then',
+    resolution: { text: 'one operation' },
+    compared: [{ isBetterWhenHigher: true, least: 0.001, mayLackBaseline: true }],
   }),
   number('impaired_operations_share', 'share', ['during'], {
     title: 'degraded operations',

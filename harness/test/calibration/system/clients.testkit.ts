@@ -16,6 +16,7 @@ export const CLIENTS: Truths = {
   ...outcomes('ok'),
   ...outcomes('fail'),
   ...outcomes('info'),
+  running_ok_share: (log) => countOf(log, 'ok') / log.operations.length,
   failed_share: (log) => 1 - countOf(log, 'ok') / log.operations.length,
   ...distribution('operation_ms', (log) =>
     log.operations.flatMap(
