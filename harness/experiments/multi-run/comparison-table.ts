@@ -72,7 +72,7 @@ function sideText(row: ComparedRow, side: 0 | 1): string {
 }
 
 /** Says which runs a row leaves out or ranks last. */
-function caveatsOf({ figure, sides, change, isBelowLeast }: ComparedRow, margin: number): string[] {
+function caveatsOf({ figure, sides, change, isBelowLeast, isWithinWait }: ComparedRow, margin: number): string[] {
   const counted = (field: 'notDue' | 'unmeasured' | 'never', what: string): string[] => {
     const [a, b] = sides.map((side) => side[field]);
     return a === 0 && b === 0 ? [] : [`${plural(a ?? 0, 'run')} before and ${b} after ${what}`];
@@ -85,6 +85,7 @@ function caveatsOf({ figure, sides, change, isBelowLeast }: ComparedRow, margin:
     ...(figure.isBetterWhenHigher && change !== 'same'
       ? [`the ${percent(margin)} threshold applies to the change in failures, not in successes`]
       : []),
+    ...(isWithinWait ? ['one side waited longer for a CPU, which can explain the change; use nemesis --against'] : []),
     ...(isBelowLeast ? [`a change below ${formatMetric(figure.name, figure.least)} does not count`] : []),
   ];
 }
@@ -97,7 +98,7 @@ function notesOf(
   const keysByCaveat = new Map<string, string[]>();
   // A metric that never completed on either side is unchanged, but must not look healthy.
   for (const row of comparison.rows.filter(
-    (each) => shown.includes(each) || each.figure.isCompletedOnly || !Number.isFinite(each.after),
+    (each) => shown.includes(each) || each.isWithinWait || each.figure.isCompletedOnly || !Number.isFinite(each.after),
   )) {
     const [title = ''] = cellsOf(row);
     const label = row.figure.isBetterWhenHigher ? title : row.figure.name;

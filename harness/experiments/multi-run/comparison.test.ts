@@ -1,6 +1,7 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { DEFINITIONS } from '../../slo/definitions.ts';
-import { compareRuns, hasRegression } from './comparison.ts';
+import { compareRuns, exitCodeOf, hasRegression, runsOfNextLook } from './comparison.ts';
+import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 /** Seven valid runs, of which the first `losing` lost writes. */
 const sideOf = (losing: number, figures = {}) => ({
@@ -28,4 +29,92 @@ it('only the baseline may lack write propagation', () => {
   expect(compareRuns(untimed, timed).missing).toBeUndefined();
   expect(compareRuns({ ...untimed, definitions: 2 }, timed).missing).toBeUndefined();
   expect(compareRuns(timed, untimed).missing).toContain('write_all_ms.p95');
+});
+
+const DETECTION = 'detection_ms.p50';
+const pairsOf = (pairOf: (index: number) => Pair, length = 10): Pair[] => Array.from({ length }, (_, i) => pairOf(i));
+const storedCode = (pairOf: (index: number) => Pair): number => exitCodeOf(compareRuns(...sidesOf(pairsOf(pairOf))));
+const taking = (ms: number, name = DETECTION) => ({ figures: { [name]: ms } });
+
+describe('a paired gate', () => {
+  const slower = (i: number): Pair => [taking(1000 * 2 ** i), taking(1500 * 2 ** i)];
+
+  it('pairs runs by seed, and only those of one gate', () => {
+    const [before, after] = sidesOf(pairsOf(slower), 10);
+    expect(exitCodeOf(compareRuns(before, { ...after, runs: after.runs.toReversed() }))).toBe(3);
+    expect(exitCodeOf(compareRuns(before, { ...after, pairing: { id: 'other', runs: 10, maxRuns: 30 } }))).toBe(0);
+  });
+
+  it('leaves out and counts a pair with a missing value', () => {
+    const { comparison } = pairedGate((i) => (i === 0 ? [taking(1), {}] : slower(i)));
+    expect(comparison.rows).toMatchObject([{ change: 'worse', sides: [{ n: 9 }, { n: 9, unmeasured: 1 }] }]);
+  });
+
+  it('ranks an event that never completed last', () => {
+    const never = { ...taking(200), bounds: { [DETECTION]: [200, null] as const } };
+    expect(pairedGate(() => [taking(1000), never]).code).toBe(3);
+    expect(pairedGate((i) => [taking(1000), i < 4 ? never : taking(1500)]).code).toBe(3);
+    expect(pairedGate(() => [never, taking(1000)]).comparison.rows).toMatchObject([{ change: 'better' }]);
+  });
+
+  it('decides on an overloaded host', () => {
+    const busy = (ms: number) => ({ ...taking(ms), isOverloaded: true as const });
+    expect([1000, 1500].map((ms) => pairedGate((i) => [busy(1005), busy(ms + i)]).code)).toEqual([0, 3]);
+  });
+
+  it('takes more runs for an anomaly that may be new, and does not pass before it has them', () => {
+    const pairOf = (i: number): Pair => [{}, { harm: i % 3 === 0 ? ['writes were lost'] : [] }];
+    const after = (pairs: number) => sidesOf(pairsOf(pairOf, pairs), 10);
+    expect([6, 10, 12, 30].map((pairs) => runsOfNextLook(...after(pairs)))).toEqual([10, 20, 20, undefined]);
+    expect([6, 10, 12, 30].map((pairs) => exitCodeOf(compareRuns(...after(pairs))))).toEqual([2, 2, 2, 3]);
+  });
+});
+
+describe('two stored directories', () => {
+  const [quiet, busy] = [{ cpuWait: { fraction: 0.003, maxMs: 13 } }, { cpuWait: { fraction: 0.06, maxMs: 120 } }];
+
+  it.each([
+    ['return_ms.max', 72, 195],
+    ['convergence_ms.max', 221, 411],
+    ['operation_ms.p50', 10, 61],
+  ])('%s from %i to %i ms is a regression unless the host was busier', (name, from, to) => {
+    const codeOn = (before: object, after: object, ms = to) =>
+      storedCode(() => [
+        { ...taking(from, name), ...before },
+        { ...taking(ms, name), ...after },
+      ]);
+    expect(codeOn(quiet, busy)).toBe(0);
+    expect([codeOn({}, {}), codeOn(busy, busy), codeOn(busy, quiet), codeOn(quiet, busy, 1000)]).toEqual([3, 3, 3, 3]);
+  });
+
+  it('are decided by overloaded runs only beyond their wait', () => {
+    const overloaded = { isOverloaded: true as const, cpuWait: { fraction: 0.3, maxMs: 600 } };
+    const codeAt = (ms: number) => storedCode(() => [taking(3000), { ...taking(ms), ...overloaded }]);
+    expect([3000, 3500, 4500].map(codeAt)).toEqual([2, 2, 3]);
+  });
+
+  it('do not compare the operations that were sent to a crashed member', () => {
+    const run = (all: number, running: number) => ({
+      figures: { operations_ok_share: all, running_ok_share: running },
+    });
+    expect([1, 0.9].map((running) => storedCode(() => [run(0.947, 1), run(0.85, running)]))).toEqual([0, 3]);
+  });
+});
+
+it('one new violation is a regression, even if the other runs are unknown', () => {
+  const violating = (name: string) => ({ verdict: 'invalid', broken: [{ name, reason: '' }] });
+  expect(storedCode((i) => [{}, i === 0 ? violating('ghosts') : { verdict: 'unknown' }])).toBe(3);
+  expect(storedCode(() => [violating('accuracy'), violating('ghosts')])).toBe(3);
+  expect(storedCode((i) => [i === 0 ? violating('ghosts') : {}, i === 1 ? violating('ghosts') : {}])).toBe(0);
+});
+
+it('newly excused violations are a regression', () => {
+  expect([1, 10].map((runs) => storedCode((i) => [{}, { excused: Number(i < runs) }]))).toEqual([0, 3]);
+});
+
+it('a property that is no longer checked is a regression, unless it rarely was', () => {
+  const codeIf = (runs: number, after: object) =>
+    storedCode((i) => [{ checked: i < runs ? ['redis/failover'] : [] }, after]);
+  expect([2, 5, 10].map((runs) => codeIf(runs, { checked: [] }))).toEqual([0, 2, 3]);
+  expect(codeIf(10, {})).toBe(0);
 });

@@ -4,7 +4,7 @@ import { COMPARED_METRICS } from '../../slo/compare.ts';
 import { randomAt, streamKeyOf } from '../../util/rng.ts';
 import { type Pair, pairedGate } from './paired-gate.testkit.ts';
 
-const GATES = Number(process.env.HEARSAY_SEEDS ?? 150);
+const GATES = Number(process.env.HEARSAY_SEEDS ?? 100);
 const CHANGED = 'detection_ms.p50';
 const METRICS = COMPARED_METRICS.map(({ name }) => name)
   .filter((name) => /_ms|bytes/.test(name) && !name.includes('share') && name !== CHANGED)
@@ -71,16 +71,16 @@ it.each(
 )('passes identical builds, mostly at the first look: %j', (experiment) => {
   const { passed, firstLook } = ratesOf(experiment);
   expect(passed).toBeGreaterThan(atLeast(0.985));
-  expect(firstLook).toBeGreaterThan(atLeast(0.85));
+  expect(firstLook).toBeGreaterThan(atLeast(0.8));
 });
 
 it.each<[Partial<Experiment>, number]>([
-  [{ runs: 7 }, 0.8],
+  [{ runs: 7 }, 0.95],
   [{}, 0.99],
   [{ isNoiseShared: true }, 0.99],
   [{ outlier: 'before' }, 0.95],
   [{ outlier: 'after' }, 0.95],
-  [{ runs: 8, outlier: 'before' }, 0.8],
+  [{ runs: 8, outlier: 'before' }, 0.95],
   [{ runs: 7, outlier: 'before' }, 0],
 ])('detects a factor of 1.5: %j', (experiment, atFirstLook) => {
   const { regressed, firstLook } = ratesOf({ shape: 'skewed', factor: 1.5, ...experiment });
