@@ -64,9 +64,9 @@ describe('a paired gate', () => {
 
   it('takes more runs for an anomaly that may be new, and does not pass before it has them', () => {
     const pairOf = (i: number): Pair => [{}, { harm: i % 3 === 0 ? ['writes were lost'] : [] }];
-    const after = (pairs: number) => sidesOf(pairsOf(pairOf, pairs), 10);
-    expect([6, 10, 12, 30].map((pairs) => runsOfNextLook(...after(pairs)))).toEqual([10, 20, 20, undefined]);
-    expect([6, 10, 12, 30].map((pairs) => exitCodeOf(compareRuns(...after(pairs))))).toEqual([2, 2, 2, 3]);
+    const sidesAt = (pairs: number) => sidesOf(pairsOf(pairOf, pairs), 10);
+    expect([6, 10, 12, 30].map((pairs) => runsOfNextLook(...sidesAt(pairs)))).toEqual([10, 20, 20, undefined]);
+    expect([6, 10, 12, 30].map((pairs) => exitCodeOf(compareRuns(...sidesAt(pairs))))).toEqual([2, 2, 2, 3]);
   });
 });
 
