@@ -42,11 +42,13 @@ export const titleOf = (metric: string): string => specOfName(metric)?.title ?? 
 export const headingOf = (metric: string): string => capitalize(titleOf(metric));
 
 export function cellOf(estimate: CapacityEstimate | DeclinedEstimate | undefined): Cell | undefined {
-  if (estimate === undefined || 'declined' in estimate) return estimate && { text: DECLINED };
-  const { figure, basis, value, isCensored, between } = estimate;
-  const [low, high] = between;
+  if (estimate === undefined) return undefined;
+  const { figure, between: [low, high] = [0, 0] } = estimate;
+  const interval = low < high ? formatReading(figure, { low, high }) : undefined;
+  if ('declined' in estimate) return { text: DECLINED, interval };
+  const { basis, value, isCensored } = estimate;
   const mark = basis === 'extrapolated' ? '~' : isCensored ? '> ' : '';
-  return { text: mark + exact(figure, value), interval: low < high ? formatReading(figure, { low, high }) : undefined };
+  return { text: mark + exact(figure, value), interval };
 }
 
 /** Formats the sum of a mean over `members` members, in Mbit/s. */

@@ -4,9 +4,11 @@ import { parseSloFile } from '../../slo/slo-file.ts';
 import { split } from '../../util/rng.ts';
 import { estimatesOf, metric, metricsOf, run } from './capacity.testkit.ts';
 import { capacityCsv } from './csv.ts';
-import { DETECTION, type Estimates, MEAN, PEAK } from './estimates.ts';
+import { type CapacityEstimate, DETECTION, type Estimates, MEAN, PEAK } from './estimates.ts';
+import { capacityJson } from './json.ts';
 import { largestCluster } from './largest-cluster.ts';
 import type { CapacityRequest } from './request.ts';
+import type { CapacityRun } from './rows.ts';
 import { summarizeCapacity } from './summary.ts';
 import { verdictOf } from './validation.ts';
 
@@ -14,6 +16,12 @@ type Truth = (members: number) => number;
 const exactly = (truth: Truth): Estimates => estimatesOf((n) => run(n, metricsOf(truth(n))));
 const linear: Truth = (n) => 100 + 10 * n;
 const quadratic: Truth = (n) => n * n;
+
+/** With restarts at 500 members, whose peaks are four times those of the fit. */
+const withRestarts = (): Estimates => {
+  const restarts = [19_000, 20_000, 23_000].map((peak) => ({ members: 500, metrics: { [PEAK.sent]: peak } }));
+  return estimatesOf((n) => run(n, metricsOf(linear(n)), n === 48 ? { preformed: restarts } : {}));
+};
 
 describe('extrapolation', () => {
   const TRIALS = 100;
@@ -39,7 +47,7 @@ describe('extrapolation', () => {
           () => scale,
         ),
       );
-      for (const members of [96, 500]) {
+      for (const members of figure === PEAK.sent ? [72] : [96, 500]) {
         const intervals = fits.map((fit) => fit.valueAt(members, figure)?.between).filter((each) => each !== undefined);
         const covered = intervals.filter(([low, high]) => {
           const value = sample(members);
@@ -72,6 +80,51 @@ describe('extrapolation', () => {
     }
   });
 
+  test.each<[string, Truth, Truth | undefined]>([
+    ['stays linear', linear, undefined],
+    ['levels off', (n) => linear(Math.min(n, 60)), undefined],
+    ['turns quadratic with full-state syncs', (n) => linear(n) * Math.max(1, n / 100), pushPullScale],
+  ])('gives only an interval for a distant peak, which covers one that %s', (_, truth, scale) => {
+    const estimates = estimatesOf(
+      (n) => run(n, metricsOf(truth(n))),
+      () => scale,
+    );
+    for (const members of [150, 500, 10_000]) {
+      const [low, high] = estimates.at(members, PEAK.sent)?.between ?? [];
+      expect(estimates.valueAt(members, PEAK.sent)).toBeUndefined();
+      expect(low).toBeLessThan(truth(members));
+      expect(high).toBeGreaterThan(truth(members));
+    }
+  });
+
+  /** `protocol` sends `part` of a linear mean, and `rumor` the rest. */
+  const mixOf = (protocol: string, part: number, preformed: CapacityRun['preformed'] = []) =>
+    estimatesOf((n) => {
+      const parts = Object.entries({ [protocol]: part, rumor: 1 - part });
+      const means = parts.flatMap(([name, share]) =>
+        [name, `${name}.sync`].map((scope) => [`${scope}/${MEAN.sent}`, share * linear(n)]),
+      );
+      const each = run(n, { [MEAN.sent]: linear(n), ...Object.fromEntries(means) }, { preformed });
+      const channels = parts.map(([name]) => ({ name, protocol: name, settings: {} }));
+      return { ...each, plan: { ...each.plan, channels } };
+    });
+
+  test('declines a mean above the last simulation that agrees, and gives the one that does not', () => {
+    const simulated = (members: number, factor: number) => ({
+      members,
+      metrics: { [`swim/${MEAN.sent}`]: factor * linear(members) },
+    });
+    const estimates = mixOf('swim', 1, [simulated(200, 1.1), simulated(500, 2)]);
+    const values = [100, 200, 300, 500, 5000].map((n) => estimates.valueAt(n, MEAN.sent, 'swim')?.value.toFixed());
+    expect(values).toEqual(['1100', '2100', undefined, '10200', undefined]);
+  });
+
+  test('declines a mean whose stored comparison failed, and a total of which it is a large part', () => {
+    expect(mixOf('aggregation', 0.1).at(200, MEAN.sent, 'aggregation')).toHaveProperty('declined');
+    expect(mixOf('aggregation', 0.1).valueAt(200, MEAN.sent)?.value).toBeCloseTo(linear(200), 3);
+    expect(mixOf('aggregation', 0.9).at(200, MEAN.sent)).toHaveProperty('declined');
+  });
+
   test('never puts the busiest member below the mean', () => {
     const busiest = 'busiest_wire_bytes_per_second';
     const estimates = estimatesOf((n) => run(n, { ...metricsOf(linear(n)), [busiest]: 600 }));
@@ -80,10 +133,10 @@ describe('extrapolation', () => {
 
   test('names the event that overtakes the others in a larger cluster', () => {
     const estimates = estimatesOf((n) =>
-      run(n, { [PEAK.sent]: 5000, [`during:kill/${PEAK.sent}`]: 5000, [`after:kill/${PEAK.sent}`]: 50 * n }),
+      run(n, { [PEAK.sent]: 5000, [`during:kill/${PEAK.sent}`]: 5000, [`after:kill/${PEAK.sent}`]: 80 * n }),
     );
-    expect([48, 500].map((n) => estimates.peakEvent(n, PEAK.sent))).toEqual(['crash', 'restart']);
-    expect(estimates.valueAt(500, PEAK.sent)?.value).toBeCloseTo(25_000, 3);
+    expect([48, 70].map((n) => estimates.peakEvent(n, PEAK.sent))).toEqual(['crash', 'restart']);
+    expect(estimates.valueAt(70, PEAK.sent)?.value).toBeCloseTo(5600, 3);
   });
 });
 
@@ -105,6 +158,11 @@ describe('the largest cluster', () => {
       'unknown',
       'missed',
     ]);
+  });
+
+  test('judges a peak by the restarts simulated at the required size', () => {
+    const statuses = [22_000, 24_000].map((max) => answer(`${PEAK.sent}: "< ${max}"`, withRestarts(), 500).status);
+    expect(statuses).toEqual(['missed', 'met']);
   });
 
   test('stops at the sizes that were run if the fit is declined', () => {
@@ -160,6 +218,25 @@ describe('the results', () => {
     expect(csvLines(censored)[1]).toMatch(/^6,all,forming_ms,ms,3,>9000,>9000,>9000,/);
   });
 
+  test('have a simulated peak, or only its interval, in every format', () => {
+    const [estimates, asked] = [withRestarts(), [500, 3000]];
+    const large = { ...request, asked };
+    const lines = capacityCsv(large, estimates, asked).split('\n');
+    expect(lines.filter((line) => line.includes(`00,all,${PEAK.sent},`))).toEqual([
+      expect.stringContaining(',9,20000,19000,23000,,simulated,simulated,range,'),
+      expect.stringMatching(/^3000,.*,0,,[\d.]+,[\d.]+,,computed,declined,bounds,/),
+    ]);
+    const { answers, declined } = JSON.parse(JSON.stringify(capacityJson(large, estimates, undefined)));
+    const isPeak = ({ figure, scope }: CapacityEstimate): boolean => figure === PEAK.sent && scope === '';
+    expect(answers.filter(isPeak)).toMatchObject([{ members: 500, basis: 'simulated', value: 20_000 }]);
+    expect(declined.filter(isPeak)).toMatchObject([{ members: 3000, between: { length: 2 } }]);
+    const { tables, headlines, result } = summarizeCapacity(large, estimates);
+    expect(tables[1]?.rows.slice(-2).map(({ note }) => note)).toEqual(['simulated', 'extrapolated']);
+    expect(tables[1]?.columns[0]?.cells.slice(-2).map((cell) => cell?.text)).toEqual(['20 kB/s', 'declined']);
+    expect([headlines[1]?.text, result.exitCode]).toEqual(['declined', 0]);
+    expect(result.line).toContain(`peak ${headlines[1]?.interval}`);
+  });
+
   test('are unknown, without a number, if the mean is declined', () => {
     const estimates = exactly(quadratic);
     expect(csvLines(estimates)).toContainEqual(
@@ -177,8 +254,9 @@ describe('the results', () => {
     );
     expect(verdictOf(cassandra, 'peak')?.warning).toBe('model not validated');
     expect(verdictOf(consul, 'failure detection')?.status).toBe('validated');
-    expect(verdictOf(consul, 'peak')?.text).not.toContain('consul fit');
-    expect(verdictOf(consul, 'peak', true)?.text).toContain('consul fit FAILED');
+    expect(verdictOf(consul, 'mean bandwidth')?.text).not.toContain('consul fit');
+    const realConsul = { ...consul, system: { build: 'Consul', phases: [] } };
+    expect(verdictOf(realConsul, 'mean bandwidth', true)?.text).toContain('consul fit FAILED');
     expect(verdictOf({ protocols: ['consul', 'rumor'] }, 'mean bandwidth')?.text).toMatch(/NOT validated.*: rumor$/);
   });
 });

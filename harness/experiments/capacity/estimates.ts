@@ -5,6 +5,7 @@ import { STATISTICS, splitStatistic } from '../../model/measurements.ts';
 import { formatChange, formatNumber } from '../../util/format.ts';
 import { MIN_SIZES } from './extrapolation.ts';
 import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales } from './growth.ts';
+import { knownErrorOf } from './known-errors.ts';
 import { MAX_SIZE } from './request.ts';
 import {
   type Basis,
@@ -29,14 +30,21 @@ export const HEADLINE_METRICS = [MEAN.sent, PEAK.sent, ...HEADLINE_LATENCIES];
 /** Returns the key of the same metric without headers. */
 export const payloadOf = (wireMetric: string): string => wireMetric.replace('wire_', '');
 
+/** Returns the key of the mean for that of the busiest member, and any other key unchanged. */
+const meanOf = (figure: string): string => figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second');
+
 /** Returns the metrics that a metric cannot be below: its payload, and for the busiest member the mean. */
-const floorsOf = (figure: string): string[] =>
-  [payloadOf(figure), figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second')].filter(
-    (name) => name !== figure,
-  );
+const floorsOf = (figure: string): string[] => [payloadOf(figure), meanOf(figure)].filter((name) => name !== figure);
 
 /** A real system is not extrapolated beyond this multiple of its largest measured size. */
 const MAX_REACH = 25;
+/**
+ * Beyond this multiple of the largest size, a peak has only an interval. Real systems' fits held over one doubling. In the simulator, fits
+ * that passed their test were 1.7 times too low at 2.2 times the size (`akka`), and 4 times too high at 3 times (`aggregation`).
+ */
+const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
+
+type Interval = readonly [min: number, max: number];
 
 interface EstimateKey {
   readonly members: number;
@@ -50,14 +58,22 @@ export interface CapacityEstimate extends EstimateKey {
   /** The value is only a lower bound, because the event never completed. */
   readonly isCensored?: true;
   /** The range of the runs or, if extrapolated, the prediction interval. Its end is Infinity if some event never completed. */
-  readonly between: readonly [min: number, max: number];
+  readonly between: Interval;
   /** How it was extrapolated. */
   readonly law?: Growth['law'];
 }
 
 export interface DeclinedEstimate extends EstimateKey {
-  /** Why the metric is not extrapolated. */
+  /** Why the metric has no value. */
   readonly declined: string;
+  /** The interval, if the fit supports that much. */
+  readonly between?: Interval;
+}
+
+function estimateOf(row: Capacity['rows'][number]): CapacityEstimate {
+  const { members, figure, scope, basis, median: value } = row;
+  const between = [row.min, isCensored(row, 'max') ? Number.POSITIVE_INFINITY : row.max] as const;
+  return { members, figure, scope, basis, value, between, ...(isCensored(row, 'median') && { isCensored: true }) };
 }
 
 export class Estimates {
@@ -66,6 +82,7 @@ export class Estimates {
   readonly largestRun: number;
   /** The largest size to which anything is extrapolated. */
   readonly reach: number;
+  readonly #peakReach: number;
   readonly #scales: SyncScales;
   readonly #series = new Map<string, { rows: Capacity['rows']; growth?: { fitted: Growth | undefined } }>();
 
@@ -73,6 +90,7 @@ export class Estimates {
     this.capacity = capacity;
     this.#scales = scales;
     this.largestRun = capacity.sizes.at(-1)?.members ?? 0;
+    this.#peakReach = Math.floor(MAX_PEAK_REACH[capacity.rows[0]?.basis ?? 'measured'] * this.largestRun);
     this.reach = capacity.rows[0]?.basis === 'measured' ? Math.min(MAX_SIZE, MAX_REACH * this.largestRun) : MAX_SIZE;
   }
 
@@ -103,20 +121,17 @@ export class Estimates {
 
   /** Undefined if no run measured the metric, or it is of a kind that is never extrapolated. */
   at(members: number, figure: string, scope = ''): CapacityEstimate | DeclinedEstimate | undefined {
-    const key = { members, figure, scope };
+    const estimateIn = (rows: Capacity['rows']) => rows.filter((row) => row.members === members).map(estimateOf)[0];
+    if (this.isRun(members)) return estimateIn(this.#seriesOf(figure, scope).rows);
+    const fitted = this.#extrapolate({ members, figure, scope });
+    // A fit of the mean that passed its tests scatters less than the short runs.
+    if (kindOfMetric(figure) === 'mean' && fitted !== undefined && 'value' in fitted) return fitted;
+    return estimateIn(this.#preformedRows(figure, scope)) ?? fitted;
+  }
+
+  #extrapolate(key: EstimateKey): CapacityEstimate | DeclinedEstimate | undefined {
+    const { members, figure, scope } = key;
     const { rows } = this.#seriesOf(figure, scope);
-    if (this.isRun(members)) {
-      const row = rows.find((each) => each.members === members);
-      if (row === undefined) return undefined;
-      const between = [row.min, isCensored(row, 'max') ? Number.POSITIVE_INFINITY : row.max] as const;
-      return {
-        ...key,
-        basis: row.basis,
-        value: row.median,
-        between,
-        ...(isCensored(row, 'median') && { isCensored: true }),
-      };
-    }
     if (rows.length === 0 || kindOfMetric(figure) === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
     const decline = (declined: string): DeclinedEstimate => ({ ...key, declined });
     if (rows.some((row) => isCensored(row, 'max'))) return decline('in some runs it never reached all members');
@@ -129,6 +144,15 @@ export class Estimates {
     }
     if (members > this.reach)
       return decline(`${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`);
+    if (figure.startsWith('peak_') && members > this.#peakReach) {
+      const reason = `above ${formatNumber(this.#peakReach)} members, a fit gives only the peak's interval`;
+      return { ...decline(reason), between: this.#peakInterval(key, growth) };
+    }
+    const mean = { ...key, figure: meanOf(figure) };
+    const knownError =
+      kindOfMetric(mean.figure) === 'mean' &&
+      knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each));
+    if (knownError) return decline(knownError);
     // Each metric has its own fit, so their order must be enforced.
     const { value, low, high } = growth.at(members);
     const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
@@ -137,6 +161,26 @@ export class Estimates {
       Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));
     const between = [ordered(low, (other) => other.between[0]), ordered(high, (other) => other.between[1])] as const;
     return { ...key, basis: 'extrapolated', value: ordered(value, (other) => other.value), between, law: growth.law };
+  }
+
+  #preformedRows(figure: string, scope: string): Capacity['rows'] {
+    return rowsOf({ rows: this.capacity.preformedRows }, figure, scope);
+  }
+
+  /**
+   * Widens the prediction interval to the growth that small clusters cannot rule out. A peak may level off, unless it consists of full-state
+   * syncs. Linear growth may turn quadratic: each transfer grows with the size, and so may the number of members that contact a restarted one.
+   */
+  #peakInterval({ members, figure, scope }: EstimateKey, growth: Growth): Interval {
+    const { value, low, high } = growth.at(members);
+    const channels = [...this.capacity.sentOnWire.keys()].map(channelOf);
+    const hasSyncs = (channels.includes(scope) ? [scope] : channels).every((name) => this.#scales(name) !== undefined);
+    const level = hasSyncs ? low : growth.at(this.largestRun).low;
+    const near = growth.at(this.#peakReach);
+    const quadratic = near.value > 0 ? near.high * (value / near.value) ** 2 : 0;
+    // A smaller cluster has no higher peak than a larger one that was simulated.
+    const caps = this.#preformedRows(figure, scope).flatMap((row) => (row.members > members ? row.max : []));
+    return [Math.min(low, level), Math.max(high, Math.min(quadratic, ...caps))];
   }
 
   #nextPercentile(members: number, figure: string, scope: string): CapacityEstimate | undefined {
@@ -152,15 +196,23 @@ export class Estimates {
     return estimate === undefined || 'declined' in estimate ? undefined : estimate;
   }
 
+  /** Returns where a metric's value or interval at this size comes from. */
+  basisAt(members: number, figure: string = MEAN.sent): Basis {
+    if (this.isRun(members)) return this.capacity.rows[0]?.basis ?? 'measured';
+    return this.valueAt(members, figure)?.basis ?? 'extrapolated';
+  }
+
   /** Returns the event with the highest median peak. */
   peakEvent(members: number, figure: string): PeakEvent | undefined {
-    if (this.valueAt(members, figure) === undefined) return undefined;
-    const peaks = this.isRun(members)
-      ? PEAK_EVENTS.map((event) => ({ event, peak: this.valueAt(members, figure, PHASE_SCOPES[event])?.value ?? 0 }))
-      : eventPeaks(this.capacity, figure, this.largestRun, () => 1).map(({ event, at }) => ({
-          event,
-          peak: at(members),
-        }));
+    const { basis } = this.valueAt(members, figure) ?? {};
+    if (basis === undefined) return undefined;
+    const peaks =
+      basis !== 'extrapolated'
+        ? PEAK_EVENTS.map((event) => ({ event, peak: this.valueAt(members, figure, PHASE_SCOPES[event])?.value ?? 0 }))
+        : eventPeaks(this.capacity, figure, this.largestRun, () => 1).map(({ event, at }) => ({
+            event,
+            peak: at(members),
+          }));
     return peaks.toSorted((a, b) => b.peak - a.peak)[0]?.event;
   }
 

@@ -48,14 +48,15 @@ function whyNotEvaluated(slo: Slo, { capacity }: Estimates): string | undefined 
 function judge(slo: Slo, estimates: Estimates, members: number): SloAtSize {
   const estimate = estimates.at(members, figureOf(slo), slo.scope);
   if (estimate === undefined) return { status: 'unknown', detail: 'no value' };
-  if ('declined' in estimate) return { status: 'unknown', detail: `not extrapolated, because ${estimate.declined}` };
-  const [low, high] = estimate.between;
-  const detail = `${formatReading(slo.name, { low, high })}, ${estimate.basis}`;
+  if ('declined' in estimate && estimate.between === undefined)
+    return { status: 'unknown', detail: `not extrapolated, because ${estimate.declined}` };
+  const [low, high] = estimate.between ?? [0, Number.POSITIVE_INFINITY];
+  const basis = 'basis' in estimate ? estimate.basis : 'extrapolated';
+  const detail = `${formatReading(slo.name, { low, high })}, ${basis}`;
   const meets = [low, high].filter((end) => meetsThreshold(slo.threshold, end)).length;
-  if (estimate.basis === 'extrapolated')
-    return { status: meets === 2 ? 'met' : meets === 0 ? 'missed' : 'unknown', detail };
-  const { values = [] } =
-    rowsOf(estimates.capacity, figureOf(slo), slo.scope).find((row) => row.members === members) ?? {};
+  if (basis === 'extrapolated') return { status: meets === 2 ? 'met' : meets === 0 ? 'missed' : 'unknown', detail };
+  const rows = estimates.isRun(members) ? estimates.capacity.rows : estimates.capacity.preformedRows;
+  const { values = [] } = rowsOf({ rows }, figureOf(slo), slo.scope).find((row) => row.members === members) ?? {};
   const runs = estimates.capacity.sizes.find((size) => size.members === members)?.runs ?? 0;
   if (values.some((value) => !meetsThreshold(slo.threshold, value))) return { status: 'missed', detail };
   if (values.length < runs) return { status: 'unknown', detail: 'not measured in every run' };

@@ -81,6 +81,11 @@ function simulationNotes(request: CapacityRequest, capacity: Capacity): Draft[] 
       true,
     ],
     [
+      'Large clusters',
+      capacity.preformedRows.length > 0 &&
+        `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of ${CRASH_SAMPLES * request.seeds.length} restarts`,
+    ],
+    [
       'Failure detection',
       hasDetection &&
         `percentiles are over the members that observe one crash; each run adds ${CRASH_SAMPLES} crashes to the interval`,

@@ -89,7 +89,7 @@ export function withTraffic<Run extends Measurements>(run: Run, phases: ByPhase<
     metrics[name] = low;
     if (high > low) metricBounds[name] = [low, high];
   };
-  for (const name of Object.keys(phases.steady?.peaks ?? {})) {
+  for (const name of Object.keys((phases.steady ?? phases.restart)?.peaks ?? {})) {
     const peaks = PEAK_EVENTS.map((event) => phases[event]?.peaks[name] ?? ([0, 0] as const));
     setPeak(name, [Math.max(...peaks.map(([low]) => low)), Math.max(...peaks.map(([, high]) => high))]);
   }

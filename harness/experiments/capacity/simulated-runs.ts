@@ -2,25 +2,35 @@
 import { NEMESES } from '../../../nemesis/registry.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
+import { BYTE_COUNTS } from '../../facts/bandwidth.ts';
+import { meanKey } from '../../facts/metrics/declarations/bandwidth.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
 import { combineVerdicts } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
-import type { RequestedFault } from '../../plan/plan-request.ts';
+import type { PlanRequest, RequestedFault } from '../../plan/plan-request.ts';
 import { scaledTo } from '../../plan/regions.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
 import { formatDuration, plural } from '../../util/format.ts';
 import { withCrash } from './crash.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
+import { restartSizes, steadySizes, withLastJoining } from './preformed.ts';
 import { type CapacityRequest, loadMs, MAX_SIMULATED_SIZE } from './request.ts';
-import { aggregateCapacity, type Capacity, type CapacityRun } from './rows.ts';
+import { aggregateCapacity, type Capacity, type CapacityRun, scopedName } from './rows.ts';
 import { expectationsOf } from './theory.ts';
 
 /** One crash is a poor sample: it may happen just before or just after the victim's turn to be probed. */
 export const CRASH_SAMPLES = 3;
 /** Late enough for joins to have settled. */
 const CRASH_AT_MS = { quick: 30_000, default: 60_000 } as const;
+/** In a cluster that starts formed, only one member joins. */
+const PREFORMED_CRASH_AT_MS = 5000;
+
+type SimulatedRequest = CapacityRequest & Pick<PlanRequest, 'hasFormed'>;
+
+const crashSeeds = (seed: string): string[] =>
+  Array.from({ length: CRASH_SAMPLES }, (_, index) => `${seed}-${index + 1}`);
 
 export function lossFaults(loss: number): RequestedFault[] {
   const nemeses = NEMESES.filter(({ type }) => type === 'loss' && loss > 0);
@@ -28,7 +38,7 @@ export function lossFaults(loss: number): RequestedFault[] {
 }
 
 /** Builds one plan. Plans are built on demand because all of them together may not fit in memory. Throws a UserError. */
-export function simulatedPlan(request: CapacityRequest, nodes: number, seed: string, protocols: ProtocolSet): Plan {
+export function simulatedPlan(request: SimulatedRequest, nodes: number, seed: string, protocols: ProtocolSet): Plan {
   const regions = request.regions && scaledTo(request.regions, nodes);
   const [faults, timeMs] = [lossFaults(request.loss), loadMs(request, nodes)];
   return makePlan({ ...request, regions, faults, nodes, seed, timeMs }, protocols.catalog);
@@ -42,6 +52,11 @@ function simulate(plan: Plan, protocols: ProtocolSet, windows: ConstructorParame
   });
 }
 
+function withOnly(protocols: readonly string[], request: CapacityRequest): CapacityRequest {
+  const overrides = request.overrides.filter(({ protocol }) => protocols.includes(protocol));
+  return { ...request, protocols, workloads: undefined, overrides };
+}
+
 /** Only membership protocols take part. Returns undefined if there is none. */
 function detectionRuns(
   request: CapacityRequest,
@@ -51,22 +66,47 @@ function detectionRuns(
   const detectors = request.protocols.filter((name) => protocols.byName.get(name)?.role === 'membership');
   if (detectors.length === 0) return undefined;
   const atMs = CRASH_AT_MS[request.profile];
-  const overrides = request.overrides.filter(({ protocol }) => detectors.includes(protocol));
-  const adjusted = { ...request, protocols: detectors, workloads: undefined, overrides, timeMs: 2 * atMs };
-  return Array.from({ length: CRASH_SAMPLES }, (_, index) => {
-    const plan = simulatedPlan(adjusted, members.length, `${seed}-${index + 1}`, protocols);
+  const adjusted = { ...withOnly(detectors, request), timeMs: 2 * atMs };
+  return crashSeeds(seed).map((each) => {
+    const plan = simulatedPlan(adjusted, members.length, each, protocols);
     const { metrics, metricBounds } = simulate(withCrash(plan, atMs, 2 * atMs), protocols);
     return { metrics, metricBounds };
   });
 }
 
-/** Returns the traffic of a crash and of the restart. All protocols take part, since a restarted member catches up on their data. */
-function restartTraffic(request: CapacityRequest, { members, seed }: Plan, protocols: ProtocolSet) {
+/** Returns the traffic around a crash at `atMs`. All protocols take part, since a restarted member catches up on their data. */
+function restartTraffic(request: SimulatedRequest, nodes: number, seed: string, atMs: number, protocols: ProtocolSet) {
   const downMs = CRASH_AT_MS[request.profile] / 2;
-  const atMs = loadMs({ ...request, timeMs: undefined }, members.length) / 2;
   const [backMs, timeMs] = [atMs + downMs, atMs + 1.5 * downMs];
-  const plan = withCrash(simulatedPlan({ ...request, timeMs }, members.length, seed, protocols), atMs, backMs);
-  return simulate(plan, protocols, { crash: [atMs, backMs], restart: [backMs, timeMs] }).phases;
+  const plan = withCrash(simulatedPlan({ ...request, timeMs }, nodes, seed, protocols), atMs, backMs);
+  const windows = { crash: [atMs, backMs], restart: [backMs, timeMs] } as const;
+  return simulate(plan, withLastJoining(protocols, plan), windows).phases;
+}
+
+/** Returns a seed's peaks in larger clusters. */
+function preformedPeaks(request: CapacityRequest, seed: string, protocols: ProtocolSet, { log }: SimulationOptions) {
+  return restartSizes(request, protocols).flatMap((members) => {
+    log?.(`${members} members: simulating ${plural(CRASH_SAMPLES, 'restart')}\n`);
+    return crashSeeds(seed).map((each) => {
+      const phases = restartTraffic({ ...request, hasFormed: true }, members, each, PREFORMED_CRASH_AT_MS, protocols);
+      return { members, ...withTraffic({ metrics: {} }, phases) };
+    });
+  });
+}
+
+/** Returns a seed's means in larger clusters, of the protocols that can start formed. */
+function preformedMeans(request: CapacityRequest, seed: string, protocols: ProtocolSet, { log }: SimulationOptions) {
+  const able = request.protocols.filter((name) => protocols.byName.get(name)?.startsFormed);
+  if (able.length === 0) return [];
+  const timeMs = CRASH_AT_MS[request.profile];
+  const scopes = able.length === request.protocols.length ? ['', ...able] : able;
+  const names = scopes.flatMap((scope) => BYTE_COUNTS.map((count) => scopedName(scope, meanKey(count))));
+  return steadySizes(request).map((members) => {
+    log?.(`${members} members: simulating the steady state\n`);
+    const plan = simulatedPlan({ ...withOnly(able, request), timeMs, hasFormed: true }, members, seed, protocols);
+    const { means = {} } = simulate(plan, protocols, { steady: [timeMs / 2, timeMs] }).phases.steady ?? {};
+    return { members, metrics: Object.fromEntries(Object.entries(means).filter(([name]) => names.includes(name))) };
+  });
 }
 
 export interface SimulationOptions {
@@ -82,12 +122,20 @@ function simulateSeed(request: CapacityRequest, plan: Plan, protocols: ProtocolS
   // The updates of the joins keep spreading after bootstrap, for longer in larger clusters.
   const run = simulate(plan, protocols, { bootstrap: [0, healAtMs / 2], steady: [healAtMs / 2, healAtMs] });
   const { bootstrap, ...steady } = run.phases;
+  const [nodes, hasRestart] = [plan.members.length, options.skipsRestart !== true];
+  const crashAtMs = loadMs({ ...request, timeMs: undefined }, nodes) / 2;
   const { metrics, metricBounds } = withTraffic(run, {
     ...steady,
     ...(bootstrap && readMetric(run, 'forming_ms') && { bootstrap }),
-    ...(options.skipsRestart !== true && restartTraffic(request, plan, protocols)),
+    ...(hasRestart && restartTraffic(request, nodes, plan.seed, crashAtMs, protocols)),
   });
-  return { properties: run.properties, metrics, metricBounds, crashes: detectionRuns(request, plan, protocols) };
+  const crashes = detectionRuns(request, plan, protocols);
+  const isLargest = nodes === request.members.at(-1);
+  const preformed = [
+    ...(isLargest ? preformedMeans(request, plan.seed, protocols, options) : []),
+    ...(isLargest && hasRestart ? preformedPeaks(request, plan.seed, protocols, options) : []),
+  ];
+  return { properties: run.properties, metrics, metricBounds, crashes, preformed };
 }
 
 export function simulateCapacity(

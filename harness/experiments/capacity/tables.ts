@@ -10,6 +10,7 @@ import {
   type Column,
   cellOf,
   compacted,
+  DECLINED,
   exact,
   headingOf,
   titleOf,
@@ -59,12 +60,11 @@ class SizeTables {
   /** The caveats are those of `figure`: how its model was validated, and why it is not extrapolated. */
   table(title: string, figure: string | undefined, columns: readonly Column[], isDetail?: true): CapacityTable[] {
     const estimates = this.#estimates;
-    const runBasis = this.#request.system === undefined ? 'simulated' : 'measured';
     const rows = this.#sizes.map((members) => ({
       label: formatNumber(members),
-      note: estimates.isRun(members) ? runBasis : 'extrapolated',
+      note: estimates.basisAt(members, figure),
     }));
-    const caveats = figure === undefined ? [] : caveatsOf(this.#request, estimates, figure, this.#sizes);
+    const caveats = figure === undefined || isDetail ? [] : caveatsOf(this.#request, estimates, figure, this.#sizes);
     return compacted({ title, rows, columns, caveats, ...(isDetail && { isDetail }) });
   }
 }
@@ -73,11 +73,11 @@ function caveatsOf(request: CapacityRequest, estimates: Estimates, figure: strin
   const verdict = verdictOn(request, estimates, { members: sizes.at(-1) ?? 0, figure });
   const reasons = sizes.flatMap((members) => {
     const estimate = estimates.at(members, figure);
-    return estimate !== undefined && 'declined' in estimate ? [`not extrapolated: ${estimate.declined}`] : [];
+    return estimate !== undefined && 'declined' in estimate ? [`${DECLINED}: ${estimate.declined}`] : [];
   });
   return [
     ...(verdict === undefined ? [] : [{ text: verdict.text, isWarning: verdict.status !== 'validated' }]),
-    ...[...new Set([...reasons, ...(figure === MEAN.sent ? limitsOf(request) : [])])].map((text) => ({
+    ...[...new Set([...reasons, ...limitsOf(request, figure)])].map((text) => ({
       text,
       isWarning: true,
     })),
@@ -131,11 +131,11 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
     ...build.table('Whole cluster', undefined, totals),
     ...build.table('Wire mean by protocol', undefined, parts),
     ...build.table('Bootstrap, all at once', undefined, bootstrap),
-    ...build.table('Wire peak sent, by event', undefined, byEvent, true),
-    ...build.table('Mean of the busiest member', undefined, directions({ sent, received }).slice(0, 2), true),
+    ...build.table('Wire peak sent, by event', PEAK.sent, byEvent, true),
+    ...build.table('Mean of the busiest member', sent, directions({ sent, received }).slice(0, 2), true),
     ...build.table(
       'Messages sent per member',
-      undefined,
+      MESSAGE_RATE,
       [build.column('mean', MESSAGE_RATE), build.theory(MESSAGE_RATE)],
       true,
     ),

@@ -26,7 +26,7 @@ export interface Validation {
   /** Extrapolations against clusters of that size. */
   readonly fit?: readonly Comparison[];
   /** What it leaves out, without a full stop. */
-  readonly limit?: string;
+  readonly limits?: { readonly [aspect in Aspect]?: string };
 }
 
 const OLD = { release: 'f7e92da' } as const;
@@ -67,22 +67,24 @@ export const MODELS: Readonly<Record<string, Validation>> = {
     fit: [
       ...against('a simulation of 150 members', [
         ['mean bandwidth', 514, 520],
-        ['peak', 66_700, 89_000],
         ['failure detection', 10_800, 11_300],
       ]),
       ...against('a simulation of 300 members', [
         ['mean bandwidth', 633, 642],
-        ['peak', 131_000, 249_000],
         ['failure detection', 12_000, 12_200],
       ]),
       ...against('a simulation of 500 members', [
         ['mean bandwidth', 847, 860],
-        ['peak', 216_000, 537_000],
         ['failure detection', 12_900, 15_300],
       ]),
     ],
-    limit: "the model is of Consul's gossip alone, without servers and Raft; --system consul includes them",
+    limits: {
+      'mean bandwidth':
+        "the model is of Consul's gossip alone, without servers and Raft; --system consul includes them",
+      peak: 'in the model every member reconnects to a dead one, in Serf about one per interval, so a real restart among hundreds has a lower peak; approximate that with --set consul.reconnectIntervalMs=3600000',
+    },
   },
+  aggregation: { fit: against('a simulation of 150 members', [['mean bandwidth', 1394, 885]]) },
   cassandra: {
     model: against(
       'Cassandra, 5 members',
@@ -98,9 +100,9 @@ export const MODELS: Readonly<Record<string, Validation>> = {
     model: against(
       'Pekko, 5 members',
       [
-        ['mean bandwidth', 500, 2800],
+        ['mean bandwidth', 490, 2800],
         ['failure detection', 5700, 5300],
-        ['partition recovery', 3000, 8000],
+        ['partition recovery', 2300, 8000],
       ],
       OLD,
     ),
@@ -115,8 +117,10 @@ export const SYSTEMS: Readonly<Record<string, Validation>> = {
       ['peak', 272_900, 286_700],
       ['failure detection', 22_770, 21_700],
     ]),
-    limit:
-      'from 40 members on, each Redis message gossips about a tenth of all members. Small clusters hardly show this quadratic term, so the fit can be too low for hundreds of members',
+    limits: {
+      'mean bandwidth':
+        'from 40 members on, each Redis message gossips about a tenth of all members. Small clusters hardly show this quadratic term, so the fit can be too low for hundreds of members',
+    },
   },
   serf: {
     fit: against('48 members of Serf 0.11.0, from 6-24', [

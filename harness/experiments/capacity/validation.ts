@@ -48,9 +48,12 @@ export function validationRows(request: Subject): ValidationRow[] {
   );
 }
 
-/** Returns what each subject leaves out. */
-export const limitsOf = (request: Subject): string[] =>
-  request.protocols.flatMap((name) => validationOf(request, name).limit ?? []);
+/** Returns what each subject leaves out of a metric. */
+export const limitsOf = (request: Subject, figure: string): string[] =>
+  request.protocols.flatMap((name) => {
+    const aspect = aspectOf(figure);
+    return (aspect && validationOf(request, name).limits?.[aspect]) ?? [];
+  });
 
 export function formatAspect(aspect: Aspect, value: number): string {
   if (aspect === 'false positives') return `${formatNumber(value)}/h`;
@@ -114,5 +117,6 @@ export function verdictOn(
     request.protocols.includes(scope) ? name === scope : estimates.has(figure, name),
   );
   const protocols = contributing.length > 0 ? contributing : request.protocols;
-  return verdictOf({ ...request, protocols }, aspectOf(figure), !estimates.isRun(members));
+  const isExtrapolated = estimates.valueAt(members, figure, scope)?.basis === 'extrapolated';
+  return verdictOf({ ...request, protocols }, aspectOf(figure), isExtrapolated);
 }
