@@ -11,7 +11,7 @@ import type { FaultShift, PlannedChannel } from '../model/plan.ts';
 
 /** The position of a run among repeated runs. */
 export interface Stratum {
-  /** Counted from 1. */
+  /** Counted from 1. Runs beyond `runs` pass through the window again. */
   readonly run: number;
   readonly runs: number;
   /** Replaces the window of the subject's timers, so that the sides of a comparison share one. With 0, faults keep their times. */
@@ -51,7 +51,7 @@ export function shiftOf({ run, runs }: Stratum, windowMs: number): FaultShift | 
   if (runs < 2 || windowMs === 0) return undefined;
   // Evenly spaced shifts would all meet one phase of a shorter timer that divides the spacing.
   const withinPart = (run * GOLDEN_RATIO) % 1;
-  return { byMs: Math.floor(((run - 1 + withinPart) / runs) * windowMs), windowMs };
+  return { byMs: Math.floor(((((run - 1) % runs) + withinPart) / runs) * windowMs), windowMs };
 }
 
 /** A fault that is active during the whole load has no phase to vary. */

@@ -19,7 +19,7 @@ export type ParsedOptions = SubjectFlags &
   PlanSourceOptions &
   BackendOptions &
   OutputOptions &
-  Pick<RunRequest, 'runs'>;
+  Pick<RunRequest, 'runs' | 'parallel'>;
 
 export interface RunRequest {
   readonly subject: SubjectFlags;
@@ -27,6 +27,8 @@ export interface RunRequest {
   readonly backend: BackendOptions;
   readonly output: OutputOptions;
   readonly runs?: number | undefined;
+  /** The most runs that may be under way at once. */
+  readonly parallel?: number | undefined;
 }
 
 export function toRunRequest(options: ParsedOptions): RunRequest {
@@ -39,6 +41,7 @@ export function toRunRequest(options: ParsedOptions): RunRequest {
     backend: pick(options, ['cluster', 'dockerHost', 'port']),
     output: pick(options, ['slo', 'baseline', 'out', 'json', 'markdown', 'verbose']),
     runs: options.runs,
+    parallel: options.parallel,
   };
 }
 

@@ -6,17 +6,19 @@ import {
   parseFaultFor,
   parseFaultShift,
   parseGrace,
+  parseParallel,
   parsePort,
   parseRuns,
   parseScenario,
 } from '../../app/options/parse-options.ts';
 import { parsePreload } from '../../model/preload.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
+import { MAX_RUNS } from '../../slo/compare.ts';
 import { systems } from '../../subjects/systems/registry.ts';
 import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../common/attach-flags.ts';
 import { collectDockerHost, DOCKER_HOST_FLAG } from '../common/docker-host.ts';
 import { addFaultFlags, FAULT_NOTES, PROCESS_FAULTS } from '../common/fault-flags.ts';
-import { once, textFlag } from '../common/flags.ts';
+import { integerFlag, once, textFlag } from '../common/flags.ts';
 import { type CommandHelp, EXIT_CODES, JSON_OPTION, MARKDOWN_OPTION, VERBOSE_OPTION } from '../common/help.ts';
 import {
   addLoadFlags,
@@ -36,6 +38,7 @@ import {
   systemOption,
   UPGRADE_OPTION,
 } from '../common/system-flags.ts';
+import { GATE_DEFAULTS } from './nemesis-gate.ts';
 
 export const NEMESIS_HELP: CommandHelp = {
   summary: 'inject faults into a cluster, check its properties, measure latency and bandwidth',
@@ -125,6 +128,21 @@ function addRunFlags(command: Command): void {
     .optionsGroup('Gating and output:')
     .option('--slo <file>', 'exit with 3 if an SLO is missed', textFlag('--slo'))
     .option('--runs <n>', 'repeat with n seeds and report on all of them', once('--runs', parseRuns))
+    .option(
+      '--against <what>',
+      `run an older build side by side, ${GATE_DEFAULTS.runs} times by default, and exit with 3 on a regression: a binary, image, module, configuration file, checkout or NAME=VALUE; repeatable`,
+      (value: string, earlier: readonly string[] = []) => [...earlier, value],
+    )
+    .option(
+      '--max-runs <n>',
+      `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
+      integerFlag('--max-runs', 1, MAX_RUNS),
+    )
+    .option(
+      '--parallel <n>',
+      'maximum concurrent clusters (default: what the host carries)',
+      once('--parallel', parseParallel),
+    )
     .option('--baseline <dir>', 'compare with earlier runs; exit with 3 on a regression', textFlag('--baseline'))
     .option(
       '--out <dir>',

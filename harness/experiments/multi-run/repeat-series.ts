@@ -1,51 +1,88 @@
-/** The runs of `nemesis --runs` and of the library's `runs`: one after the other, each into its own directory. */
+/** Runs one or several `--runs` directories as one experiment, and keeps their summaries and events up to date. */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ExecutionOptions } from '../../app/execution/execute.ts';
-import type { RepeatOptions } from '../../app/execution/repeat-runs.ts';
-import { type RunTarget, runIntoDirectory } from '../../app/execution/run-once.ts';
+import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
+import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { appendEvents, EVENTS_FILE, eventLines } from './output-files.ts';
-import type { RunSeries } from './run-series.ts';
+import { makeDirectories } from '../../run/store/make-directories.ts';
+import { FILES } from '../../run/store/store.ts';
+import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+import type { Arm } from '../runner/arm.ts';
+import { type Experiment, runExperiment } from '../runner/experiment.ts';
+import type { StopReason } from '../runner/schedule.ts';
+import { appendEvents, beginEvents, EVENTS_FILE, eventLines, runDirectoriesIn } from './output-files.ts';
+import { RunSeries } from './run-series.ts';
 
 export interface SeriesRequest {
+  readonly dir: string;
   readonly runs: number;
+  readonly target: RunTarget;
   /** Takes the run's number, counted from 1. */
   readonly planOf: (run: number) => Plan;
-  readonly target: RunTarget;
-  /** Must already hold the header of the events table. */
-  readonly dir: string;
-  readonly onRun: (verdict: RunVerdict, run: number) => void;
+  /** Tells the series of one experiment apart. */
+  readonly name?: string;
+  readonly pairing?: Summary['pairing'];
 }
 
-type SeriesRepeat = Omit<RepeatOptions<RunTarget, RunVerdict & { readonly lines: string }>, 'signal' | 'log'>;
+export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name'> {
+  readonly series: RunSeries;
+}
 
-/** Returns the options for `repeatRuns`. Each finished run is added to `series`, and the summary and the events are brought up to date. */
-export function repeatSeries(series: RunSeries, { runs, planOf, target, dir, onRun }: SeriesRequest): SeriesRepeat {
+/** Writes nothing. */
+export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
+  const { dir, runs, target, planOf, name, pairing } = request;
+  const { cluster, subject, slo } = target;
+  const plan = planOf(1);
+  const build = await identifyBuild(subject, plan);
   return {
-    arms: [target],
-    rounds: runs,
-    concurrency: 1,
-    async run(_, run, signal) {
-      const plan = planOf(run);
-      let lines = '';
-      const onChecked: ExecutionOptions['onChecked'] = (context) => {
-        lines = eventLines(run, plan.seed, context);
-      };
-      const path = join(dir, `run-${String(run).padStart(String(runs).length, '0')}`);
-      const runLabel = runs === 1 ? undefined : `run ${run}`;
-      const verdict = await runIntoDirectory({ ...target, plan, signal, run: runLabel, onChecked }, path);
-      return verdict && { ...verdict, lines };
-    },
-    isConclusive: ({ verdict }) => verdict === 'invalid',
+    ...request,
+    build: build.digest,
+    series: new RunSeries({ plan, cluster, version: await subject.version?.(), slos: slo?.slos, build, pairing }),
+    directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),
+    labelOf: (run) => (name === undefined ? (runs === 1 ? undefined : `run ${run}`) : `${name}, run ${run}`),
+  };
+}
+
+export interface SeriesExperiment extends Omit<Experiment<SeriesArm, unknown>, 'measure' | 'onRound' | 'onError'> {
+  onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
+}
+
+/** Those of an earlier call may describe another build. */
+const RESULT_FILES = [SUMMARY_FILE, FILES.report, FILES.markdown, FILES.junit, FILES.openMetrics];
+
+export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Promise<StopReason> {
+  try {
+    for (const { dir } of experiment.arms) {
+      makeDirectories(dir);
+      for (const file of RESULT_FILES) rmSync(join(dir, file), { force: true });
+      beginEvents(join(dir, EVENTS_FILE));
+    }
+  } catch (error) {
+    experiment.output?.discard();
+    throw error;
+  }
+  const ended = await runExperiment({
+    ...experiment,
+    replacesOtherBuilds: true,
+    measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),
     onRound(results, run) {
-      for (const { result } of results) {
-        series.add(result);
-        const summary = run === runs ? series.summary() : series.interimSummary();
-        appendEvents(join(dir, EVENTS_FILE), result.lines, () => storeSummary(dir, summary));
-        onRun(result, run);
+      for (const { arm, result } of results) {
+        const { dir, series } = arm;
+        series.add(result.verdict);
+        appendEvents(join(dir, EVENTS_FILE), result.events, () => storeSummary(dir, series.interimSummary()));
+        onRun(result.verdict, run, arm);
       }
     },
-  };
+  });
+  if (ended !== 'all') return ended;
+  for (const { dir, series } of experiment.arms) {
+    storeSummary(dir, series.summary());
+    // An earlier call may have needed more runs.
+    for (const [run, name] of runDirectoriesIn(dir)) {
+      if (run > series.runs.length) rmSync(join(dir, name), { recursive: true });
+    }
+  }
+  return ended;
 }

@@ -10,7 +10,7 @@ import { RunTotalsRecorder } from '../../slo/run-totals.ts';
 import type { Slo } from '../../slo/slo-file.ts';
 import { type SummarizedRun, type Summary, summarize } from '../../slo/summary.ts';
 
-export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 'build'> {
+export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 'build' | 'pairing'> {
   /** The plan of the first run. */
   readonly plan: Plan;
   /** Undefined without an SLO file. */
@@ -47,8 +47,8 @@ export class RunSeries {
 
   /** Lacks the totals, which are too costly to compute after each run. */
   interimSummary(): Summary {
-    const { plan, cluster, version, build } = this.#setup;
-    return summaryOf(plan, { cluster, version, build, runs: [...this.#runs], slos: this.#slos?.end() });
+    const { plan, cluster, version, build, pairing } = this.#setup;
+    return summaryOf(plan, { cluster, version, build, pairing, runs: [...this.#runs], slos: this.#slos?.end() });
   }
 
   /** The metrics of all runs together, except those on an overloaded host. */

@@ -3,8 +3,10 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { isStartFailure } from '../../model/errors.ts';
 import { OVERLOADED } from '../../model/overload.ts';
 
-/** After this many retries of one run, or as many futile ones in a row at the lowest concurrency, an overloaded run is kept. */
-const MAX_RETRIES = 3;
+/** An overloaded run is kept after this many retries. */
+const MAX_RETRIES = 6;
+/** After this many overloaded retries in a row without another cluster, the host is too slow, and retries stop until a run counts. */
+const MAX_FUTILE_RETRIES = 3;
 /** Up to this many arms start together, so that they meet the same noise. */
 const MAX_SIDE_BY_SIDE = 3;
 const POLL_MS = 100;
@@ -175,7 +177,7 @@ class Scheduler<Arm, Result extends Attempt> {
     }
     const isDiscarded = isOverloaded && result?.isConclusive !== true;
     this.#futileRetries = isDiscarded ? this.#futileRetries + Number(task.retries > 0 && wasAlone) : 0;
-    const mayRetry = Math.max(task.retries, this.#futileRetries) < MAX_RETRIES;
+    const mayRetry = task.retries < MAX_RETRIES && this.#futileRetries < MAX_FUTILE_RETRIES;
     if (isDiscarded && mayRetry && this.#fitsBudget(performance.now() - startMs)) {
       log(`discarding and repeating a run: ${error instanceof Error ? error.message : OVERLOADED}`);
       task.retries++;

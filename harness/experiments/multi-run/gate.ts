@@ -1,0 +1,75 @@
+/** A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent. */
+import { randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { planForSlos } from '../../app/execution/execute.ts';
+import type { OutputDirectory } from '../../app/execution/files.ts';
+import { generateSeed } from '../../app/options/parse-options.ts';
+import type { PlannedRuns } from '../../app/options/plan-from-options.ts';
+import type { RunRequest } from '../../app/options/run-request.ts';
+import type { Subject } from '../../app/subjects/subject.ts';
+import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
+import { nominalTimes } from '../../model/plan.ts';
+import type { StopReason } from '../runner/schedule.ts';
+import { runsOfNextLook } from './comparison.ts';
+import { writeRunsPage } from './output-files.ts';
+import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
+
+export const gateDirectories = (out: string) => ({
+  before: join(out, 'before'),
+  after: join(out, 'after'),
+  comparison: join(out, 'comparison'),
+});
+
+export interface GateSide {
+  readonly subject: Subject;
+  readonly request: RunRequest;
+}
+
+/** Plans both sides with one seed. Default lengths and fault times follow the timers, so both get those of the slower side. */
+export async function planSides(before: GateSide, after: GateSide, runs: number): Promise<[PlannedRuns, PlannedRuns]> {
+  const planBoth = async (shared: RunRequest['planning']): Promise<[PlannedRuns, PlannedRuns]> => {
+    const plan = ({ subject, request: { planning, backend } }: GateSide) =>
+      planSupportedRuns(subject, { planning: { ...planning, ...shared }, backend }, runs);
+    const newer = await plan(after);
+    return [await plan(before), newer];
+  };
+  const { planning } = after.request;
+  if (planning.plan !== undefined) return planBoth({});
+  const seed = planning.seed ?? generateSeed();
+  const own = await planBoth({ seed });
+  const windowMs = runs < 2 ? undefined : Math.max(...own.map(({ timerWindowMs = 0 }) => timerWindowMs));
+  const baselineTime = Math.max(...own.map(({ first }) => nominalTimes(first).healAtMs));
+  return planBoth({ seed, baselineTime, faultShift: planning.faultShift ?? windowMs });
+}
+
+export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'signal' | 'onRun' | 'log'> {
+  readonly before: Pick<SeriesRequest, 'target' | 'planOf'>;
+  /** Only this side is held to SLOs. */
+  readonly after: Pick<SeriesRequest, 'target' | 'planOf'>;
+  readonly maxRuns: number;
+  readonly output: OutputDirectory;
+  onMoreRuns(runs: number): void;
+}
+
+/** Runs both sides into their directories, from which `compare` gives the result. */
+export async function runGate(gate: Gate): Promise<StopReason> {
+  const { runs, maxRuns, output } = gate;
+  const dirs = gateDirectories(output.path);
+  const shared = { runs, pairing: { id: randomUUID(), runs, maxRuns } };
+  // SLOs can add probes and reads to a plan, and both sides need the same load.
+  const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
+  const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
+  const after = await seriesArm({ ...gate.after, ...shared, name: 'after', dir: dirs.after });
+  rmSync(dirs.comparison, { recursive: true, force: true });
+  const moreRuns = (): number | undefined => {
+    // More runs cannot take a violation back.
+    if (after.series.runs.some(({ verdict }) => verdict === 'invalid')) return undefined;
+    const next = runsOfNextLook(before.series.interimSummary(), after.series.interimSummary());
+    if (next !== undefined) gate.onMoreRuns(next);
+    return next;
+  };
+  const ended = await runSeries({ ...gate, arms: [before, after], moreRuns });
+  if (ended === 'all') for (const { dir, series } of [before, after]) await writeRunsPage(dir, series.summary());
+  return ended;
+}

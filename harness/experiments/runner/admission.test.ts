@@ -1,0 +1,30 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { Admission, type HostUsage } from './admission.ts';
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
+afterEach(() => void vi.useRealTimers());
+
+/** Asks beside one cluster, which waited `lateMs` of a second for a CPU, or is still starting. */
+function hasRoom(usage: Partial<HostUsage>, lateMs: number | undefined, afterMs = 1000): boolean {
+  const admission = new Admission(() => ({ cpuBusy: 0.1, eventLoopBusy: 0.1, freeMemory: 0.9, ...usage }));
+  const cluster = admission.watch();
+  if (lateMs !== undefined) cluster.line({ type: 'lateness', since: 0, time: 1e9, lateMs });
+  vi.advanceTimersByTime(afterMs);
+  return admission.hasRoom();
+}
+
+it.each([
+  ['an idle host', {}, 0, true],
+  ['an idle host on which a cluster starts', {}, undefined, true],
+  ['busy CPUs that do not delay the members', { cpuBusy: 1 }, 10, true],
+  ['busy CPUs while a cluster starts', { cpuBusy: 1 }, undefined, false],
+  ['members that wait although CPUs are idle, as under a quota', {}, 80, false],
+  ['a busy controller', { eventLoopBusy: 0.8 }, 0, false],
+  ['little memory', { freeMemory: 0.1 }, 0, false],
+])('%s', (_, usage, lateMs, expected) => {
+  expect(hasRoom(usage, lateMs)).toBe(expected);
+});
+
+it('waits until the last cluster shows in the measurements', () => {
+  expect(hasRoom({}, 0, 200)).toBe(false);
+});
