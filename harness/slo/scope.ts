@@ -3,7 +3,7 @@ import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import type { Plan } from '../model/plan.ts';
 
-const PHASES = ['idle', 'load'];
+export const PHASES = ['idle', 'load'];
 const AFTER_LOAD = 'after:load';
 
 /** The names of workloads and protocols that a scope may use. */

@@ -10,13 +10,20 @@ const schema = sloSchema();
 const SCOPES = { workloads: ['register'], channels: ['swim', 'bracha'] };
 const scoped = Object.entries(schema.patternProperties).map(([key, entry]) => [new RegExp(key, 'u'), entry] as const);
 
+const excluded = new RegExp(schema.allOf[0].additionalProperties.not.pattern, 'u');
+
 /** Applies the few keywords that the schema uses. */
 function schemaAccepts(text: string): boolean {
   const entries = Object.entries(parse(text) ?? {});
   const isValid = ([key, value]: [string, unknown]): boolean => {
     const entry = schema.properties[key] ?? scoped.find(([pattern]) => pattern.test(key))?.[1];
     const threshold = schema.definitions[entry?.allOf[0].$ref.split('/').at(-1) ?? ''];
-    return threshold !== undefined && typeof value === 'string' && new RegExp(threshold.pattern, 'u').test(value);
+    return (
+      threshold !== undefined &&
+      typeof value === 'string' &&
+      new RegExp(threshold.pattern, 'u').test(value) &&
+      !excluded.test(value)
+    );
   };
   return entries.length >= schema.minProperties && entries.every(isValid);
 }
@@ -38,7 +45,7 @@ test('slo.schema.json is current', async () => {
       .map(([key, value]) => `${indent}  ${JSON.stringify(key)}: ${format(value)}`)
       .join(',\n')}\n${indent}}`;
   const text = lines(schema, '', (value) =>
-    value instanceof Object ? lines(value, '  ', JSON.stringify) : JSON.stringify(value),
+    value instanceof Object && !Array.isArray(value) ? lines(value, '  ', JSON.stringify) : JSON.stringify(value),
   );
   await expect(`${text}\n`).toMatchFileSnapshot('../../slo.schema.json');
 });
@@ -58,9 +65,13 @@ test('the schema and the parser agree on good and bad files', () => {
     const key = shape === 'number' ? name : `${name}.p99`;
     // The schema cannot tell a protocol's name from any other word.
     const hasNames = scopes.includes('channel') || scopes.includes('workload');
-    const named = hasNames ? [scopes.includes('channel') ? 'swim' : 'register'] : ['swim', 'idle'];
+    const named = hasNames ? [scopes.includes('channel') ? 'swim' : 'register'] : ['swim'];
     const prefixes = [
       ...named,
+      'idle',
+      'load',
+      'idle.ping',
+      'idle/swim',
       'during:loss',
       'after:load',
       'during:lunch',
@@ -77,4 +88,36 @@ test('the schema and the parser agree on good and bad files', () => {
   const results = [...files, '', 'redundancy: 5', 'redundancy:'].map((file) => ({ file, isGood: parserAccepts(file) }));
   expect(results.filter(({ file, isGood }) => schemaAccepts(file) !== isGood)).toEqual([]);
   expect(new Set(results.map(({ isGood }) => isGood)).size).toBe(2);
+});
+
+test('the schema and the parser agree on numbers of runs', () => {
+  const numbers = [
+    '0',
+    '1',
+    '09',
+    '9',
+    '10',
+    '010',
+    '11',
+    '19',
+    '20',
+    '99',
+    '100',
+    '101',
+    '110',
+    '999',
+    '1000',
+    '1001',
+  ];
+  const clauses = [
+    ...numbers.flatMap((some) => numbers.map((all) => `${some} of ${all}`)),
+    ...[...numbers, '0.0', '0.5', '100.0', '100.1'].map((percentage) => `${percentage}% of`),
+  ];
+  const files = clauses.map((clause) => `redundancy: "< 50 in ${clause} runs"`);
+  expect(files.filter(schemaAccepts)).toEqual(files.filter(parserAccepts));
+});
+
+test('thresholds and keys use only keywords of the standard', () => {
+  const parts = [schema.definitions, schema.properties, schema.patternProperties].flatMap(Object.values);
+  expect(new Set(parts.flatMap(Object.keys))).toEqual(new Set(['type', 'pattern', 'examples', 'description', 'allOf']));
 });

@@ -1,11 +1,11 @@
 /**
  * Generates the JSON Schema of SLO files from the metric declarations. It accepts whatever the parser accepts. The parser also knows the
- * names of protocols and workloads, and rejects `11 of 10 runs`.
+ * names of protocols and workloads. Strict validators refuse keywords that are not in the standard.
  */
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
 import { STATISTICS } from '../model/measurements.ts';
-import { scopesOf } from './scope.ts';
+import { PHASES, scopesOf } from './scope.ts';
 import { UNKNOWN_RUNS } from './slo-file.ts';
 import { OPERATORS, UNITS } from './threshold.ts';
 
@@ -13,8 +13,7 @@ interface ThresholdSchema {
   readonly type: 'string';
   readonly pattern: string;
   readonly examples: readonly string[];
-  /** Shown by yaml-language-server in place of the pattern. */
-  readonly patternErrorMessage: string;
+  readonly description: string;
 }
 
 interface KeySchema {
@@ -28,8 +27,21 @@ const words = (text: string): string => text.split(' ').map(anyCase).join('\\s+'
 const oneOf = (patterns: readonly string[]): string => `(${patterns.join('|')})`;
 
 const NUMBER = '[+-]?\\d+(\\.\\d+)?([eE][+-]?\\d+)?';
-const PERCENTAGE = `\\d+(\\.\\d+)?\\s*%\\s+${words('of')}(\\s+${oneOf(['the', 'all'].map(words))})?`;
-const IN_RUNS = `${words('in')}\\s+(\\d+\\s+${words('of')}\\s+\\d+|${PERCENTAGE})\\s+${words('runs')}`;
+/** Above 0, and at most 100. */
+const PERCENT = '(?=[\\d.]*[1-9])0*(100(\\.0+)?|\\d\\d?(\\.\\d+)?)';
+const PERCENTAGE = `${PERCENT}\\s*%\\s+${words('of')}(\\s+${oneOf(['the', 'all'].map(words))})?`;
+const POSITIVE = '0*[1-9]\\d*';
+const IN_RUNS = `${words('in')}\\s+(${POSITIVE}\\s+${words('of')}\\s+${POSITIVE}|${PERCENTAGE})\\s+${words('runs')}`;
+
+/** Matches `11 of 10`, for totals of up to four digits: the first number is longer, or as long and greater where they first differ. */
+function tooManyRuns(): string {
+  const of = `\\s+${words('of')}\\s+0*(?!0)`;
+  const lengths = [1, 2, 3, 4];
+  const longer = lengths.map((length) => `\\d{${length + 1},}${of}\\d{${length}}\\s`);
+  const asLong = lengths.map((length) => `\\d{${length}}${of}\\d{${length}}\\s`);
+  const greater = Array.from({ length: 9 }, (_, digit) => `${digit + 1}\\d*${of}\\1[0-${digit}]`);
+  return `\\s0*(?!0)(?:${longer.join('|')}|(?=${asLong.join('|')})(\\d*)${oneOf(greater)})`;
+}
 
 const EXAMPLES: Readonly<Record<MetricSpec['unit'], string>> = {
   ms: '< 2s',
@@ -58,13 +70,13 @@ function thresholdSchema(unit: MetricSpec['unit'], spec: MetricSpec): ThresholdS
     type: 'string',
     pattern: `^\\s*${oneOf(operators)}\\s*${NUMBER}${unitPattern}${clause}\\s*$`,
     examples,
-    patternErrorMessage: `Expected a threshold such as ${examples.map((text) => `"${text}"`).join(' or ')}${unitHint}`,
+    description: `A threshold such as ${examples.map((text) => `"${text}"`).join(' or ')}${unitHint}`,
   };
 }
 
 function scopePattern(spec: MetricSpec): string {
   const hasNames = spec.scopes.includes('channel') || spec.scopes.includes('workload');
-  const name = spec.scopes.includes('kind') ? '[^:]+(\\..+)?' : '[^:]+';
+  const name = `(?!${oneOf(PHASES)}[./])[^:/]+${spec.scopes.includes('kind') ? '(\\..+)?' : ''}`;
   return oneOf([...scopesOf(spec, { workloads: [], channels: [] }), ...(hasNames ? [name] : [])]);
 }
 
@@ -95,6 +107,7 @@ export function sloSchema() {
     type: 'object',
     minProperties: 1,
     additionalProperties: false,
+    allOf: [{ additionalProperties: { not: { type: 'string', pattern: tooManyRuns() } } }] as const,
     definitions,
     properties,
     patternProperties,
