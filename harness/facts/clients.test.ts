@@ -156,6 +156,21 @@ describe('client impact', () => {
     expect(fixture.end().writes?.boundsMs).toEqual([low, ms + 100]);
   });
 
+  it.each([
+    [11_100, [0, 100]],
+    [10_950, [0, 150]],
+    [10_000, [2000, null]],
+  ])('with final reads at 11 s, gives probes that are unanswered from %d ms on the bounds %j', (fromMs, bounds) => {
+    const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
+    const path = { type: 'probes', time: 12e9, member: 'n3', channel: 'kv', f: 'write', key: 0 } as const;
+    fixture.history.lines.push(
+      { type: 'phase', time: 11e9, phase: 'final' },
+      { ...path, from: 0.1e9, until: (fromMs - 100) * 1e6, served: true, gap: 1e8 },
+      { ...path, from: fromMs * 1e6, until: 12e9, served: false, gap: 0 },
+    );
+    expect(fixture.end().writes?.boundsMs).toEqual(bounds);
+  });
+
   it('counts only failed operations before the probes begin', () => {
     const probes = {
       everyMs: 100,

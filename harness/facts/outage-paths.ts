@@ -76,6 +76,7 @@ function* probeGaps(
   start: number,
   isConclusive: (streak: Streak) => boolean,
 ): Generator<readonly [Gap, string]> {
+  const { finalAt = Number.POSITIVE_INFINITY } = timeline;
   const paths = new Map<string, ProbesLine[]>();
   for (const line of lines) addTo(paths, `${line.member} ${line.key}`, line);
   const end = lines.reduce((latest, { time }) => Math.max(latest, time), 0);
@@ -85,7 +86,12 @@ function* probeGaps(
     const watched = runningIntervals(timeline, member, end)
       .filter(([, until]) => until > start)
       .map(([from, until]) => [Math.max(from, start), until] as const);
-    for (const gap of gapsOf(streaks.filter(isConclusive), watched, end)) yield [gap, member];
+    for (const gap of gapsOf(streaks.filter(isConclusive), watched, end)) {
+      // The final reads are a load of hearsay's own, and the shutdown cuts probes off. An outage that was under way goes on.
+      const isUnderWay = gap.failures.some(({ from }) => from + PATIENCE_NS < finalAt);
+      if (gap.until <= finalAt || isUnderWay) yield [gap, member];
+      else if (gap.from < finalAt) yield [{ ...gap, until: finalAt, failures: [] }, member];
+    }
   }
 }
 

@@ -98,8 +98,12 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
       .flatMap((of) => silencesOf(run, undefined, streaksOf(of, usable), end))
       .filter(({ failures }) => failures.length > 0),
   ];
+  const final = run.lines('phase').findLast(({ phase }) => phase === 'final')?.time ?? Infinity;
   const ofProbes = groupBy(probes, ({ member, key }) => `${member} ${key}`).flatMap((lines) =>
-    silencesOf(run, lines[0]?.member, lines, run.end),
+    silencesOf(run, lines[0]?.member, lines, run.end).flatMap((silence) => {
+      if (silence.until <= final || silence.failures.some(({ from }) => final - from > PATIENCE)) return [silence];
+      return silence.from < final ? [{ ...silence, until: final, failures: [] }] : [];
+    }),
   );
   if (usable.length === 0) return [...ofProbes, ...ofOperations];
 

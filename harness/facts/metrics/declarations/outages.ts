@@ -9,7 +9,8 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
       "also count where they failed and no probe did (within 250 ms), within the probes' gap if there is one (a failed operation that was " +
       'due in a streak of failed probes longer than 250 ms, or up to 250 ms before it, ends with that streak). A request fails if it gets an ' +
       'error, or if it gets a response or times out after it has waited more than 250 ms without a success on its path. A success ends a streak, ' +
-      'and so do more than 250 ms between two failed operations. Probes are watched until the end of the run, and operations until the end ' +
+      'and so do more than 250 ms between two failed operations. Probes are watched until the last final reads begin. A path that has no success then, and ' +
+      'began to fail more than 250 ms earlier, is watched until it recovers or the run ends; later failures do not count. Operations are watched until the end ' +
       'of the load or of the last one. During a fault: the part in the time that counts for it, as for `failed_share`; without probes, only ' +
       'if an operation counts for it',
     clock: {
