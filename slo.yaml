@@ -16,7 +16,7 @@
 # An SLO is one of:
 #   met
 #   missed    exit code 3
-#   unknown   exit code 2: it was due and cannot be decided, as when a run ends too early or the machine is overloaded
+#   unknown   exit code 2: it was due and cannot be decided, as when a run ends too early or overload may explain the value
 #   not due   the run had no such fault, operation or event; the output names it. If no SLO is due, the exit code is 2
 # A sample that never completed, such as a lost broadcast or a timeout, ranks above all others.
 #

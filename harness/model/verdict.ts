@@ -83,7 +83,7 @@ export interface SkippedSlo {
 }
 
 /** What SLOs are evaluated against. */
-export type SloInput = Measurements & Pick<RunVerdict, 'isOverloaded'>;
+export type SloInput = Measurements & Pick<RunVerdict, 'isOverloaded' | 'cpuWait'>;
 
 /** The result of evaluating an SLO file against a run. */
 export interface SloEvaluation {

@@ -81,7 +81,7 @@ describe('an SLO', () => {
     expect(statuses(lines, run)).toEqual(['missed', 'unknown', 'met']);
   });
 
-  it('on a time or a rate is unknown if the host was overloaded', () => {
+  it('on a time or a rate is unknown if the host was overloaded to an unknown degree', () => {
     const metrics = { detection_ms: distribution, bytes_per_member_second: 5, redundancy: 3 };
     const lines = [
       'detection_ms.max: "< 1"',
@@ -92,7 +92,37 @@ describe('an SLO', () => {
     expect(statuses(lines, { metrics, isOverloaded: true })).toEqual(['unknown', 'unknown', 'met', 'missed']);
   });
 
-  it('that is missed outranks one that is unknown, but not an unknown verdict', () => {
+  it.each([
+    ['forming_ms', 813, ['< 5s', '< 900', '< 500', '< 81']],
+    ['forming_ms', 813, ['> 81', '> 500', '> 900', '> 5s']],
+    ['bytes_per_member_second', 291, ['< 1 kB/s', '< 350', '< 250', '< 29']],
+    ['peak_bytes_per_second', 291, ['< 1 kB/s', '< 350', '< 170', '< 29']],
+    ['operations_info_share', 0.5, ['< 51 %', '< 49 %', '< 25 %', '< 5 %']],
+    ['operations_info', 50, ['< 51', '< 49', '< 25', '< 5']],
+    ['operations_ok_share', 0.5, ['> 49 %', '> 51 %', '> 75 %', '> 95 %']],
+    ['failed_share', 0.5, ['< 51 %', '< 49 %', '< 25 %', '< 5 %']],
+  ])('on %s of %d is decided on an overloaded host only far from its threshold', (name, value, limits) => {
+    const metrics = { operations_info_share: 0.5, [name]: value };
+    const lines = limits.map((limit) => `${name}: "${limit}"`);
+    const cpuWait = { fraction: 0.3, maxMs: 400 };
+    expect(statuses(lines, { metrics, cpuWait, isOverloaded: true })).toEqual(['met', 'unknown', 'unknown', 'missed']);
+    expect(statuses(lines, { metrics })).not.toContain('unknown');
+  });
+
+  it.each(['operations_info_share', 'false_deaths_per_member_hour', 'partitions_unmerged'])(
+    'on %s is not missed by what stalls can cause',
+    (name) => {
+      const statusAt = (value: number) =>
+        statuses([`${name}: "< 0.02"`], {
+          metrics: { [name]: value },
+          cpuWait: { fraction: 0.2, maxMs: 900 },
+          isOverloaded: true,
+        });
+      expect([0, 0.1].flatMap(statusAt)).toEqual(['met', 'unknown']);
+    },
+  );
+
+  it('that is missed outranks one that is unknown, and an unknown verdict', () => {
     const evaluation = evaluateFile('convergence_ms.p99: "< 10"\nredundancy: "< 1"', { redundancy: 3 });
     expect([exitCode('valid', evaluation), exitCode('unknown', evaluation)]).toEqual([EXIT.slo, EXIT.slo]);
   });

@@ -180,3 +180,25 @@ it('SLOs that were due in no run are named, and do not pass alone', () => {
     `"3 of 3 runs valid, 1 SLO met, 1 not due (merge_ms.max: no partition was injected)"`,
   );
 });
+
+const overloaded = (run: SloInput, maxMs = 400): SloInput => ({
+  ...run,
+  isOverloaded: true,
+  cpuWait: { fraction: 0.3, maxMs },
+});
+
+it.each(['', ' in 9 of 10 runs', ' over all runs'])('overloaded runs decide a distant threshold%s', (clause) => {
+  const runs = times(10, overloaded(detected([790, 813])));
+  const codeOf = (limit: string) => evaluateRuns(`detection_ms.max: "< ${limit}${clause}"`, runs).code;
+  expect(['5s', '900', '700', '80'].map(codeOf)).toEqual([EXIT.ok, EXIT.unknown, EXIT.unknown, EXIT.slo]);
+});
+
+it('an overloaded run widens only its own samples of a pool', () => {
+  const runs = [...times(9, detected([800])), overloaded(detected([9000]), 20_000)];
+  const codeOf = (line: string) => evaluateRuns(`detection_ms.${line} over all runs"`, runs).code;
+  expect(['p50: "< 810', 'p50: "< 790', 'max: "< 810'].map(codeOf)).toEqual([EXIT.ok, EXIT.slo, EXIT.unknown]);
+});
+
+it('a missed SLO outranks an unknown run', () => {
+  expect(evaluateRuns('bytes_per_member_second: "< 10"', [bytes(50), 'unknown']).code).toBe(EXIT.slo);
+});

@@ -16,8 +16,7 @@ export class PooledMetrics {
         addTo(this.#numbers, key, readMetric(run, key) as Reading);
         continue;
       }
-      const samples = Distribution.of(metric);
-      if (samples === undefined) throw new InvariantError(`${key} cannot be pooled without its samples`);
+      const samples = samplesOf(key, metric);
       entryOf(this.#distributions, key, () => ({ unit: metric.unit, samples: new Distribution() })).samples.add(
         samples,
       );
@@ -43,6 +42,12 @@ export class PooledMetrics {
     }
     return { metrics, metricBounds, notDue: { ...this.#notDue } };
   }
+}
+
+export function samplesOf(key: string, metric: Metric): Distribution {
+  const samples = Distribution.of(metric);
+  if (samples === undefined) throw new InvariantError(`${key} cannot be pooled without its samples`);
+  return samples;
 }
 
 function median(values: readonly number[]): number {

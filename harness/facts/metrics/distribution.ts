@@ -54,6 +54,13 @@ export class Distribution {
     this.#censored.add(other.#censored);
   }
 
+  /** Adds the samples of `other`, with their bounds mapped by two monotonic functions. */
+  addWidened(other: Distribution, low: (value: number) => number, high: (value: number) => number): void {
+    this.#lows.addMapped(other.#withExact(other.#lows), low);
+    this.#highs.addMapped(other.#withExact(other.#highs), high);
+    this.#censored.addMapped(other.#censored, low);
+  }
+
   get count(): number {
     return this.#exact.count + this.#lows.count + this.#censored.count;
   }

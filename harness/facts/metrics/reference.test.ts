@@ -44,8 +44,19 @@ An SLO file has one threshold per line; [slo.yaml](../slo.yaml) is an example, a
 |---|---|---|
 | met | both bounds of the value meet the threshold | 0 |
 | missed | both miss it | 3 |
-| unknown | the threshold lies between them; the event was due but not measured; or it limits a time or a rate on an overloaded host | 2, unless another is missed |
+| unknown | the threshold lies between them, or the event was due but not measured | 2, unless another is missed |
 | not due | the run had no such fault, operation or event; the output gives the reason | 0, but 2 if none was due |
+
+An overloaded host widens the bounds of a value *v*, so only a distant threshold is decided. The margins are estimates from \`cpuWait\` in
+\`verdict.json\`: the fraction *f* of the time that processes waited for a CPU, and the longest wait *w*. Pooled samples keep the margin of their own run.
+
+| value | lower bound | upper bound |
+|---|---|---|
+| a time | (*v* − *w*) / (1 + 5*f*) | *v* (1 + *f*) |
+| a mean rate of traffic | *v* (1 − *f*) | *v* / (1 − *f*) |
+| a peak rate | *v* (1 − *f*) / (1 + *w* / 1 s) | *v* / (1 − *f*) |
+| a fraction that failed or timed out | *v* − *f* | *v* |
+| false suspicions and positives, unfinished recoveries | 0 | *v* |
 
 A lost broadcast misses a threshold only if it was watched for that long, so an SLO of up to 2 minutes on \`delivery_ms\` or \`broadcast_all_ms\`
 extends a run in which one is missing (\`closing.watchMs\` in the plan).

@@ -59,6 +59,10 @@ export class Samples {
     return this;
   }
 
+  addMapped(other: Samples, map: (ms: number) => number): void {
+    other.forEachAscending((us, count) => this.record(map(us / US_PER_MS), count));
+  }
+
   get count(): number {
     return this.#count;
   }

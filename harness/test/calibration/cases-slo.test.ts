@@ -125,7 +125,7 @@ it('case 4: membership converges too, and an SLO that was not due is named with 
   expect([alone.code, alone.stdout]).toEqual([EXIT.unknown, named]);
 });
 
-it('case 17: a time from an overloaded host decides nothing', async () => {
+it('case 17: a time from an overloaded host decides only a distant threshold', async () => {
   const { out } = await nemesis(['--protocol', 'swim', '--kill', 'one']);
   const check = () => callCli('check', out, '--slo', sloFile('detection_ms.max: "< 1s"'));
   expect((await check()).code).toBe(EXIT.slo);
@@ -137,6 +137,11 @@ it('case 17: a time from an overloaded host decides nothing', async () => {
   for (const line of lines) if (line.type === 'traffic') line.lateMs = (0.3 * (line.time - line.since)) / 1e6;
   writeFileSync(path, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   expect(await check()).toMatchObject({ code: EXIT.unknown, stdout: expect.stringContaining('overloaded') });
+  for (const [limit, code] of [
+    ['10s', EXIT.ok],
+    ['250ms', EXIT.slo],
+  ])
+    expect((await callCli('check', out, '--slo', sloFile(`detection_ms.max: "< ${limit}"`))).code).toBe(code);
 });
 
 describe('check of several runs', () => {
