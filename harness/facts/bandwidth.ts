@@ -3,7 +3,7 @@
  * do not depend on the length of the run. Memory is a few numbers per member and scope.
  */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
-import type { InvokeLine, MessageCount, TrafficLine } from '../model/history.ts';
+import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
 import { headerBytes } from '../model/packet-headers.ts';
 import type { Plan } from '../model/plan.ts';
 import { type Intervals, mergeIntervals, type Timeline } from './timeline.ts';
@@ -19,23 +19,33 @@ const BATCH_LINES = 10_000;
 export const BYTE_COUNTS = ['bytes', 'wire_bytes', 'received_bytes', 'received_wire_bytes'] as const;
 export type ByteCount = (typeof BYTE_COUNTS)[number];
 const WIDTH = BYTE_COUNTS.length;
-const OFFSETS = { sent: 0, received: 2 } as const;
+type Direction = 'sent' | 'received';
 
 /** The amounts of one traffic line, or of one protocol in it. */
 class Amounts {
   messages = 0;
-  readonly bytes = new Float64Array(WIDTH);
+  bytes = 0;
+  wireBytes = 0;
+  receivedBytes = 0;
+  receivedWireBytes = 0;
 
-  add(direction: keyof typeof OFFSETS, messages: number, payload: number, headers: number): void {
-    const at = OFFSETS[direction];
-    if (direction === 'sent') this.messages += messages;
-    increment(this.bytes, at, payload);
-    increment(this.bytes, at + 1, payload + headers);
+  add(direction: Direction, messages: number, payload: number, headers: number): void {
+    if (direction === 'sent') {
+      this.messages += messages;
+      this.bytes += payload;
+      this.wireBytes += payload + headers;
+    } else {
+      this.receivedBytes += payload;
+      this.receivedWireBytes += payload + headers;
+    }
   }
 
   clear(): void {
     this.messages = 0;
-    this.bytes.fill(0);
+    this.bytes = 0;
+    this.wireBytes = 0;
+    this.receivedBytes = 0;
+    this.receivedWireBytes = 0;
   }
 }
 
@@ -44,7 +54,7 @@ function increment(values: Float64Array, index: number, amount: number): void {
 }
 
 function raise(values: Float64Array, index: number, value: number): void {
-  values[index] = Math.max(values[index] ?? 0, value);
+  if (value > (values[index] ?? 0)) values[index] = value;
 }
 
 /** Bytes per second. */
@@ -69,16 +79,21 @@ export class ScopeTraffic {
     this.#bytesByMember = new Float64Array(members * WIDTH);
   }
 
-  add(member: number, seconds: number, { messages, bytes }: Amounts): void {
+  add(member: number, seconds: number, amounts: Amounts): void {
     this.seconds += seconds;
-    this.messages += messages;
+    this.messages += amounts.messages;
     increment(this.#secondsByMember, member, seconds);
-    for (let at = 0; at < WIDTH; at++) {
-      const amount = bytes[at] ?? 0;
-      increment(this.#bytesByMember, member * WIDTH + at, amount);
-      raise(this.#peaks, at, perSecond(amount, seconds));
-      if (seconds > LONG_LINE_SECONDS) raise(this.#longLineBytes, at, amount);
-    }
+    this.#addBytes(member, seconds, 0, amounts.bytes);
+    this.#addBytes(member, seconds, 1, amounts.wireBytes);
+    this.#addBytes(member, seconds, 2, amounts.receivedBytes);
+    this.#addBytes(member, seconds, 3, amounts.receivedWireBytes);
+  }
+
+  /** `at` is an index into `BYTE_COUNTS`. */
+  #addBytes(member: number, seconds: number, at: number, bytes: number): void {
+    increment(this.#bytesByMember, member * WIDTH + at, bytes);
+    raise(this.#peaks, at, perSecond(bytes, seconds));
+    if (seconds > LONG_LINE_SECONDS) raise(this.#longLineBytes, at, bytes);
   }
 
   rates(count: ByteCount): Rates {
@@ -156,11 +171,11 @@ export class BandwidthLog {
       if (time <= since || (this.#pollsAddTraffic ? time : (since + time) / 2) >= loadEnd) continue;
       const scopes = [''];
       let isSteady = since >= bootstrapEnd;
-      for (const [kind, windows] of faults) {
+      for (const { scope, windows } of faults) {
         const window = windows.find(([from, until]) => from < time && until > since);
         if (window === undefined) continue;
         isSteady = false;
-        if (window[0] <= since && window[1] >= time) scopes.push(`during:${kind}`);
+        if (window[0] <= since && window[1] >= time) scopes.push(scope);
       }
       if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
       this.#addToScopes(line, scopes);
@@ -170,8 +185,8 @@ export class BandwidthLog {
   #addToScopes(line: TrafficLine, scopes: readonly string[]): void {
     const member = this.#members.get(line.member);
     if (member === undefined) return;
-    this.#count(line, 'sent');
-    this.#count(line, 'received');
+    this.#count('sent', line.sent, line.streamed?.sent);
+    this.#count('received', line.received, line.streamed?.received);
     const seconds = (line.time - line.since) / SECOND;
     for (const scope of scopes) this.#scope(scope).add(member, seconds, this.#total);
     this.#total.clear();
@@ -181,24 +196,27 @@ export class BandwidthLog {
     }
   }
 
-  #count(line: TrafficLine, direction: keyof typeof OFFSETS): void {
-    const counts = line[direction];
+  #count(direction: Direction, counts: TrafficLine['sent'], streamed?: Readonly<Record<string, StreamCount>>): void {
     for (const kind in counts) {
-      const [messages, bytes] = counts[kind] as MessageCount;
-      const headers = headerBytes(kind, messages, line.streamed?.[direction][kind]);
+      const { 0: messages, 1: bytes } = counts[kind] as MessageCount;
+      const headers = headerBytes(kind, messages, streamed?.[kind]);
       this.#total.add(direction, messages, bytes, headers);
-      if (!this.#byKind.has(kind)) this.#byKind.set(kind, this.#byChannel.get(channelOf(kind)));
-      this.#byKind.get(kind)?.add(direction, messages, bytes, headers);
+      this.#amountsOf(kind)?.add(direction, messages, bytes, headers);
       if (direction === 'received') continue;
-      const total = entryOf(this.kinds, kind, emptyTotal);
+      const total = this.kinds.get(kind) ?? entryOf(this.kinds, kind, emptyTotal);
       total.messages += messages;
       total.bytes += bytes;
       total.wireBytes += bytes + headers;
     }
   }
 
+  /** Returns the amounts of the protocol that a message kind belongs to. */
+  #amountsOf(kind: string): Amounts | undefined {
+    return this.#byKind.get(kind) ?? this.#byKind.set(kind, this.#byChannel.get(channelOf(kind))).get(kind);
+  }
+
   #scope(name: string): ScopeTraffic {
-    return entryOf(this.scopes, name, () => new ScopeTraffic(this.#members.size));
+    return this.scopes.get(name) ?? entryOf(this.scopes, name, () => new ScopeTraffic(this.#members.size));
   }
 
   #addToBootstrap({ since, time, sent, firstSends = [] }: TrafficLine, end: number): void {
@@ -214,8 +232,8 @@ export class BandwidthLog {
 
 const emptyTotal = () => ({ messages: 0, bytes: 0, wireBytes: 0 });
 
-function faultsByKind({ faults }: Timeline): Map<string, Intervals> {
+function faultsByKind({ faults }: Timeline): { readonly scope: string; readonly windows: Intervals }[] {
   const windows = new Map<string, [from: number, until: number][]>();
   for (const { kind, from, until } of faults) addTo(windows, kind, [from, until]);
-  return new Map([...windows].map(([kind, intervals]) => [kind, mergeIntervals(intervals)]));
+  return Array.from(windows, ([kind, intervals]) => ({ scope: `during:${kind}`, windows: mergeIntervals(intervals) }));
 }

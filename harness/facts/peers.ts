@@ -2,7 +2,7 @@
  * When members had each other as peers. Only then do protocols that pick peers from membership know all members. A suspected member is
  * still a peer.
  */
-import { addTo } from '../../impl/primitives/entries.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Timeline } from './timeline.ts';
 import type { ViewHistory } from './views.ts';
 
@@ -53,17 +53,18 @@ export class PeerHistory {
 
   #applyChanges(changes: readonly PeerChange[]): void {
     const { size } = this.#index;
-    const up = new Set<number>();
+    let pairsUp = 0;
     const all = size * (size - 1);
     if (all === 0) this.#gaps.length = 0;
     for (const { time, pair, isUp } of changes) {
-      if (up.has(pair) === isUp) continue;
-      const wasComplete = up.size === all;
-      if (isUp) up.add(pair);
-      else up.delete(pair);
-      addTo(this.#changes, pair, time);
+      const times = entryOf(this.#changes, pair, () => []);
+      const wasUp = times.length % 2 === 1;
+      if (wasUp === isUp) continue;
+      const wasComplete = pairsUp === all;
+      pairsUp += isUp ? 1 : -1;
+      times.push(time);
       const last = this.#gaps.at(-1);
-      if (up.size === all && last !== undefined) last.until = time;
+      if (pairsUp === all && last !== undefined) last.until = time;
       else if (wasComplete) this.#gaps.push({ from: time, until: Infinity });
     }
   }

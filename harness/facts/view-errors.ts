@@ -2,6 +2,8 @@
  * When some running member's membership view was wrong. A view is right if it lists each other running member as alive in its current
  * life, and no member that is gone for good as alive or suspect. Times are in ns.
  */
+
+import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Plan } from '../model/plan.ts';
 import { endOf, type Intervals, mergeIntervals, type Timeline, type UptimeInterval } from './timeline.ts';
 import type { ViewEntry, ViewHistory } from './views.ts';
@@ -54,7 +56,8 @@ export function wrongViewIntervals(
         let [entry, from] = [log?.recalled, uptime.from];
         for (const next of log?.entries ?? []) {
           addWrongPart(wrong, entry, subject, views.reportsLives, from, Math.min(next.time, downAt(uptime)));
-          [entry, from] = [next, next.time];
+          entry = next;
+          from = next.time;
         }
         addWrongPart(wrong, entry, subject, views.reportsLives, from, downAt(uptime));
       }
@@ -90,9 +93,16 @@ class IntervalUnion {
 
   add(from: number, until: number): void {
     if (until <= from || until <= this.#since) return;
+    if (this.#isCovered(from, until)) return;
     if (this.#intervals.push([from, until]) < 2 * this.#merged + MERGE_EVERY) return;
     this.#intervals = [...this.end()];
     this.#merged = this.#intervals.length;
+  }
+
+  /** Whether a merged interval contains this one. In a large cluster, most views are wrong at the same times. */
+  #isCovered(from: number, until: number): boolean {
+    const startsBefore = countBefore(this.#merged, (index) => (this.#intervals[index]?.[0] ?? 0) <= from);
+    return startsBefore > 0 && until <= (this.#intervals[startsBefore - 1]?.[1] ?? 0);
   }
 
   end(): Intervals {

@@ -42,7 +42,14 @@ export function digestOf(data: Data): string {
 
 function digestOfText(text: string): string {
   const [a, b] = hash128(text);
-  return (a >>> 0).toString(16).padStart(8, '0') + (b >>> 0).toString(16).padStart(8, '0');
+  return hexOf(a) + hexOf(b);
+}
+
+const HEX_BYTES = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+
+/** Formats 32 bits. `toString(16)` takes a slow floating-point path for numbers of this size. */
+function hexOf(word: number): string {
+  return `${HEX_BYTES[word >>> 24]}${HEX_BYTES[(word >>> 16) & 255]}${HEX_BYTES[(word >>> 8) & 255]}${HEX_BYTES[word & 255]}`;
 }
 
 /** Cached digests of frozen views, which members may share. */
@@ -53,13 +60,19 @@ export class DigestCache {
   #snapshot: { readonly view: Data } | undefined;
   #text = '';
   #digest = '';
+  readonly #sharesViews: boolean;
+
+  /** With `sharesViews`, other members in this process may return the same frozen view, which is then digested once. */
+  constructor(sharesViews = false) {
+    this.#sharesViews = sharesViews;
+  }
 
   /** Returns the view's digest. Callers must pass a new `snapshot` object whenever the view has changed. */
   of(snapshot: { readonly view: Data }): string {
     if (snapshot === this.#snapshot) return this.#digest;
     this.#snapshot = snapshot;
     const { view } = snapshot;
-    const isShared = typeof view === 'object' && view !== null && Object.isFrozen(view);
+    const isShared = this.#sharesViews && typeof view === 'object' && view !== null && Object.isFrozen(view);
     const known = isShared ? digests.get(view) : undefined;
     if (known !== undefined) {
       this.#text = '';

@@ -78,16 +78,20 @@ export class TrafficMeter {
       kind.received = 0;
       kind.receivedBytes = 0;
     }
-    const details = {
-      ...(this.#streamed && { streamed: this.#streamed }),
-      ...(this.#firstSends?.length && { firstSends: this.#firstSends }),
-    };
+    const streamed = this.#streamed;
+    const firstSends = this.#firstSends;
+    const dropped = this.#takeDropped();
     this.#streamed = undefined;
     this.#firstSends = undefined;
+    if (streamed === undefined && firstSends === undefined) return { sent, received, dropped };
+    return { sent, received, ...(streamed && { streamed }), ...(firstSends?.length && { firstSends }), dropped };
+  }
+
+  #takeDropped(): TrafficLine['dropped'] {
     // Most members drop nothing most of the time.
-    if (this.#dropped.size === 0) return { sent, received, ...details, dropped: {} };
+    if (this.#dropped.size === 0) return {};
     const dropped = Object.fromEntries([...this.#dropped].sort(([a], [b]) => (a < b ? -1 : 1)));
     this.#dropped.clear();
-    return { sent, received, ...details, dropped };
+    return dropped;
   }
 }

@@ -9,6 +9,8 @@ export class SeedResolver {
   readonly #effects: Effects;
   /** When the lookup that a `late` fault delays was made, ms. */
   #pendingSinceMs: number | undefined;
+  /** The last answer without a fault. Members look up their seeds in every sync period. */
+  #healthy: { readonly discovery: Discovery; readonly seeds: readonly string[] } | undefined;
 
   constructor(member: string, roster: readonly string[], effects: Effects) {
     this.#member = member;
@@ -24,10 +26,15 @@ export class SeedResolver {
   }
 
   lookUp(discovery: Discovery, nowMs: number): SeedAnswer {
+    if (this.#healthy?.discovery === discovery) return this.#healthy.seeds.slice();
     const fault = discoveryFaultOn(discovery, this.#member);
     const sinceMs = this.#pendingSinceMs;
     this.#pendingSinceMs = undefined;
-    if (fault === undefined) return this.#present(discovery);
+    this.#healthy = undefined;
+    if (fault === undefined) {
+      this.#healthy = { discovery, seeds: this.#present(discovery) };
+      return this.#healthy.seeds.slice();
+    }
     if (fault.mode === 'late' && sinceMs !== undefined) {
       if (nowMs - sinceMs >= (fault.delayMs ?? 0)) return this.#present(discovery);
       this.#pendingSinceMs = sinceMs;

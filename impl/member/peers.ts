@@ -53,17 +53,18 @@ export class PeerSet implements PeerPool {
     const size = Math.min(count, available);
     if (size <= 0) return [];
     // Sample positions as if `except` were removed, then shift those at or after its position up by one.
+    const nameAt = (pick: number) =>
+      this.#names[excluded !== undefined && pick >= excluded ? pick + 1 : pick] as string;
+    if (size === 1) return [nameAt(random.int(available))];
     const chosen: number[] = [];
-    const out: string[] = [];
-    while (out.length < size) {
+    while (chosen.length < size) {
       // Floyd's sampling algorithm: one random number per distinct position, regardless of the set's size.
-      const bound = available - size + out.length + 1;
-      let pick = random.int(bound);
-      if (chosen.includes(pick)) pick = bound - 1;
-      chosen.push(pick);
-      const position = excluded !== undefined && pick >= excluded ? pick + 1 : pick;
-      out.push(this.#names[position] as string);
+      const bound = available - size + chosen.length + 1;
+      const pick = random.int(bound);
+      chosen.push(chosen.includes(pick) ? bound - 1 : pick);
     }
+    const out: string[] = [];
+    for (const pick of chosen) out.push(nameAt(pick));
     return size > 1 ? random.shuffle(out) : out;
   }
 }

@@ -76,19 +76,30 @@ export class MemberTable<T> implements Table<T> {
   readonly #values: (T | undefined)[];
   /** Numbers of the members that have a value, in insertion order. */
   readonly #insertionOrder: number[] = [];
+  /** The last lookup. Handling one message or update looks up the same member several times. */
+  #lastName = '';
+  #lastNumber: number | undefined;
 
   constructor(numbers: ReadonlyMap<string, number>) {
     this.#numbers = numbers;
     this.#values = new Array<T | undefined>(numbers.size).fill(undefined);
   }
 
+  #numberOf(name: string): number | undefined {
+    if (name !== this.#lastName) {
+      this.#lastName = name;
+      this.#lastNumber = this.#numbers.get(name);
+    }
+    return this.#lastNumber;
+  }
+
   get(name: string): T | undefined {
-    const number = this.#numbers.get(name);
+    const number = this.#numberOf(name);
     return number === undefined ? undefined : this.#values[number];
   }
 
   set(name: string, value: T): void {
-    const number = this.#numbers.get(name) as number;
+    const number = this.#numberOf(name) as number;
     if (this.#values[number] === undefined) this.#insertionOrder.push(number);
     this.#values[number] = value;
   }
@@ -113,7 +124,7 @@ export class MemberTable<T> implements Table<T> {
   filterUnknown(list: readonly T[]): readonly T[] {
     const numbers = listIndexes.get(list);
     if (numbers === undefined) return list;
-    const unknown = list.slice(0, 1);
+    const unknown = [list[0] as T];
     for (let at = 1; at < list.length; at++) {
       const value = list[at] as T;
       if (this.#values[numbers[at - 1] as number] !== value) unknown.push(value);

@@ -29,12 +29,15 @@ interface SeedState {
 
 export type SeedSource = Pick<Context<never>, 'lookUpSeeds'>;
 
+const areEqual = (a: readonly string[], b: readonly string[]): boolean =>
+  a.length === b.length && a.every((name, at) => name === b[at]);
+
 /** Looks up the seeds again, and returns whether they have changed. A failed or empty lookup keeps the previous ones. */
 export function refreshSeeds(state: SeedState, ctx: SeedSource): boolean {
   const answer = ctx.lookUpSeeds?.() ?? 'failed';
-  if (typeof answer === 'string') return false;
+  if (typeof answer === 'string' || areEqual(answer, state.seeds)) return false;
   const seeds = knownSeeds(answer, state.self, state.roster);
-  if (seeds.length === 0 || seeds.join() === state.seeds.join()) return false;
+  if (seeds.length === 0 || areEqual(seeds, state.seeds)) return false;
   state.seeds = seeds;
   return true;
 }

@@ -184,9 +184,9 @@ export function piggybackUpdates(
   bytesOf: UpdateSizer,
 ): Update[] {
   if (first === undefined && !state.left) return state.queue.take(entries, bytes, times);
-  const updates: Update[] = [];
-  if (first !== undefined) updates.push(first);
+  const updates = first === undefined ? [] : [first];
   if (state.left) updates.push(selfUpdate(state));
+  if (state.queue.size === 0) return updates;
   const room = bytes - updates.reduce((sum, update) => sum + bytesOf(update), 0);
   return [...updates, ...state.queue.take(entries - updates.length, room, times)];
 }
@@ -217,15 +217,18 @@ export function contactSeeds(state: MembershipState, ctx: SeedSource, requestSyn
 
 /** Persists the incarnation and the entries that changed in this step, for a restart with state. */
 export function persistChanges(state: MembershipState, ctx: Pick<Context<never>, 'persist'>): void {
-  if (!state.isUnsaved) return;
+  if (state.isUnsaved) ctx.persist(takeChanges(state));
+}
+
+function takeChanges(state: MembershipState): Data {
   const updates: Update[] = [];
   for (const name of state.changed) {
     const update = state.table.get(name);
     if (update !== undefined) updates.push(update);
   }
-  ctx.persist({ i: state.incarnation, u: updates });
   state.changed.clear();
   state.isUnsaved = false;
+  return { i: state.incarnation, u: updates };
 }
 
 /**

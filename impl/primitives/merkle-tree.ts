@@ -75,7 +75,9 @@ export function firstChild(node: number): number {
 
 export function childrenOf(node: number): number[] {
   if (isLeaf(node)) return [];
-  return Array.from({ length: FANOUT }, (_, index) => firstChild(node) + index);
+  const children: number[] = [];
+  for (let index = 0; index < FANOUT; index++) children.push(firstChild(node) + index);
+  return children;
 }
 
 export function leafOf(key: string): number {

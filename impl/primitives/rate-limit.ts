@@ -24,8 +24,10 @@ export class PeerLimiter {
 
   /** Takes a token for a message from `peer`, and returns whether there was one. A `perSecond` of 0 means unlimited. */
   admits(peer: string, perSecond: number, clock: Pick<Context<never>, 'monotonic'>): boolean {
-    if (perSecond === 0) return true;
-    const nowMs = clock.monotonic();
+    return perSecond === 0 || this.#takeToken(peer, perSecond, clock.monotonic());
+  }
+
+  #takeToken(peer: string, perSecond: number, nowMs: number): boolean {
     const bucket = entryOf(this.#buckets, peer, () => ({ tokens: perSecond, atMs: nowMs }));
     const gained = (Math.max(0, nowMs - bucket.atMs) * perSecond) / 1000;
     bucket.tokens = Math.min(perSecond, bucket.tokens + gained);

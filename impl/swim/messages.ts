@@ -46,15 +46,7 @@ function areSignatures(value: unknown, count: number): boolean {
   return value.every((text: unknown) => typeof text === 'string' && /^[\w-]{0,86}$/.test(text));
 }
 
-const KIND_NAMES: Readonly<Record<SwimMessage['k'], string>> = {
-  ping: 'ping',
-  req: 'ping-req',
-  ack: 'ack',
-  iack: 'indirect-ack',
-  sync: 'sync',
-  news: 'news',
-};
-
-export function kindOf(message: SwimMessage): string {
-  return KIND_NAMES[message.k];
+export function kindOf({ k }: SwimMessage): string {
+  if (k === 'req') return 'ping-req';
+  return k === 'iack' ? 'indirect-ack' : k;
 }

@@ -7,7 +7,7 @@ import type { SwimContext, SwimState, SwimTimer } from './state.ts';
 import { acceptUpdate, applyUpdate, piggybackFor } from './view.ts';
 
 function nextSequence(state: SwimState): number {
-  state.sequence = (state.sequence + 1) % 2 ** 31;
+  state.sequence = (state.sequence + 1) & 0x7fffffff;
   return state.sequence;
 }
 
@@ -87,8 +87,15 @@ export function onProbeMessage(
       const relay = state.relays.get(message.s) ?? state.oldRelays.get(message.s);
       if (relay === undefined) return;
       const updates = piggybackFor(state, relay.requester, ctx, from);
-      const targetAlive = { t: from, l: fromLife, j: message.i };
-      ctx.send(relay.requester, { k: 'iack', s: relay.sequence, ...targetAlive, i: state.incarnation, u: updates });
+      ctx.send(relay.requester, {
+        k: 'iack',
+        s: relay.sequence,
+        t: from,
+        l: fromLife,
+        j: message.i,
+        i: state.incarnation,
+        u: updates,
+      });
       return;
     }
     case 'iack':

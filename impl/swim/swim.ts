@@ -99,19 +99,19 @@ function onMessage(state: SwimState, from: string, fromLife: number, received: S
     return;
   }
   const incarnation = state.incarnation;
-  const isSync = message.k === 'sync';
+  const { k: kind, u: updates } = message;
+  const isSync = kind === 'sync';
   applySenderAlive(state, from, fromLife, message.i, ctx);
-  for (const update of isSync ? state.table.filterUnknown(message.u) : message.u)
-    applyUpdate(state, update, isSync, ctx);
-  if (message.k === 'sync') {
+  for (const update of isSync ? state.table.filterUnknown(updates) : updates) applyUpdate(state, update, isSync, ctx);
+  if (isSync) {
     if (state.left) ctx.reach('sync-races-leave');
     state.joined = true;
     if (message.q) sendSync(state, from, false, ctx);
-  } else if (message.k !== 'news') {
+  } else if (kind !== 'news') {
     onProbeMessage(state, from, fromLife, message, ctx);
   }
   // The reply to a ping or a sync request (`q`) already carries the new incarnation.
-  const hasReplied = message.k === 'ping' || (message.k === 'sync' && message.q);
+  const hasReplied = kind === 'ping' || (isSync && message.q);
   if (state.incarnation !== incarnation && !hasReplied) sendUpdates(state, from, ctx);
   if (before !== undefined && !isUp(before) && isUp(state.table.get(from)) && !isSync)
     syncWithRevived(state, from, ctx);
@@ -154,9 +154,8 @@ function onTimer(state: SwimState, timer: SwimTimer, ctx: SwimContext): void {
   }
 }
 
-/** In signed mode, wraps the context so that all outgoing messages are signed. */
+/** Wraps the context so that all outgoing messages are signed. */
 function withSigning(state: SwimState, ctx: SwimContext): SwimContext {
-  if (!ctx.settings.signed) return ctx;
   return {
     ...ctx,
     send: (to, message) => ctx.send(to, signMessage(state, message, ctx)),
@@ -181,7 +180,7 @@ const step = handlerOf<SwimState, SwimMessage, SwimTimer, SwimSettings>({
 
 function handle(state: SwimState, event: ProtocolEvent<SwimMessage>, baseCtx: SwimContext): void {
   if (isRateLimited(state, event, baseCtx)) return;
-  const ctx = withSigning(state, baseCtx);
+  const ctx = baseCtx.settings.signed ? withSigning(state, baseCtx) : baseCtx;
   step(state, event, ctx);
   persistChanges(state, ctx);
 }

@@ -10,6 +10,7 @@ import { staleViewLines, statusLineOf } from '../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Data } from '../../impl/protocol.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
 import { type BoundClock, type ClockOf, clocksOf, wideningOf } from './bound-clock.ts';
@@ -66,7 +67,9 @@ export class CorrectionChecker {
   readonly #property: string;
   readonly #formatEntry: (entry: ViewEntry) => string;
   /** The earliest report of each incarnation by another member. Checked after the whole history has been read. */
-  readonly #firstReports = new Map<string, { observer: string; subject: string; entry: ViewEntry }>();
+  readonly #firstReports: { observer: string; subject: string; entry: ViewEntry }[] = [];
+  /** subject -> life -> incarnation -> index into `#firstReports`. */
+  readonly #reportIndexes = new Map<string, Map<number, Map<number, number>>>();
   #unchecked = 0;
   /** False positives from before the heal that remained at the end of the run, before their bound had expired. */
   #unresolved = 0;
@@ -104,9 +107,11 @@ export class CorrectionChecker {
   }
 
   recordIncarnation(observer: string, subject: string, entry: ViewEntry): void {
-    const key = `${subject} ${entry.life} ${entry.incarnation}`;
-    const first = this.#firstReports.get(key);
-    if (first === undefined || entry.time < first.entry.time) this.#firstReports.set(key, { observer, subject, entry });
+    const lives = entryOf(this.#reportIndexes, subject, () => new Map());
+    const indexes = entryOf(lives, entry.life, () => new Map());
+    const index = entryOf(indexes, entry.incarnation, () => this.#firstReports.length);
+    const first = this.#firstReports[index];
+    if (first === undefined || entry.time < first.entry.time) this.#firstReports[index] = { observer, subject, entry };
   }
 
   /**
@@ -114,7 +119,7 @@ export class CorrectionChecker {
    * returns undefined if the incarnation was valid.
    */
   checkIncarnations(whyUnissued: (subject: string, entry: ViewEntry) => string | undefined): void {
-    for (const { observer, subject, entry } of this.#firstReports.values()) {
+    for (const { observer, subject, entry } of this.#firstReports) {
       if (this.exemptions.covers([observer, subject], entry.time)) continue;
       this.incarnations.checked++;
       const reason = whyUnissued(subject, entry);

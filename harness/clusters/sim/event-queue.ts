@@ -8,17 +8,35 @@ export class EventQueue<T> {
   #items: (T | undefined)[] = [];
   #size = 0;
   #sequence = 0;
+  /**
+   * An event that preceded all others when it was added, kept outside the heap.
+   * A packet mostly arrives before any timer fires, and would otherwise
+   * rise through the whole heap only to be removed next.
+   */
+  #first: T | undefined;
+  #firstTime = Number.POSITIVE_INFINITY;
 
   get size(): number {
-    return this.#size;
+    return this.#size + (this.#first === undefined ? 0 : 1);
   }
 
   /** Time of the next event; Infinity if there is none. */
   get nextTime(): number {
+    return Math.min(this.#firstTime, this.#heapTime());
+  }
+
+  #heapTime(): number {
     return this.#size === 0 ? Number.POSITIVE_INFINITY : (this.#times[0] as number);
   }
 
   push(time: number, item: T): void {
+    if (this.#first === undefined && time < this.#heapTime()) {
+      this.#first = item;
+      this.#firstTime = time;
+    } else this.#pushToHeap(time, item);
+  }
+
+  #pushToHeap(time: number, item: T): void {
     if (this.#size === this.#times.length) this.#grow();
     const sequence = this.#sequence++;
     const times = this.#times;
@@ -41,6 +59,15 @@ export class EventQueue<T> {
 
   /** Removes and returns the next event; undefined if there is none. */
   pop(): T | undefined {
+    const first = this.#first;
+    // An event of equal time in the heap was added later.
+    if (first === undefined || this.#heapTime() < this.#firstTime) return this.#popFromHeap();
+    this.#first = undefined;
+    this.#firstTime = Number.POSITIVE_INFINITY;
+    return first;
+  }
+
+  #popFromHeap(): T | undefined {
     if (this.#size === 0) return undefined;
     const top = this.#items[0];
     const last = --this.#size;
@@ -67,7 +94,9 @@ export class EventQueue<T> {
       for (let child = first + 1; child < end; child++) {
         const a = times[child] as number;
         const b = times[best] as number;
-        if (a < b || (a === b && (sequences[child] as number) < (sequences[best] as number))) best = child;
+        // Arithmetic instead of a branch, which the CPU could not predict.
+        if (a !== b) best += (child - best) & -+(a < b);
+        else if ((sequences[child] as number) < (sequences[best] as number)) best = child;
       }
       const bestTime = times[best] as number;
       if (bestTime > time || (bestTime === time && (sequences[best] as number) > sequence)) break;

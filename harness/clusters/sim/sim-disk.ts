@@ -43,6 +43,11 @@ export class SimDisk {
     return this.#isFull;
   }
 
+  /** Whether any report or message is waiting. */
+  get hasDeferred(): boolean {
+    return this.#wasFull && (this.#deferredReports.length > 0 || this.#deferredSends.length > 0);
+  }
+
   /** Removes all records, for a restart without state. */
   wipe(): void {
     this.#records = new Map();
@@ -99,7 +104,7 @@ export class SimDisk {
 
   /** Returns the deferred reports and sends that are now due, in order. Call at the end of each step. */
   takeDue(): readonly Action[] {
-    if (!this.#wasFull || (this.#deferredReports.length === 0 && this.#deferredSends.length === 0)) return NO_ACTIONS;
+    if (!this.hasDeferred) return NO_ACTIONS;
     const sends = this.#deferredSends;
     this.#deferredSends = [];
     if (this.#unstored.length > 0) {

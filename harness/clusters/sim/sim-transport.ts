@@ -57,7 +57,7 @@ export interface MessageTap {
 }
 
 interface TransportEnvironment {
-  readonly sim: Pick<SimContext, 'plan' | 'faultEffects' | 'countsTraffic' | 'now' | 'at'>;
+  readonly sim: Pick<SimContext, 'plan' | 'faultEffects' | 'countsTraffic' | 'kinds' | 'now' | 'at'>;
   /** The simulator's events. It passes a packet to `arrive` at the given time. */
   readonly queue: { push(time: number, packet: SimPacket): void };
   readonly addresses: SimAddresses;
@@ -141,15 +141,15 @@ export class SimTransport {
       host.counts.dropped('oversized');
       return;
     }
-    const countedAs = this.#countsTraffic ? host.counts.kindOf(channel, message) : '';
-    if (this.#countsTraffic) host.counts.sent(channel, countedAs, bytes, isConnectionSegment(message), this.#sim.now());
+    const countedAs = this.#countsTraffic ? this.#sim.kinds.numberOf(channel, message) : 0;
+    if (this.#countsTraffic) host.counts.sent(countedAs, bytes, isConnectionSegment(message), this.#sim.now());
     if (link === undefined) return;
     const sequence = link.sequence++;
     const isEncoded = this.#codec && !(message instanceof OpaqueMessage);
     const wire = isEncoded ? this.#encode(host, to, channel, message) : undefined;
     const packet = this.#packet(host, link, channel, message, { wire, countedAs, bytes, sequence, stream: false });
     const departAt = this.shaper.blockedUntilNs(host.name, this.#sim.now());
-    if (departAt > this.#sim.now()) this.#sim.at(departAt, () => this.#transmit(packet));
+    if (departAt > this.#sim.now()) this.#sim.at(departAt, this.#transmit.bind(this, packet));
     else this.#transmit(packet);
   }
 
@@ -160,8 +160,7 @@ export class SimTransport {
 
   #transmit(packet: SimPacket): void {
     const { link } = packet;
-    const isStream = isConnectionSegment(packet.message);
-    const { isCorrupt, isLost, delayNs, copies } = this.#transitOf(packet, isStream);
+    const { isCorrupt, isLost, delayNs, copies } = this.#transitOf(packet, packet.isSegment);
     if (isCorrupt) packet.corrupt = true;
     if (isLost) return;
     const arriveAt = this.#sim.now() + this.#latency(link, packet.sequence) + delayNs;
@@ -181,7 +180,7 @@ export class SimTransport {
     const link = this.#linkTo(host, to);
     if (link === undefined) return;
     const bytes = this.#bytesOf(host, channel, message);
-    const countedAs = this.#countsTraffic ? host.counts.kindOf(channel, message) : '';
+    const countedAs = this.#countsTraffic ? this.#sim.kinds.numberOf(channel, message) : 0;
     const wire = this.#codec ? JSON.stringify(message) : undefined;
     const sequence = host.nextStream();
     this.#tryStream(this.#packet(host, link, channel, message, { wire, countedAs, bytes, sequence, stream: true }), 1);
@@ -194,6 +193,7 @@ export class SimTransport {
     message: unknown,
     fields: Pick<SimPacket, 'wire' | 'countedAs' | 'bytes' | 'sequence' | 'stream'>,
   ): SimPacket {
+    const isOpaque = message instanceof OpaqueMessage;
     const packet: SimPacket = {
       kind: 'packet',
       from,
@@ -208,6 +208,8 @@ export class SimTransport {
       sequence: fields.sequence,
       corrupt: false,
       stream: fields.stream,
+      isSegment: isOpaque && isConnectionSegment(message),
+      isForKernel: isOpaque && message instanceof KernelPacket,
     };
     if (this.#tap !== undefined) this.#tapSent(packet, this.#tap);
     return packet;
@@ -217,7 +219,7 @@ export class SimTransport {
     const index = this.#tappedCount++;
     this.#tapped.set(packet, index);
     const { from, link, stream, message } = packet;
-    const kind = from.counts.kindOf(packet.channel, message);
+    const kind = this.#sim.kinds.kindOf(packet.channel, message);
     const channel = from.channelName(packet.channel);
     tap.sent({ index, from: from.name, to: link.to.name, channel, kind, stream, time: this.#sim.now(), message });
   }
@@ -252,13 +254,18 @@ export class SimTransport {
   arrive(packet: SimPacket): void {
     const { to } = packet.link;
     if (packet.stream && this.#isPartitioned(packet)) return;
-    const isForKernel = packet.message instanceof KernelPacket;
+    const { isForKernel } = packet;
     if (!to.isUp && !isForKernel) return;
     const readAt = this.shaper.blockedUntilNs(to.name, this.#sim.now());
-    if (isForKernel && readAt > this.#sim.now()) this.#sim.at(readAt, () => this.#deliver(to, packet));
+    if (readAt > this.#sim.now()) this.#deliverAt(readAt, packet);
     else if (isForKernel) this.#deliver(to, packet);
-    else if (readAt > this.#sim.now()) this.#sim.at(readAt, () => to.run((host) => this.#deliver(host, packet)));
     else to.runPacket(packet, this.#deliver);
+  }
+
+  #deliverAt(time: number, packet: SimPacket): void {
+    const { to } = packet.link;
+    const deliver = (): void => this.#deliver(to, packet);
+    this.#sim.at(time, packet.isForKernel ? deliver : () => to.run(deliver));
   }
 
   readonly #deliver = (host: SimMember, packet: SimPacket): void => {

@@ -25,6 +25,7 @@ export class Separations {
   readonly #timeline: Timeline;
   readonly #linkFaults: readonly { window: FaultWindow; blocks: (from: string, to: string) => boolean }[];
   readonly #absences = new Map<string, readonly Separation[]>();
+  readonly #groups = new Map<string, string>();
 
   constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
     this.#timeline = timeline;
@@ -38,6 +39,15 @@ export class Separations {
       const links = linksByFault.get(window.id);
       return links === undefined ? [] : [{ window, blocks: linkMatcher(links) }];
     });
+    const blocks = [...linksByFault.values()].flatMap((links) => (links === 'all' ? [] : (links ?? [])));
+    for (const [index, { from }] of blocks.entries()) {
+      for (const sender of from) this.#groups.set(sender, `${this.groupOf(sender)} ${index}`);
+    }
+  }
+
+  /** Returns a key that is equal for members whose outgoing links every fault blocks alike, such as one side of a partition. */
+  groupOf(sender: string): string {
+    return this.#groups.get(sender) ?? '';
   }
 
   /** Returns a member's pauses, and the downtime before each of its restarts. */
@@ -77,9 +87,11 @@ export class Separations {
    * still separated at `until`.
    */
   connected(a: string, b: string, from: number, until: number): { lengths: number[]; after: number | undefined } {
+    const all = this.between(a, b, from, until);
+    if (all.length === 0 && from <= until) return { lengths: [until - from], after: from };
     const lengths: number[] = [];
     let after = from;
-    const separations = this.between(a, b, from, until).filter((each) => each.from < until || each.from <= from);
+    const separations = all.filter((each) => each.from < until || each.from <= from);
     for (const [start, end] of mergeIntervals(separations.map((each) => [each.from, each.until]))) {
       if (start > after) lengths.push(start - after);
       after = end;

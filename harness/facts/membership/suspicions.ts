@@ -2,7 +2,7 @@
  * Finds the cause of each suspicion of a member that was up. A suspicion that no separation explains is a mistake of the failure detector
  * (Chen, Toueg and Aguilera, "On the Quality of Service of Failure Detectors", 2002). Times are in ns.
  */
-import { addTo } from '../../../impl/primitives/entries.ts';
+import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import { type UptimeInterval, uptimeAt } from '../timeline.ts';
 import type { SuspicionPeriod, ViewEntry, ViewLog } from '../views.ts';
 import { downAt, endOfWait, type Outcome } from './durations.ts';
@@ -29,7 +29,8 @@ export function* marksBySubject(source: MembershipSource, rejoins: Rejoins): Gen
     if (!source.byzantine.has(observer) && !source.byzantine.has(subject)) addTo(bySubject, subject, period);
   }
   for (const periods of bySubject.values()) {
-    const marks = periods.flatMap((period) => marksOf(source, rejoins, period));
+    const marks: OpenMark[] = [];
+    for (const period of periods) marks.push(...marksOf(source, rejoins, period));
     marks.sort((a, b) => a.entry.time - b.entry.time);
     addCauses(source, marks);
     yield marks;
@@ -59,24 +60,40 @@ const upUntil = (uptime: UptimeInterval): number => Math.min(uptime.until, downA
  * whose own mark it explains.
  */
 function addCauses({ separations }: MembershipSource, marks: readonly OpenMark[]): void {
-  const explained = new Map<Separation, Set<Mark>>();
+  const explained = new Map<Separation, MarksByGroup>();
   for (const mark of marks) {
     const { log, first } = mark.period;
     const { time } = mark.entry;
     mark.causes = separations.between(log.observer, log.subject, first.time - GRACE_NS, time);
-    for (const [cause, earlier] of explained) {
-      if (mark.causes.includes(cause)) continue;
-      for (const other of earlier) {
-        if (other.until + GRACE_NS <= time) earlier.delete(other);
-        else if (other.entry.time < time && canHear(separations, log, other.period.log.observer, time)) {
-          mark.causes.push(cause);
-          break;
-        }
-      }
+    explained.forEach((earlier, cause) => {
+      if (mark.causes.includes(cause)) return;
+      if (mayHaveLearned(separations, log, time, earlier)) mark.causes.push(cause);
       if (earlier.size === 0) explained.delete(cause);
+    });
+    for (const cause of mark.causes) {
+      const groups = entryOf(explained, cause, () => new Map());
+      entryOf(groups, separations.groupOf(log.observer), () => new Set()).add(mark);
     }
-    for (const cause of mark.causes) explained.set(cause, (explained.get(cause) ?? new Set<Mark>()).add(mark));
   }
+}
+
+/** By the group of their observers (`Separations.groupOf`). */
+type MarksByGroup = Map<string, Set<Mark>>;
+
+/** Whether the observer can hear a member that has one of the earlier marks. Removes the expired marks that it finds. */
+function mayHaveLearned(separations: Separations, log: ViewLog, time: number, earlier: MarksByGroup): boolean {
+  for (const [group, marks] of earlier) {
+    for (const other of marks) {
+      if (other.until + GRACE_NS <= time) marks.delete(other);
+      else if (other.entry.time < time) {
+        if (canHear(separations, log, other.period.log.observer, time)) return true;
+        // The rest of the group cannot be heard either, except for the observer itself.
+        if (group !== separations.groupOf(log.observer)) break;
+      }
+    }
+    if (marks.size === 0) earlier.delete(group);
+  }
+  return false;
 }
 
 /** Any other member that relays an update has a mark of its own, but the subject does not mark itself. */

@@ -72,7 +72,8 @@ export class Distribution {
   read(statistic: Statistic): Reading {
     const { count, never } = this;
     const [lows, highs] = this.#atBounds();
-    const [low, high] = [statisticOf(lows, count, statistic), statisticOf(highs, count, statistic)];
+    const low = statisticOf(lows, count, statistic);
+    const high = highs === lows ? low : statisticOf(highs, count, statistic);
     return { value: Number.isFinite(high) ? high : low, low, high, count, never };
   }
 
@@ -117,7 +118,8 @@ export class Distribution {
   /** Returns this distribution as the metric `key`, with the bounds of the statistics that are not exact. */
   measurements(key: string, unit: string): Measurements {
     const metricBounds: Record<string, Bounds> = {};
-    for (const statistic of STATISTICS) {
+    const isExact = this.count > 0 && this.#exact.count === this.count;
+    for (const statistic of isExact ? [] : STATISTICS) {
       const { low, high } = this.read(statistic);
       if (low !== high) metricBounds[`${key}.${statistic}`] = [low, Number.isFinite(high) ? high : null];
     }

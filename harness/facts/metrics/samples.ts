@@ -97,7 +97,7 @@ export class Samples {
   }
 
   #inOrder(values: readonly number[]): Float64Array {
-    if (this.#sorted?.length !== this.#count) this.#sorted = Float64Array.from(values).sort();
+    if (this.#sorted?.length !== this.#count) this.#sorted = new Float64Array(values).sort();
     return this.#sorted;
   }
 }
