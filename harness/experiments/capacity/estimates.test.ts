@@ -229,7 +229,7 @@ describe('the results', () => {
     const { answers, declined } = JSON.parse(JSON.stringify(capacityJson(large, estimates, undefined)));
     const isPeak = ({ figure, scope }: CapacityEstimate): boolean => figure === PEAK.sent && scope === '';
     expect(answers.filter(isPeak)).toMatchObject([{ members: 500, basis: 'simulated', value: 20_000 }]);
-    expect(declined.filter(isPeak)).toMatchObject([{ members: 3000, between: { length: 2 } }]);
+    expect(declined.filter(isPeak)).toMatchObject([{ members: 3000, between: [19_000, expect.any(Number)] }]);
     const { tables, headlines, result } = summarizeCapacity(large, estimates);
     expect(tables[1]?.rows.slice(-2).map(({ note }) => note)).toEqual(['simulated', 'extrapolated']);
     expect(tables[1]?.columns[0]?.cells.slice(-2).map((cell) => cell?.text)).toEqual(['20 kB/s', 'declined']);

@@ -178,9 +178,14 @@ export class Estimates {
     const level = hasSyncs ? low : growth.at(this.largestRun).low;
     const near = growth.at(this.#peakReach);
     const quadratic = near.value > 0 ? near.high * (value / near.value) ** 2 : 0;
-    // A smaller cluster has no higher peak than a larger one that was simulated.
-    const caps = this.#preformedRows(figure, scope).flatMap((row) => (row.members > members ? row.max : []));
-    return [Math.min(low, level), Math.max(high, Math.min(quadratic, ...caps))];
+    // The peak lies between those of the smaller and larger clusters that were simulated, and above that of its payload.
+    const simulated = this.#preformedRows(figure, scope);
+    const caps = simulated.flatMap((row) => (row.members > members ? row.max : []));
+    const floors = simulated.flatMap((row) => (row.members < members ? [[row.min, row.max] as const] : []));
+    const payload = floorsOf(figure).map((name) => this.at(members, name, scope)?.between ?? ([0, 0] as const));
+    const atLeast = (own: number, end: 0 | 1): number =>
+      Math.max(own, ...[...floors, ...payload].map((floor) => floor[end]));
+    return [atLeast(Math.min(low, level), 0), atLeast(Math.max(high, Math.min(quadratic, ...caps)), 1)];
   }
 
   #nextPercentile(members: number, figure: string, scope: string): CapacityEstimate | undefined {
