@@ -14,7 +14,7 @@ export interface Comparison {
   /** Medians, in bytes per second, ms, or per member-hour. */
   readonly hearsay: number;
   readonly actual: number;
-  /** The commit at which it was measured, if that was before the metrics were corrected. */
+  /** The commit at which the reference was measured, if that was before the metrics were corrected. */
   readonly release?: string;
   /** The reference is a paper whose setup is only approximated, so it neither passes nor fails the model. */
   readonly isPublished?: true;
@@ -59,10 +59,7 @@ export const MODELS: Readonly<Record<string, Validation>> = {
         ['partition recovery', 1910, 1380],
       ]),
       ...against('Consul 1.14.11, 5 members, 30 % loss, busy host', [['false positives', 0, 9.6]]),
-      ...against('memberlist, 1,000 members (Rapid paper)', [['mean bandwidth', 460, 640]], {
-        ...OLD,
-        isPublished: true,
-      }),
+      ...against('memberlist, 1,000 members (Rapid paper)', [['mean bandwidth', 561, 640]], { isPublished: true }),
     ],
     fit: [
       ...against('a simulation of 150 members', [
