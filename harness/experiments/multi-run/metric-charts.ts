@@ -7,6 +7,7 @@ import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
 import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../model/measurements.ts';
 import type { ComparedMetric, MetricChange } from '../../slo/compare.ts';
+import { selectRuns } from '../../slo/compared-runs.ts';
 import { type RunSample, sampleOf } from '../../slo/run-values.ts';
 import { countedRuns, type Summary } from '../../slo/summary.ts';
 import { capitalize, formatChange, plural } from '../../util/format.ts';
@@ -33,7 +34,9 @@ const CHANGE_LABELS: Readonly<Record<MetricChange, string>> = {
 const sampleIn = ({ runs }: Summary, name: string): RunSample => sampleOf(countedRuns(runs), name);
 
 const regressionsOf = ({ comparison }: ChartedRuns): ComparedMetric[] =>
-  (comparison?.rows ?? []).filter(({ change }) => change === 'worse').map(({ figure }) => figure);
+  (comparison?.rows ?? [])
+    .filter(({ change, figure }) => change === 'worse' && !figure.isFrequency)
+    .map(({ figure }) => figure);
 
 /** Shows both sides of each regression: their values by run and, for a latency, their pooled samples by percentile. */
 export function regressionCharts(runs: ChartedRuns): Markup | undefined {
@@ -84,7 +87,9 @@ function metricCard(
   { summary, baseline, comparison, charts }: ChartedRuns,
 ): Markup {
   const title = capitalize(doc);
-  const [before, after] = [baseline && sampleIn(baseline, name), sampleIn(summary, name)];
+  const selected = baseline && selectRuns(baseline, summary);
+  const before = selected && sampleOf(selected.before, name);
+  const after = selected ? sampleOf(selected.after, name) : sampleIn(summary, name);
   const sides =
     before === undefined || before.values.length === 0
       ? [{ name: undefined, colour: AFTER_COLOUR, sample: after }]
@@ -99,7 +104,9 @@ function metricCard(
       : '';
   const caption = [
     ...(row === undefined ? [] : [`${CHANGE_LABELS[row.change]}${changed}`]),
-    ...sides.map((side) => `${side.name === undefined ? '' : `${side.name}: `}${rangeText(name, side.sample)}`),
+    ...sides
+      .filter(({ sample }) => sample.values.length > 0)
+      .map((side) => `${side.name === undefined ? '' : `${side.name}: `}${rangeText(name, side.sample)}`),
   ].map((text) => `${capitalize(text)}.`);
   const label = `${title}. ${caption.join(' ')}`;
   // A value without an upper bound has no place on the axis, and the others alone would mislead.

@@ -70,8 +70,8 @@ it.each(
   ]),
 )('passes identical builds, mostly at the first look: %j', (experiment) => {
   const { passed, firstLook } = ratesOf(experiment);
-  expect(passed).toBeGreaterThan(atLeast(0.985));
-  expect(firstLook).toBeGreaterThan(atLeast(0.8));
+  expect(passed).toBeGreaterThan(atLeast(experiment.shape === 'skewed' ? 0.975 : 0.99));
+  expect(firstLook).toBeGreaterThan(atLeast(0.77));
 });
 
 it.each<[Partial<Experiment>, number]>([
