@@ -108,7 +108,10 @@ export class ScriptedRun extends TestHistory {
   /** Adds a write of the key k, or with null its deletion. It is acknowledged unless it has an error. */
   writes(member: string, value: string | null, atMs: number, error?: string): this {
     const f = value === null ? 'delete' : 'write';
-    const op = this.invoke(atMs, member, 'register', this.#system.name, f, { key: 'k', value });
+    const op = this.invoke(atMs, member, 'register', this.#system.name, f, {
+      key: this.#system.hasKeyPerMember ? member : 'k',
+      value,
+    });
     return this.add({
       type: error === undefined ? 'ok' : 'fail',
       time: (atMs + 5) * 1e6,
@@ -127,8 +130,8 @@ export class ScriptedRun extends TestHistory {
   }
 
   /** Adds the final views of members that list only each other, and store `value` under k. */
-  endsWith(side: string, value: Data = null): this {
-    const view = { alive: side.split(','), suspect: [], values: { k: value } };
+  endsWith(side: string, value: Data = null, key = 'k'): this {
+    const view = { alive: side.split(','), suspect: [], values: { [key]: value } };
     for (const member of view.alive) this.view(this.#endMs - 100, member, 1, this.#system.name, side, view);
     return this;
   }

@@ -1,4 +1,5 @@
 /** A real system may lose only the writes that an event of the run put at risk. */
+
 import { describe, expect, it } from 'vitest';
 import { createFinalValuesChecker } from '../../../../workloads/checkers/final-values.ts';
 import { alertmanager } from './alertmanager.ts';
@@ -6,6 +7,8 @@ import { cassandra } from './cassandra.ts';
 import { pekko } from './pekko.ts';
 import { redis } from './redis.ts';
 import { isolate, kill, loss, ScriptedRun, skew, terminate } from './scripted-run.testkit.ts';
+import { serf } from './serf.ts';
+import { tarantool } from './tarantool.ts';
 
 const endingWith = (value: string | null, run: ScriptedRun) =>
   run.endsWith('n2', value).outcome(createFinalValuesChecker, 'lost-writes');
@@ -20,6 +23,18 @@ describe.each([alertmanager, cassandra])('in $name, a write that loses to one 3 
   ])('is %s with %s', (expected, _, fault) => {
     const run = new ScriptedRun(system, [fault]).writes('n1', 'old', 10_000).writes('n2', 'new', 13_000);
     expect(endingWith('old', run)).toBe(expected);
+  });
+});
+
+describe.each([serf, tarantool])("in $name, losing a member's metadata", (system) => {
+  it.each([
+    ['excused', 'its later crash', kill('n1', 20_000, 21_000)],
+    ['excused', 'its later shutdown', terminate('n1', 20_000, 21_000)],
+    ['invalid', 'its earlier crash', kill('n1', 2000, 3000)],
+    ['invalid', 'the crash of another', kill('n3', 20_000, 21_000)],
+  ])('is %s with %s', (expected, _, fault) => {
+    const run = new ScriptedRun(system, [fault]).writes('n1', 'a', 10_000).endsWith('n2', null, 'n1');
+    expect(run.outcome(createFinalValuesChecker, 'lost-writes')).toBe(expected);
   });
 });
 
