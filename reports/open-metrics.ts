@@ -1,13 +1,14 @@
 /**
- * Writes a run's results in the OpenMetrics text format, which Prometheus' text parser also reads. All are gauges, in seconds and bytes.
+ * Writes results in the OpenMetrics text format, which Prometheus' text parser also reads. All are gauges, in seconds and bytes.
  * A value that never completed is +Inf. One that is not exact also has its bounds, in `..._lower_bound` and `..._upper_bound`.
+ * The label `run` keeps apart the files of one command, because a collector refuses a sample that it has read in another file.
  */
 import type { MetricSpec } from '../harness/facts/metrics/declaration.ts';
 import { specOfName } from '../harness/facts/metrics/format-metric.ts';
 import { type Measurements, STATISTICS } from '../harness/model/measurements.ts';
 import type { RunVerdict } from '../harness/model/verdict.ts';
 import { sanitize } from './html.ts';
-import type { RunSummary, Value } from './summary/model.ts';
+import type { Outcome, RunSummary, SloRow, Value } from './summary/model.ts';
 import { readStatistic, readValue } from './summary/values.ts';
 
 type Labels = Readonly<Record<string, string | undefined>>;
@@ -16,9 +17,42 @@ type AddSample = (family: string, help: string, labels: Labels, value: number) =
 const PROPERTY_STATUSES = ['valid', 'invalid', 'unknown', 'allowed', 'unchecked'] as const;
 const SLO_STATUSES = ['met', 'missed', 'unknown', 'not-due'] as const;
 
-export function openMetrics(summary: RunSummary, run: Measurements & Pick<RunVerdict, 'cluster' | 'caveats'>): string {
+/** `label` is that of the history's header, such as `run 2`. */
+export function openMetrics(
+  summary: RunSummary,
+  run: Measurements & Pick<RunVerdict, 'cluster' | 'caveats'>,
+  label?: string,
+): string {
   // The seed is no label, so that the runs of successive builds form one time series.
-  const common = { subject: summary.setup.subject, backend: run.cluster };
+  return exposition({ subject: summary.setup.subject, backend: run.cluster, run: label }, (add) => {
+    addResult(summary.result.exitCode, run.caveats, add);
+    for (const status of PROPERTY_STATUSES)
+      add('properties', 'Properties by result.', { status }, summary.counts[status]);
+    addSlos(summary.slos, add);
+    for (const key of Object.keys(run.metrics)) addMetric(run, key, add);
+  });
+}
+
+/** `pooled` has the metrics of the series, or of the newer side. */
+export function outcomeMetrics(outcome: Outcome, pooled: Measurements = { metrics: {} }): string {
+  const { name: run, subject, backend, result, runs, changes, caveats } = outcome;
+  return exposition({ subject, backend, run }, (add) => {
+    addResult(result.exitCode, caveats, add);
+    for (const [verdict, count] of Object.entries(runs?.verdicts ?? {}))
+      add('runs', 'Runs by verdict.', { verdict }, count);
+    if (runs !== undefined) addSlos(runs.slos, add);
+    for (const { name, status } of changes)
+      add(
+        'regression',
+        '1 if it is worse than the baseline, and that was not accepted.',
+        { metric: name },
+        Number(status === 'worse'),
+      );
+    for (const key of Object.keys(pooled.metrics)) addMetric(pooled, key, add);
+  });
+}
+
+function exposition(common: Labels, fill: (add: AddSample) => void): string {
   const families = new Map<string, string[]>();
   const add: AddSample = (family, help, labels, value) => {
     const name = `hearsay_${family}`;
@@ -29,16 +63,20 @@ export function openMetrics(summary: RunSummary, run: Measurements & Pick<RunVer
     lines.push(`${name}{${labelText({ ...common, ...labels })}} ${numberText(value)}`);
     families.set(name, lines);
   };
-  add('exit_code', '0 valid, 1 invalid, 2 unknown, 3 SLO missed, 130 interrupted.', {}, summary.result.exitCode);
-  for (const text of new Set(run.caveats)) add('caveat', 'A limitation that the subject declares.', { text }, 1);
-  for (const status of PROPERTY_STATUSES)
-    add('properties', 'Properties by result.', { status }, summary.counts[status]);
-  for (const status of SLO_STATUSES)
-    add('slos', 'SLOs by result.', { status }, summary.slos.filter((slo) => slo.status === status).length);
-  for (const { name, status } of summary.slos.filter((slo) => slo.status !== 'not-due'))
-    add('slo_met', '1 if the SLO was met, 0 if it was missed or is unknown.', { slo: name }, Number(status === 'met'));
-  for (const key of Object.keys(run.metrics)) addMetric(run, key, add);
+  fill(add);
   return `${[...families.values()].flat().join('\n')}\n# EOF\n`;
+}
+
+function addResult(exitCode: number, caveats: readonly string[] | undefined, add: AddSample): void {
+  add('exit_code', '0 valid, 1 invalid, 2 unknown, 3 SLO missed, 130 interrupted.', {}, exitCode);
+  for (const text of new Set(caveats)) add('caveat', 'A limitation that the subject declares.', { text }, 1);
+}
+
+function addSlos(slos: readonly SloRow[], add: AddSample): void {
+  for (const status of SLO_STATUSES)
+    add('slos', 'SLOs by result.', { status }, slos.filter((slo) => slo.status === status).length);
+  for (const { name, status } of slos.filter((slo) => slo.status !== 'not-due'))
+    add('slo_met', '1 if the SLO was met, 0 if it was missed or is unknown.', { slo: name }, Number(status === 'met'));
 }
 
 function addMetric(run: Measurements, key: string, add: AddSample): void {

@@ -190,3 +190,23 @@ export interface RunsSummary extends CommonSummary {
   readonly properties: { readonly held: number; readonly unchecked: readonly string[] } | undefined;
   readonly failures: readonly RunsFailure[];
 }
+
+/** A metric or a verdict of a comparison. `accepted`: worse, but the user allows that. */
+export interface Change {
+  readonly name: string;
+  readonly status: 'worse' | 'accepted' | 'better' | 'same' | 'unclear';
+  readonly detail: string;
+}
+
+/** What decides the exit code of a series or a comparison. */
+export interface Outcome {
+  /** Tells it from the others that a CI job collects: `all runs`, `comparison`. */
+  readonly name: string;
+  readonly subject: string;
+  readonly backend?: string | undefined;
+  readonly result: Pick<Result, 'exitCode' | 'reason'>;
+  /** Undefined if the runs need not pass by themselves. */
+  readonly runs?: RunsSummary | undefined;
+  readonly changes: readonly Change[];
+  readonly caveats: readonly string[];
+}

@@ -50,7 +50,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     ...row,
     runMedians: rangeText(totals, `${row.key}.p50`),
   }));
-  const peaks = totals && atWorst(totals, (key) => /(^|\/)peak_/.test(key));
+  const peaks = totals && withHighestPeaks(totals);
   return {
     setup: { subject: subject.protocols ?? '', conditions: conditionsOf(summary), version: subject.version },
     runs,
@@ -92,6 +92,8 @@ function atWorst(totals: RunTotals, isChosen: (key: string) => boolean): Measure
   }
   return { metrics, metricBounds };
 }
+
+export const withHighestPeaks = (totals: RunTotals): Measurements => atWorst(totals, (key) => /(^|\/)peak_/.test(key));
 
 function notesOfRuns({ runs, totals }: Summary): Note[] {
   const outages = totals && outagesText(atWorst(totals, () => true));

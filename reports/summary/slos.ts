@@ -15,6 +15,9 @@ import { isTooFewFor } from './values.ts';
 /** The part of a threshold that says which runs must meet it. */
 const RUNS_CLAUSE = /\s+(?:in|over)\s+(.*?)\s*runs\s*$/i;
 
+/** Whether a series can meet the SLO although a run misses it. */
+export const hasRunsClause = ({ threshold }: Pick<SloResult, 'threshold'>): boolean => RUNS_CLAUSE.test(threshold);
+
 export function sloRows({ slos, slosLeftOut = [] }: Pick<RunVerdict, 'slos' | 'slosLeftOut'>): SloRow[] {
   return [...slos.map(sloRow), ...slosLeftOut.map(notDueRow)];
 }

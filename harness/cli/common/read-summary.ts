@@ -1,8 +1,12 @@
 /** Reads the summary of stored runs that the user names. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDirectory, readText } from '../../app/execution/files.ts';
 import { remeasuredSummary } from '../../experiments/multi-run/current-summary.ts';
+import { BASELINE_FILE, storedChangeThreshold } from '../../experiments/multi-run/output-files.ts';
+import { storedContext } from '../../experiments/multi-run/result-files.ts';
+import type { FinishedRuns } from '../../experiments/multi-run/series-summary.ts';
 import type { StoredRunsOptions } from '../../experiments/multi-run/stored-runs.ts';
 import { UserError } from '../../model/errors.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
@@ -27,4 +31,11 @@ export function readSummary(path: string): Summary {
   const { length } = summary.runs;
   if (length > 0 && length <= MAX_RUNS) return summary;
   throw new UserError(`a side needs 1 to ${MAX_RUNS} runs`, `${path} has ${length}`, 'repeat it with --runs 10');
+}
+
+/** Adds what else the result of a stored series or comparison depends on. */
+export function storedSeries(dir: string, summary: Summary): FinishedRuns & { readonly dir: string } {
+  const path = join(dir, BASELINE_FILE);
+  const baseline = existsSync(path) ? readSummary(path) : undefined;
+  return { ...storedContext(dir), dir, summary, baseline, change: storedChangeThreshold(dir) };
 }

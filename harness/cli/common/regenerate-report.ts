@@ -1,4 +1,5 @@
 /** `hearsay check --write` for a directory of several runs. */
+
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDirectory } from '../../app/execution/files.ts';
@@ -6,19 +7,18 @@ import { storeSummary } from '../../app/execution/run-summary.ts';
 import { recheckStoredRun, type StoredRunOptions } from '../../app/execution/stored-run.ts';
 import {
   appendEvents,
-  BASELINE_FILE,
   beginEvents,
   EVENTS_FILE,
   eventLines,
   runDirectoriesIn,
-  storedChangeThreshold,
-  writeRunsPage,
 } from '../../experiments/multi-run/output-files.ts';
+import { writeSeriesFiles } from '../../experiments/multi-run/result-files.ts';
+import type { SeriesSummary } from '../../experiments/multi-run/series-summary.ts';
 import { hasAllHistories, recheckStoredRuns } from '../../experiments/multi-run/stored-runs.ts';
 import { FILES } from '../../run/store/store.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { caveatsOf, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { readSummary } from './read-summary.ts';
+import { readSummary, storedSeries } from './read-summary.ts';
 
 type RecheckOptions = Omit<StoredRunOptions, 'write' | 'slo'>;
 
@@ -28,25 +28,15 @@ export function isMultiRunDir(dir: string): boolean {
   return isDirectory(dir) && has(SUMMARY_FILE) && !has(FILES.plan) && !has(FILES.history);
 }
 
-export interface RegeneratedReport {
-  readonly summary: Summary;
-  readonly report: string;
-  readonly baseline: Summary | undefined;
-  readonly change: number | undefined;
-}
-
 /**
- * Regenerates the report page. Runs from older versions lack the events table and the exit codes in their summary; both are rebuilt from
+ * Regenerates the result files. Runs from older versions lack the events table and the exit codes in their summary; both are rebuilt from
  * the histories and stored.
  */
-export async function regenerateRunsReport(dir: string, options: RecheckOptions): Promise<RegeneratedReport> {
+export async function regenerateRunsReport(dir: string, options: RecheckOptions): Promise<SeriesSummary> {
   const stored = readSummary(dir);
   const isComplete = existsSync(join(dir, EVENTS_FILE)) && stored.runs.every(({ exitCode }) => exitCode !== undefined);
   const summary = await withCurrentValues(dir, isComplete ? stored : await recheckRuns(dir, stored, options), options);
-  const baseline = join(dir, BASELINE_FILE);
-  const earlier = existsSync(baseline) ? readSummary(baseline) : undefined;
-  const change = storedChangeThreshold(dir);
-  return { summary, report: await writeRunsPage(dir, summary, earlier, change), baseline: earlier, change };
+  return writeSeriesFiles({ ...storedSeries(dir, summary), report: join(dir, FILES.report) });
 }
 
 /** Evaluates `dir` against another SLO file, and stores its summary. If it holds several runs, also rewrites each of them. */

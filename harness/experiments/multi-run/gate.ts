@@ -1,4 +1,5 @@
 /** A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent. */
+
 import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,10 +11,12 @@ import type { RunRequest } from '../../app/options/run-request.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { nominalTimes } from '../../model/plan.ts';
+import { makeDirectories } from '../../run/store/make-directories.ts';
 import type { StopReason } from '../runner/schedule.ts';
 import { runsOfNextLook } from './comparison.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
+import { writeSeriesFiles } from './result-files.ts';
 
 export const gateDirectories = (out: string) => ({
   before: join(out, 'before'),
@@ -71,5 +74,15 @@ export async function runGate(gate: Gate): Promise<StopReason> {
   };
   const ended = await runSeries({ ...gate, arms: [before, after], moreRuns });
   if (ended === 'all') for (const { dir, series } of [before, after]) await writeRunsPage(dir, series.summary());
+  else {
+    makeDirectories(dirs.comparison);
+    const summary = after.series.summary();
+    await writeSeriesFiles({
+      dir: dirs.comparison,
+      summary,
+      mode: 'gate',
+      interruptedOf: summary.runs.length < runs ? runs : maxRuns,
+    });
+  }
   return ended;
 }

@@ -6,9 +6,9 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { eventsOf } from '../../facts/events.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { FILES, writeAtomically } from '../../run/store/store.ts';
-import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+import type { Summary } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';
-import { runsPage } from './page.ts';
+import { type RunsPage, runsPage } from './page.ts';
 
 export const EVENTS_FILE = 'events.csv';
 /** A copy of the baseline's summary, so that the report can be regenerated without the baseline's directory. */
@@ -59,17 +59,16 @@ export function runReportsIn(dir: string, { runs }: Summary): (string | undefine
   });
 }
 
-/** Writes the combined report and returns its path. Relative changes of a metric below `change` are ignored. */
+/** Writes the combined report and returns its path. */
 export async function writeRunsPage(
   dir: string,
   summary: Summary,
-  baseline?: Summary,
-  change?: number,
+  context?: Omit<RunsPage, 'summary' | 'reports' | 'events'>,
 ): Promise<string> {
   const reports = runReportsIn(dir, summary);
   const events = existsSync(join(dir, EVENTS_FILE)) ? EVENTS_FILE : undefined;
   const path = join(dir, FILES.report);
-  writeAtomically(path, runsPage({ summary, baseline, change, reports, events }, await loadCharts()));
+  writeAtomically(path, runsPage({ ...context, summary, reports, events }, await loadCharts()));
   return path;
 }
 
@@ -84,16 +83,4 @@ export function storedChangeThreshold(dir: string): number | undefined {
   const path = join(dir, CHANGE_FILE);
   const change = existsSync(path) ? Number(readFileSync(path, 'utf8')) : Number.NaN;
   return Number.isFinite(change) ? change : undefined;
-}
-
-/** Writes a comparison report into its own directory, with both summaries so that it can be regenerated. */
-export async function writeComparedPage(
-  dir: string,
-  before: Summary,
-  after: Summary,
-  change?: number,
-): Promise<string> {
-  writeAtomically(join(dir, SUMMARY_FILE), `${JSON.stringify(after, null, 1)}\n`);
-  storeBaseline(dir, before, change);
-  return writeRunsPage(dir, after, before, change);
 }

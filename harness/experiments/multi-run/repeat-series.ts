@@ -1,10 +1,12 @@
 /** Runs one or several `--runs` directories as one experiment, and keeps their summaries and events up to date. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import type { Plan } from '../../model/plan.ts';
+import { runLabel } from '../../model/run-label.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { makeDirectories } from '../../run/store/make-directories.ts';
 import { FILES } from '../../run/store/store.ts';
@@ -41,7 +43,7 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
     build: build.digest,
     series: new RunSeries({ plan, cluster, version: await subject.version?.(), slos: slo?.slos, build, pairing }),
     directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),
-    labelOf: (run) => (name === undefined ? (runs === 1 ? undefined : `run ${run}`) : `${name}, run ${run}`),
+    labelOf: (run) => (name === undefined && runs === 1 ? undefined : runLabel(run, name)),
   };
 }
 

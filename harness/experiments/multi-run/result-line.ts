@@ -1,6 +1,7 @@
 /** The result line of `compare`: whether it passed, and if not, why. */
 
 import type { Result } from '../../../reports/summary/model.ts';
+import { fitResult, wordOf } from '../../../reports/summary/result.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
@@ -12,12 +13,20 @@ const MAX_NAMED_METRICS = 3;
 
 type ComparisonOutcome = NonNullable<RunsContext['comparison']>;
 
-/**
- * `comparison` is the comparison with a baseline, or a string saying why there is none. With `acceptsRegressions`, a regression or missing
- * comparison is reported but does not fail.
- */
-export function comparisonOutcome(comparison: ComparedRuns | string, acceptsRegressions = false): ComparisonOutcome {
-  if (typeof comparison === 'string') {
+export interface GateContext {
+  /** A regression or a missing comparison is reported, but does not fail. */
+  readonly acceptsRegressions?: boolean | undefined;
+  /** Why a gate has no baseline. */
+  readonly whyNotCompared?: string | undefined;
+}
+
+/** Undefined if no comparison was asked for. */
+export function comparisonOutcome(
+  comparison: ComparedRuns | undefined,
+  { acceptsRegressions, whyNotCompared }: GateContext,
+): ComparisonOutcome | undefined {
+  if (comparison === undefined) {
+    if (whyNotCompared === undefined) return undefined;
     const brief = acceptsRegressions ? 'accepted without a comparison' : 'nothing was compared';
     return { exitCode: exitCodeFor({ unknown: !acceptsRegressions }), text: brief, brief };
   }
@@ -30,15 +39,9 @@ export function comparisonOutcome(comparison: ComparedRuns | string, acceptsRegr
   return { exitCode: exitCodeFor({}), text: `accepted: ${text}`, brief: `accepted: ${brief}` };
 }
 
-interface ResultLine {
-  readonly line: string;
-  readonly code: number;
-}
-
 const statusOf = (code: number): string => (code === EXIT.ok ? 'passed' : code === EXIT.unknown ? 'unknown' : 'failed');
 
-/** `gated` is the result of the newer runs together with the comparison, if they must pass too. */
-export function resultLineOf({ exitCode, text }: ComparisonOutcome, gated?: Result): ResultLine {
-  if (gated === undefined) return { line: `${statusOf(exitCode)}: ${text}; exit code ${exitCode}`, code: exitCode };
-  return { line: statusOf(gated.exitCode) + gated.line.slice(gated.word.length), code: gated.exitCode };
-}
+export const resultOfComparison = ({ exitCode, text }: ComparisonOutcome): Result =>
+  fitResult(wordOf(exitCode), exitCode, () => text);
+
+export const resultLineOf = ({ exitCode, line, word }: Result): string => statusOf(exitCode) + line.slice(word.length);

@@ -1,11 +1,11 @@
 /** Test support: measures how often `compare --gate` fails identical builds, and how often it catches seeded regressions. */
+
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import { type ComparedRuns, compareRuns } from '../../experiments/multi-run/comparison.ts';
+import { type ComparedRuns, compareRuns, conclusion, exitCodeOf } from '../../experiments/multi-run/comparison.ts';
 import { pairedGate, sidesOf } from '../../experiments/multi-run/paired-gate.testkit.ts';
-import { comparisonOutcome, resultLineOf } from '../../experiments/multi-run/result-line.ts';
 import { combineVerdicts, EXIT } from '../../model/verdict.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
@@ -133,7 +133,7 @@ export function sizeOf(rate: GateRate | undefined, metric: string): [before: num
 }
 
 function errorsOf({ caughtBy }: Regression, comparison: ComparedRuns, after: readonly SummarizedRun[]): string[] {
-  const { line, code } = resultLineOf(comparisonOutcome(comparison));
+  const [line, code] = [conclusion(comparison).replace('\n', '; '), exitCodeOf(comparison)];
   if (caughtBy.length > 0) {
     const regressed = comparison.rows.filter(({ change }) => change === 'worse');
     return regressed.some(({ figure }) => caughtBy.some((prefix) => figure.name.startsWith(prefix))) ? [] : [line];
