@@ -16,7 +16,7 @@ const linesOf = (text: string): string[] =>
     .filter((line) => line !== '');
 
 test.each([
-  ['README.md', [0, 0, 3, 3, 0]],
+  ['README.md', [0, 3, 0]],
   ['docs/tutorial.md', [0, 1, 0, 0, 3]],
   ['docs/capacity.md', [0]],
 ])('%s shows real output', async (page, expectedCodes) => {

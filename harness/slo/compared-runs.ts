@@ -1,4 +1,5 @@
 /** Selects the runs of two summaries that are compared. */
+import { addTo } from '../../impl/primitives/entries.ts';
 import { type Look, lookAt } from './looks.ts';
 import { countedRuns, type SummarizedRun, type Summary } from './summary.ts';
 
@@ -15,11 +16,14 @@ export interface SelectedRuns {
 export function selectRuns(before: Side, after: Side): SelectedRuns {
   if (after.pairing === undefined || before.pairing?.id !== after.pairing.id)
     return { before: countedRuns(before.runs), after: countedRuns(after.runs) };
-  const bySeed = new Map(after.runs.map((run) => [run.seed, run]));
-  const paired = before.runs.filter(({ seed }) => bySeed.has(seed));
+  // The runs of a saved plan all have its seed, and pair up in their order.
+  const bySeed = new Map<string, SummarizedRun[]>();
+  for (const run of after.runs) addTo(bySeed, run.seed, run);
+  const partners = before.runs.map(({ seed }) => bySeed.get(seed)?.shift());
+  const paired = before.runs.filter((_, index) => partners[index] !== undefined);
   return {
     before: paired,
-    after: paired.flatMap(({ seed }) => bySeed.get(seed) ?? []),
+    after: partners.filter((run) => run !== undefined),
     look: lookAt(after.pairing, paired.length),
   };
 }

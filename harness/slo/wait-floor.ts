@@ -1,6 +1,7 @@
 /** How much of the difference in a time the host explains, if two sets of runs waited for a CPU unequally. */
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import type { CpuWait } from '../model/overload.ts';
+import { PAIRED } from './designs.ts';
 import { median } from './rank-tests.ts';
 import type { SummarizedRun } from './summary.ts';
 
@@ -25,4 +26,15 @@ export function waitFloorMs(name: string, runs: Runs, others: Runs): number {
   const waitMs = Math.max(MS_PER_SECOND * excess('fraction'), name.endsWith('.p50') ? 0 : excess('maxMs'));
   const missesPoll = !name.startsWith('operation_ms') && waitMs >= POLL_MS / 10;
   return WAITING_PROCESSES * waitMs + (missesPoll ? POLL_MS : 0);
+}
+
+const UNEQUAL_WAIT_P = 0.01;
+/** Smaller fractions of CPU wait do not matter. */
+const LEAST_WAIT = 0.005;
+
+/** Whether pairs met the same noise. They did not if a gate reused one side's runs, and the host's load has changed since. */
+export function waitedAlike(before: Runs, after: Runs): boolean {
+  const fractionsOf = (runs: Runs): number[] => runs.map(({ cpuWait }) => cpuWait?.fraction ?? 0);
+  const { higherP, lowerP } = PAIRED.test(fractionsOf(before), fractionsOf(after), LEAST_WAIT);
+  return Math.min(higherP, lowerP) > UNEQUAL_WAIT_P;
 }

@@ -1,8 +1,9 @@
 /** The error rates of the paired gate, on seeded random values. `HEARSAY_SEEDS` sets the number of gates. */
 import { expect, it } from 'vitest';
 import { COMPARED_METRICS } from '../../slo/compare.ts';
+import { selectRuns } from '../../slo/compared-runs.ts';
 import { randomAt, streamKeyOf } from '../../util/rng.ts';
-import { type Pair, pairedGate } from './paired-gate.testkit.ts';
+import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 const GATES = Number(process.env.HEARSAY_SEEDS ?? 100);
 const CHANGED = 'detection_ms.p50';
@@ -86,4 +87,20 @@ it.each<[Partial<Experiment>, number]>([
   const { regressed, firstLook } = ratesOf({ shape: 'skewed', factor: 1.5, ...experiment });
   expect(regressed).toBeGreaterThan(atLeast(0.99));
   expect(firstLook).toBeGreaterThanOrEqual(atLeast(atFirstLook));
+});
+
+it('allows for the CPU wait only if one side of the pairs waited longer', () => {
+  const runOf = (ms: number, fraction: number) => ({ figures: { [CHANGED]: ms }, cpuWait: { fraction, maxMs: 100 } });
+  const codeOf = (waitBefore: number, afterMs: number): number =>
+    pairedGate((index) => [runOf(100 + index, waitBefore), runOf(afterMs + index, 0.05)]).code;
+  expect([codeOf(0.05, 200), codeOf(0, 200), codeOf(0, 2000)]).toEqual([3, 0, 3]);
+});
+
+it('pairs the runs of a saved plan in their order', () => {
+  const [side] = sidesOf(
+    [1, 2, 3].map((ms) => [{ figures: { [CHANGED]: ms } }, {}]),
+    3,
+  );
+  const saved = { ...side, runs: side.runs.map((run) => ({ ...run, seed: 'same' })) };
+  expect(selectRuns(saved, saved).after).toEqual(saved.runs);
 });
