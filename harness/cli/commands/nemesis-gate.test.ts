@@ -65,6 +65,7 @@ test('both sides get the same seeds and fault times, and compare repeats the res
   expect(before).toEqual(after);
   const compared = await callCli('compare', join(out, 'before'), join(out, 'after'), '--gate');
   expect(lastLine(compared.stdout)).toBe(lastLine(stdout));
+  expect((await callCli('check', out)).stderr).toContain(`pass one side, such as ${join(out, 'after')}`);
 });
 
 test('a killed gate loses no finished run, and reuses none of a side whose build changed', async () => {

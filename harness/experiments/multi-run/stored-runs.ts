@@ -59,6 +59,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
   const recheck = (run: string) => recheckStoredRun(run, { partial: false, ...given, slo, write: false });
   const { plan, verdict, subject } = await recheck(first);
   const series = new RunSeries({
+    pairing: storedSummary(dir)?.pairing,
     plan,
     cluster: verdict.cluster,
     version: storedSummary(dir)?.subject?.version ?? verdict.product,

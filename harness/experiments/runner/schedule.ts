@@ -138,6 +138,8 @@ class Scheduler<Arm, Result extends Attempt> {
     const peers = this.#queue.slice(0, this.#groupSize).filter(({ round }) => round === next.round);
     const limit = Math.min(this.#limit, ...[...this.#running, ...peers].map(({ arm }) => concurrencyOf(arm)));
     const group = peers.slice(0, limit);
+    // A retry is queued just before its attempt ends.
+    if (group.some((task) => this.#running.has(task))) return false;
     if (this.#running.size > 0 && (this.#running.size + group.length > limit || !hasRoom(next.arm))) return false;
     const entry = this.#unreported.find(({ round }) => round === next.round);
     if (entry !== undefined) entry.startMs ??= performance.now();
@@ -159,7 +161,7 @@ class Scheduler<Arm, Result extends Attempt> {
     // Yield to the event loop: short simulations never do, so Ctrl-C would be handled only after the last one.
     await new Promise((resolve) => setImmediate(resolve));
     if (this.#signal.aborted) return;
-    const [startMs, decreases, wasAlone] = [performance.now(), this.#decreases, this.#limit === 1];
+    const [startMs, decreases, wasAlone] = [performance.now(), this.#decreases, this.#limit < 2];
     const outcome: Task<Arm, Result>['outcome'] = await run(task.arm, task.round, this.#signal).then(
       (result) => ({ result }),
       (error: unknown) => ({ error }),
@@ -170,7 +172,7 @@ class Scheduler<Arm, Result extends Attempt> {
     // Among the first runs, a failed start is the subject's fault. Later, the runs that were added may have caused it.
     const mayBeLoad = this.#hasResult || task.retries > 0 || task.round !== this.#unreported[0]?.round;
     const isOverloaded = result?.isOverloaded === true || (mayBeLoad && isStartFailure(error));
-    if (!isOverloaded) this.#limit++;
+    if (!isOverloaded) this.#limit += 0.5;
     else if (decreases === this.#decreases) {
       this.#limit = Math.ceil(Math.min(this.#limit, this.#running.size) / 2);
       this.#decreases++;
@@ -181,7 +183,8 @@ class Scheduler<Arm, Result extends Attempt> {
     if (isDiscarded && mayRetry && this.#fitsBudget(performance.now() - startMs)) {
       log(`discarding and repeating a run: ${error instanceof Error ? error.message : OVERLOADED}`);
       task.retries++;
-      this.#queue.splice(this.#queue.filter(({ retries }) => retries > 0).length, 0, task);
+      // The most retried run goes first, while the concurrency is lowest.
+      this.#queue.splice(this.#queue.filter(({ retries }) => retries >= task.retries).length, 0, task);
       return;
     }
     if (error !== undefined && (onError === undefined || asDiskFull(error) !== undefined)) throw error;
