@@ -16,6 +16,8 @@ const { values: options } = parseArgs({
     /** Gates per system. */
     identical: { type: 'string', default: '8' },
     regressed: { type: 'string', default: '6' },
+    /** How many gates run beside the load at once. They add to each other's noise. */
+    parallel: { type: 'string', default: '1' },
     /** A regular expression for the names of the gates to run. */
     only: { type: 'string', default: '' },
   },
@@ -69,11 +71,8 @@ const gates = GATED_SYSTEMS.flatMap(({ name, regressions, prepare }) =>
   ),
 ).sort((a, b) => a.index - b.index);
 
-for (const { name, row, isLoaded, flags, cwd } of gates) {
-  if (!new RegExp(options.only).test(name) || readResults().some((done) => done.name === name)) continue;
+async function runGate({ name, row, flags, cwd }: (typeof gates)[number]): Promise<void> {
   rmSync(join(out, name), { recursive: true, force: true });
-  const ended = new AbortController();
-  const load = isLoaded ? loadCpus(ended.signal) : undefined;
   const args = [
     resolve('dist/cli.js'),
     'nemesis',
@@ -86,13 +85,24 @@ for (const { name, row, isLoaded, flags, cwd } of gates) {
     join(out, name),
   ];
   const { exitCode, all, durationMs } = await execa(process.execPath, args, { cwd, reject: false, all: true });
-  ended.abort();
-  await load;
   const result: GateResult = { name, row, exitCode, seconds: Math.round(durationMs / 1000) };
   writeFileSync(join(out, `${name}.txt`), `${all}\n`);
   appendFileSync(resultsFile, `${JSON.stringify(result)}\n`);
   console.log(`${name}, ${result.seconds} s: ${all.split('\n').at(-1)}`);
 }
+
+const due = gates.filter(
+  ({ name }) => new RegExp(options.only).test(name) && readResults().every((done) => done.name !== name),
+);
+for (const gate of due.filter(({ isLoaded }) => !isLoaded)) await runGate(gate);
+const ended = new AbortController();
+const load = loadCpus(ended.signal);
+const loaded = due.filter(({ isLoaded }) => isLoaded).values();
+const runLoaded = async (): Promise<void> => {
+  for (const gate of loaded) await runGate(gate);
+};
+await Promise.all(Array.from({ length: Number(options.parallel) }, runLoaded)).finally(() => ended.abort());
+await load;
 
 const results = readResults();
 console.table(
