@@ -6,7 +6,6 @@ import {
   parseFaultFor,
   parseFaultShift,
   parseGrace,
-  parseParallel,
   parsePort,
   parseRuns,
   parseScenario,
@@ -18,7 +17,7 @@ import { systems } from '../../subjects/systems/registry.ts';
 import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../common/attach-flags.ts';
 import { collectDockerHost, DOCKER_HOST_FLAG } from '../common/docker-host.ts';
 import { addFaultFlags, FAULT_NOTES, PROCESS_FAULTS } from '../common/fault-flags.ts';
-import { integerFlag, once, textFlag } from '../common/flags.ts';
+import { integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
 import { type CommandHelp, EXIT_CODES, JSON_OPTION, MARKDOWN_OPTION, VERBOSE_OPTION } from '../common/help.ts';
 import {
   addLoadFlags,
@@ -138,11 +137,7 @@ function addRunFlags(command: Command): void {
       `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
       integerFlag('--max-runs', 1, MAX_RUNS),
     )
-    .option(
-      '--parallel <n>',
-      'maximum concurrent clusters (default: what the host carries)',
-      once('--parallel', parseParallel),
-    )
+    .option(...PARALLEL_OPTION)
     .option('--baseline <dir>', 'compare with earlier runs; exit with 3 on a regression', textFlag('--baseline'))
     .option(
       '--out <dir>',

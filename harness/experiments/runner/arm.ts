@@ -16,6 +16,8 @@ export interface Arm {
   directoryOf?(run: number): string | undefined;
   /** Names a run in its history and its JUnit file. */
   labelOf?(run: number): string | undefined;
+  /** Returns a listener for one attempt at a run. */
+  progressOf?(run: number): RunTarget['onProgress'];
 }
 
 export interface CheckedRun {

@@ -1,14 +1,25 @@
 /** The runner behind every command that repeats runs. A command builds arms and analyses results; all else is decided here. */
+
 import { rmSync } from 'node:fs';
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { trapInterrupt } from '../../app/execution/interrupt.ts';
-import { type RunTarget, runOnce } from '../../app/execution/run-once.ts';
+import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
 import type { CheckContext } from '../../facts/checker.ts';
-import { StartError, UserError } from '../../model/errors.ts';
+import { asDiskFull } from '../../model/disk-full.ts';
+import { InvariantError, StartError } from '../../model/errors.ts';
+import { OVERLOADED } from '../../model/overload.ts';
 import { plural } from '../../util/format.ts';
 import { Admission } from './admission.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
-import { completeStoredRun, isFinished, markFinished, RESUME_HINT, storedStateOf } from './finished-runs.ts';
+import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';
+import {
+  buildStateOf,
+  completeStoredRun,
+  hasHistoryOf,
+  lacksReport,
+  markFinished,
+  otherBuildError,
+} from './finished-runs.ts';
 import { type Attempt, runSchedule, type StopReason } from './schedule.ts';
 
 export interface Experiment<A extends Arm, Result> {
@@ -17,9 +28,14 @@ export interface Experiment<A extends Arm, Result> {
   readonly runs: number;
   /** Called when all runs so far are reported. Returns a larger number of runs to go on to, or undefined to stop. */
   moreRuns?(): number | undefined;
+  /** Reorders the numbers of the runs, which ascend by default. */
+  order?(runs: readonly number[]): readonly number[];
   /** The user's limit on concurrent runs. */
   readonly parallel?: number | undefined;
+  /** A round starts only if it is expected to end within this time. */
   readonly budgetMs?: number | undefined;
+  /** No run starts after this value of `performance.now()`, even if that leaves a round incomplete. */
+  readonly lastStartMs?: number | undefined;
   /** Stored runs of another build are deleted and run again. By default they are refused. */
   readonly replacesOtherBuilds?: boolean;
   /** Discarded if an error ends the experiment before any run has finished. */
@@ -28,14 +44,24 @@ export interface Experiment<A extends Arm, Result> {
   readonly signal?: AbortSignal | undefined;
   /** Reduces a new or a reused run to what the command needs. If it throws, the run has failed. */
   measure(checked: CheckedRun, arm: A, run: number): Result;
-  /** Receives the results of one run number, in the order of the arms. Numbers ascend without gaps. */
-  onRound(results: readonly { readonly arm: A; readonly result: Result }[], run: number): void;
+  /** Whether a result holds whatever the load, so that an overloaded run is kept. By default, an invalid run's does. */
+  isConclusive?(result: NoInfer<Result>): boolean;
+  readonly executor?: Executor<A, Result> | undefined;
+  readonly records?: RunRecords<NoInfer<Result>>;
+  readonly observer?: RunObserver<A, NoInfer<Result>>;
+  /** Receives the results of one run number, in the order of the arms. Numbers come in order, without gaps. */
+  onRound?(results: readonly { readonly arm: A; readonly result: Result }[], run: number): void;
   /** Receives a run's error, and the experiment goes on. If unset, any error ends it. */
   onError?(error: unknown, arm: A): void;
   log(line: string): void;
 }
 
-export async function runExperiment<A extends Arm, Result>(experiment: Experiment<A, Result>): Promise<StopReason> {
+/** An experiment that stores no runs needs no `measure` if its executor gives the results. */
+type AnyExperiment<A extends Arm, Result> =
+  | Experiment<A, Result>
+  | (Omit<Experiment<A, Result>, 'measure'> & { readonly measure?: undefined; readonly executor: Executor<A, Result> });
+
+export async function runExperiment<A extends Arm, Result>(experiment: AnyExperiment<A, Result>): Promise<StopReason> {
   const interrupt = experiment.signal === undefined ? trapInterrupt() : undefined;
   const signal = AbortSignal.any([experiment.signal, interrupt?.signal].filter((each) => each !== undefined));
   const runner = new Runner(experiment, signal);
@@ -55,42 +81,44 @@ export async function runExperiment<A extends Arm, Result>(experiment: Experimen
   }
 }
 
+type Outcome<Result> = ExecutedRun<Result> & { readonly isInvalid?: boolean };
 type Measured<A, Result> = Attempt & { readonly arm: A; readonly result: Result };
 
-function* range(first: number, last: number): Generator<number> {
-  for (let run = first; run <= last; run++) yield run;
-}
+const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
 class Runner<A extends Arm, Result> {
   hasRuns = false;
-  readonly #experiment: Experiment<A, Result>;
+  readonly #experiment: AnyExperiment<A, Result>;
   readonly #signal: AbortSignal;
   readonly #admission = new Admission();
   /** Rendering a report would stall the clients of concurrent runs, so it waits until the end. By directory. */
   readonly #unreported = new Map<string, RunTarget>();
   #running = 0;
+  #isPastLastStart = false;
 
-  constructor(experiment: Experiment<A, Result>, signal: AbortSignal) {
+  constructor(experiment: AnyExperiment<A, Result>, signal: AbortSignal) {
     this.#experiment = experiment;
     this.#signal = signal;
   }
 
   async run(): Promise<StopReason> {
-    const { arms, parallel, budgetMs = Number.POSITIVE_INFINITY, moreRuns, onRound, onError, log } = this.#experiment;
+    const { arms, parallel, budgetMs = Number.POSITIVE_INFINITY, moreRuns, onError, log } = this.#experiment;
+    const { executor, order = (runs) => runs, onRound = () => undefined } = this.#experiment;
     const deadlineMs = performance.now() + budgetMs;
     let done = 0;
     for (let runs: number | undefined = this.#experiment.runs; runs !== undefined; runs = moreRuns?.()) {
       const reused = await this.#readStored(done + 1, runs);
       const ended = await runSchedule<A, Measured<A, Result>>({
         ...{ arms, deadlineMs, onRound, onError, log },
-        rounds: range(done + 1, runs),
+        rounds: order(range(done + 1, runs)),
         signal: this.#signal,
-        concurrencyOf: ({ target }) => concurrencyOf(target, parallel),
-        hasRoom: () => this.#admission.hasRoom(),
+        concurrencyOf: ({ target }) => executor?.threads ?? concurrencyOf(target, parallel),
+        hasRoom: ({ target }) => target.cluster === 'sim' || this.#admission.hasRoom(),
         reuse: (arm, run) => reused.get(arm)?.get(run),
         run: (arm, run, signal) => this.#execute(arm, run, signal),
       });
-      if (ended !== 'all') return ended;
+      if (ended !== 'all') return this.#isPastLastStart && !this.#signal.aborted ? 'budget' : ended;
       done = runs;
     }
     return 'all';
@@ -102,79 +130,100 @@ class Runner<A extends Arm, Result> {
 
   /** Measures the stored runs that may be reused. Changes no file unless all stored runs are acceptable. */
   async #readStored(first: number, last: number) {
-    const { arms, replacesOtherBuilds, log } = this.#experiment;
-    const reusable: { arm: A; run: number; directory: string }[] = [];
+    const { arms, records, replacesOtherBuilds, log } = this.#experiment;
+    const reusable: { arm: A; run: number; directory: string; result: Result | undefined }[] = [];
     const outdated: string[] = [];
+    let withoutDigest = 0;
     for (const arm of arms.filter(({ build }) => build !== undefined)) {
       for (const run of range(first, last)) {
         const directory = arm.directoryOf?.(run);
-        if (directory === undefined || !isFinished(directory)) continue;
+        const state = directory === undefined ? 'unfinished' : await buildStateOf(arm, directory, records);
+        if (directory === undefined || state === 'unfinished') continue;
         this.hasRuns = true;
-        const state = storedStateOf(arm, await arm.planOf(run), directory);
-        if (state === 'reusable') reusable.push({ arm, run, directory });
-        else if (state === 'other-build') outdated.push(directory);
+        if (state === 'other-build') {
+          if (replacesOtherBuilds !== true) throw otherBuildError(directory);
+          outdated.push(directory);
+          continue;
+        }
+        const result = records?.resultIn?.(directory);
+        if (records?.resultIn ? result === undefined : !hasHistoryOf(arm, await arm.planOf(run), directory)) continue;
+        reusable.push({ arm, run, directory, result });
+        if (state === 'same-version') withoutDigest++;
       }
     }
-    if (outdated.length > 0) {
-      if (replacesOtherBuilds !== true)
-        throw new UserError('a stored run is of another build', outdated[0], RESUME_HINT);
-      log(`replacing ${plural(outdated.length, 'stored run')} of another build`);
-      for (const directory of outdated) rmSync(directory, { recursive: true, force: true });
-    }
+    if (outdated.length > 0) log(`replacing ${plural(outdated.length, 'stored run')} of another build`);
+    for (const directory of outdated) rmSync(directory, { recursive: true, force: true });
     if (reusable.length > 0) log(`reusing ${plural(reusable.length, 'finished run')}`);
+    if (withoutDigest > 0)
+      log(`note: no digest for ${withoutDigest} of them, so the build was matched only by version and file times`);
     const reused = new Map(arms.map((arm) => [arm, new Map<number, Measured<A, Result>>()]));
-    for (const { arm, run, directory } of reusable)
-      reused.get(arm)?.set(run, this.#measure(await completeStoredRun(arm.target, directory), arm, run));
+    for (const { arm, run, directory, result } of reusable) {
+      if (result !== undefined && lacksReport(directory)) this.#unreported.set(directory, arm.target);
+      const outcome =
+        result === undefined ? this.#measure(await completeStoredRun(arm.target, directory), arm, run) : { result };
+      reused.get(arm)?.set(run, this.#classify(outcome, arm));
+    }
     return reused;
   }
 
   async #execute(arm: A, run: number, signal: AbortSignal): Promise<Measured<A, Result> | undefined> {
+    const { executor, observer, lastStartMs = Number.POSITIVE_INFINITY } = this.#experiment;
+    this.#isPastLastStart ||= performance.now() > lastStartMs;
+    if (this.#isPastLastStart) return undefined;
     const { target } = arm;
     const directory = arm.directoryOf?.(run);
     const watcher = target.cluster === 'sim' ? undefined : this.#admission.watch();
-    let context: CheckContext | undefined;
-    let isAlone = true;
     if (directory !== undefined) this.#unreported.delete(directory);
     this.#running++;
     try {
-      const plan = await arm.planOf(run);
-      const verdict = await runOnce(
-        {
-          ...target,
-          plan,
-          signal,
-          run: arm.labelOf?.(run),
-          onLine: watcher?.line,
-          needsReport: () => {
-            isAlone = this.#running === 1 || signal.aborted;
-            return isAlone;
-          },
-          onChecked: (checked) => {
-            context = checked;
-          },
-        },
-        directory,
-      );
-      if (verdict === undefined || context === undefined) return undefined;
+      const listeners = { onLine: watcher?.line, onProgress: arm.progressOf?.(run) };
+      const options = { ...target, ...listeners, plan: await arm.planOf(run), signal, run: arm.labelOf?.(run) };
+      const outcome = await (executor?.execute(options, { arm, run, directory }) ?? this.#runOnce(options, arm, run));
+      if (outcome === undefined) return undefined;
       this.hasRuns = true;
-      if (directory !== undefined && !isAlone) this.#unreported.set(directory, target);
-      const measured = this.#measure({ plan, verdict, context }, arm, run);
-      if (directory !== undefined && (measured.isConclusive || !measured.isOverloaded)) markFinished(arm, directory);
+      const measured = this.#classify(outcome, arm);
+      if (measured.isOverloaded && !measured.isConclusive) observer?.discarded?.(OVERLOADED, arm);
+      else {
+        if (directory !== undefined) markFinished(arm, directory);
+        observer?.finished(measured.result, arm, run);
+      }
       return measured;
+    } catch (error) {
+      if (error instanceof Error && asDiskFull(error) === undefined) observer?.discarded?.(error.message, arm);
+      throw error;
     } finally {
       this.#running--;
       watcher?.end();
     }
   }
 
-  #measure(checked: CheckedRun, arm: A, run: number): Measured<A, Result> {
-    const { isOverloaded = false, verdict } = checked.verdict;
+  async #runOnce(options: BatchRunOptions, arm: A, run: number): Promise<Outcome<Result> | undefined> {
+    const directory = arm.directoryOf?.(run);
+    let context: CheckContext | undefined;
+    const verdict = await runOnce(
+      {
+        ...options,
+        needsReport: () => this.#running === 1 || options.signal.aborted,
+        onChecked: (checked) => {
+          context = checked;
+        },
+      },
+      directory,
+    );
+    if (verdict === undefined || context === undefined) return undefined;
+    if (directory !== undefined && lacksReport(directory)) this.#unreported.set(directory, arm.target);
+    return this.#measure({ plan: options.plan, verdict, context }, arm, run);
+  }
+
+  #measure(checked: CheckedRun, arm: A, run: number): Outcome<Result> {
+    const { measure } = this.#experiment;
+    if (measure === undefined) throw new InvariantError('an experiment that stores runs cannot measure them');
+    const { isOverloaded, verdict } = checked.verdict;
+    return { result: measure(checked, arm, run), isOverloaded, isInvalid: verdict === 'invalid' };
+  }
+
+  #classify({ result, isOverloaded = false, isInvalid = false }: Outcome<Result>, arm: A): Measured<A, Result> {
     // The analyzer turns the violations that load can cause into `unknown`, so the others stand.
-    return {
-      arm,
-      result: this.#experiment.measure(checked, arm, run),
-      isOverloaded,
-      isConclusive: verdict === 'invalid',
-    };
+    return { arm, result, isOverloaded, isConclusive: this.#experiment.isConclusive?.(result) ?? isInvalid };
   }
 }

@@ -1,15 +1,18 @@
 /** Which stored runs are finished, and when one may be reused. */
-import { existsSync, rmSync } from 'node:fs';
+
+import { existsSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
 import { readText } from '../../app/execution/files.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { recheckStoredRun } from '../../app/execution/stored-run.ts';
+import { locateBuild } from '../../app/subjects/build-identity.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { InvariantError, UserError } from '../../model/errors.ts';
 import { type Plan, planText } from '../../model/plan.ts';
 import { FILES, writeAtomically } from '../../run/store/store.ts';
 import type { Arm, CheckedRun } from './arm.ts';
+import type { LegacyMarker, RunRecords } from './capabilities.ts';
 
 /** Has the backend and the digest of the build. It is written once the history is complete and the run counts. */
 const FINISHED_FILE = 'finished.txt';
@@ -29,12 +32,54 @@ export function markFinished(arm: Arm, directory: string): void {
   if (arm.build !== undefined) writeAtomically(join(directory, FINISHED_FILE), `${identityOf(arm)}\n`);
 }
 
+/** Tells whether the arm's build made a stored run. `same-version` is the most that a run without a digest can show. */
+export async function buildStateOf(
+  arm: Arm,
+  directory: string,
+  records: RunRecords<unknown> | undefined,
+): Promise<'unfinished' | 'other-build' | 'same-version' | 'same-build'> {
+  const identity = textIn(directory, FINISHED_FILE)?.trim();
+  if (identity !== undefined) return identity === identityOf(arm) ? 'same-build' : 'other-build';
+  const marker = records?.legacyMarkerIn(directory);
+  if (marker === undefined) return 'unfinished';
+  return (await isUnchangedSince(marker, arm)) ? 'same-version' : 'other-build';
+}
+
+const buildChangedAtMs = new WeakMap<Arm, number>();
+
+/** A rebuilt program often prints the same version. Its ctime, unlike its mtime, also shows that an older file was moved there. */
+async function isUnchangedSince({ file, version }: LegacyMarker, arm: Arm): Promise<boolean> {
+  const { subject } = arm.target;
+  if (version !== (await subject.version?.())) return false;
+  let changedAtMs = buildChangedAtMs.get(arm);
+  if (changedAtMs === undefined) {
+    const { parts } = await locateBuild(subject, await arm.planOf(1));
+    const files = parts.flatMap((part) => part.files ?? []);
+    changedAtMs = files.reduce((latest, path) => Math.max(latest, statSync(path).ctimeMs), 0);
+    buildChangedAtMs.set(arm, changedAtMs);
+  }
+  return changedAtMs <= statSync(file).mtimeMs;
+}
+
+export function otherBuildError(directory: string): UserError {
+  if (isFinished(directory))
+    return new UserError(
+      'a stored run is of another build, or has other settings',
+      directory,
+      'restore those of the earlier call, or choose a new directory with --out',
+    );
+  const what = "a stored run has no digest, and may be of another build: the system's version or files have changed";
+  return new UserError(what, directory, 'choose a new directory with --out');
+}
+
+export const lacksReport = (directory: string): boolean =>
+  existsSync(join(directory, FILES.history)) && !existsSync(join(directory, FILES.verdict));
+
 /** Throws a UserError if the same build ran another plan there, since the directory then belongs to another experiment. */
-export function storedStateOf(arm: Arm, plan: Plan, directory: string): 'missing' | 'other-build' | 'reusable' {
-  if (textIn(directory, FINISHED_FILE)?.trim() !== identityOf(arm)) return 'other-build';
+export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   const stored = textIn(directory, FILES.plan);
-  if (stored === undefined || !existsSync(join(directory, FILES.history))) return 'missing';
-  if (stored === planText(planForSlos(plan, arm.target.slo))) return 'reusable';
+  if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;
+  if (stored === planText(planForSlos(plan, arm.target.slo))) return true;
   throw new UserError('a stored run has other settings, times or seeds', directory, RESUME_HINT);
 }
 
@@ -49,7 +94,7 @@ export async function completeStoredRun({ subject, slo }: RunTarget, directory: 
     subject,
     partial: false,
     slo: undefined,
-    write: !existsSync(join(directory, FILES.verdict)),
+    write: lacksReport(directory),
     onChecked: (checked) => {
       context = checked;
     },

@@ -46,7 +46,7 @@ export interface ResumableDirectory extends OutputDirectory {
 }
 
 export interface ExperimentOutline {
-  readonly kind: 'series' | 'gate';
+  readonly kind: 'series' | 'gate' | `sweep of ${string}`;
   /** Of the first run. */
   readonly plan: Plan;
   readonly cluster: string;
