@@ -75,7 +75,7 @@ it('reads views slowly where only bandwidth is shown, yet within each round of p
 });
 
 it('orders the runs so that the first few already span the fault times', () => {
-  expect(spreadOrder(10)).toEqual([1, 9, 5, 3, 7, 2, 10, 6, 4, 8]);
+  expect(spreadOrder([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])).toEqual([1, 9, 5, 3, 7, 2, 10, 6, 4, 8]);
 });
 
 it.each([

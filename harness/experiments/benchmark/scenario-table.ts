@@ -1,4 +1,5 @@
 /** A scenario's results as a table with notes, which the terminal, Markdown and the page lay out. */
+import { isSameBuild } from '../../model/build.ts';
 import { rankOf } from '../../slo/run-values.ts';
 import { listed, plural } from '../../util/format.ts';
 import { type BenchmarkCell, type BenchmarkRun, settingsOf, systemRoleOf } from './cells.ts';
@@ -30,14 +31,24 @@ export function tableOf(result: ScenarioResult, maxRuns: number): ScenarioTable 
   const shown = scenario.shows.filter((name, index) => index === 0 || rows.some((row) => estimateIn(row, name)));
   const [first, ...others] = shown.map((name) => measureOf(name).title);
   const showsRuns = rows.some(({ runs }) => runs.length < maxRuns);
+  const verdicts = ['invalid', 'unknown'].filter((verdict) => rows.some((row) => runsWith(verdict, row).length > 0));
   return {
-    heads: [first ?? '', ...(ranks.size === 0 ? [] : ['rank']), ...others, ...(showsRuns ? ['runs'] : [])],
+    heads: [first ?? '', ...(ranks.size === 0 ? [] : ['rank']), ...others, ...(showsRuns ? ['runs'] : []), ...verdicts],
     rows: rows.map((row) => {
       const cells = [...shown.map((name) => cellOf(row, name)), ...(showsRuns ? [{ text: `${row.runs.length}` }] : [])];
+      cells.push(...verdicts.map((verdict) => verdictCell(verdict, row)));
       return { title: rowTitle(row.cell), cells: cells.toSpliced(1, 0, ...rankCells(row)) };
     }),
     notes: notesOf(result, maxRuns),
   };
+}
+
+const runsWith = (verdict: string, { runs }: BenchmarkRow): BenchmarkRun[] =>
+  runs.filter((run) => run.verdict === verdict);
+
+function verdictCell(verdict: string, row: BenchmarkRow): TableCell {
+  const found = runsWith(verdict, row);
+  return { text: row.runs.length === 0 ? '-' : `${found.length} of ${row.runs.length}`, example: found[0]?.folder };
 }
 
 /** Ranks the rows with default settings by the scenario's first column. */
@@ -90,7 +101,7 @@ function rowTitle(cell: BenchmarkCell): string {
   return `${title}, ${column === 'tuned' ? column : firstSetting.join(' ')}`;
 }
 
-/** Explains why runs were discarded, and each value that is left out. */
+/** Explains why runs were discarded or are not valid, and each value that is left out. */
 function notesOf({ scenario, rows }: ScenarioResult, maxRuns: number): string[] {
   const titles = new Map<string, Set<string>>();
   const note = (template: string, title: string): void =>
@@ -99,6 +110,15 @@ function notesOf({ scenario, rows }: ScenarioResult, maxRuns: number): string[] 
     const { cell, runs, discardReason } = row;
     const count = runs.length === 0 ? 'No run' : `Only ${plural(runs.length, 'run')}`;
     if (runs.length < maxRuns && discardReason !== undefined) note(`${count} of %: ${discardReason}.`, rowTitle(cell));
+    const violated = runsWith('invalid', row).flatMap(({ broken, why }) => broken ?? why ?? []);
+    for (const { name } of violated) note(`Invalid: % violated ${name}.`, rowTitle(cell));
+    for (const { name } of runsWith('unknown', row).flatMap(({ why }) => why ?? []))
+      note(`Unknown: ${name} could not be decided for %.`, rowTitle(cell));
+    const builds = runs.flatMap(({ build }) => build ?? []);
+    if (builds.slice(1).some((build) => !isSameBuild(build, builds[0])))
+      note('The runs of % are of different builds.', rowTitle(cell));
+    else if (builds.length > 0 && builds.length < runs.length)
+      note('Some runs of % have no digest, and may be of another build.', rowTitle(cell));
     const outdated = runs.filter((run) => !isCurrent(run)).length;
     if (outdated > 0) note(`Not comparable: %. ${OUTDATED}`, `${plural(outdated, 'run')} of ${rowTitle(cell)}`);
     if (scenario.shows.includes('writes') && runs.some(hasUnprobedWrites))
