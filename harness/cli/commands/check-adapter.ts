@@ -4,12 +4,11 @@ import { randomUUID } from 'node:crypto';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
-import { repeatUntilInterrupt } from '../../app/execution/repeat-until-interrupt.ts';
-import { runOnce } from '../../app/execution/run-once.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
 import { markedProcesses } from '../../clusters/common/marked-processes.ts';
 import { runControls } from '../../experiments/controls/run-controls.ts';
+import { runExperiment } from '../../experiments/runner/experiment.ts';
 import { paragraphs, resultLine } from '../../experiments/terminal-text.ts';
 import { exitCodeOfVerdicts } from '../../model/exit-code.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -30,16 +29,16 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
   process.env.HEARSAY_CHECK = envMarker.slice(envMarker.indexOf('=') + 1);
   let runs: readonly (readonly PropertyResult[])[] = [];
   const log = (line: string): void => void io.stderr.write(`${line}\n`);
-  await repeatUntilInterrupt({
-    arms: ['kill', 'partition'] as const,
-    rounds: 1,
-    concurrency: 2,
+  await runExperiment({
+    arms: (['kill', 'partition'] as const).map((fault) => ({
+      target: { cluster, subject: system },
+      planOf: () => adapterCheckPlan(system, fault),
+      progressOf: () => createStepLogger((step) => log(`run with a ${fault}: ${step}`)),
+    })),
+    runs: 1,
+    parallel: 2,
     log,
-    run(fault, _, signal) {
-      const onProgress = createStepLogger((step) => log(`run with a ${fault}: ${step}`));
-      const plan = adapterCheckPlan(system, fault);
-      return runOnce({ plan, cluster, subject: system, signal, onProgress }, undefined);
-    },
+    measure: ({ verdict }) => verdict,
     // No metric is used, so overload matters only if it left a property undecided.
     isConclusive: ({ properties }) =>
       hasViolation(properties) || properties.every(({ verdict }) => verdict !== 'unknown'),

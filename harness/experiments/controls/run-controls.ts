@@ -1,10 +1,12 @@
 /** Runs the negative controls of an adapter. A run ends as soon as all its controls are decided. */
-import { repeatUntilInterrupt } from '../../app/execution/repeat-until-interrupt.ts';
+
+import type { BatchRunOptions } from '../../app/execution/run-once.ts';
 import { openerOf } from '../../app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
 import { UnavailableError } from '../../model/errors.ts';
 import type { HistorySink } from '../../model/history.ts';
 import { runPlan } from '../../run/run-plan.ts';
+import { runExperiment } from '../runner/experiment.ts';
 import { type ControlRun, controlRuns } from './control-plans.ts';
 import type { Decision } from './controls.ts';
 import { ControlEvidence } from './evidence.ts';
@@ -13,7 +15,10 @@ export interface AdapterCheck extends Decision {
   readonly check: string;
 }
 
-async function execute(subject: SystemSubject, { plan, controls }: ControlRun, interrupt: AbortSignal) {
+async function execute(
+  { subject, cluster, plan, signal: interrupt, onLine }: BatchRunOptions,
+  controls: ControlRun['controls'],
+) {
   const evidence = new ControlEvidence();
   const decisions = new Map<string, Decision>();
   const decided = new AbortController();
@@ -28,6 +33,7 @@ async function execute(subject: SystemSubject, { plan, controls }: ControlRun, i
     if (decisions.size === controls.size) queueMicrotask(() => decided.abort());
   };
   const record: HistorySink = (line) => {
+    onLine?.(line);
     evidence.add(line);
     decide(line.type === 'fault' && line.event === 'end');
   };
@@ -35,7 +41,6 @@ async function execute(subject: SystemSubject, { plan, controls }: ControlRun, i
   let isOverloaded: true | undefined;
   decide(false);
   if (decisions.size < controls.size) {
-    const { cluster } = subject.defaults;
     const signal = AbortSignal.any([interrupt, decided.signal]);
     try {
       const open = await openerOf(plan, cluster, subject, {});
@@ -54,7 +59,7 @@ async function execute(subject: SystemSubject, { plan, controls }: ControlRun, i
     }
   }
   const checks = [...controls.keys()].map((check) => ({ check, ...(decisions.get(check) ?? undecided) }));
-  return interrupt.aborted ? undefined : { checks, isOverloaded, hasTimedOut };
+  return interrupt.aborted ? undefined : { result: { checks, hasTimedOut }, isOverloaded };
 }
 
 /** Resolves to undefined if interrupted. A run that times out on an overloaded host is repeated. */
@@ -63,12 +68,13 @@ export async function runControls(
   log: (line: string) => void,
 ): Promise<AdapterCheck[] | undefined> {
   let checks: AdapterCheck[] | undefined;
-  await repeatUntilInterrupt({
-    arms: controlRuns(subject),
-    rounds: 1,
-    concurrency: 2,
+  const target = { cluster: subject.defaults.cluster, subject };
+  await runExperiment({
+    arms: controlRuns(subject).map(({ plan, controls }) => ({ target, planOf: () => plan, controls })),
+    runs: 1,
+    parallel: 2,
     log,
-    run: (run, _, signal) => execute(subject, run, signal),
+    executor: { execute: (options, { arm }) => execute(options, arm.controls) },
     isConclusive: ({ hasTimedOut }) => !hasTimedOut,
     onRound(results) {
       checks = results.flatMap(({ result }) => result.checks);
