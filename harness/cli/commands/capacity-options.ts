@@ -20,7 +20,6 @@ export const DEFAULTS = {
   /** For a system whose members take seconds of CPU to start. */
   heavyFit: [3, 4, 5, 6],
   systemRuns: 3,
-  parallel: 2,
 } as const;
 
 type LoadOptions = Pick<

@@ -4,12 +4,14 @@ import { akka } from '../../../impl/akka/akka.ts';
 import { pushPullScale } from '../../../impl/primitives/push-pull-scale.ts';
 import type { AnyProtocol, Observation } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { BatchRunOptions } from '../../app/execution/run-once.ts';
 import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
 import { createRegistry, type Registry } from '../../app/registry.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import { PhaseTraffic, withTraffic } from '../../experiments/capacity/phase-traffic.ts';
 import type { OpenCluster } from '../../model/cluster.ts';
 import { type Measurements, readMetric } from '../../model/measurements.ts';
+import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { runPlan } from '../../run/run-plan.ts';
@@ -165,20 +167,36 @@ export const simulatedSide = (model: Model): ModelCheckSide => ({
   open: createOpenSim(models),
 });
 
-/** Runs a scenario once. Its traffic is that of the second half. */
-export async function runScenario(
+export function scenarioPlan(
   scenario: CheckScenario,
   side: ModelCheckSide,
   nodes: number,
   seed: string,
   run: number,
-) {
-  const { protocol, overrides, cluster, open, catalog, analyzerDeps } = side;
+): Plan {
+  const { protocol, overrides, catalog } = side;
   const load = { protocols: [protocol], overrides, workloads: [], timeMs: scenario.untilMs };
   const faultFree = makePlan({ ...BASE_REQUEST, ...load, nodes, seed: `${seed}-${run}` }, catalog);
   const names = faultFree.members.map((member) => member.name);
-  const plan = { ...faultFree, faults: scenario.faults(names, scenario.untilMs, run) };
+  return { ...faultFree, faults: scenario.faults(names, scenario.untilMs, run) };
+}
+
+/** Runs a scenario's plan. Its traffic is that of the second half. */
+export async function runScenario(
+  scenario: CheckScenario,
+  { cluster, open, analyzerDeps }: ModelCheckSide,
+  plan: Plan,
+  { signal, onLine }: Partial<BatchRunOptions> = {},
+) {
   const traffic = new PhaseTraffic({ steady: [scenario.untilMs / 2, scenario.untilMs] });
-  const result = await runPlan({ plan, cluster, open, deps: analyzerDeps, watch: traffic.watch });
+  const result = await runPlan({
+    plan,
+    cluster,
+    open,
+    deps: analyzerDeps,
+    watch: traffic.watch,
+    signal,
+    record: onLine,
+  });
   return withTraffic(result, traffic.phases());
 }

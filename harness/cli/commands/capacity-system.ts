@@ -11,7 +11,6 @@ import { readSlo } from '../../app/options/read-slo.ts';
 import { readSystemConfig } from '../../app/options/system-config.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { resolveSystem } from '../../app/subjects/real-system.ts';
-import { maxConcurrentClusters } from '../../app/subjects/subject.ts';
 import { Estimates } from '../../experiments/capacity/estimates.ts';
 import { figureOf } from '../../experiments/capacity/largest-cluster.ts';
 import { aggregateCapacity } from '../../experiments/capacity/rows.ts';
@@ -29,7 +28,7 @@ import { OVERLOADED } from '../../model/overload.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { writeAllAtomically } from '../../run/store/store.ts';
 import type { CliIo } from '../common/io.ts';
-import { type CapacityOptions, DEFAULTS, requestOf } from './capacity-options.ts';
+import { type CapacityOptions, requestOf } from './capacity-options.ts';
 import { OUT_HINT, reportCapacity } from './capacity-report.ts';
 
 /** Marks a directory that can be resumed, and holds the seed of its runs. */
@@ -66,10 +65,9 @@ export async function measureSystem(
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
   if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n` });
   if (config !== undefined) log(config.summary);
-  const concurrency = options.parallel ?? maxConcurrentClusters(subject, DEFAULTS.parallel);
   let isComplete = false;
   try {
-    isComplete = (await executeMissing({ setup, runs, build, concurrency, log })) === 'all';
+    isComplete = (await executeMissing({ setup, runs, parallel: options.parallel, log })) === 'all';
   } finally {
     if (!runs.some(isFinished)) created?.discard();
     else if (!isComplete && created !== undefined) log(`to resume, repeat the command with --out ${shellQuote(out)}`);

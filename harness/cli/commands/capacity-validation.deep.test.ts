@@ -19,6 +19,7 @@ import {
   LOSS_AND_PARTITION,
   runScenario,
   SYSTEM_MODELS,
+  scenarioPlan,
   simulatedSide,
   streamScenario,
 } from './capacity-scenarios.ts';
@@ -75,7 +76,9 @@ function validate(system: string, members: number, ...changes: SettingOverride[]
       const metric = scenario.metrics.find(({ label }) => label.includes(LABELS[aspect] ?? aspect));
       if (metric === undefined) continue;
       const runs = await Promise.all(
-        Array.from({ length: 30 }, (_, run) => runScenario(scenario, side, members, '1', run)),
+        Array.from({ length: 30 }, (_, run) =>
+          runScenario(scenario, side, scenarioPlan(scenario, side, members, '1', run)),
+        ),
       );
       total = (total ?? 0) + median(runs.map(metric.read));
     }

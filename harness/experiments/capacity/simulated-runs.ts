@@ -1,6 +1,8 @@
 /** The simulations of `capacity`. Each seed has a run without a crash, one with a crash and a restart, and runs for failure detection. */
+
 import { NEMESES } from '../../../nemesis/registry.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import { BYTE_COUNTS } from '../../facts/bandwidth.ts';
 import { meanKey } from '../../facts/metrics/declarations/bandwidth.ts';
@@ -13,6 +15,7 @@ import { scaledTo } from '../../plan/regions.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
 import { formatDuration, plural } from '../../util/format.ts';
+import { runExperiment } from '../runner/experiment.ts';
 import { withCrash } from './crash.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import { restartSizes, steadySizes, withLastJoining } from './preformed.ts';
@@ -135,38 +138,63 @@ function simulateSeed(request: CapacityRequest, plan: Plan, protocols: ProtocolS
     ...(isLargest ? preformedMeans(request, plan.seed, protocols, options) : []),
     ...(isLargest && hasRestart ? preformedPeaks(request, plan.seed, protocols, options) : []),
   ];
-  return { properties: run.properties, metrics, metricBounds, crashes, preformed };
+  const { seed, members, channels, workloads } = plan;
+  return {
+    seed,
+    plan: { members, channels, workloads },
+    properties: run.properties,
+    metrics,
+    metricBounds,
+    crashes,
+    preformed,
+  };
 }
 
-export function simulateCapacity(
+async function simulateSize(
+  request: CapacityRequest,
+  nodes: number,
+  protocols: ProtocolSet,
+  options: SimulationOptions,
+): Promise<CapacityRun[]> {
+  const log = (line: string): void => options.log?.(`${line}\n`);
+  const { seeds } = request;
+  const runs: CapacityRun[] = [];
+  const isSlow = nodes > MAX_SIMULATED_SIZE;
+  const started = performance.now();
+  if (isSlow) log(`${nodes} members: simulating ${plural(seeds.length, 'run')}; each can take minutes`);
+  const planOf = (run: number): Plan => simulatedPlan(request, nodes, seeds[run - 1] ?? '', protocols);
+  await runExperiment({
+    arms: [{ target: { cluster: 'sim', subject: protocolSubject(protocols) }, planOf }],
+    runs: seeds.length,
+    // These simulations never yield and store nothing, so Ctrl-C is left to end the process at once.
+    signal: new AbortController().signal,
+    log,
+    executor: { execute: async ({ plan }) => ({ result: simulateSeed(request, plan, protocols, options) }) },
+    observer: {
+      finished({ properties, ...measured }, _, run) {
+        const verdict = combineVerdicts(properties);
+        runs.push({ ...measured, verdict });
+        log(`${nodes} members, run ${run} of ${seeds.length}: ${verdict}`);
+        for (const { name, channel, verdict, reason } of properties) {
+          if (verdict === 'invalid' || verdict === 'unknown')
+            log(`  ${verdict}: ${name} (${channel ?? 'all'}): ${reason}`);
+        }
+        const leftMs = ((performance.now() - started) / run) * (seeds.length - run);
+        if (isSlow && run < seeds.length) log(`${nodes} members: about ${formatDuration(leftMs)} left`);
+      },
+    },
+  });
+  return runs;
+}
+
+export async function simulateCapacity(
   request: CapacityRequest,
   protocols: ProtocolSet,
   options: SimulationOptions,
-): Capacity {
-  const { log = () => undefined } = options;
+): Promise<Capacity> {
   const { seeds } = request;
   const runs: CapacityRun[] = [];
-  for (const nodes of request.members) {
-    const isSlow = nodes > MAX_SIMULATED_SIZE;
-    const started = performance.now();
-    if (isSlow) log(`${nodes} members: simulating ${plural(seeds.length, 'run')}; each can take minutes\n`);
-    for (const [index, seed] of seeds.entries()) {
-      if (isSlow && index > 0) {
-        const leftMs = ((performance.now() - started) / index) * (seeds.length - index);
-        log(`${nodes} members: about ${formatDuration(leftMs)} left\n`);
-      }
-      const plan = simulatedPlan(request, nodes, seed, protocols);
-      const { properties, ...measured } = simulateSeed(request, plan, protocols, options);
-      const verdict = combineVerdicts(properties);
-      log(`${nodes} members, run ${index + 1} of ${seeds.length}: ${verdict}\n`);
-      for (const { name, channel, verdict, reason } of properties) {
-        if (verdict === 'invalid' || verdict === 'unknown')
-          log(`  ${verdict}: ${name} (${channel ?? 'all'}): ${reason}\n`);
-      }
-      const { members, channels, workloads } = plan;
-      runs.push({ seed, plan: { members, channels, workloads }, verdict, ...measured });
-    }
-  }
+  for (const nodes of request.members) runs.push(...(await simulateSize(request, nodes, protocols, options)));
   const plan = simulatedPlan(request, request.members[0] ?? 0, seeds[0] ?? '', protocols);
   const sizes = new Set([...request.members, ...request.asked]);
   const expectations = [...sizes].flatMap((nodes) => expectationsOf(plan, nodes, request.loss));

@@ -2,23 +2,25 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { addTo } from '../../../impl/primitives/entries.ts';
 import { readText } from '../../app/execution/files.ts';
-import type { RepeatStopReason } from '../../app/execution/repeat-runs.ts';
-import { repeatUntilInterrupt } from '../../app/execution/repeat-until-interrupt.ts';
-import { runIntoDirectory } from '../../app/execution/run-once.ts';
-import { UserError } from '../../model/errors.ts';
+import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import { type Plan, planText } from '../../model/plan.ts';
 import { combineVerdicts } from '../../model/verdict.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { readHistory } from '../../run/store/history-file.ts';
-import { FILES, writeAtomically } from '../../run/store/store.ts';
+import { FILES } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
+import type { Arm } from '../runner/arm.ts';
+import { runExperiment } from '../runner/experiment.ts';
+import { isFinished as isMarkedFinished } from '../runner/finished-runs.ts';
+import type { StopReason } from '../runner/schedule.ts';
 import { withKillInstead } from './crash.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
 import { phasesOf, type SystemSetup, systemPlan } from './system-plan.ts';
 
-/** Names the build that ran. It is written last, so a run without it is repeated. */
+/** Earlier releases marked a finished run with this file. It has the system's version, or its name if it prints none. */
 const BUILD_FILE = 'build.txt';
 
 export interface SystemRun {
@@ -26,7 +28,7 @@ export interface SystemRun {
   readonly directory: string;
 }
 
-/** Returns each seed's run at each size. All sizes of a seed come together, so that a slow period of the host does not look like growth. */
+/** Returns each seed's run at each size. */
 export function systemRuns(
   setup: SystemSetup,
   sizes: readonly number[],
@@ -47,50 +49,55 @@ export function systemRuns(
 const hasStoredPlan = ({ plan, directory }: SystemRun): boolean =>
   readText(join(directory, FILES.plan), "the run's plan") === planText(plan);
 
-export const isFinished = ({ directory }: SystemRun): boolean => existsSync(join(directory, BUILD_FILE));
-
-/** Throws a UserError if a stored run has another plan or build, since one fit must not mix them. */
-function checkStored({ plan, directory }: SystemRun, build: string): void {
-  const hint = 'repeat the flags of the earlier call, or choose a new directory with --out';
-  const stored = readText(join(directory, BUILD_FILE), "the run's build").trim();
-  if (stored !== build) throw new UserError(`a stored run is of another build: ${stored}`, directory, hint);
-  if (!hasStoredPlan({ plan, directory }))
-    throw new UserError('a stored run has other settings, times or seeds', directory, hint);
-}
+export const isFinished = ({ directory }: SystemRun): boolean =>
+  isMarkedFinished(directory) || existsSync(join(directory, BUILD_FILE));
 
 export interface SystemExecution {
   readonly setup: SystemSetup;
   readonly runs: readonly SystemRun[];
-  /** The system's version, or its name if it prints none. */
-  readonly build: string;
-  readonly concurrency: number;
+  readonly parallel: number | undefined;
   log(line: string): void;
 }
 
-/** Executes the missing runs. A run on an overloaded host is repeated, and is never counted as finished. */
-export async function executeMissing(execution: SystemExecution): Promise<RepeatStopReason> {
-  const { setup, runs: all, build, concurrency, log } = execution;
-  const { subject } = setup;
-  for (const run of all.filter(isFinished)) checkStored(run, build);
-  const missing = all.filter((run) => !isFinished(run));
-  if (missing.length === 0) return 'all';
-  const totalMs = missing.reduce((sum, { plan }) => sum + plan.closing.healAtMs, 0);
-  const leastMs = totalMs / Math.min(concurrency, missing.length);
-  log(`${missing.length} of ${plural(all.length, 'run')} to do, at least ${Math.ceil(leastMs / 60_000)} min`);
-  let done = all.length - missing.length;
-  return repeatUntilInterrupt({
-    arms: missing,
-    rounds: 1,
-    concurrency,
+/** Executes the missing runs. Rejects with a UserError if a stored run has another plan or build, since one fit must not mix them. */
+export async function executeMissing({
+  setup: { subject },
+  runs,
+  parallel,
+  log,
+}: SystemExecution): Promise<StopReason> {
+  const bySize = new Map<number, SystemRun[]>();
+  for (const run of runs) addTo(bySize, run.plan.members.length, run);
+  const arms: Arm[] = [];
+  for (const ofSize of bySize.values()) {
+    const at = (run: number) => ofSize[run - 1] as SystemRun;
+    arms.push({
+      target: { cluster: subject.defaults.cluster, subject },
+      build: (await identifyBuild(subject, at(1).plan)).digest,
+      planOf: (run) => at(run).plan,
+      directoryOf: (run) => at(run).directory,
+    });
+  }
+  const missing = runs.filter((run) => !isFinished(run));
+  const minutes = Math.ceil(Math.max(...missing.map(({ plan }) => plan.closing.healAtMs)) / 60_000);
+  if (missing.length > 0) log(`${missing.length} of ${plural(runs.length, 'run')} to do, each of about ${minutes} min`);
+  let done = runs.length - missing.length;
+  const legacyMarkerIn = (directory: string) => {
+    const file = join(directory, BUILD_FILE);
+    if (!existsSync(file)) return undefined;
+    const build = readText(file, "the run's build").trim();
+    return { file, version: build === subject.only.name ? undefined : build };
+  };
+  return runExperiment({
+    arms,
+    runs: runs.length / arms.length,
+    parallel,
     log,
-    onRound: () => undefined,
-    async run({ plan, directory }, _, signal) {
-      const result = await runIntoDirectory({ plan, cluster: subject.defaults.cluster, subject, signal }, directory);
-      if (result === undefined || result.isOverloaded === true) return result;
-      writeAtomically(join(directory, BUILD_FILE), `${build}\n`);
-      log(`${++done} of ${all.length} runs: ${plan.members.length} members, ${result.verdict}`);
-      return result;
-    },
+    records: { legacyMarkerIn },
+    measure: ({ plan, verdict }) => `${plan.members.length} members, ${verdict.verdict}`,
+    // Only times and rates are used.
+    isConclusive: () => false,
+    observer: { finished: (outcome) => log(`${++done} of ${runs.length} runs: ${outcome}`) },
   });
 }
 
