@@ -4,7 +4,7 @@ import { createRunDirectory } from '../../app/execution/run-directory.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { HEARSAY_VERSION } from '../../app/version.ts';
 import { declaredCaveats } from '../../experiments/caveat-lines.ts';
-import { openSearchPool, openSystemPool, type SearchPool, type SystemPool } from '../../experiments/explore/pool.ts';
+import { openSearchPool, openSystemPool, type SearchPool } from '../../experiments/explore/pool.ts';
 import { formatTrialProgress, searchSummary } from '../../experiments/explore/summary.ts';
 import type { ShrunkFailure } from '../../experiments/explore/systems/shrunk-failures.ts';
 import { failureName, shrinkFailures } from '../../experiments/explore/systems/shrunk-failures.ts';
@@ -42,11 +42,11 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
   const startMs = performance.now();
   const spentMs = (): number => performance.now() - startMs;
   const limits = { total: seeds && shardSize(seeds, shard), budgetMs };
-  let pool: SearchPool | SystemPool | undefined;
+  let pool: SearchPool | undefined;
   let isStored = false;
   try {
-    const opened =
-      space.system === undefined ? openSearchPool(threads, protocols.sources) : openSystemPool(threads, space.system);
+    const systemPool = space.system && openSystemPool(threads, space.system);
+    const opened = systemPool ?? openSearchPool(threads, protocols.sources);
     pool = opened;
     const exploration = await explore({
       ...search,
@@ -77,10 +77,10 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
     const paths = storeExploration(file, resultDir);
     isStored = true;
     let shrunk: ReadonlyMap<FailureGroup, ShrunkFailure> | undefined;
-    if ('shrink' in opened && resultDir !== undefined && tally.groups.length > 0 && !controller.signal.aborted) {
+    if (systemPool && resultDir !== undefined && tally.groups.length > 0 && !controller.signal.aborted) {
       io.stderr.write(`shrinking ${plural(tally.groups.length, 'failure')}; Ctrl-C skips this\n`);
       shrunk = await shrinkFailures(tally.groups, {
-        pool: opened,
+        pool: systemPool,
         threads,
         directory: resultDir.path,
         signal: controller.signal,

@@ -16,6 +16,7 @@ type DistProgram =
   | 'sim-driver.cjs'
   | 'worker.js'
   | 'library-worker.js'
+  | 'sweep-worker.js'
   | 'system-worker.js'
   | 'part.js'
   | 'play.js'

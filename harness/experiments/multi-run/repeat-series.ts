@@ -47,7 +47,13 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
   };
 }
 
-export interface SeriesExperiment extends Omit<Experiment<SeriesArm, unknown>, 'measure' | 'onRound' | 'onError'> {
+export interface SeriesRun {
+  readonly verdict: RunVerdict;
+  /** Its lines of the events table. */
+  readonly events: string;
+}
+
+export interface SeriesExperiment extends Omit<Experiment<SeriesArm, SeriesRun>, 'measure' | 'onRound' | 'onError'> {
   onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
 }
 

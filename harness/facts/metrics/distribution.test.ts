@@ -30,3 +30,18 @@ it('percentiles are exact for small samples and to four digits for large ones; m
     expect(sum.metric('ms')).toEqual(metric);
   }
 });
+
+it.each([7, 30_000])('%i samples are the same after a transfer to another thread', (count) => {
+  const random = split('transfer');
+  const original = new Distribution();
+  for (let index = 0; index < count; index++) original.record(1e5 * random.next());
+  original.recordBetween(10, 20, 2);
+  original.recordBetween(30, Number.POSITIVE_INFINITY);
+  const sent = original.metric('ms');
+  const { metric, samples } = structuredClone({
+    metric: sent,
+    samples: Distribution.exportSamples({ metrics: { sent } }),
+  });
+  Distribution.importSamples(samples);
+  expect(Distribution.of(metric)?.measurements('x', 'ms')).toEqual(original.measurements('x', 'ms'));
+});

@@ -11,17 +11,42 @@ import {
   STATISTICS,
   type Statistic,
 } from '../../model/measurements.ts';
-import { Samples } from './samples.ts';
+import { Samples, type SamplesData } from './samples.ts';
 
 const QUANTILES = { min: 0, p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.999, max: 1 } as const;
 
 /** The distribution behind each metric, kept so that metrics can be merged: percentiles alone cannot be. */
 const SOURCES = new WeakMap<Metric, Distribution>();
 
+/** The samples behind metrics. It must be cloned in one message with the metrics, which are its keys. */
+export type MetricSamples = ReadonlyMap<Metric, readonly SamplesData[]>;
+
 export class Distribution {
   /** Returns the distribution behind a metric, if this process measured it. */
   static of(metric: Metric): Distribution | undefined {
     return SOURCES.get(metric);
+  }
+
+  /** Returns what another thread needs to pool these metrics. */
+  static exportSamples({ metrics }: Measurements): MetricSamples {
+    const exported = new Map<Metric, SamplesData[]>();
+    for (const metric of Object.values(metrics).filter((each) => typeof each === 'object')) {
+      const source = SOURCES.get(metric);
+      if (source !== undefined)
+        exported.set(
+          metric,
+          source.#allSamples().map((samples) => samples.toData()),
+        );
+    }
+    return exported;
+  }
+
+  static importSamples(exported: MetricSamples): void {
+    for (const [metric, parts] of exported) {
+      const source = new Distribution();
+      for (const [index, data] of parts.entries()) source.#allSamples()[index]?.add(Samples.fromData(data));
+      SOURCES.set(metric, source);
+    }
   }
 
   readonly #exact = new Samples();
@@ -95,6 +120,10 @@ export class Distribution {
       this.#merged = [this.#withExact(this.#lows).add(this.#censored), this.#withExact(this.#highs)];
     }
     return this.#merged;
+  }
+
+  #allSamples(): Samples[] {
+    return [this.#exact, this.#lows, this.#highs, this.#censored];
   }
 
   #withExact(bounds: Samples): Samples {

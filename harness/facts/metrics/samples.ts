@@ -11,6 +11,12 @@ const MAX_EXACT_VALUES = 10_000;
 /** Significant digits of the histogram. Output shows three. */
 export const DIGITS = 4;
 
+/** Samples as plain data, for another thread. */
+export interface SamplesData {
+  readonly values: readonly (readonly [us: number, count: number])[];
+  readonly totals: readonly [count: number, sum: number, min: number, max: number];
+}
+
 export class Samples {
   /** Undefined after the switch to a histogram. */
   #values: number[] | undefined = [];
@@ -61,6 +67,19 @@ export class Samples {
 
   addMapped(other: Samples, map: (ms: number) => number): void {
     other.forEachAscending((us, count) => this.record(map(us / US_PER_MS), count));
+  }
+
+  toData(): SamplesData {
+    const values: [number, number][] = [];
+    this.forEachAscending((us, count) => values.push([us, count]));
+    return { values, totals: [this.#count, this.#sum, this.#min, this.#max] };
+  }
+
+  static fromData({ values, totals }: SamplesData): Samples {
+    const samples = new Samples();
+    for (const [us, count] of values) samples.#store(us, count);
+    [samples.#count, samples.#sum, samples.#min, samples.#max] = totals;
+    return samples;
   }
 
   get count(): number {
