@@ -34,3 +34,13 @@ export function isSameBuild(a: Build | undefined, b: Build | undefined): boolean
   const contentOf = ({ parts, configuration }: Build) => [configuration, ...parts.map(({ digest }) => digest)].join();
   return contentOf(a) === contentOf(b);
 }
+
+/** Whether a stored value has the shape of a build. */
+export function isBuild(value: unknown): value is Build {
+  const { digest, configuration, parts, revision } = (value ?? {}) as Partial<Build>;
+  if (!Array.isArray(parts)) return false;
+  const ofParts = parts.flatMap((part) => [part?.name, part?.digest === undefined ? '' : part.digest]);
+  return [digest, configuration, revision === undefined ? '' : revision?.commit, ...ofParts].every(
+    (text) => typeof text === 'string',
+  );
+}

@@ -37,8 +37,8 @@ export function runsMarkdown(summary: RunsSummary, comparison = ''): string {
   ]);
 }
 
-function setupLine({ setup: { subject, version, conditions } }: AnySummary, more: readonly string[]): string {
-  return text([subject, version, ...conditions, ...more].filter(Boolean).join(' · '));
+function setupLine({ setup: { subject, version, conditions, build } }: AnySummary, more: readonly string[]): string {
+  return text([subject, version, ...conditions, ...more, build].filter(Boolean).join(' · '));
 }
 
 const reasonText = (reason: string): string =>

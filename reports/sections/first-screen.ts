@@ -24,7 +24,7 @@ const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication)
 export function runHeader(model: ReportModel): Markup {
   const { summary, verdict, timeline } = model;
   const { setup, result } = summary;
-  const facts = [...setupFacts(setup), faultCounts(summary), `seed ${verdict.seed}`];
+  const facts = [...setupFacts(setup), faultCounts(summary), `seed ${verdict.seed}`, setup.build];
   const incomplete =
     timeline.end === undefined
       ? 'the history is truncated: its last line is missing'

@@ -19,6 +19,8 @@ export interface Setup {
   readonly conditions: readonly string[];
   /** The version and image of a real system. */
   readonly version?: string | undefined;
+  /** Its digests and git revision. */
+  readonly build?: string | undefined;
 }
 
 export interface FaultRow {

@@ -1,7 +1,10 @@
 /** Builds the summary of one run. */
+
+import type { Build } from '../../harness/model/build.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { bandwidthRows } from './bandwidth.ts';
+import { describeBuild } from './build.ts';
 import { latencyRows } from './latency.ts';
 import type { NextStep, Result, RunSummary } from './model.ts';
 import { notes, notesOf } from './notes.ts';
@@ -15,13 +18,14 @@ export interface RunContext {
   readonly caveat?: string | undefined;
   /** The version and image of a real system. */
   readonly version?: string | undefined;
+  readonly build?: Build | undefined;
   readonly next?: readonly NextStep[];
 }
 
 export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context: RunContext = {}): RunSummary {
   const protocols = plan.channels.map(({ name }) => name);
   return {
-    setup: setupOf(plan, verdict, context.version),
+    setup: { ...setupOf(plan, verdict, context.version), build: context.build && describeBuild(context.build) },
     faults: faultRows(plan, verdict),
     properties: propertyRows(verdict),
     counts: propertyCounts(verdict),

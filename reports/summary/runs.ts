@@ -16,6 +16,7 @@ import {
 import { plural } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
 import { bandwidthRows } from './bandwidth.ts';
+import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
 import { latencyRows } from './latency.ts';
 import type { Note, Result, RunRow, RunsFailure, RunsSummary, SloRow } from './model.ts';
@@ -52,7 +53,12 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
   }));
   const peaks = totals && withHighestPeaks(totals);
   return {
-    setup: { subject: subject.protocols ?? '', conditions: conditionsOf(summary), version: subject.version },
+    setup: {
+      subject: subject.protocols ?? '',
+      conditions: conditionsOf(summary),
+      version: subject.version,
+      build: summary.build && describeBuild(summary.build),
+    },
     runs,
     verdicts,
     pooledRuns: totals?.runs ?? 0,

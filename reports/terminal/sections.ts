@@ -5,9 +5,13 @@ import { markOf, printable, type TableRow, type Terminal, table, wrap, wrapComma
 
 const textOf = (value: Value | undefined): string => value?.text ?? '-';
 
-export function setupLines({ subject, conditions, version }: Setup, terminal: Terminal): string[] {
+export function setupLines({ subject, conditions, version, build }: Setup, terminal: Terminal): string[] {
   const line = [subject, ...conditions].filter((part) => part !== '').join(' · ');
-  return [...wrap('', line, terminal, 2), ...(version === undefined ? [] : wrap('tested: ', version, terminal))];
+  return [
+    ...wrap('', line, terminal, 2),
+    ...(version === undefined ? [] : wrap('tested: ', version, terminal)),
+    ...(build === undefined ? [] : wrap('build: ', build, terminal)),
+  ];
 }
 
 export function latencyLines(heading: string, all: readonly LatencyRow[], terminal: Terminal): string[] {

@@ -27,7 +27,7 @@ const FILES = {
   'app.jar': 'PK\0',
   'node.py': '#!/usr/bin/env python3\nfrom lib.gossip import run\n',
   'lib/gossip.py': '',
-  'node.wasm': '#!\0asm',
+  'node.wasm': '\0asm',
   'go.mod': 'module example.com/app\ngo 1.21\n',
   'cmd/main.go': 'package main\nimport _ "example.com/app/peer"\nfunc main() {}\n',
   'peer/peer.go': 'package peer\n',

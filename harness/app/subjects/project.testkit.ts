@@ -10,11 +10,13 @@ const EXAMPLE = readFileSync(new URL('../../../examples/my-protocol.mjs', import
 export const protocolWithFanout = (fanout: number | string): string =>
   EXAMPLE.replace('default: 5,', `default: ${fanout},`);
 
-/** A file that starts with `#!` is executable. */
+/** Scripts with `#!` are executable, and WebAssembly too, as compilers write it. */
 export function writeFiles(root: string, files: Readonly<Record<string, string>>): void {
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, name)), { recursive: true });
-    writeFileSync(join(root, name), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+    writeFileSync(join(root, name), text, {
+      mode: ['#!', '\0asm'].some((magic) => text.startsWith(magic)) ? 0o755 : 0o644,
+    });
   }
 }
 

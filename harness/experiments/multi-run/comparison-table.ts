@@ -2,6 +2,7 @@
 
 import { html, type Markup, SCROLL_ATTRS } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
+import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../slo/compare.ts';
@@ -130,7 +131,11 @@ function faultShiftLines({ faultShiftMs: before = 0 }: Summary, { faultShiftMs: 
 function headerOf({ before, after }: ComparisonTable): string[] {
   const changes = setupChanges(before, after);
   const subject = after.subject?.protocols === undefined ? '' : `${after.subject.protocols}: `;
-  return [`${subject}${after.ran}`, ...(changes.length === 0 ? [] : [`changed: ${changes.join('; ')}`])];
+  return [
+    `${subject}${after.ran}`,
+    ...(changes.length === 0 ? [] : [`changed: ${changes.join('; ')}`]),
+    ...comparedBuildLines(before.build, after.build),
+  ];
 }
 
 /** Without `isVerbose`, the terminal shows this many inconclusive rows, and no unchanged ones. */

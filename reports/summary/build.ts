@@ -1,0 +1,32 @@
+/** Names the build that was tested. */
+import { type Build, type BuildPart, isSameBuild } from '../../harness/model/build.ts';
+import { plural } from '../../harness/util/format.ts';
+
+const MAX_PARTS_SHOWN = 3;
+
+const short = (digest: string): string => digest.slice(0, 8);
+
+const partText = ({ kind, name, digest }: BuildPart): string =>
+  `${kind} ${name} (${digest === undefined ? 'not identified' : short(digest)})`;
+
+/** Returns `binary serf (3f2a91c0), config 77d0e1b2, git 530af0a4-dirty`. */
+export function describeBuild({ parts, configuration, revision }: Build): string {
+  const hidden = parts.length - MAX_PARTS_SHOWN;
+  return [
+    ...parts.slice(0, MAX_PARTS_SHOWN).map(partText),
+    ...(hidden > 0 ? [plural(hidden, 'more part')] : []),
+    `config ${short(configuration)}`,
+    ...(revision === undefined
+      ? []
+      : [`git ${short(revision.commit)}${revision.changes === undefined ? '' : '-dirty'}`]),
+  ].join(', ');
+}
+
+/** Names the builds of a comparison. Older summaries have none. */
+export function comparedBuildLines(before: Build | undefined, after: Build | undefined): string[] {
+  if (after !== undefined && isSameBuild(before, after))
+    return [`both sides are the same build: ${describeBuild(after)}`];
+  return Object.entries({ before, after }).flatMap(([side, build]) =>
+    build === undefined ? [] : `build ${side}: ${describeBuild(build)}`,
+  );
+}
