@@ -6,13 +6,13 @@ inputs:
     description: Flags of `hearsay nemesis`, such as `--system serf --binary ./serf --kill one`. Quotes group words; nothing is expanded.
     required: true
   build:
-    description: A shell command that builds what is tested. It runs once in each side's checkout, directly before that side's runs.
+    description: A shell command that builds what is tested. It runs in each side's checkout, at most twice, and last for this commit.
     default: ''
   slo:
     description: The path of an SLO file.
     default: ''
   runs:
-    description: Runs per side.
+    description: Runs per side. A paired comparison that is undecided adds more, up to `--max-runs` in `args`.
     default: '10'
   baseline:
     description: >-
@@ -34,6 +34,7 @@ outputs:
     description: Has the runs and reports, in `before`, `after` and `comparison`.
     value: ${{ steps.install.outputs.directory }}
 
+# The steps are implemented in harness/cli/action/.
 runs:
   using: composite
   steps:
@@ -43,12 +44,15 @@ runs:
       env:
         ARGS: ${{ inputs.args }}
         NAME: ${{ inputs.name }}
+        BUILD: ${{ inputs.build }}
+        SLO: ${{ inputs.slo }}
+        RUNS: ${{ inputs.runs }}
+        BASELINE: ${{ inputs.baseline }}
+        SUDO: ${{ inputs.sudo }}
+        MATRIX: ${{ toJSON(matrix) }}
       run: |
-        [[ -n $ARGS ]] || { echo 'hearsay: the input args is empty; give it flags of hearsay nemesis, such as --partition'; exit 64; }
-        [[ $NAME =~ ^[A-Za-z0-9][A-Za-z0-9._-]*$ ]] || { echo 'hearsay: invalid input name; use letters, digits, dots, dashes and underscores'; exit 64; }
-        cd "$GITHUB_ACTION_PATH"
-        npm ci --include=dev
-        echo "directory=$RUNNER_TEMP/hearsay-runs/$NAME" >> "$GITHUB_OUTPUT"
+        (cd "$GITHUB_ACTION_PATH" && npm ci --include=dev) || exit
+        exec node "$GITHUB_ACTION_PATH/dist/action.js" prepare
 
     # Adding or removing a label changes no code, so the commit's runs are evaluated again. "Re-run jobs" makes new ones.
     - name: Restore the runs of this commit
@@ -57,8 +61,8 @@ runs:
       uses: actions/cache/restore@v6
       with:
         path: ${{ steps.install.outputs.directory }}/*/summary.json
-        key: hearsay-${{ github.event.pull_request.head.sha }}-${{ inputs.name }}/
-        restore-keys: hearsay-${{ github.event.pull_request.head.sha }}-${{ inputs.name }}/
+        key: ${{ steps.install.outputs.key }}
+        restore-keys: ${{ steps.install.outputs.key }}
 
     - name: Run the baseline and this build
       id: nemesis
@@ -72,41 +76,14 @@ runs:
         BASELINE: ${{ inputs.baseline }}
         SUDO: ${{ inputs.sudo }}
         OUT: ${{ steps.install.outputs.directory }}
-      run: |
-        scratch=$(mktemp -d "$RUNNER_TEMP/hearsay-XXXXXX")
-        xargs printf '%s\0' <<< "$ARGS" > "$scratch/args"
-        mapfile -d '' args < "$scratch/args"
-        hearsay=(node "$GITHUB_ACTION_PATH/dist/cli.js")
-        if [[ $SUDO == true ]]; then
-          sudo apt-get update
-          sudo apt-get install -y iproute2 nftables iptables
-          hearsay=(sudo env "PATH=$PATH" "${hearsay[@]}")
-        fi
-        nemesis() {
-          "${hearsay[@]}" nemesis "${args[@]}" --runs "$RUNS" --seed "$GITHUB_RUN_ID-$GITHUB_RUN_ATTEMPT-$1" --out "$OUT/$1" "${@:2}"
-        }
-        if [[ -n $BASELINE ]]; then
-          commit=$(git rev-parse --quiet --verify --end-of-options "$BASELINE^{commit}") ||
-            { echo "hearsay: the baseline $BASELINE is not in the checkout; raise fetch-depth in actions/checkout"; exit 64; }
-          git worktree add --quiet --detach "$scratch/before" "$commit"
-          # If the baseline does not build or run, the gate reports that nothing was compared.
-          (cd "$scratch/before" && bash -ec "$BUILD" && nemesis before) || true
-        fi
-        # Both builds may write to one place, such as an image tag, so each directly precedes its runs.
-        bash -ec "$BUILD" || { echo "failed: this commit does not build: $BUILD"; exit 1; }
-        code=0
-        nemesis after ${SLO:+--slo "$SLO"} || code=$?
-        if [[ $SUDO == true && -d $OUT ]]; then sudo chown -R "$(id -u):$(id -g)" "$OUT"; fi
-        echo "code=$code" >> "$GITHUB_OUTPUT"
-        # Exit codes up to 3 are results, which the gate evaluates.
-        [[ $code -le 3 && -f $OUT/after/summary.json ]] || exit "$((code > 0 ? code : 1))"
+      run: exec node "$GITHUB_ACTION_PATH/dist/action.js" run
 
     - name: Cache the runs of this commit
       if: inputs.baseline != '' && github.event_name == 'pull_request' && steps.cached.outputs.cache-matched-key == ''
       uses: actions/cache/save@v6
       with:
         path: ${{ steps.install.outputs.directory }}/*/summary.json
-        key: hearsay-${{ github.event.pull_request.head.sha }}-${{ inputs.name }}/${{ github.run_id }}-${{ github.run_attempt }}
+        key: ${{ steps.install.outputs.key }}${{ github.run_id }}-${{ github.run_attempt }}
 
     - name: Gate
       shell: bash
@@ -115,16 +92,7 @@ runs:
         ALLOW_REGRESSION: ${{ inputs.allow-regression }}
         CODE: ${{ steps.nemesis.outputs.code }}
         OUT: ${{ steps.install.outputs.directory }}
-      run: |
-        cd "$OUT"
-        if [[ -z $BASELINE ]]; then
-          cat after/summary.md >> "$GITHUB_STEP_SUMMARY"
-          exit "$CODE"
-        fi
-        flags=(--gate --markdown --out comparison)
-        if [[ $ALLOW_REGRESSION == true ]]; then flags+=(--allow-regression); fi
-        rm -rf comparison
-        node "$GITHUB_ACTION_PATH/dist/cli.js" compare before after "${flags[@]}" >> "$GITHUB_STEP_SUMMARY"
+      run: exec node "$GITHUB_ACTION_PATH/dist/action.js" gate
 
     - name: Upload the reports
       if: ${{ !cancelled() && steps.install.outcome == 'success' }}

@@ -20,6 +20,8 @@ import type { Subject } from './subject.ts';
 export interface LocatedPart extends BuildPart {
   /** Undefined if the part is no file or directory of this machine. */
   readonly path?: string | undefined;
+  /** The Docker engine of an image, if it is not the default one. */
+  readonly host?: string | undefined;
   /** The files that the digest was computed from. */
   readonly files?: readonly string[];
 }
@@ -72,7 +74,12 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
     case 'hearsay':
       return { kind: 'hearsay', name: HEARSAY_VERSION, digest: await ownDigest(), path: programPath('program.js') };
     case 'image':
-      return { kind: 'image', name: input.name, digest: await imageId(input.name, input.host).catch(() => undefined) };
+      return {
+        kind: 'image',
+        name: input.name,
+        host: input.host,
+        digest: await imageId(input.name, input.host).catch(() => undefined),
+      };
     case 'service': {
       const { package: name } = input.source;
       const path = isPublished(name) ? undefined : name;

@@ -20,6 +20,7 @@ type DistProgram =
   | 'system-worker.js'
   | 'part.js'
   | 'play.js'
+  | 'action.js'
   | 'cli.js'
   | 'program.js'
   | 'bench.js'

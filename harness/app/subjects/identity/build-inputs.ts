@@ -31,8 +31,8 @@ export const unidentified = (kind: BuildPart['kind'], name: string): BuildInput 
 
 /** Each Kubernetes node resolves a tag by itself, so only `NAME@sha256:DIGEST` identifies an image. */
 export function pulledImage(name: string): BuildInput {
-  const [repository = name, digest] = name.split('@sha256:');
-  return { type: 'given', part: { kind: 'image', name: repository, digest } };
+  const [, digest] = name.split('@sha256:');
+  return { type: 'given', part: { kind: 'image', name, digest } };
 }
 
 function binaryInput(program: string): BuildInput {

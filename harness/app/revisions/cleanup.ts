@@ -1,0 +1,30 @@
+/** Removes what building another revision has created, and verifies that it is gone. */
+
+interface Created {
+  readonly name: string;
+  remove(): unknown;
+  exists(): boolean | Promise<boolean>;
+}
+
+export class Cleanup {
+  readonly #created: Created[] = [];
+
+  add(created: Created): void {
+    this.#created.unshift(created);
+  }
+
+  /** Removes the newest first. Resolves to the names of what may be left, and never rejects. */
+  async run(): Promise<string[]> {
+    const left: string[] = [];
+    for (const { name, remove, exists } of this.#created.splice(0)) {
+      await Promise.allSettled([Promise.resolve().then(remove)]);
+      if (
+        await Promise.resolve()
+          .then(exists)
+          .catch(() => true)
+      )
+        left.push(name);
+    }
+    return left;
+  }
+}

@@ -1,0 +1,28 @@
+/** Prints the build that `nemesis` would test, or with `--against` its baseline. Node caches modules, so each build needs a new process. */
+import { planRuns } from '../../app/options/plan-from-options.ts';
+import { type ParsedOptions, toRunRequest } from '../../app/options/run-request.ts';
+import { resolveBaseline } from '../../app/subjects/baseline.ts';
+import { locateBuild } from '../../app/subjects/build-identity.ts';
+import { chooseSubject } from '../../app/subjects/choose-subject.ts';
+import { addNemesisFlags } from '../commands/nemesis-flags.ts';
+import type { CliIo } from '../common/io.ts';
+import { createCommand, runCommandLine } from '../common/run-command-line.ts';
+
+export function printBuild(io: CliIo, args: readonly string[]): Promise<number> {
+  return runCommandLine(['nemesis', ...args], io, (_, __, protocols) => {
+    const program = createCommand(io);
+    const command = program.command('nemesis');
+    const faults = addNemesisFlags(command);
+    command.action(async () => {
+      const options: ParsedOptions & { readonly against?: readonly string[] } = command.opts();
+      const given = toRunRequest({ ...options, faults: faults() });
+      const { subject, request } =
+        options.against === undefined
+          ? { subject: await chooseSubject(given.subject, protocols), request: given }
+          : await resolveBaseline(options.against, given, protocols);
+      const { first } = await planRuns(subject, request.planning, request.runs);
+      io.stdout.write(`\n${JSON.stringify(await locateBuild(subject, first))}\n`);
+    });
+    return program;
+  });
+}

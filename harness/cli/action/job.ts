@@ -1,0 +1,115 @@
+/** The programs that the action runs: the user's build, and hearsay itself, as root if the input `sudo` says so. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { runBuild } from '../../app/revisions/checkout.ts';
+import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
+import { programPath } from '../../clusters/common/program-path.ts';
+import { InterruptedError, UnavailableError } from '../../model/errors.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { type Environment, requiredVariable, splitArgs } from './inputs.ts';
+
+const againstFlags = (against: readonly string[]): string[] => against.flatMap((value) => ['--against', value]);
+
+export class Job {
+  readonly out: string;
+  readonly buildCommand: string;
+  readonly #args: readonly string[];
+  readonly #seed: string;
+  readonly #slo: readonly string[];
+  /** The words before a command that runs as root. Empty without the input `sudo`. */
+  readonly #sudo: readonly string[];
+  readonly #signal: AbortSignal;
+
+  constructor(environment: Environment, signal: AbortSignal) {
+    const { ARGS, BUILD = '', RUNS = '', SLO, SUDO, PATH, GITHUB_RUN_ID, GITHUB_RUN_ATTEMPT } = environment;
+    this.out = requiredVariable(environment, 'OUT');
+    this.buildCommand = BUILD.trim();
+    this.#args = [...splitArgs(ARGS), '--runs', RUNS];
+    this.#seed = `${GITHUB_RUN_ID}-${GITHUB_RUN_ATTEMPT}`;
+    this.#slo = SLO ? ['--slo', SLO] : [];
+    this.#sudo = SUDO === 'true' ? ['sudo', 'env', `PATH=${PATH}`] : [];
+    this.#signal = signal;
+  }
+
+  async installPackages(): Promise<void> {
+    if (this.#sudo.length === 0) return;
+    for (const args of [['update'], ['install', '-y', 'iproute2', 'nftables', 'iptables']]) {
+      const { failed } = await this.#run(['sudo', 'apt-get', ...args]);
+      if (failed)
+        throw new UnavailableError(
+          `sudo apt-get ${args[0]} failed`,
+          undefined,
+          'the input sudo needs a Debian or Ubuntu runner',
+        );
+    }
+  }
+
+  async build(cwd: string): Promise<boolean> {
+    const isBuilt = await runBuild(this.buildCommand, cwd, this.#signal);
+    if (this.#signal.aborted) throw new InterruptedError();
+    return isBuilt;
+  }
+
+  /** Resolves to undefined if the flags do not work there. The run itself then says why. */
+  async identify(cwd: string, against: readonly string[] = []): Promise<LocatedBuild | undefined> {
+    const args = ['identify', ...this.#args, '--seed', this.#seed, ...againstFlags(against)];
+    const { failed, stdout } = await this.#run(
+      [...this.#sudo, process.execPath, programPath('action.js'), ...args],
+      cwd,
+      'pipe',
+    );
+    // A user's module may have printed before.
+    const json = String(stdout).split('\n').at(-1) ?? '';
+    return failed || !json.startsWith('{') ? undefined : JSON.parse(json);
+  }
+
+  runSide(side: 'before' | 'after', cwd: string): Promise<number> {
+    // Only a paired gate can add runs.
+    const args = this.#args.filter(
+      (arg, index, all) => !/^--max-runs(=|$)/.test(arg) && all[index - 1] !== '--max-runs',
+    );
+    const slo = side === 'after' ? this.#slo : [];
+    return this.#nemesis([...args, '--seed', `${this.#seed}-${side}`, '--out', join(this.out, side), ...slo], cwd);
+  }
+
+  runPaired(against: readonly string[], cwd: string): Promise<number> {
+    return this.#nemesis(
+      [...this.#args, '--seed', this.#seed, '--out', this.out, ...this.#slo, ...againstFlags(against)],
+      cwd,
+    );
+  }
+
+  /** Gives what root has written back to the runner's user. */
+  async takeOwnership(directory: string): Promise<void> {
+    if (this.#sudo.length === 0 || !existsSync(directory)) return;
+    await execa('sudo', ['chown', '-R', `${process.getuid?.()}:${process.getgid?.()}`, directory], {
+      stdio: 'inherit',
+      reject: false,
+    });
+  }
+
+  async #nemesis(args: readonly string[], cwd: string): Promise<number> {
+    try {
+      const { exitCode } = await this.#run(
+        [...this.#sudo, process.execPath, programPath('cli.js'), 'nemesis', ...args],
+        cwd,
+      );
+      return exitCode ?? EXIT.internal;
+    } finally {
+      await this.takeOwnership(this.out);
+    }
+  }
+
+  async #run([file = '', ...args]: readonly string[], cwd = '.', stdio: 'inherit' | 'pipe' = 'inherit') {
+    const result = await execa(file, args, {
+      cwd,
+      stdio,
+      reject: false,
+      cancelSignal: this.#signal,
+      forceKillAfterDelay: false,
+    });
+    if (this.#signal.aborted || result.exitCode === EXIT.interrupted) throw new InterruptedError();
+    return result;
+  }
+}

@@ -1,0 +1,124 @@
+/** Builds and runs a commit and its baseline: paired if the builds are shown to be apart, and otherwise each directly after its build. */
+import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { checkOut } from '../../app/revisions/checkout.ts';
+import type { Cleanup } from '../../app/revisions/cleanup.ts';
+import {
+  type BuiltRevision,
+  filesWrittenSince,
+  keepBuild,
+  markOutdated,
+  whyNotDistinct,
+  whyNotKept,
+} from '../../app/revisions/keep-build.ts';
+import { isSameBuild } from '../../model/build.ts';
+import { exitCodeOfVerdicts } from '../../model/exit-code.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { SUMMARY_FILE } from '../../slo/summary.ts';
+import type { Job } from './job.ts';
+
+export interface Sides {
+  readonly job: Job;
+  /** The working tree, which has the commit under test. */
+  readonly cwd: string;
+  readonly scratch: string;
+  readonly cleanup: Cleanup;
+  log(line: string): void;
+}
+
+/** Whether `nemesis` ended with a result for the gate to evaluate, rather than with an error. */
+export const hasResult = (code: number, { out }: Job): boolean =>
+  code < EXIT.usage && existsSync(join(out, 'after', SUMMARY_FILE));
+
+/** Returns the exit code of the command that ran this commit. */
+export async function runCommit(sides: Sides): Promise<number> {
+  const { job, cwd } = sides;
+  return (await job.build(cwd)) ? job.runSide('after', cwd) : reportBrokenBuild(sides);
+}
+
+function reportBrokenBuild({ job, log }: Sides): number {
+  log(`failed: this commit does not build: ${job.buildCommand}`);
+  return exitCodeOfVerdicts(['invalid']);
+}
+
+const inTurn = (why: string): string => `each side runs directly after its own build, because ${why}`;
+
+/** Returns the exit code of the command that ran this commit. If the baseline does not build or start, only this commit has runs. */
+export async function runWithBaseline(commit: string, sides: Sides): Promise<number> {
+  const { job, cwd, log } = sides;
+  const baseline = await buildBaseline(commit, sides);
+  if (baseline === undefined) return runCommit(sides);
+  const { checkout, old } = baseline;
+  const kept = old === undefined ? 'the baseline cannot be loaded' : (whyNotKept(old) ?? (await tryToKeep(old, sides)));
+  if (old === undefined || typeof kept === 'string') {
+    log(inTurn(String(kept)));
+    await job.runSide('before', checkout);
+    return runCommit(sides);
+  }
+  if (!(await job.build(cwd))) return reportBrokenBuild(sides);
+  const paired = await runPaired(old, kept, sides);
+  if (typeof paired === 'number') return paired;
+  log(inTurn(paired));
+  return runBaselineLast(commit, sides);
+}
+
+/** Longer than a tick of the clock that file times come from. */
+const FILE_CLOCK_TICK_MS = 20;
+
+/** Always in a new checkout, where no earlier output can make the build skip a step. */
+async function buildBaseline(commit: string, { job, cwd, scratch, cleanup, log }: Sides) {
+  const checkout = await checkOut(commit, cwd, mkdtempSync(join(scratch, 'before-')), cleanup);
+  await sleep(FILE_CLOCK_TICK_MS);
+  const startMs = statSync(mkdtempSync(join(scratch, 'start-'))).ctimeMs;
+  if (!(await job.build(checkout))) {
+    log(`the baseline ${commit} does not build`);
+    return undefined;
+  }
+  const build = await job.identify(checkout);
+  const old = build && {
+    build,
+    checkout,
+    written: job.buildCommand === '' ? undefined : filesWrittenSince(startMs, build),
+  };
+  if (old !== undefined) markOutdated(old);
+  return { checkout, old };
+}
+
+function tryToKeep(old: BuiltRevision, { scratch, cleanup }: Sides): Promise<string[] | string> {
+  return keepBuild(old, scratch, cleanup).catch((error: Error) => `the baseline cannot be kept: ${error.message}`);
+}
+
+/** Returns the exit code, or why the sides cannot run together. */
+async function runPaired(
+  old: BuiltRevision,
+  kept: readonly string[],
+  { job, cwd, log }: Sides,
+): Promise<number | string> {
+  const next = await job.identify(cwd);
+  const why = next === undefined ? 'this commit cannot be loaded' : whyNotDistinct(old, next);
+  if (why !== undefined) return why;
+  // `--against` refuses a checkout if the command has no relative path.
+  for (const against of [[old.checkout, ...kept], kept]) {
+    if (against.length === 0 || !isSameBuild(old.build, await job.identify(cwd, against))) continue;
+    log('both builds run side by side');
+    const code = await job.runPaired(against, cwd);
+    if (hasResult(code, job)) return code;
+    rmSync(job.out, { recursive: true, force: true });
+    return 'they did not run side by side';
+  }
+  return 'the baseline shares files with this commit';
+}
+
+/** For a commit that has just been built. */
+async function runBaselineLast(commit: string, sides: Sides): Promise<number> {
+  const { job, cwd, log } = sides;
+  const code = await job.runSide('after', cwd);
+  if (!hasResult(code, job)) return code;
+  const baseline = await buildBaseline(commit, sides);
+  if (baseline !== undefined) await job.runSide('before', baseline.checkout);
+  // Later steps of the workflow expect this commit's build, and may publish it.
+  if (!(await job.build(cwd)))
+    log("::warning::the build failed when it ran again, so what it installs may still be the baseline's");
+  return code;
+}

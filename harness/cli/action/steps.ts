@@ -1,0 +1,92 @@
+/** The steps of action.yml. Each resolves to an exit code, or to undefined if the job goes on. */
+import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { trapInterrupt } from '../../app/execution/interrupt.ts';
+import { commitOf } from '../../app/revisions/checkout.ts';
+import { Cleanup } from '../../app/revisions/cleanup.ts';
+import { programPath } from '../../clusters/common/program-path.ts';
+import { UserError } from '../../model/errors.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { FILES } from '../../run/store/store.ts';
+import type { CliIo } from '../common/io.ts';
+import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } from './inputs.ts';
+import { Job } from './job.ts';
+import { hasResult, runCommit, runWithBaseline } from './run-sides.ts';
+
+function setOutput(environment: Environment, name: string, value: string | number): void {
+  appendFileSync(requiredVariable(environment, 'GITHUB_OUTPUT'), `${name}=${value}\n`);
+}
+
+async function baselineCommit({ BASELINE }: Environment): Promise<string | undefined> {
+  if (!BASELINE) return undefined;
+  const commit = await commitOf(BASELINE, '.');
+  if (commit !== undefined) return commit;
+  throw new UserError('the baseline is not in the checkout', BASELINE, 'raise fetch-depth in actions/checkout');
+}
+
+export async function prepareStep({ environment }: CliIo): Promise<undefined> {
+  splitArgs(environment.ARGS);
+  setOutput(
+    environment,
+    'directory',
+    join(requiredVariable(environment, 'RUNNER_TEMP'), 'hearsay-runs', checkName(environment.NAME)),
+  );
+  setOutput(
+    environment,
+    'key',
+    cacheKey(environment, [await baselineCommit(environment), await commitOf('HEAD', '.')]),
+  );
+}
+
+export async function runStep({ environment, stdout }: CliIo): Promise<number | undefined> {
+  const log = (line: string): void => void stdout.write(`${line}\n`);
+  const job = new Job(environment, trapInterrupt().signal);
+  if (existsSync(job.out) && readdirSync(job.out).length > 0)
+    throw new UserError(
+      'another gate has written to this directory',
+      job.out,
+      'give each use of the action its own input name',
+    );
+  const commit = await baselineCommit(environment);
+  await job.installPackages();
+  const scratch = realpathSync(mkdtempSync(join(requiredVariable(environment, 'RUNNER_TEMP'), 'hearsay-')));
+  const cleanup = new Cleanup();
+  cleanup.add({ name: scratch, remove: () => rmSync(scratch, { recursive: true }), exists: () => existsSync(scratch) });
+  try {
+    const sides = { job, cwd: process.cwd(), scratch, cleanup, log };
+    const code = await (commit === undefined ? runCommit(sides) : runWithBaseline(commit, sides));
+    setOutput(environment, 'code', code);
+    if (hasResult(code, job)) return undefined;
+    if (code !== EXIT.ok) return code;
+    throw new UserError(
+      'these args give no runs to evaluate',
+      environment.ARGS,
+      'leave out --plan-only, --against and sweeps',
+    );
+  } finally {
+    await job.takeOwnership(scratch);
+    for (const name of await cleanup.run()) log(`::warning::could not remove ${name}`);
+  }
+}
+
+/** Evaluates the stored runs, which may be the cached summaries of an earlier job. */
+export async function gateStep({ environment }: CliIo): Promise<number> {
+  const cwd = requiredVariable(environment, 'OUT');
+  const summary = requiredVariable(environment, 'GITHUB_STEP_SUMMARY');
+  if (!environment.BASELINE) {
+    appendFileSync(summary, readFileSync(join(cwd, 'after', FILES.markdown)));
+    return Number(requiredVariable(environment, 'CODE'));
+  }
+  rmSync(join(cwd, 'comparison'), { recursive: true, force: true });
+  const args = ['compare', 'before', 'after', '--gate', '--markdown', '--out', 'comparison'];
+  if (environment.ALLOW_REGRESSION === 'true') args.push('--allow-regression');
+  const { exitCode, stdout } = await execa(process.execPath, [programPath('cli.js'), ...args], {
+    cwd,
+    stderr: 'inherit',
+    reject: false,
+    stripFinalNewline: false,
+  });
+  appendFileSync(summary, stdout);
+  return exitCode ?? EXIT.internal;
+}
