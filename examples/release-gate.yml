@@ -1,5 +1,5 @@
 # Fails a pull request that violates a property, misses an SLO, or regresses against its base. Copy this file to .github/workflows/.
-# It takes about half an hour: 2 x 10 runs of 80 s. The label allow-regression accepts a regression without new runs.
+# It is written for Serf's repository. The label allow-regression accepts a regression without new runs.
 # hearsay's action.yml describes every input.
 name: release gate
 on:
@@ -17,13 +17,15 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with: { fetch-depth: 2 }
-      # Name the repository that has hearsay, and pin a full commit hash: a tag can move, and this runs as root.
+      # Push a copy of hearsay's repository to your organization, and name it here.
+      # Pin a full commit hash: a tag can move, and this runs as root.
       - uses: YOUR_ORG/hearsay@COMMIT_SHA
         with:
-          build: make serf
-          # Serf may take 36 s to detect a crash, so the member must be down for longer (60% of --time), with no other fault. Test
-          # partitions in a second job, with another `name` and --partition --loss 5% --time 70s.
-          args: --system serf --binary ./serf --kill one
+          # For an image, end the build with `docker build -t app .`, and use --image app in place of --binary.
+          build: go build -o bin/serf ./cmd/serf
+          # Test partitions in a second job, with another `name` and --partition --loss 5%.
+          args: --system serf --binary bin/serf --profile quick --kill one
+          # Your thresholds; start from hearsay's slo.yaml, or leave this out.
           slo: slo.yaml
           sudo: true
           allow-regression: ${{ contains(github.event.pull_request.labels.*.name, 'allow-regression') }}

@@ -13,7 +13,7 @@ import {
   whyNotKept,
 } from '../../app/revisions/keep-build.ts';
 import { isSameBuild } from '../../model/build.ts';
-import { exitCodeOfVerdicts } from '../../model/exit-code.ts';
+import { exitCodeFor } from '../../model/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { SUMMARY_FILE } from '../../slo/summary.ts';
 import type { Job } from './job.ts';
@@ -39,7 +39,7 @@ export async function runCommit(sides: Sides): Promise<number> {
 
 function reportBrokenBuild({ job, log }: Sides): number {
   log(`failed: this commit does not build: ${job.buildCommand}`);
-  return exitCodeOfVerdicts(['invalid']);
+  return exitCodeFor({ invalid: true });
 }
 
 const inTurn = (why: string): string => `each side runs directly after its own build, because ${why}`;

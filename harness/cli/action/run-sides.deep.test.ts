@@ -1,0 +1,94 @@
+/** Real checkouts, builds and digests. In place of a run, the job notes which commit's code it would have tested. */
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { expect, test } from 'vitest';
+import { Cleanup } from '../../app/revisions/cleanup.ts';
+import { commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { Job } from './job.ts';
+import { runWithBaseline } from './run-sides.ts';
+
+interface Case {
+  /** `@` is a directory outside the checkouts. */
+  readonly build: string;
+  readonly binary: string;
+  /** The file that really has the commit's code, if it is not the binary. */
+  readonly code?: string;
+  readonly failsTogether?: true;
+}
+
+const link = (path: string, source = 'source'): string => `cat /usr/bin/true ${source} > ${path}; chmod +x ${path}`;
+const PAIRED = ['old with new'];
+
+test.each<[string, Case, string[]]>([
+  ['a binary in the checkout', { build: link('app'), binary: './app' }, PAIRED],
+  ['an installed binary', { build: link('@/app'), binary: '@/app' }, PAIRED],
+  [
+    'an installed link to the checkout',
+    { build: `${link('real')}; ln -sf "$PWD/real" @/app`, binary: '@/app' },
+    PAIRED,
+  ],
+  [
+    'a binary that is rebuilt only if it is outdated',
+    { build: `[ @/app -nt source ] || { ${link('@/app')}; }`, binary: '@/app' },
+    PAIRED,
+  ],
+  [
+    'a package that an interpreter loads',
+    { build: 'cp source @/package', binary: '/usr/bin/true', code: '@/package' },
+    ['before: old', 'after: new'],
+  ],
+  [
+    'a package that a changed script loads',
+    { build: 'cp source @/package; install source app', binary: './app', code: '@/package' },
+    ['before: old', 'after: new'],
+  ],
+  [
+    'a plugin of an unchanged binary',
+    { build: `cp source @/plugin; ${link('app', '')}`, binary: './app', code: '@/plugin' },
+    ['after: new', 'before: old'],
+  ],
+  [
+    'a link to an installed binary',
+    { build: `${link('@/app')}; ln -sf @/app app`, binary: './app' },
+    ['after: new', 'before: old'],
+  ],
+  [
+    'a binary whose copy does not start',
+    { build: link('@/app'), binary: '@/app', failsTogether: true },
+    ['after: new', 'before: old'],
+  ],
+])('each side tests its own build of %s', async (_, { build, binary, code = binary, failsTogether }, expected) => {
+  const root = enterProject({});
+  const [cwd, scratch] = [join(root, 'work'), join(root, 'scratch')];
+  const base = commit(cwd, { source: 'old' });
+  commit(cwd, { source: 'new' });
+  mkdirSync(scratch);
+  const placed = (text: string): string => text.replaceAll('@', root);
+  const versionIn = (directory: string, file = code) =>
+    readFileSync(resolve(directory, placed(file)), 'latin1').slice(-3);
+  const tested: string[] = [];
+  const note = (text: string): number => {
+    tested.push(text);
+    writeFiles(root, { 'out/after/summary.json': '' });
+    return EXIT.ok;
+  };
+  const environment = {
+    ARGS: placed(`--system serf --binary ${binary}`),
+    BUILD: placed(build),
+    RUNS: '7',
+    OUT: join(root, 'out'),
+  };
+  const job = new Job(environment, new AbortController().signal);
+  job.runSide = async (side, directory) => note(`${side}: ${versionIn(directory)}`);
+  job.runPaired = async (against) => {
+    if (failsTogether) return EXIT.unavailable;
+    return note(`${versionIn(cwd, (await job.identify(cwd, against))?.parts[0]?.path)} with ${versionIn(cwd)}`);
+  };
+  const cleanup = new Cleanup();
+  await runWithBaseline(base, { job, cwd, scratch, cleanup, log: () => undefined });
+  expect(tested).toEqual(expected);
+  expect(await cleanup.run()).toEqual([]);
+  expect(git(cwd, 'worktree', 'list')).not.toContain(scratch);
+  expect(versionIn(cwd)).toBe('new');
+});
