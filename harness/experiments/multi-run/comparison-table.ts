@@ -5,6 +5,7 @@ import * as markdown from '../../../reports/markdown/layout.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
+import { isSameBuild } from '../../model/build.ts';
 import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { difference } from '../../slo/rank-tests.ts';
@@ -229,6 +230,7 @@ export function markdownChanges(table: ComparisonTable): string {
   );
   const counts = groups.map(({ heading, rows }) => `${heading.toLowerCase()}: ${rows.length}`).join(', ');
   return markdown.joinBlocks([
+    ...(isSameBuild(table.before.build, table.after.build) ? ['Both sides are the same build.'] : []),
     markdown.table(['', 'Against the baseline', 'Before', 'After', 'Change', 'p'], rows, 2),
     markdown.folded(`All compared metrics${counts && ` (${counts})`}`, [markdownTable(table).trimEnd()]),
   ]);

@@ -63,6 +63,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     plan,
     cluster: verdict.cluster,
     version: storedSummary(dir)?.subject?.version ?? verdict.product,
+    build: storedSummary(dir)?.build,
     slos: (await readSlo(slo ?? undefined, plan, log, subject))?.slos,
   });
   const add = (checked: RunVerdict): void => {
