@@ -58,7 +58,7 @@ describe.skipIf(whyNot !== undefined && skipLoudly('the action with an image', w
         ...{ GITHUB_ACTION_PATH: ROOT, GITHUB_RUN_ID: String(Date.now()), GITHUB_RUN_ATTEMPT: '1', RUNNER_TEMP: root },
         ...{ GITHUB_OUTPUT: join(root, 'output'), GITHUB_STEP_SUMMARY: summary, DOCKER_HOST: server.host },
         ...{ BUILD, OUT: out, RUNS: '10', BASELINE: 'HEAD^1' },
-        ARGS: '--system redis --image app --members 3 --set redis.nodeTimeoutMs=3000 --kill one --time 20s',
+        ARGS: '--system redis --image app --members 3 --set redis.nodeTimeoutMs=3000 --kill one --time 15s --parallel 2',
       };
       const step = async (name: string) => {
         const script = STEPS.find((each) => each.name.startsWith(name))?.run ?? 'false';
