@@ -165,21 +165,23 @@ export class BandwidthLog {
     const bootstrapEnd = this.#bootstrapEnd ?? Number.POSITIVE_INFINITY;
     const loadEnd = Math.min(this.#timeline.healedAt ?? Number.POSITIVE_INFINITY, this.#loadEnd);
     const faults = faultsByKind(this.#timeline);
-    for (const line of this.#pending.splice(0)) {
-      const { since, time } = line;
-      if (since < bootstrapEnd) this.#addToBootstrap(line, bootstrapEnd);
-      if (time <= since || (this.#pollsAddTraffic ? time : (since + time) / 2) >= loadEnd) continue;
-      const scopes = [''];
-      let isSteady = since >= bootstrapEnd;
-      for (const { scope, windows } of faults) {
-        const window = windows.find(([from, until]) => from < time && until > since);
-        if (window === undefined) continue;
-        isSteady = false;
-        if (window[0] <= since && window[1] >= time) scopes.push(scope);
-      }
-      if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
-      this.#addToScopes(line, scopes);
+    for (const line of this.#pending.splice(0)) this.#classify(line, bootstrapEnd, loadEnd, faults);
+  }
+
+  #classify(line: TrafficLine, bootstrapEnd: number, loadEnd: number, faults: ReturnType<typeof faultsByKind>): void {
+    const { since, time } = line;
+    if (since < bootstrapEnd) this.#addToBootstrap(line, bootstrapEnd);
+    if (time <= since || (this.#pollsAddTraffic ? time : (since + time) / 2) >= loadEnd) return;
+    const scopes = [''];
+    let isSteady = since >= bootstrapEnd;
+    for (const { scope, windows } of faults) {
+      const window = windows.find(({ 0: from, 1: until }) => from < time && until > since);
+      if (window === undefined) continue;
+      isSteady = false;
+      if (window[0] <= since && window[1] >= time) scopes.push(scope);
     }
+    if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
+    this.#addToScopes(line, scopes);
   }
 
   #addToScopes(line: TrafficLine, scopes: readonly string[]): void {

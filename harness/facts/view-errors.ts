@@ -49,21 +49,40 @@ export function wrongViewIntervals(
       if (downAt(uptime) <= since) continue;
       const isPreformed = views.isPreformed && uptime.life === 1;
       const names = isPreformed ? new Set([...views.subjectsOf(observer), ...interruptedNames]) : subjects.keys();
-      for (const name of names) {
-        const subject = subjects.get(name);
-        if (subject === undefined || name === observer) continue;
-        const log = views.of(observer, name, index);
-        let [entry, from] = [log?.recalled, uptime.from];
-        for (const next of log?.entries ?? []) {
-          addWrongPart(wrong, entry, subject, views.reportsLives, from, Math.min(next.time, downAt(uptime)));
-          entry = next;
-          from = next.time;
-        }
-        addWrongPart(wrong, entry, subject, views.reportsLives, from, downAt(uptime));
-      }
+      addWrongEntries(wrong, views, subjects, { observer, index, uptime, names });
     }
   }
   return wrong.end();
+}
+
+/** An observer's view during one of its uptime intervals, and the members about which it may be wrong. */
+interface BootView {
+  readonly observer: string;
+  readonly index: number;
+  readonly uptime: UptimeInterval;
+  readonly names: Iterable<string>;
+}
+
+function addWrongEntries(
+  wrong: IntervalUnion,
+  views: ViewHistory,
+  subjects: ReadonlyMap<string, Subject>,
+  { observer, index, uptime, names }: BootView,
+): void {
+  const until = downAt(uptime);
+  for (const name of names) {
+    const subject = subjects.get(name);
+    if (subject === undefined || name === observer) continue;
+    const log = views.of(observer, name, index);
+    let entry = log?.recalled;
+    let { from } = uptime;
+    for (const next of log?.entries ?? []) {
+      addWrongPart(wrong, entry, subject, views.reportsLives, from, Math.min(next.time, until));
+      entry = next;
+      from = next.time;
+    }
+    addWrongPart(wrong, entry, subject, views.reportsLives, from, until);
+  }
 }
 
 /** Adds the part of [from, until) in which a view's entry, or the lack of one, is wrong about its subject. */

@@ -13,7 +13,7 @@ export function canonicalJson(data: Data | undefined): string {
 function isInOrder(data: Data | undefined): boolean {
   if (data === null || typeof data !== 'object') return data !== undefined;
   if (Array.isArray(data)) {
-    for (const item of data as readonly Data[]) if (!isInOrder(item)) return false;
+    for (let at = 0; at < data.length; at++) if (typeof data[at] !== 'string' && !isInOrder(data[at])) return false;
     return true;
   }
   const object = data as { readonly [key: string]: Data | undefined };
@@ -25,14 +25,15 @@ function isInOrder(data: Data | undefined): boolean {
   return true;
 }
 
-function sortedJson(data: Data | undefined): string {
-  if (data === undefined) return 'null';
+function sortedJson(data: Data): string {
   if (data === null || typeof data !== 'object') return JSON.stringify(data);
-  if (Array.isArray(data)) return `[${data.map((item: Data) => sortedJson(item)).join(',')}]`;
-  const entries = Object.entries(data as { readonly [key: string]: Data | undefined })
-    .filter(([, value]) => value !== undefined)
-    .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
-  return `{${entries.map(([key, value]) => `${JSON.stringify(key)}:${sortedJson(value)}`).join(',')}}`;
+  if (Array.isArray(data)) return `[${data.map((item: Data) => sortedJson(item ?? null)).join(',')}]`;
+  const object = data as { readonly [key: string]: Data | undefined };
+  let fields = '';
+  for (const key of Object.keys(object).sort()) {
+    if (object[key] !== undefined) fields += `${fields && ','}${JSON.stringify(key)}:${sortedJson(object[key])}`;
+  }
+  return `{${fields}}`;
 }
 
 /** Returns a non-cryptographic digest of the data as 16 hex digits, used to tell views apart. */

@@ -96,6 +96,8 @@ export class ProtocolHost {
   readonly #identity: MemberIdentity;
   readonly #ports: MemberPorts;
   readonly #slots: ChannelSlot[];
+  /** Whether any protocol needs to hear of membership changes. */
+  readonly #samplesPeers: boolean;
   /** Membership changes announced in the current step, passed to the other protocols when it ends. */
   #announced: { from: number; member: string; life: number; up: boolean }[] = [];
   /** The random stream of dry runs, which must not advance those of the protocols. */
@@ -105,6 +107,7 @@ export class ProtocolHost {
   constructor(identity: MemberIdentity, channels: readonly MemberChannel[], ports: MemberPorts) {
     this.#identity = identity;
     this.#ports = ports;
+    this.#samplesPeers = channels.some(({ protocol }) => samplesPeers(protocol));
     const hasMembership = channels.some((channel) => channel.protocol.role === 'membership');
     this.#slots = Array.from(channels, (channel, index) => this.#createSlot(channel, index, hasMembership));
     for (const slot of this.#slots) slot.state = slot.channel.protocol.init(slot.context);
@@ -149,7 +152,7 @@ export class ProtocolHost {
       reply: (operation, outcome) => ports.reply(operation, outcome),
       emit: (observation) => ports.observe(index, observation),
       announce: (member, life, up) => {
-        this.#announced.push({ from: index, member, life, up });
+        if (this.#samplesPeers) this.#announced.push({ from: index, member, life, up });
       },
       lookUpSeeds: () => {
         const answer = ports.lookUpSeeds?.() ?? this.#startSeeds;

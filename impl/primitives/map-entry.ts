@@ -38,7 +38,9 @@ export function areItems(items: unknown, maxEntries: number): items is Items {
 }
 
 export function itemsOf(entries: readonly MapEntry[]): Items {
-  return entries.flatMap((entry) => [entry.key, entry.version, entry.value]);
+  const items: (StoredValue | null)[] = [];
+  for (const { key, version, value } of entries) items.push(key, version, value);
+  return items;
 }
 
 export function* entriesOf(items: Items, signatures?: readonly string[]): Generator<MapEntry> {

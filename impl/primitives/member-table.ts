@@ -26,7 +26,7 @@ const lifeIds = new WeakMap<ReadonlyMap<string, number>, Map<string, string[]>>(
 export function lifeIdFormatter(numbers: ReadonlyMap<string, number>): (name: string, life: number) => string {
   const cache = entryOf(lifeIds, numbers, () => new Map());
   return (name, life) => {
-    const lives = entryOf(cache, name, () => []);
+    const lives = cache.get(name) ?? entryOf(cache, name, () => []);
     lives[life] ??= `${name}/${life}`;
     return lives[life];
   };
@@ -114,8 +114,10 @@ export class MemberTable<T> implements Table<T> {
   }
 
   listWith(selfValue: T): readonly T[] {
-    const list = [selfValue];
-    for (const number of this.#insertionOrder) list.push(this.#values[number] as T);
+    const list = new Array<T>(1 + this.#insertionOrder.length);
+    let at = 0;
+    list[at++] = selfValue;
+    for (const number of this.#insertionOrder) list[at++] = this.#values[number] as T;
     // Safe to share without copying, because the array is append-only.
     listIndexes.set(list, this.#insertionOrder);
     return list;

@@ -48,8 +48,8 @@ export interface MembershipState {
   isUnsaved: boolean;
   /** Cached full state for a sync; undefined after a change. */
   fullState: readonly Update[] | undefined;
-  /** The last view, and the full state that it was built from. */
-  cachedView: { readonly fullState: readonly Update[]; readonly view: MembershipView } | undefined;
+  /** The last view, and whether this member had left then; undefined after a change of another's status or life. */
+  cachedView: { readonly left: boolean; readonly view: MembershipView } | undefined;
   /** Count of messages and updates ignored for an unknown name or a previous life. */
   ignored: number;
 }
@@ -116,10 +116,12 @@ export function acceptsSender(state: MembershipState, from: string, fromLife: nu
 
 /** Stores an update, and moves its member between the up and dead lists as needed. */
 export function storeUpdate(state: MembershipState, update: Update, ctx: Pick<Context<never>, 'random'>): void {
-  const [name, , , status] = update;
+  const name = update[NAME];
+  const status = update[STATUS];
   const before = state.table.get(name);
   state.table.set(name, update);
   state.fullState = undefined;
+  if (before?.[STATUS] !== status || before[LIFE] !== update[LIFE]) state.cachedView = undefined;
   if (isUp(update) && !isUp(before)) {
     state.up.add(name);
     state.probeOrder.add(name, ctx.random);
@@ -256,8 +258,7 @@ export function restoreMembership(
 export function currentView(state: MembershipState): MembershipView {
   const viewKey = state.table.viewKey?.(selfUpdate(state));
   if (viewKey !== undefined) return sharedView(state, viewKey);
-  const snapshot = fullState(state);
-  if (state.cachedView?.fullState !== snapshot) state.cachedView = { fullState: snapshot, view: frozenView(state) };
+  if (state.cachedView?.left !== state.left) state.cachedView = { left: state.left, view: frozenView(state) };
   return state.cachedView.view;
 }
 

@@ -56,7 +56,7 @@ export class HashTree {
   }
 }
 
-function parent(node: number): number {
+export function parent(node: number): number {
   return (node - 1) >> 4;
 }
 
@@ -69,7 +69,7 @@ export function isLeaf(node: number): boolean {
 }
 
 /** Returns the first of a node's children, which have consecutive numbers. The node must not be a leaf. */
-export function firstChild(node: number): number {
+function firstChild(node: number): number {
   return FANOUT * node + 1;
 }
 

@@ -6,7 +6,9 @@ export function packedTextBytes(text: string): number {
   return utf8Bytes(text) + 3;
 }
 
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
 /** Returns whether a string has no lone surrogates, which would not survive encoding. */
 export function isWellFormed(text: string): boolean {
-  return !/\p{Surrogate}/u.test(text);
+  return !LONE_SURROGATE.test(text);
 }

@@ -36,37 +36,68 @@ export const healedPartitions = ({ timeline }: MembershipSource): FaultWindow[] 
   timeline.faults.filter(({ kind, until }) => isPartitionFault({ type: kind }) && until < timeline.lastTime);
 
 export function accuracyOf(source: MembershipSource, rejoins: Rejoins): Accuracy {
-  const { timeline, separations } = source;
-  const loadUntil = timeline.healedAt ?? Number.POSITIVE_INFINITY;
-  const counts = { falseSuspicions: 0, falsePositives: 0, markedDead: 0, mistakenObservers: 0, separatedObservers: 0 };
-  const refutations = new DurationLog();
-  const recoveries = new RecoveryLog(source);
-  let longestMarkedDead: Accuracy['longestMarkedDead'];
-  for (const marks of marksBySubject(source, rejoins)) {
-    const duringLoad = marks.filter(({ entry }) => entry.time < loadUntil);
+  const log = new AccuracyLog(source);
+  for (const marks of marksBySubject(source, rejoins)) log.addSubject(marks);
+  return log.end();
+}
+
+class AccuracyLog {
+  readonly #source: MembershipSource;
+  readonly #loadUntil: number;
+  readonly #counts = {
+    falseSuspicions: 0,
+    falsePositives: 0,
+    markedDead: 0,
+    mistakenObservers: 0,
+    separatedObservers: 0,
+  };
+  readonly #refutations = new DurationLog();
+  readonly #recoveries: RecoveryLog;
+  #longestMarkedDead: Accuracy['longestMarkedDead'];
+
+  constructor(source: MembershipSource) {
+    this.#source = source;
+    this.#loadUntil = source.timeline.healedAt ?? Number.POSITIVE_INFINITY;
+    this.#recoveries = new RecoveryLog(source);
+  }
+
+  addSubject(marks: readonly Mark[]): void {
+    const counts = this.#counts;
+    const duringLoad = marks.filter(({ entry }) => entry.time < this.#loadUntil);
     const mistakes = duringLoad.filter(({ causes }) => causes.length === 0);
     const deadMistakes = mistakes.filter(({ entry }) => entry.status === 'dead');
     counts.falseSuspicions += countOverlappingOnce(mistakes.filter(({ entry }) => entry.status === 'suspect'));
     counts.falsePositives += countOverlappingOnce(deadMistakes);
     counts.markedDead += countOverlappingOnce(duringLoad.filter(({ entry }) => entry.status === 'dead'));
     counts.mistakenObservers += deadMistakes.length;
-    for (const mark of marks) {
-      const { period, entry, until, outcome, causes } = mark;
-      const { observer, subject } = period.log;
-      const { lengths, after } = separations.connected(observer, subject, entry.time, until);
-      // The run goes on until the suspicions of the load are refuted. It may end at any moment of a later one.
-      if (entry === period.first && entry.time < loadUntil) {
-        const from = causes.reduce((last, cause) => Math.max(last, cause.until), after ?? Number.POSITIVE_INFINITY);
-        if (from <= until) refutations.add(outcome, until - from);
-      }
-      recoveries.add(mark);
-      if (entry.status !== 'dead' || !isRunning(timeline, subject, entry.life, entry.time)) continue;
-      if (causes.length > 0) counts.separatedObservers++;
-      const forNs = maxOf(lengths);
-      if (forNs > (longestMarkedDead?.forNs ?? 0)) longestMarkedDead = { mark, forNs };
-    }
+    marks.forEach(this.#add, this);
   }
-  return { ...counts, longestMarkedDead, refutations: refutations.end(), recoveries: recoveries.end() };
+
+  #add(mark: Mark): void {
+    const { timeline, separations } = this.#source;
+    const { period, entry, until, outcome, causes } = mark;
+    const { observer, subject } = period.log;
+    const { lengths, after } = separations.connected(observer, subject, entry.time, until);
+    // The run goes on until the suspicions of the load are refuted. It may end at any moment of a later one.
+    if (entry === period.first && entry.time < this.#loadUntil) {
+      const from = causes.reduce((last, cause) => Math.max(last, cause.until), after ?? Number.POSITIVE_INFINITY);
+      if (from <= until) this.#refutations.add(outcome, until - from);
+    }
+    this.#recoveries.add(mark);
+    if (entry.status !== 'dead' || !isRunning(timeline, subject, entry.life, entry.time)) return;
+    if (causes.length > 0) this.#counts.separatedObservers++;
+    const forNs = maxOf(lengths);
+    if (forNs > (this.#longestMarkedDead?.forNs ?? 0)) this.#longestMarkedDead = { mark, forNs };
+  }
+
+  end(): Accuracy {
+    return {
+      ...this.#counts,
+      longestMarkedDead: this.#longestMarkedDead,
+      refutations: this.#refutations.end(),
+      recoveries: this.#recoveries.end(),
+    };
+  }
 }
 
 /** `marks` are about one member, in time order. */

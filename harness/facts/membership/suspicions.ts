@@ -49,8 +49,10 @@ function marksOf({ timeline }: MembershipSource, { rejoinedAt }: Rejoins, period
   const bothUpUntil = Math.min(upUntil(subject), upUntil(observer));
   if (first.time >= bothUpUntil) return [];
   const { until, outcome } = endOfWait(observer, subject, end?.time, timeline.lastTime);
-  const entries = dead === undefined || dead === first || dead.time >= bothUpUntil ? [first] : [first, dead];
-  return entries.map((entry) => ({ period, entry, until, outcome, causes: [] }));
+  const markOf = (entry: ViewEntry): OpenMark => ({ period, entry, until, outcome, causes: [] });
+  return dead === undefined || dead === first || dead.time >= bothUpUntil
+    ? [markOf(first)]
+    : [markOf(first), markOf(dead)];
 }
 
 const upUntil = (uptime: UptimeInterval): number => Math.min(uptime.until, downAt(uptime));
