@@ -47,19 +47,22 @@ export class PiggybackQueue<T> {
    * once it reaches `maxTransmissions`.
    */
   take(entries: number, bytes: number, maxTransmissions: number): T[] {
-    const updates: T[] = [];
+    // `push` would reserve 17 slots for every message.
+    const updates = new Array<T>(Math.max(0, Math.min(entries, this.#size)));
+    let count = 0;
     const taken = this.#first;
     let cursor = taken;
     let remaining = bytes;
-    while (cursor !== undefined && updates.length < entries && cursor.bytes <= remaining) {
+    while (cursor !== undefined && count < entries && cursor.bytes <= remaining) {
       remaining -= cursor.bytes;
-      updates.push(cursor.update);
+      updates[count++] = cursor.update;
       if (this.#last[cursor.sent] === cursor) this.#last[cursor.sent] = undefined;
       cursor = cursor.next;
     }
     this.#first = cursor;
     if (cursor !== undefined) cursor.previous = undefined;
-    this.#requeue(taken, updates.length, maxTransmissions);
+    if (count < updates.length) updates.length = count;
+    this.#requeue(taken, count, maxTransmissions);
     return updates;
   }
 
