@@ -65,12 +65,12 @@ export async function runSweep(
     },
   }).finally(() => executor?.end());
   const results: ValueResult[] = [];
-  for (const { value, directory, dir, series } of arms) {
+  for (const { value, directory, dir, name, series } of arms) {
     const summary = series.summary();
     // A page would take longer than the value's simulations.
     const report = executor === undefined ? join(dir, FILES.report) : undefined;
     const interruptedOf = summary.runs.length < runs ? runs : undefined;
-    if (summary.runs.length > 0) await writeSeriesFiles({ dir, summary, report, interruptedOf });
+    if (summary.runs.length > 0) await writeSeriesFiles({ dir, name, summary, report, interruptedOf });
     results.push({ value, runs: summary.runs, directory, slos: summary.slos, exitCode: exitCodeOfRuns(summary) });
   }
   return results;

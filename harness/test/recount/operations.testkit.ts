@@ -45,7 +45,8 @@ export function recountOperations(run: Run, tally: Tally): void {
   const running = run.operations.filter(
     (op) => !run.isByzantine(op.member) && !wasPaused(run, op) && (op.end.type === 'ok' || stayedUp(run, op)),
   );
-  if (running.length > 0) tally.set('running_ok_share', running.filter(({ end }) => end.type === 'ok').length / running.length);
+  if (running.length > 0)
+    tally.set('running_ok_share', running.filter(({ end }) => end.type === 'ok').length / running.length);
 
   if (run.operations.length > 0) tally.due.add('operation_ms');
   if (run.faults.length > 0) for (const name of ['impaired_operations_share', 'impaired_ms']) tally.due.add(name);
