@@ -5,6 +5,8 @@ import { maxConcurrentClusters } from '../../app/subjects/subject.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import type { Slo } from '../../slo/slo-file.ts';
+import { meetsThreshold } from '../../slo/threshold.ts';
 
 export interface Arm {
   readonly target: RunTarget;
@@ -29,12 +31,19 @@ export interface CheckedRun {
 /** Real members are mostly idle. Admission control usually stops below this. */
 const MAX_CLUSTERS_PER_CPU = 10;
 
+/** Concurrent clusters delay each other, long before the host counts as overloaded. That must not decide an SLO below this. */
+const TIGHT_MS = 250;
+
+const isTight = ({ spec, statistic, threshold }: Slo): boolean =>
+  spec.unit === 'ms' && statistic !== 'count' && !meetsThreshold(threshold, TIGHT_MS);
+
 /** Returns the most runs that may be under way at once. `parallel` is the user's limit. */
-export function concurrencyOf({ cluster, subject, basePort }: RunTarget, parallel: number | undefined): number {
+export function concurrencyOf({ cluster, subject, basePort, slo }: RunTarget, parallel: number | undefined): number {
   // Such runs would share ports, attached members, a message trace, the caller's adapter object, or the thread.
   const shared = basePort ?? subject.restoration ?? subject.messages ?? subject.repeat;
   if (shared !== undefined || cluster === 'sim') return 1;
   // This host says nothing about what a Kubernetes cluster carries.
   if (cluster === 'kubernetes') return parallel ?? 1;
+  if (slo?.slos.some(isTight)) return parallel ?? 1;
   return parallel ?? maxConcurrentClusters(subject, MAX_CLUSTERS_PER_CPU * availableParallelism());
 }
