@@ -4,7 +4,7 @@ import { createProgram } from '../../cli/program.ts';
 import { toRunRequest } from './run-request.ts';
 
 /** Read by the command itself. */
-const COMMAND_FLAGS = ['--runs', '--plan-only'];
+const COMMAND_FLAGS = ['--against', '--max-runs', '--parallel', '--runs', '--plan-only'];
 
 it('puts every flag of nemesis into a part of the request', () => {
   const io = { stdout: process.stdout, stderr: process.stderr, environment: {} };

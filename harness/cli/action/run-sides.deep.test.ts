@@ -92,3 +92,17 @@ test.each<[string, Case, string[]]>([
   expect(git(cwd, 'worktree', 'list')).not.toContain(scratch);
   expect(versionIn(cwd)).toBe('new');
 });
+
+test("gives no result if the baseline's build may still be installed", async () => {
+  const root = enterProject({ 'out/after/summary.json': '' });
+  const [cwd, scratch] = [join(root, 'work'), join(root, 'scratch')];
+  const base = commit(cwd, { source: 'same' });
+  mkdirSync(scratch);
+  const BUILD = `echo >> ${root}/builds; test $(wc -l < ${root}/builds) -lt 4; ${link(`${root}/app`)}`;
+  const environment = { ARGS: `--system serf --binary ${root}/app`, BUILD, RUNS: '7', OUT: join(root, 'out') };
+  const job = new Job(environment, new AbortController().signal);
+  job.runSide = async () => EXIT.ok;
+  const cleanup = new Cleanup();
+  expect(await runWithBaseline(base, { job, cwd, scratch, cleanup, log: () => undefined })).toBe(EXIT.unavailable);
+  expect(await cleanup.run()).toEqual([]);
+});

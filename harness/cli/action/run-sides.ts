@@ -118,7 +118,7 @@ async function runBaselineLast(commit: string, sides: Sides): Promise<number> {
   const baseline = await buildBaseline(commit, sides);
   if (baseline !== undefined) await job.runSide('before', baseline.checkout);
   // Later steps of the workflow expect this commit's build, and may publish it.
-  if (!(await job.build(cwd)))
-    log("::warning::the build failed when it ran again, so what it installs may still be the baseline's");
-  return code;
+  if (await job.build(cwd)) return code;
+  log("failed: the build failed when it ran again, so what it installs may still be the baseline's");
+  return EXIT.unavailable;
 }
