@@ -137,7 +137,7 @@ function addRunFlags(command: Command): void {
       `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
       integerFlag('--max-runs', 1, MAX_RUNS),
     )
-    .option(...PARALLEL_OPTION)
+    .option(PARALLEL_OPTION[0], `${PARALLEL_OPTION[1]}; 1 for --runs alone`, PARALLEL_OPTION[2])
     .option('--baseline <dir>', 'compare with earlier runs; exit with 3 on a regression', textFlag('--baseline'))
     .option(
       '--out <dir>',
