@@ -1,0 +1,50 @@
+/** A project's scenarios, as hearsay.yaml describes them, and their results. */
+import type { RunOptions } from '../../library/types.ts';
+import type { Expectation } from '../../model/expectation.ts';
+import type { Slo } from '../../slo/slo-file.ts';
+import type { SeriesSummary } from '../multi-run/series-summary.ts';
+
+export const SUITE_FILE = 'hearsay.yaml';
+
+export interface Scenario {
+  readonly name: string;
+  /** `FILE:LINE`, for messages. */
+  readonly source: string;
+  /** The file's options, overridden by the scenario's. Paths are relative to the current directory. */
+  readonly options: Omit<RunOptions, 'slo' | 'out' | 'signal'>;
+  /** The file's SLOs that the scenario does not override. They apply only where they are due. */
+  readonly sharedSlos: readonly Slo[];
+  readonly slos: readonly Slo[];
+  readonly expect: readonly Expectation[];
+}
+
+export interface Suite {
+  readonly path: string;
+  /** A shell command that builds the subject, run in the file's directory. */
+  readonly build?: string | undefined;
+  readonly scenarios: readonly Scenario[];
+}
+
+export interface ScenarioResult {
+  readonly name: string;
+  /** Its exit code is `model.result.exitCode`, and its page `runs.report`. */
+  readonly series: SeriesSummary;
+}
+
+/** A scenario that has no result, because its cluster did not start or the suite was interrupted. */
+export interface ScenarioError {
+  readonly name: string;
+  readonly error: string;
+  readonly exitCode: number;
+}
+
+export interface SuiteResult {
+  readonly dir: string;
+  readonly seed: string;
+  /** The tested commit, such as `1a2b3c4` or `1a2b3c4-dirty`. Undefined outside a repository. */
+  readonly revision?: string | undefined;
+  /** What it was compared with, such as `main (5d6e7f8)`. */
+  readonly against?: string | undefined;
+  readonly scenarios: readonly (ScenarioResult | ScenarioError)[];
+  readonly exitCode: number;
+}
