@@ -74,7 +74,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
   const ended = await runExperiment({
     ...experiment,
     // Concurrent clusters raise each other's client latency. That cancels out between arms, but would distort a single series.
-    parallel: experiment.parallel ?? (experiment.arms.length === 1 ? 1 : undefined),
+    parallel: experiment.parallel ?? (experiment.arms.length === 1 && experiment.host === undefined ? 1 : undefined),
     replacesOtherBuilds: true,
     measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),
     onRound(results, run) {

@@ -9,7 +9,6 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
 import { OVERLOADED } from '../../model/overload.ts';
 import { plural } from '../../util/format.ts';
-import { Admission } from './admission.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
 import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';
 import {
@@ -20,6 +19,7 @@ import {
   markFinished,
   otherBuildError,
 } from './finished-runs.ts';
+import { Host } from './host.ts';
 import { type Attempt, runSchedule, type StopReason } from './schedule.ts';
 
 export interface Experiment<A extends Arm, Result> {
@@ -40,6 +40,8 @@ export interface Experiment<A extends Arm, Result> {
   readonly replacesOtherBuilds?: boolean;
   /** Discarded if an error ends the experiment before any run has finished. */
   readonly output?: OutputDirectory | undefined;
+  /** Shared by experiments that run at the same time. */
+  readonly host?: Host | undefined;
   /** Defaults to Ctrl-C. */
   readonly signal?: AbortSignal | undefined;
   /** Reduces a new or a reused run to what the command needs. If it throws, the run has failed. */
@@ -64,9 +66,10 @@ type AnyExperiment<A extends Arm, Result> =
 export async function runExperiment<A extends Arm, Result>(experiment: AnyExperiment<A, Result>): Promise<StopReason> {
   const interrupt = experiment.signal === undefined ? trapInterrupt() : undefined;
   const signal = AbortSignal.any([experiment.signal, interrupt?.signal].filter((each) => each !== undefined));
-  const runner = new Runner(experiment, signal);
+  const { host = new Host() } = experiment;
+  const runner = new Runner(experiment, host, signal);
   try {
-    const ended = await runner.run().catch((error: unknown) => {
+    const ended = await host.afterAll(runner.run()).catch((error: unknown) => {
       // Between fork and setsid, a child still receives the terminal's SIGINT, so Ctrl-C can look like a failed start.
       if (error instanceof StartError && interrupt?.wasInterrupted()) return 'interrupted' as const;
       throw error;
@@ -91,13 +94,13 @@ class Runner<A extends Arm, Result> {
   hasRuns = false;
   readonly #experiment: AnyExperiment<A, Result>;
   readonly #signal: AbortSignal;
-  readonly #admission = new Admission();
+  readonly #host: Host;
   /** Rendering a report would stall the clients of concurrent runs, so it waits until the end. By directory. */
   readonly #unreported = new Map<string, RunTarget>();
-  #running = 0;
   #isPastLastStart = false;
 
-  constructor(experiment: AnyExperiment<A, Result>, signal: AbortSignal) {
+  constructor(experiment: AnyExperiment<A, Result>, host: Host, signal: AbortSignal) {
+    this.#host = host;
     this.#experiment = experiment;
     this.#signal = signal;
   }
@@ -113,8 +116,9 @@ class Runner<A extends Arm, Result> {
         ...{ arms, deadlineMs, onRound, onError, log },
         rounds: order(range(done + 1, runs)),
         signal: this.#signal,
+        host: this.#host,
         concurrencyOf: ({ target }) => executor?.threads ?? concurrencyOf(target, parallel),
-        hasRoom: ({ target }) => target.cluster === 'sim' || this.#admission.hasRoom(),
+        hasRoom: ({ target }) => target.cluster === 'sim' || this.#host.admission.hasRoom(),
         reuse: (arm, run) => reused.get(arm)?.get(run),
         run: (arm, run, signal) => this.#execute(arm, run, signal),
       });
@@ -172,9 +176,8 @@ class Runner<A extends Arm, Result> {
     if (this.#isPastLastStart) return undefined;
     const { target } = arm;
     const directory = arm.directoryOf?.(run);
-    const watcher = target.cluster === 'sim' ? undefined : this.#admission.watch();
+    const watcher = target.cluster === 'sim' ? undefined : this.#host.admission.watch();
     if (directory !== undefined) this.#unreported.delete(directory);
-    this.#running++;
     try {
       const listeners = { onLine: watcher?.line, onProgress: arm.progressOf?.(run) };
       const options = { ...target, ...listeners, plan: await arm.planOf(run), signal, run: arm.labelOf?.(run) };
@@ -192,7 +195,6 @@ class Runner<A extends Arm, Result> {
       if (error instanceof Error && asDiskFull(error) === undefined) observer?.discarded?.(error.message, arm);
       throw error;
     } finally {
-      this.#running--;
       watcher?.end();
     }
   }
@@ -203,7 +205,7 @@ class Runner<A extends Arm, Result> {
     const verdict = await runOnce(
       {
         ...options,
-        needsReport: () => this.#running === 1 || options.signal.aborted,
+        needsReport: () => this.#host.running.size === 1 || options.signal.aborted,
         onChecked: (checked) => {
           context = checked;
         },

@@ -14,7 +14,7 @@ const FILE = 'experiment.json';
 const FORMAT = 'hearsay-experiment';
 const VERSION = 1;
 
-type Setup = Readonly<Record<string, string>>;
+type Setup = Readonly<Record<string, string> & { seed: string }>;
 
 function storedSetup(out: string | undefined): Setup | undefined {
   const path = out && join(out, FILE);
@@ -33,11 +33,13 @@ function storedSetup(out: string | undefined): Setup | undefined {
   );
 }
 
+export const resumedSeed = (out: string | undefined): string | undefined => storedSetup(out)?.seed;
+
 /** If the request has no seed, gives it that of the experiment in its output directory. */
 export function withResumedSeed<Request extends Pick<RunRequest, 'planning' | 'output'>>(request: Request): Request {
   const { planning, output } = request;
   if ((planning.seed ?? planning.plan) !== undefined) return request;
-  return { ...request, planning: { ...planning, seed: storedSetup(output.out)?.seed } };
+  return { ...request, planning: { ...planning, seed: resumedSeed(output.out) } };
 }
 
 export interface ResumableDirectory extends OutputDirectory {
@@ -69,6 +71,15 @@ export async function inResumableDirectory<T>(
     ...conditions,
     'fault shift': `${plan.shift?.windowMs ?? 0} ms`,
   };
+  return inDirectoryOf(out, setup, use);
+}
+
+/** As `inResumableDirectory`, for any description of the experiment. */
+export async function inDirectoryOf<T>(
+  out: string | undefined,
+  setup: Setup,
+  use: (directory: ResumableDirectory) => Promise<T>,
+): Promise<T> {
   const stored = storedSetup(out);
   const changed = stored && Object.keys({ ...setup, ...stored }).find((key) => stored[key] !== setup[key]);
   if (changed !== undefined) {
@@ -76,7 +87,7 @@ export async function inResumableDirectory<T>(
     throw new UserError(`the output directory has another experiment (${difference})`, out, RESUME_HINT);
   }
   const isNew = stored === undefined || out === undefined;
-  const directory = isNew ? createRunDirectory(out, plan.seed, new Date()) : { path: out, discard: () => undefined };
+  const directory = isNew ? createRunDirectory(out, setup.seed, new Date()) : { path: out, discard: () => undefined };
   const unlock = await lockDirectory(directory.path);
   try {
     if (isNew)

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { StartError } from '../../model/errors.ts';
+import { Host } from './host.ts';
 import { type Attempt, runSchedule, type Schedule } from './schedule.ts';
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout', 'setImmediate'] }));
@@ -29,6 +30,7 @@ async function schedule(
     rounds: Array.from({ length: runs }, (_, index) => index + 1),
     signal: new AbortController().signal,
     concurrencyOf: () => parallel,
+    host: new Host(),
     hasRoom: () => true,
     reuse: () => undefined,
     async run(arm, round) {

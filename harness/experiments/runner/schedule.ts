@@ -2,6 +2,7 @@
 import { asDiskFull } from '../../model/disk-full.ts';
 import { isStartFailure } from '../../model/errors.ts';
 import { OVERLOADED } from '../../model/overload.ts';
+import type { Host } from './host.ts';
 
 /** An overloaded run is kept after this many retries. */
 const MAX_RETRIES = 6;
@@ -25,6 +26,7 @@ export interface Schedule<Arm, Result extends Attempt> {
   /** A round or a retry starts only if it is expected to finish by this value of `performance.now()`. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
+  readonly host: Host;
   /** The most runs that may be under way while this arm runs. */
   concurrencyOf(arm: Arm): number;
   /** Whether the host carries more. Not asked if no run is under way. */
@@ -61,9 +63,7 @@ class Scheduler<Arm, Result extends Attempt> {
   readonly #running = new Set<Task<Arm, Result>>();
   readonly #queue: Task<Arm, Result>[] = [];
   readonly #unreported: { round: number; tasks: Task<Arm, Result>[]; startMs?: number }[] = [];
-  /** Additive increase, multiplicative decrease. A run that began before the last decrease does not cause another. */
-  #limit = Number.POSITIVE_INFINITY;
-  #decreases = 0;
+  readonly #host: Host;
   #futileRetries = 0;
   #longestRoundMs = 0;
   #hasResult = false;
@@ -71,6 +71,7 @@ class Scheduler<Arm, Result extends Attempt> {
 
   constructor(schedule: Schedule<Arm, Result>) {
     this.#schedule = schedule;
+    this.#host = schedule.host;
     this.#signal = AbortSignal.any([schedule.signal, this.#failure.signal]);
     this.#groupSize = schedule.arms.length <= MAX_SIDE_BY_SIDE ? schedule.arms.length : 1;
   }
@@ -136,20 +137,23 @@ class Scheduler<Arm, Result extends Attempt> {
     const [next] = this.#queue;
     if (next === undefined || this.#signal.aborted) return false;
     const peers = this.#queue.slice(0, this.#groupSize).filter(({ round }) => round === next.round);
-    const limit = Math.min(this.#limit, ...[...this.#running, ...peers].map(({ arm }) => concurrencyOf(arm)));
+    const { running } = this.#host;
+    const limit = Math.min(this.#host.limit, ...running.values(), ...peers.map(({ arm }) => concurrencyOf(arm)));
     const group = peers.slice(0, limit);
     // A retry is queued just before its attempt ends.
     if (group.some((task) => this.#running.has(task))) return false;
-    if (this.#running.size > 0 && (this.#running.size + group.length > limit || !hasRoom(next.arm))) return false;
+    if (running.size > 0 && (running.size + group.length > limit || !hasRoom(next.arm))) return false;
     const entry = this.#unreported.find(({ round }) => round === next.round);
     if (entry !== undefined) entry.startMs ??= performance.now();
     for (const task of group) {
       this.#queue.splice(this.#queue.indexOf(task), 1);
       this.#running.add(task);
+      running.set(task, concurrencyOf(task.arm));
       void this.#execute(task)
         .catch((error: unknown) => this.#failure.abort(error))
         .finally(() => {
           this.#running.delete(task);
+          running.delete(task);
           this.#wake();
         });
     }
@@ -161,7 +165,7 @@ class Scheduler<Arm, Result extends Attempt> {
     // Yield to the event loop: short simulations never do, so Ctrl-C would be handled only after the last one.
     await new Promise((resolve) => setImmediate(resolve));
     if (this.#signal.aborted) return;
-    const [startMs, decreases, wasAlone] = [performance.now(), this.#decreases, this.#limit < 2];
+    const [startMs, decreases, wasAlone] = [performance.now(), this.#host.decreases, this.#host.limit < 2];
     const outcome: Task<Arm, Result>['outcome'] = await run(task.arm, task.round, this.#signal).then(
       (result) => ({ result }),
       (error: unknown) => ({ error }),
@@ -172,10 +176,10 @@ class Scheduler<Arm, Result extends Attempt> {
     // Among the first runs, a failed start is the subject's fault. Later, the runs that were added may have caused it.
     const mayBeLoad = this.#hasResult || task.retries > 0 || task.round !== this.#unreported[0]?.round;
     const isOverloaded = result?.isOverloaded === true || (mayBeLoad && isStartFailure(error));
-    if (!isOverloaded) this.#limit += 0.5;
-    else if (decreases === this.#decreases) {
-      this.#limit = Math.ceil(Math.min(this.#limit, this.#running.size) / 2);
-      this.#decreases++;
+    if (!isOverloaded) this.#host.limit += 0.5;
+    else if (decreases === this.#host.decreases) {
+      this.#host.limit = Math.ceil(Math.min(this.#host.limit, this.#host.running.size) / 2);
+      this.#host.decreases++;
     }
     const isDiscarded = isOverloaded && result?.isConclusive !== true;
     this.#futileRetries = isDiscarded ? this.#futileRetries + Number(task.retries > 0 && wasAlone) : 0;
