@@ -41,3 +41,9 @@ export function exitCode(verdict: 'valid' | 'invalid' | 'unknown', { slos, slosL
     unknown: verdict === 'unknown' || statuses.includes('unknown') || isNoneDue,
   });
 }
+
+/** A scenario may also end with an error, which outranks only missing evidence. */
+export function exitCodeOfSuite(codes: readonly number[]): number {
+  const failures = codes.filter((code) => code !== EXIT.ok && code !== EXIT.unknown);
+  return worstExit(failures) || (failures[0] ?? worstExit(codes));
+}

@@ -10,6 +10,7 @@ import {
   parseRuns,
   parseScenario,
 } from '../../app/options/parse-options.ts';
+import { GATE_DEFAULTS } from '../../experiments/multi-run/plan-gate.ts';
 import { parsePreload } from '../../model/preload.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
@@ -37,7 +38,6 @@ import {
   systemOption,
   UPGRADE_OPTION,
 } from '../common/system-flags.ts';
-import { GATE_DEFAULTS } from './nemesis-gate.ts';
 
 export const NEMESIS_HELP: CommandHelp = {
   summary: 'inject faults into a cluster, check its properties, measure latency and bandwidth',

@@ -12,7 +12,7 @@ import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { nominalTimes } from '../../model/plan.ts';
 import { makeDirectories } from '../../run/store/make-directories.ts';
-import type { StopReason } from '../runner/schedule.ts';
+import type { Summary } from '../../slo/summary.ts';
 import { runsOfNextLook } from './comparison.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
@@ -46,7 +46,7 @@ export async function planSides(before: GateSide, after: GateSide, runs: number)
   return planBoth({ seed, baselineTime, faultShift: planning.faultShift ?? windowMs });
 }
 
-export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'signal' | 'onRun' | 'log'> {
+export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
   readonly before: Pick<SeriesRequest, 'target' | 'planOf'>;
   /** Only this side is held to SLOs. */
   readonly after: Pick<SeriesRequest, 'target' | 'planOf'>;
@@ -55,8 +55,10 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'sign
   onMoreRuns(runs: number): void;
 }
 
-/** Runs both sides into their directories, from which `compare` gives the result. */
-export async function runGate(gate: Gate): Promise<StopReason> {
+/** Runs both sides into their directories, from which `compare` gives the result. Resolves to undefined if interrupted. */
+export async function runGate(
+  gate: Gate,
+): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {
   const { runs, maxRuns, output } = gate;
   const dirs = gateDirectories(output.path);
   const shared = { runs, pairing: { id: randomUUID(), runs, maxRuns } };
@@ -73,16 +75,15 @@ export async function runGate(gate: Gate): Promise<StopReason> {
     return next;
   };
   const ended = await runSeries({ ...gate, arms: [before, after], moreRuns });
-  if (ended === 'all') for (const { dir, series } of [before, after]) await writeRunsPage(dir, series.summary());
-  else {
+  const summary = after.series.summary();
+  if (ended !== 'all') {
     makeDirectories(dirs.comparison);
-    const summary = after.series.summary();
-    await writeSeriesFiles({
-      dir: dirs.comparison,
-      summary,
-      mode: 'gate',
-      interruptedOf: summary.runs.length < runs ? runs : maxRuns,
-    });
+    const interruptedOf = summary.runs.length < runs ? runs : maxRuns;
+    await writeSeriesFiles({ dir: dirs.comparison, summary, mode: 'gate', interruptedOf });
+    return undefined;
   }
-  return ended;
+  const baseline = before.series.summary();
+  await writeRunsPage(before.dir, baseline);
+  await writeRunsPage(after.dir, summary);
+  return { baseline, summary };
 }

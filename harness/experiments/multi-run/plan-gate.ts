@@ -1,0 +1,51 @@
+/** Resolves, plans and places both sides of a paired gate. */
+import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
+import { resolvePlacement } from '../../app/options/plan-from-options.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { resolveBaseline } from '../../app/subjects/baseline.ts';
+import { subjectOf } from '../../app/subjects/choose-subject.ts';
+import { UserError } from '../../model/errors.ts';
+import { MAX_RUNS } from '../../slo/compare.ts';
+import { checkSameConditions, runConditionsOf } from '../../slo/conditions.ts';
+import { type Gate, type GateSide, planSides } from './gate.ts';
+
+export const GATE_DEFAULTS = { runs: 10, budgetFactor: 3 } as const;
+
+export interface GateFlags {
+  readonly against: readonly string[];
+  readonly maxRuns?: number | undefined;
+}
+
+export interface PlannedGate extends Pick<Gate, 'before' | 'after' | 'runs' | 'maxRuns'> {
+  /** Warnings to show before the runs. */
+  readonly notes: readonly string[];
+}
+
+/** Rejects with a UserError. */
+export async function planGate(
+  newer: GateSide,
+  flags: GateFlags,
+  protocols: ProtocolSet,
+  write: (text: string) => void,
+): Promise<PlannedGate> {
+  const { runs = GATE_DEFAULTS.runs, planning, backend } = newer.request;
+  const { maxRuns = Math.min(MAX_RUNS, GATE_DEFAULTS.budgetFactor * runs) } = flags;
+  if (maxRuns < runs) throw new UserError('--max-runs is below --runs', String(maxRuns), `use at least ${runs}`);
+  const older = await resolveBaseline(flags.against, newer.request, protocols);
+  const [before, after] = await planSides(older, newer, runs);
+  const plan = after.first;
+  const subject = subjectOf(plan, newer.subject);
+  const unchecked = checkByzantineClaims(subject, planning, after, runs);
+  const target = await resolvePlacement(subject, backend, plan.members.length, write);
+  const { cluster } = target;
+  const oldSubject = subjectOf(before.first, older.subject);
+  const baseline = await resolvePlacement(oldSubject, { ...backend, cluster }, plan.members.length, write);
+  checkSameConditions(runConditionsOf(before.first, cluster), runConditionsOf(plan, cluster));
+  return {
+    runs,
+    maxRuns,
+    before: { target: baseline, planOf: before.at },
+    after: { target, planOf: after.at },
+    notes: [unchecked, after.configSummary, ...after.warnings(cluster)].filter((note) => note !== undefined),
+  };
+}

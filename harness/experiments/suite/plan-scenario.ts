@@ -1,0 +1,78 @@
+/** Turns a scenario into what the runner executes. No member is started. */
+import { stringify } from 'yaml';
+import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
+import { resolvePlacement } from '../../app/options/plan-from-options.ts';
+import type { LoadedSlos } from '../../app/options/read-slo.ts';
+import { subjectOf } from '../../app/subjects/choose-subject.ts';
+import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
+import { withAdapterGap } from '../../app/support/unsupported-slos.ts';
+import { resolveOptions } from '../../library/resolve-options.ts';
+import { UserError } from '../../model/errors.ts';
+import type { GateSide } from '../multi-run/gate.ts';
+import { GATE_DEFAULTS, type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
+import type { Scenario } from './suite.ts';
+
+export const DEFAULT_RUNS = 3;
+
+export interface ScenarioFlags extends Pick<GateFlags, 'maxRuns'> {
+  readonly against?: GateFlags['against'] | undefined;
+  /** Overrides the scenario's. */
+  readonly runs?: number | undefined;
+  /** Used unless the scenario has a seed or a saved plan. */
+  readonly seed: string;
+  log(line: string): void;
+}
+
+/** A series, or with `before` a paired gate. */
+export interface PlannedScenario extends Omit<PlannedGate, 'before'> {
+  readonly scenario: Scenario;
+  readonly before?: PlannedGate['before'] | undefined;
+  readonly parallel: number | undefined;
+}
+
+/** Rejects with a UserError if the subject or this host does not support the scenario. */
+export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Promise<PlannedScenario> {
+  const { options } = scenario;
+  const { against, maxRuns } = flags;
+  if (against !== undefined && options.attach !== undefined)
+    throw new UserError('an attached cluster cannot run another revision', options.attach, 'leave --against out');
+  const seed = options.seed ?? (options.plan === undefined ? flags.seed : undefined);
+  const { subject, request, protocols } = await resolveOptions({ ...options, seed });
+  // The few runs that suffice for SLOs could never show a significant difference.
+  const runs = flags.runs ?? Math.max(request.runs ?? DEFAULT_RUNS, against === undefined ? 1 : GATE_DEFAULTS.runs);
+  const side = { subject, request: { ...request, runs } };
+  const write = (text: string): void => flags.log(text.trimEnd());
+  const planned = await (against === undefined
+    ? planSeries(side, runs, write)
+    : planGate(side, { against, maxRuns }, protocols, write));
+  const { target, planOf } = planned.after;
+  const plan = planOf(1);
+  const slos = [...scenario.sharedSlos, ...scenario.slos].map((slo) => withAdapterGap(slo, target.subject.only, plan));
+  return {
+    ...planned,
+    scenario,
+    parallel: request.parallel,
+    after: { planOf, target: { ...target, slo: loadedSlos(slos) } },
+    notes: [...planned.notes, ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`))],
+  };
+}
+
+/** Adds the text of the SLO file that is stored with each run. */
+export function loadedSlos(slos: LoadedSlos['slos']): LoadedSlos | undefined {
+  if (slos.length === 0) return undefined;
+  return { slos, text: stringify(Object.fromEntries(slos.map(({ name, text }) => [name, text]))) };
+}
+
+async function planSeries({ subject: given, request }: GateSide, runs: number, write: (text: string) => void) {
+  const planned = await planSupportedRuns(given, request, runs);
+  const subject = subjectOf(planned.first, given);
+  const unchecked = checkByzantineClaims(subject, request.planning, planned, runs);
+  const target = await resolvePlacement(subject, request.backend, planned.first.members.length, write);
+  const notes = [unchecked, planned.configSummary, ...planned.warnings(target.cluster)];
+  return {
+    runs,
+    maxRuns: runs,
+    after: { target, planOf: planned.at },
+    notes: notes.filter((note) => note !== undefined),
+  };
+}

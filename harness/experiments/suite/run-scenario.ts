@@ -1,0 +1,77 @@
+/** Runs one scenario into its directory, as a series or as a paired gate. */
+import { join } from 'node:path';
+import { repeatCommand } from '../../app/execution/artifacts.ts';
+import { storeSummary } from '../../app/execution/run-summary.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import { restoredAfter } from '../../library/restored.ts';
+import { InterruptedError } from '../../model/errors.ts';
+import type { RunVerdict } from '../../model/verdict.ts';
+import { makeDirectories } from '../../run/store/make-directories.ts';
+import { FILES } from '../../run/store/store.ts';
+import { plural } from '../../util/format.ts';
+import { gateDirectories, runGate } from '../multi-run/gate.ts';
+import { storeBaseline } from '../multi-run/output-files.ts';
+import { runSeries, type SeriesExperiment, seriesArm } from '../multi-run/repeat-series.ts';
+import { writeSeriesFiles } from '../multi-run/result-files.ts';
+import type { SeriesSummary } from '../multi-run/series-summary.ts';
+import type { PlannedScenario } from './plan-scenario.ts';
+
+export interface RunPosition {
+  readonly scenario: string;
+  readonly run: number;
+  readonly runs: number;
+  /** `before` or `after`, in a gate. */
+  readonly side?: string | undefined;
+}
+
+export interface ScenarioContext extends Pick<SeriesExperiment, 'host' | 'signal' | 'parallel' | 'log'> {
+  readonly dir: string;
+  readonly allowRegression?: boolean | undefined;
+  onRun(verdict: RunVerdict, position: RunPosition): void;
+}
+
+export function runScenario(planned: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
+  const { before, after } = planned;
+  return restoredAfter(after.target.subject, () =>
+    before === undefined ? runAlone(planned, context) : runAgainst(before, planned, context),
+  );
+}
+
+async function runAlone({ scenario, after, runs }: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
+  const { name, expect } = scenario;
+  const { dir } = context;
+  const arm = await seriesArm({ ...after, name, expect, dir, runs });
+  const onRun = (verdict: RunVerdict, run: number): void => context.onRun(verdict, { scenario: name, run, runs });
+  await runSeries({ ...context, arms: [arm], runs, onRun });
+  const summary = arm.series.summary();
+  if (summary.runs.length === 0) throw new InterruptedError();
+  const { cluster, subject, slo } = after.target;
+  const replay = (runDir: string): string =>
+    repeatCommand(runDir, cluster, subject) + (slo ? ` --slo ${shellQuote(join(runDir, FILES.slo))}` : '');
+  const interruptedOf = summary.runs.length < runs ? runs : undefined;
+  return writeSeriesFiles({ name, dir, summary, replay, interruptedOf, report: join(dir, FILES.report) });
+}
+
+async function runAgainst(
+  before: NonNullable<PlannedScenario['before']>,
+  { scenario: { name, expect }, after, runs, maxRuns }: PlannedScenario,
+  context: ScenarioContext,
+): Promise<SeriesSummary> {
+  let total = runs;
+  const sides = await runGate({
+    ...{ ...context, before, after, expect, runs, maxRuns },
+    output: { path: context.dir, discard: () => undefined },
+    onRun: (verdict, run, arm) => context.onRun(verdict, { scenario: name, run, runs: total, side: arm.name }),
+    onMoreRuns(more) {
+      context.log(`undecided after ${plural(total, 'run')} of each build; going on to ${more}`);
+      total = more;
+    },
+  });
+  if (sides === undefined) throw new InterruptedError();
+  const dir = gateDirectories(context.dir).comparison;
+  makeDirectories(dir);
+  storeSummary(dir, sides.summary);
+  storeBaseline(dir, sides.baseline);
+  const report = join(dir, FILES.report);
+  return writeSeriesFiles({ ...sides, name, dir, report, mode: 'gate', acceptsRegressions: context.allowRegression });
+}

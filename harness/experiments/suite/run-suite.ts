@@ -1,0 +1,132 @@
+/** Plans all scenarios, so that a mistake in one shows at once, and then runs them concurrently. */
+import { join } from 'node:path';
+import { planForSlos } from '../../app/execution/execute.ts';
+import { trapInterrupt } from '../../app/execution/interrupt.ts';
+import { generateSeed } from '../../app/options/parse-options.ts';
+import { asDiskFull } from '../../model/disk-full.ts';
+import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
+import { exitCodeOfSuite } from '../../model/exit-code.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
+import { Host } from '../runner/host.ts';
+import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
+import { loadedSlos, type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
+import { runScenario, type ScenarioContext } from './run-scenario.ts';
+import type { Scenario, ScenarioError, ScenarioResult, Suite, SuiteResult } from './suite.ts';
+
+export interface SuiteOptions
+  extends Pick<ScenarioFlags, 'runs' | 'maxRuns'>,
+    Pick<ScenarioContext, 'parallel' | 'allowRegression' | 'log' | 'onRun'> {
+  /** Overrides the file's. */
+  readonly seed?: string | undefined;
+  readonly out?: string | undefined;
+  /** The file has further scenarios. */
+  readonly isSelection?: boolean;
+  readonly builds?: Pick<SuiteResult, 'revision' | 'against'> & { baselineOf?(scenario: Scenario): readonly string[] };
+  onPlanned?(scenarios: readonly PlannedScenario[]): void;
+}
+
+type Outcome = ScenarioResult | ScenarioError;
+
+/** Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running. */
+export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
+  const { out, builds: { revision, against } = {} } = options;
+  const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
+  const planned = await planAll(suite, seed, options);
+  const setup = {
+    kind: against === undefined ? 'suite' : 'suite of gates',
+    seed,
+    scenarios: planned.map(({ scenario, runs }) => `${runs} × ${scenario.name}`).join(', '),
+  };
+  return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
+    options.onPlanned?.(planned);
+    const scenarios = await runAll(planned, dir, options);
+    const codes = scenarios.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode));
+    const exitCode = exitCodeOfSuite(codes);
+    if (exitCode !== EXIT.interrupted && scenarios.every((each) => 'series' in each)) seal();
+    return { dir, seed, revision, against, scenarios, exitCode };
+  });
+}
+
+function commonSeed({ scenarios }: Suite): string | undefined {
+  const [seed, ...others] = new Set(scenarios.map(({ options }) => options.seed?.toString()));
+  return others.length === 0 ? seed : undefined;
+}
+
+async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions): Promise<PlannedScenario[]> {
+  const planned: PlannedScenario[] = [];
+  const namesByNote = new Map<string, Set<string>>();
+  for (const given of scenarios) {
+    const { name, source } = given;
+    const scenario = options.seed === undefined ? given : { ...given, options: { ...given.options, seed: undefined } };
+    const log = (note: string): void => void namesByNote.set(note, new Set(namesByNote.get(note)).add(name));
+    try {
+      const each = await planScenario(scenario, {
+        ...options,
+        seed,
+        log,
+        against: options.builds?.baselineOf?.(given),
+      });
+      for (const note of each.notes) log(note);
+      planned.push(each);
+    } catch (error) {
+      if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
+      throw error;
+    }
+  }
+  for (const [note, names] of namesByNote)
+    options.log(names.size === scenarios.length ? note : `${[...names].join(', ')}: ${note}`);
+  return planned;
+}
+
+async function runAll(planned: readonly PlannedScenario[], out: string, options: SuiteOptions): Promise<Outcome[]> {
+  const interrupt = trapInterrupt();
+  const failure = new AbortController();
+  const shared = { ...options, host: new Host(), signal: AbortSignal.any([interrupt.signal, failure.signal]) };
+  const run = async (each: PlannedScenario, overrides: Partial<ScenarioContext> = {}): Promise<Outcome> => {
+    const { name } = each.scenario;
+    const log = (line: string): void => options.log(`${name}: ${line}`);
+    const context = { ...shared, log, dir: join(out, name), parallel: options.parallel ?? each.parallel };
+    try {
+      return { name, series: await runScenario(each, { ...context, ...overrides }) };
+    } catch (error) {
+      if (error instanceof InterruptedError || (error instanceof StartError && interrupt.wasInterrupted()))
+        return { name, error: 'interrupted before it had a result', exitCode: EXIT.interrupted };
+      const exitCode = error instanceof StartError ? EXIT.unavailable : (error as Partial<UserError>).exitCode;
+      if (exitCode === undefined || asDiskFull(error) !== undefined) failure.abort(error);
+      return { name, error: (error as Error).message, exitCode: exitCode ?? EXIT.internal };
+    }
+  };
+  try {
+    const outcomes = await Promise.all(planned.map((each) => run(each)));
+    // A shared SLO may be meant for other scenarios. If no scenario has one that is due, they stay unknown.
+    const isDueElsewhere = options.isSelection === true || outcomes.some(hasDueSlo);
+    for (const [index, each] of planned.entries()) {
+      const { slos, sharedSlos } = each.scenario;
+      const isIdle = slos.length === 0 && sharedSlos.length > 0 && hasDueSlo(outcomes[index] as Outcome) === false;
+      if (isIdle && isDueElsewhere && !shared.signal.aborted)
+        outcomes[index] = await run(withoutSlos(each), { log: () => undefined, onRun: () => undefined });
+    }
+    failure.signal.throwIfAborted();
+    return outcomes;
+  } finally {
+    interrupt.end();
+  }
+}
+
+/** Undefined if the scenario has no result, or no SLO on a metric. */
+function hasDueSlo(outcome: Outcome): boolean | undefined {
+  const all = 'series' in outcome ? outcome.series.runs.summary.slos : undefined;
+  const slos = (all ?? []).filter(({ metric }) => metric !== UNKNOWN_RUNS.name);
+  return slos.length === 0 ? undefined : slos.some(({ runs }) => runs > 0);
+}
+
+/** Keeps the plans, so that the stored runs are only checked again. */
+function withoutSlos(planned: PlannedScenario): PlannedScenario {
+  const { before, after } = planned;
+  const strip = ({ target, planOf }: PlannedScenario['after']): PlannedScenario['after'] => ({
+    target: { ...target, slo: loadedSlos(target.slo?.slos.filter(({ spec }) => spec === UNKNOWN_RUNS) ?? []) },
+    planOf: (run) => planForSlos(planOf(run), after.target.slo),
+  });
+  return { ...planned, before: before && strip(before), after: strip(after) };
+}
