@@ -19,8 +19,7 @@ test('stored traffic is an estimate only in a run whose mean bandwidth has bound
 });
 
 test('the upgrade notes list every metric whose definition has changed', () => {
-  const page = readFileSync(new URL('../../docs/releases.md', import.meta.url), 'utf8');
-  const [, notes = ''] = page.split('## Upgrading');
+  const notes = readFileSync(new URL('../../docs/upgrading.md', import.meta.url), 'utf8');
   const listed = METRICS.filter(({ name }) => notes.includes(`\`${name}\``));
   expect(listed).toEqual(METRICS.filter(({ changed }) => changed !== undefined));
 });
