@@ -1,6 +1,8 @@
 /** A failure that a team knows and accepts in one scenario. */
+import { plural } from '../util/format.ts';
 
 export interface Expectation {
+  /** `PROTOCOL/PROPERTY` if several protocols of the run have the property. */
   readonly property: string;
   /** The form of the violation. Any other violation of the property still fails. */
   readonly form: string;
@@ -14,4 +16,28 @@ export interface ExpectationResult extends Expectation {
   readonly checked: number;
   /** The witness of one occurrence. */
   readonly witness?: string | undefined;
+}
+
+export const expectationLabel = ({ property, form }: Omit<Expectation, 'reason'>): string => `${property} (${form})`;
+
+/** `unit` is what was counted. */
+export function describeExpectation(result: ExpectationResult, unit: 'run' | 'trial' = 'run'): string {
+  const { occurred, checked, reason } = result;
+  const name = `expected failure ${expectationLabel(result)}`;
+  if (occurred > 0) return `${name} occurred in ${occurred} of ${plural(checked, unit)}: ${reason}`;
+  if (checked === 0) return `${name} was not checked in any ${unit}: ${reason}`;
+  return `${name} did not occur in ${plural(checked, unit)}, and may be fixed: ${reason}`;
+}
+
+/** Returns the phrase for a result line, or none if no expected failure occurred. */
+export function expectedPhrase(results: readonly ExpectationResult[] = []): string[] {
+  const { length } = results.filter(({ occurred }) => occurred > 0);
+  return length === 0 ? [] : [plural(length, 'expected failure')];
+}
+
+export function areExpectationResults(stored: unknown): stored is ExpectationResult[] {
+  const isIntact = (each: Partial<ExpectationResult> | null): boolean =>
+    [each?.property, each?.form, each?.reason].every((text) => typeof text === 'string') &&
+    [each?.occurred, each?.checked].every(Number.isInteger);
+  return Array.isArray(stored) && stored.every(isIntact);
 }

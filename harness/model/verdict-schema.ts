@@ -7,6 +7,7 @@ export function createVerdictSchema(z: typeof Zod) {
   const data = z.unknown();
   const count = z.int().min(0);
 
+  const witness = z.strictObject({ summary: z.string(), lines: z.array(data).max(10) });
   const property = z.strictObject({
     name: z.string(),
     channel: z.string().optional(),
@@ -19,7 +20,9 @@ export function createVerdictSchema(z: typeof Zod) {
     beyondClaims: z.string().optional(),
     isPromised: z.literal(true).optional(),
     judgedShare: z.number().min(0).max(1).optional(),
-    witness: z.strictObject({ summary: z.string(), lines: z.array(data).max(10) }).optional(),
+    witness: witness.optional(),
+    forms: z.array(z.strictObject({ form: z.string(), count, witness })).optional(),
+    missing: z.string().optional(),
     details: z.record(z.string(), data).optional(),
   });
 

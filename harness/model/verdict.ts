@@ -1,6 +1,7 @@
 /** The results of checkers and SLOs, and the verdict of a run. */
 
 import type { Data } from '../../impl/protocol.ts';
+import type { Expectation } from './expectation.ts';
 import type { Bounds, Measurements } from './measurements.ts';
 import type { CpuWait } from './overload.ts';
 
@@ -21,6 +22,13 @@ export interface Witness {
   readonly lines: readonly Data[];
 }
 
+/** The violations of one form (violation-forms.ts). */
+export interface FormResult {
+  readonly form: string;
+  readonly count: number;
+  readonly witness: Witness;
+}
+
 export interface PropertyResult {
   /** `convergence`, `refutation`, `broadcast-safety`, ... */
   readonly name: string;
@@ -39,6 +47,12 @@ export interface PropertyResult {
   /** The fraction of the run in which the property was guaranteed and checked. Defaults to 1. */
   readonly judgedShare?: number | undefined;
   readonly witness?: Witness | undefined;
+  /** If it is violated: all violations by form. One violation may have several forms. Undefined in older verdicts. */
+  readonly forms?: readonly FormResult[] | undefined;
+  /** If it is violated: the evidence that it would lack even without the violations. */
+  readonly missing?: string | undefined;
+  /** The violations that `applyExpectations` took out of this result. Never in a stored verdict. */
+  readonly expected?: readonly (Expectation & FormResult)[] | undefined;
   /** The result is inconclusive: the plan exercises the property, but it could not be checked. `reason` says what is needed. */
   readonly isOpen?: true | undefined;
   /** The system guarantees this property itself, although its other properties are checked against hearsay's defaults. */

@@ -1,4 +1,4 @@
-/** Regressions that no metric shows: a new violation, and an anomaly or an unchecked property that became more frequent. */
+/** Regressions that no metric shows: a new violation, and an anomaly, an expected failure or an unchecked property that became more frequent. */
 import { ALPHA, type ComparedRow, estimateOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
 import { holm, mannWhitneyP } from './rank-tests.ts';
@@ -55,6 +55,26 @@ const EXCUSED: Finding = {
   occursIn: ({ excused = 0 }) => excused > 0,
 };
 
+/** An expected failure may occur in more runs, or more often in each. The second finding makes this Mood's median test. */
+function expectedFailuresIn(runs: Runs): Finding[] {
+  return [...new Set(runs.flatMap(({ expected = {} }) => Object.keys(expected)))].flatMap((label) => {
+    const countIn = ({ expected, verdict }: SummarizedRun): number | undefined =>
+      expected?.[label] ?? (verdict === 'valid' ? 0 : undefined);
+    const counts = runs.flatMap((run) => countIn(run) ?? []).sort((a, b) => a - b);
+    const median = counts[(counts.length - 1) >> 1] ?? 0;
+    // No count exceeds a median that is also the maximum.
+    const split = median === counts.at(-1) ? median - 1 : median;
+    return [...new Set([0, split])].map((limit) => ({
+      name: 'violation' as const,
+      doc: `${label} violated${limit === 0 ? '' : ` at least ${limit + 1} times`}`,
+      occursIn(run: SummarizedRun) {
+        const count = countIn(run);
+        return count === undefined ? undefined : count > limit;
+      },
+    }));
+  });
+}
+
 function lostChecks(before: Runs, hasSameProtocols: boolean): Finding[] {
   const keysOf = ({ checked = [] }: SummarizedRun): readonly string[] =>
     hasSameProtocols ? checked : checked.map((key) => key.slice(key.lastIndexOf('/') + 1));
@@ -75,7 +95,12 @@ export function anomalyRows({ before, after }: SelectedRuns, alpha: number, hasS
   const isListed = anomalies.some(({ occursIn }) =>
     [...before, ...after].every((run) => occursIn(run) === EXCUSED.occursIn(run)),
   );
-  const tests = [...anomalies, ...(isListed ? [] : [EXCUSED]), ...lostChecks(before, hasSameProtocols)]
+  const tests = [
+    ...anomalies,
+    ...(isListed ? [] : [EXCUSED]),
+    ...lostChecks(before, hasSameProtocols),
+    ...expectedFailuresIn([...before, ...after]),
+  ]
     .map((finding) => testFrequency(finding, before, after))
     .filter(({ varies }) => varies);
   const isSignificant = holm(tests, ({ p }) => p, tests.length, alpha);

@@ -44,9 +44,9 @@ export class RunTotalsRecorder {
   }
 
   add(run: RunVerdict): void {
-    for (const { name, channel, verdict } of run.properties)
+    for (const { name, channel, verdict, expected } of run.properties)
       entryOf(this.#properties, `${name} ${channel}`, () => ({ name, verdicts: new Set<Verdict>() })).verdicts.add(
-        verdict,
+        expected === undefined ? verdict : 'invalid',
       );
     const inRun = (slo: SloResult): SloInRun => ({
       // A run whose verdict is unknown proves nothing good.

@@ -2,6 +2,7 @@
  * What a run, or several, amount to, independent of any format. The terminal, the pages, Markdown, JSON and JUnit only lay this out, so they
  * show the same counts and values. Texts are lower case and have no full stop.
  */
+import type { ExpectationResult } from '../../harness/model/expectation.ts';
 import type { Reading } from '../../harness/model/measurements.ts';
 import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
 
@@ -127,7 +128,16 @@ export interface SloRuns {
 
 /** Something that the reader should know, although it violates no property. */
 export interface Note {
-  readonly kind: 'data-loss' | 'coverage' | 'outage' | 'clients' | 'membership' | 'evidence' | 'host' | 'setup';
+  readonly kind:
+    | 'expected'
+    | 'data-loss'
+    | 'coverage'
+    | 'outage'
+    | 'clients'
+    | 'membership'
+    | 'evidence'
+    | 'host'
+    | 'setup';
   readonly text: string;
 }
 
@@ -191,6 +201,7 @@ export interface RunsSummary extends CommonSummary {
   /** How many properties held wherever they applied, and the names of those that no run checked. Undefined for older summaries. */
   readonly properties: { readonly held: number; readonly unchecked: readonly string[] } | undefined;
   readonly failures: readonly RunsFailure[];
+  readonly expectations?: readonly ExpectationResult[] | undefined;
 }
 
 /** A metric or a verdict of a comparison. `accepted`: worse, but the user allows that. */

@@ -2,6 +2,7 @@
 
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
 import { worstExit } from '../../harness/model/exit-code.ts';
+import { describeExpectation, expectedPhrase } from '../../harness/model/expectation.ts';
 import type { Bounds, Measurements } from '../../harness/model/measurements.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
 import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
@@ -68,6 +69,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     slos,
     notes: [...notesOfRuns(summary), ...notes('setup', context.caveat)],
     failures: [...propertyFailures(summary, runs), ...slos.flatMap((slo) => sloFailure(slo, runs))],
+    expectations: summary.expectations,
     next: [],
     result: resultOfRuns(summary, verdicts, slos, context),
   };
@@ -101,13 +103,14 @@ function atWorst(totals: RunTotals, isChosen: (key: string) => boolean): Measure
 
 export const withHighestPeaks = (totals: RunTotals): Measurements => atWorst(totals, (key) => /(^|\/)peak_/.test(key));
 
-function notesOfRuns({ runs, totals }: Summary): Note[] {
+function notesOfRuns({ runs, totals, expectations = [] }: Summary): Note[] {
   const outages = totals && outagesText(atWorst(totals, () => true));
   const name = 'false_deaths_per_member_hour';
   const rate = totals && (totals.ranges[name]?.[1][0] ?? 0) > 0 ? readValue(totals, name) : undefined;
   const unguaranteed = runs.filter(({ isUnpromised }) => isUnpromised).length;
   const open = runs.every((run) => run.open !== undefined) ? runs[0]?.open : undefined;
   return [
+    ...notes('expected', ...expectations.map((each) => describeExpectation(each))),
     ...notes('data-loss', ...anomalyLines(runs)),
     ...notes('outage', outages && `in the worst run: ${outages}`),
     ...notes('clients', totals && downMembersText(totals)),
@@ -186,8 +189,10 @@ function resultOfRuns(
   const unlisted = slos.length === 0 && runsCode === EXIT.slo ? ['an SLO was missed'] : [];
   const excused = runs.reduce((sum, run) => sum + (run.excused ?? 0), 0);
   const unchecked = Math.max(0, ...runs.map((run) => run.unchecked ?? 0));
+  const expected = expectedPhrase(summary.expectations);
   const result = fitResult(wordOf(exitCode), exitCode, (detail) => {
     const gaps = [
+      ...expected,
       ...(unchecked === 0 ? [] : [`${plural(unchecked, 'property', 'properties')} not checked`]),
       ...excusedPhrase(excused, detail),
     ];
@@ -206,5 +211,5 @@ function resultOfRuns(
     const isComparedShown = exitCode === EXIT.ok || comparison?.exitCode !== EXIT.ok;
     return [...own, ...(isComparedShown ? compared : [])].join('; ');
   });
-  return withWarning(result, excused > 0 || runs.some(({ open }) => open !== undefined));
+  return withWarning(result, expected.length > 0 || excused > 0 || runs.some(({ open }) => open !== undefined));
 }

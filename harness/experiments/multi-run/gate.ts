@@ -50,6 +50,8 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
   readonly before: Pick<SeriesRequest, 'target' | 'planOf'>;
   /** Only this side is held to SLOs. */
   readonly after: Pick<SeriesRequest, 'target' | 'planOf'>;
+  /** Applies to both sides, so that their expected failures can be compared. */
+  readonly expect?: SeriesRequest['expect'];
   readonly maxRuns: number;
   readonly output: OutputDirectory;
   onMoreRuns(runs: number): void;
@@ -61,7 +63,7 @@ export async function runGate(
 ): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {
   const { runs, maxRuns, output } = gate;
   const dirs = gateDirectories(output.path);
-  const shared = { runs, pairing: { id: randomUUID(), runs, maxRuns } };
+  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, maxRuns } };
   // SLOs can add probes and reads to a plan, and both sides need the same load.
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });

@@ -5,11 +5,13 @@ import { join } from 'node:path';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { identifyBuild } from '../../app/subjects/build-identity.ts';
+import type { Expectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runLabel } from '../../model/run-label.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { makeDirectories } from '../../run/store/make-directories.ts';
 import { FILES } from '../../run/store/store.ts';
+import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import type { Arm } from '../runner/arm.ts';
 import { type Experiment, runExperiment } from '../runner/experiment.ts';
@@ -26,22 +28,31 @@ export interface SeriesRequest {
   /** Tells the series of one experiment apart. */
   readonly name?: string;
   readonly pairing?: Summary['pairing'];
+  readonly expect?: readonly Expectation[] | undefined;
 }
 
-export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name'> {
+export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'expect'> {
   readonly series: RunSeries;
 }
 
 /** Writes nothing. */
 export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
-  const { dir, runs, target, planOf, name, pairing } = request;
+  const { dir, runs, target, planOf, name, pairing, expect } = request;
   const { cluster, subject, slo } = target;
   const plan = planOf(1);
   const build = await identifyBuild(subject, plan);
   return {
     ...request,
     build: build.digest,
-    series: new RunSeries({ plan, cluster, version: await subject.version?.(), slos: slo?.slos, build, pairing }),
+    series: new RunSeries({
+      plan,
+      cluster,
+      version: await subject.version?.(),
+      slos: slo?.slos,
+      build,
+      pairing,
+      expect,
+    }),
     directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),
     labelOf: (run) => (name === undefined && runs === 1 ? undefined : runLabel(run, name)),
   };
@@ -53,7 +64,8 @@ export interface SeriesRun {
   readonly events: string;
 }
 
-export interface SeriesExperiment extends Omit<Experiment<SeriesArm, SeriesRun>, 'measure' | 'onRound' | 'onError'> {
+export interface SeriesExperiment
+  extends Omit<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'onRound' | 'onError'> {
   onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
 }
 
@@ -77,12 +89,15 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     parallel: experiment.parallel ?? (experiment.arms.length === 1 && experiment.host === undefined ? 1 : undefined),
     replacesOtherBuilds: true,
     measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),
+    // An expected failure does not decide a run, so it is repeated if the host was overloaded.
+    isConclusive: ({ verdict }) =>
+      experiment.arms.every(({ expect }) => verdictExpecting(verdict, expect).verdict === 'invalid'),
     onRound(results, run) {
       for (const { arm, result } of results) {
         const { dir, series } = arm;
-        series.add(result.verdict);
+        const verdict = series.add(result.verdict);
         appendEvents(join(dir, EVENTS_FILE), result.events, () => storeSummary(dir, series.interimSummary()));
-        onRun(result.verdict, run, arm);
+        onRun(verdict, run, arm);
       }
     },
   });

@@ -1,9 +1,11 @@
 /** Judges several runs as one. Live runs and stored runs both pass through here, so that they get the same result. */
 
 import { type SummaryInput, summaryOf } from '../../app/execution/run-summary.ts';
+import type { Expectation, ExpectationResult } from '../../model/expectation.ts';
 import type { Measurements } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import { expectationResults, sumExpectationResults, verdictExpecting } from '../../slo/expectations.ts';
 import { MultiRunEvaluator } from '../../slo/over-runs.ts';
 import { PooledMetrics } from '../../slo/pooled.ts';
 import { RunTotalsRecorder } from '../../slo/run-totals.ts';
@@ -15,6 +17,7 @@ export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 
   readonly plan: Plan;
   /** Undefined without an SLO file. */
   readonly slos: readonly Slo[] | undefined;
+  readonly expect?: readonly Expectation[] | undefined;
 }
 
 export class RunSeries {
@@ -23,18 +26,26 @@ export class RunSeries {
   readonly #slos: MultiRunEvaluator | undefined;
   readonly #pooled = new PooledMetrics();
   readonly #totals: RunTotalsRecorder;
+  #expectations: readonly ExpectationResult[];
 
   constructor(setup: SeriesSetup) {
     this.#setup = setup;
+    this.#expectations = expectationResults([], setup.expect ?? []);
     this.#totals = new RunTotalsRecorder(setup.plan);
     this.#slos = setup.slos && new MultiRunEvaluator(setup.slos);
   }
 
-  add(verdict: RunVerdict): void {
+  /** Returns the verdict as the series counts it: without the expected failures. */
+  add(run: RunVerdict): RunVerdict {
+    const { expect } = this.#setup;
+    const verdict = verdictExpecting(run, expect);
+    const results = expectationResults(verdict.properties, expect ?? []);
+    this.#expectations = sumExpectationResults([...this.#expectations, ...results]);
     this.#runs.push(summarize(verdict));
     this.#slos?.add(verdict);
     this.#totals.add(verdict);
     if (verdict.isOverloaded !== true) this.#pooled.add(verdict);
+    return verdict;
   }
 
   get runs(): readonly SummarizedRun[] {
@@ -47,8 +58,16 @@ export class RunSeries {
 
   /** Lacks the totals, which are too costly to compute after each run. */
   interimSummary(): Summary {
-    const { plan, cluster, version, build, pairing } = this.#setup;
-    return summaryOf(plan, { cluster, version, build, pairing, runs: [...this.#runs], slos: this.#slos?.end() });
+    const { plan, cluster, version, build, pairing, expect } = this.#setup;
+    const summary = summaryOf(plan, {
+      cluster,
+      version,
+      build,
+      pairing,
+      runs: [...this.#runs],
+      slos: this.#slos?.end(),
+    });
+    return expect === undefined ? summary : { ...summary, expectations: this.#expectations };
   }
 
   /** The metrics of all runs together, except those on an overloaded host. */

@@ -60,6 +60,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
   const { plan, verdict, subject } = await recheck(first);
   const series = new RunSeries({
     pairing: storedSummary(dir)?.pairing,
+    expect: storedSummary(dir)?.expectations,
     plan,
     cluster: verdict.cluster,
     version: storedSummary(dir)?.subject?.version ?? verdict.product,
@@ -67,8 +68,8 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     slos: (await readSlo(slo ?? undefined, plan, log, subject))?.slos,
   });
   const add = (checked: RunVerdict): void => {
-    series.add(checked);
-    onRun?.(checked, series.runs.length, runs.length);
+    const counted = series.add(checked);
+    onRun?.(counted, series.runs.length, runs.length);
   };
   add(verdict);
   for (const run of others) add((await recheck(run)).verdict);

@@ -1,0 +1,117 @@
+/** Applies expected failures to the results of a run. Stored verdicts never depend on them. */
+import { exitCode } from '../model/exit-code.ts';
+import { type Expectation, type ExpectationResult, expectationLabel } from '../model/expectation.ts';
+import { OVERLOADED } from '../model/overload.ts';
+import { combineVerdicts, EXIT, type FormResult, type PropertyResult, type RunVerdict } from '../model/verdict.ts';
+import { type Form, formsOf } from '../model/violation-forms.ts';
+
+type CheckedRun = Pick<RunVerdict, 'properties' | 'isOverloaded'>;
+
+/** No expectation can name this form. */
+const UNCLASSIFIED = 'unclassified';
+
+/** The missed time bounds of properties that also have other forms. */
+const LATE_FORMS: Readonly<Record<string, readonly Form[]>> = {
+  'lost-writes': ['unreplicated'],
+  refutation: ['never', 'late', 'missing-member'],
+  reinstatement: ['never', 'late', 'missing-member'],
+  'broadcast-safety': ['undelivered'],
+  estimate: ['late'],
+  log: ['unseen'],
+  'no-crash': ['unresponsive'],
+};
+
+function formsIn({ verdict, forms = [], violations, witness, reason }: PropertyResult): readonly FormResult[] {
+  if (verdict !== 'invalid') return [];
+  const count = Math.max(1, violations) - sumOf(forms);
+  if (count <= 0) return forms;
+  return [...forms, { form: UNCLASSIFIED, count, witness: witness ?? { summary: reason, lines: [] } }];
+}
+
+const sumOf = (forms: readonly FormResult[]): number => forms.reduce((sum, { count }) => sum + count, 0);
+
+/** Returns the names by which a result can be expected, shortest first. A property of several protocols needs the protocol's name. */
+function namesOf({ name, channel }: PropertyResult, all: readonly PropertyResult[]): [string, ...string[]] {
+  if (channel === undefined) return [name];
+  const isShared = all.some((other) => other.name === name && (other.channel ?? channel) !== channel);
+  return isShared ? [`${channel}/${name}`] : [name, `${channel}/${name}`];
+}
+
+/** Returns the violations that an expectation could cover. */
+export function violationsOf({ properties }: CheckedRun): { property: string; form: string; witness: string }[] {
+  return properties.flatMap((result) =>
+    formsIn(result)
+      .filter(({ form }) => formsOf(result.name).includes(form))
+      .map(({ form, witness }) => ({ property: namesOf(result, properties)[0], form, witness: witness.summary })),
+  );
+}
+
+/** Moves the expected violations of each property to `expected`. Its verdict, reason and witness are then those of what remains. */
+export function applyExpectations<Run extends CheckedRun>(run: Run, expect: readonly Expectation[] | undefined): Run {
+  if (expect === undefined) return run;
+  const properties = run.properties.map((result) =>
+    result.verdict === 'invalid' ? withoutExpected(result, run, expect) : result,
+  );
+  return { ...run, properties };
+}
+
+function withoutExpected(result: PropertyResult, run: CheckedRun, expect: readonly Expectation[]): PropertyResult {
+  const names = namesOf(result, run.properties);
+  const own = expect.filter(({ property }) => names.includes(property));
+  const all = formsIn(result);
+  const expected = all.flatMap(({ form, count, witness }) =>
+    own.filter((each) => each.form === form && form !== UNCLASSIFIED).map((each) => ({ ...each, count, witness })),
+  );
+  const forms = all.filter(({ form }) => !expected.some((each) => each.form === form));
+  const [first] = forms;
+  const rest = { ...result, forms, violations: sumOf(forms), witness: first?.witness, expected };
+  if (first === undefined) {
+    if (result.missing !== undefined) return { ...rest, verdict: 'unknown', reason: result.missing };
+    return { ...rest, verdict: 'valid', reason: `expected failure: ${result.reason}` };
+  }
+  const label = expectationLabel({ property: names[0], form: forms.map(({ form }) => form).join(', ') });
+  if (expected.length === 0) return { ...result, reason: `${label} is not expected: ${result.reason}` };
+  const reason = `${label} is not expected: ${first.witness.summary.replace(/\.$/, '')}`;
+  const isLate = forms.every(({ form }) => LATE_FORMS[result.name]?.some((late) => late === form));
+  if (isLate && run.isOverloaded) return { ...rest, verdict: 'unknown', reason: `${OVERLOADED}; ${reason}` };
+  return { ...rest, reason };
+}
+
+/** Like `applyExpectations`, and decides the run's verdict and exit code again. */
+export function verdictExpecting(run: RunVerdict, expect: readonly Expectation[] | undefined): RunVerdict {
+  if (expect === undefined || run.verdict !== 'invalid') return run;
+  const { properties, slos, slosLeftOut = [] } = applyExpectations(run, expect);
+  const verdict = combineVerdicts(properties);
+  const code = run.exitCode === EXIT.interrupted ? run.exitCode : exitCode(verdict, { slos, slosLeftOut });
+  return { ...run, properties, verdict, exitCode: code };
+}
+
+/** Returns what a run shows about each of the expectations that were applied to it. */
+export function expectationResults(
+  properties: readonly PropertyResult[],
+  expect: readonly Expectation[],
+): ExpectationResult[] {
+  return expect.map(({ property, form, reason }) => {
+    const results = properties.filter((result) => namesOf(result, properties).includes(property));
+    const found = results.flatMap(({ expected = [] }) => expected).find((each) => each.form === form);
+    const isChecked = results.some(({ verdict }) => verdict === 'valid' || verdict === 'invalid');
+    if (found === undefined) return { property, form, reason, occurred: 0, checked: Number(isChecked) };
+    return { property, form, reason, occurred: 1, checked: 1, witness: found.witness.summary };
+  });
+}
+
+/** Adds up the results of the same expectation. */
+export function sumExpectationResults(results: readonly ExpectationResult[]): ExpectationResult[] {
+  const sums = new Map<string, ExpectationResult>();
+  for (const result of results) {
+    const key = expectationLabel(result);
+    const sum = sums.get(key) ?? { occurred: 0, checked: 0 };
+    sums.set(key, {
+      ...result,
+      ...sum,
+      occurred: sum.occurred + result.occurred,
+      checked: sum.checked + result.checked,
+    });
+  }
+  return [...sums.values()];
+}
