@@ -11,6 +11,11 @@ const CORRECTIONS = {
   'illegal-transition': "a status changed against the protocol's rules",
 };
 
+const FAILED_REQUESTS = {
+  'during-fault': 'a request failed during a fault, or within 1 s of one',
+  'fault-free': 'a request failed at another time',
+};
+
 const FORMS = {
   convergence: {
     diverged: 'the final views differed, other than in the members that they list',
@@ -33,6 +38,7 @@ const FORMS = {
   },
   'phantom-values': {
     unwritten: 'a value was read that no client wrote',
+    'failed-write': 'a write took effect although it had failed',
     'wrong-version': 'a version did not match its key, its value or its write',
     duplicate: 'a set listed an element twice',
   },
@@ -56,6 +62,7 @@ const FORMS = {
     duplicate: 'an id was returned twice',
     malformed: 'a response had no id',
     altered: 'an echo differed from what was sent',
+    ...FAILED_REQUESTS,
   },
   log: {
     skipped: 'a poll skipped a message',
@@ -76,10 +83,7 @@ const FORMS = {
     unwritten: 'a transaction read a value that none wrote',
     malformed: 'a response did not match its request',
   },
-  availability: {
-    'during-fault': 'a request failed during a fault, or within 1 s of one',
-    'fault-free': 'a request failed at another time',
-  },
+  availability: FAILED_REQUESTS,
   answered: {
     unresponsive: 'a member stopped responding',
     refused: 'no request of some type succeeded',
@@ -120,11 +124,12 @@ const FORMS = {
     'fault-target': 'an owner that had been restarted, paused or added was replaced',
   },
   service: {
-    late: 'writes through a member failed after the bound, but its last one succeeded',
-    never: 'writes through a member still failed when the load ended',
+    'member-down': 'a write failed after the bound, while another member was down',
+    'during-fault': 'a write failed with all members up, during a fault or within 1 s of one',
+    'fault-free': 'a write failed after the bound, with all members up and no fault active',
   },
   'final-availability': {
-    refused: 'no member served all clients',
+    'full-outage': 'every member refused or failed requests',
     'partial-outage': 'some members did not serve clients, while others did',
     unreadable: 'keys could not be read',
   },

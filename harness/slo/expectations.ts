@@ -17,6 +17,7 @@ const LATE_FORMS: Readonly<Record<string, readonly Form[]>> = {
   reinstatement: ['never', 'late', 'missing-member'],
   'broadcast-safety': ['undelivered'],
   estimate: ['late'],
+  answers: ['during-fault', 'fault-free'],
   log: ['unseen'],
   'no-crash': ['unresponsive'],
 };

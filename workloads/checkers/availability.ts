@@ -1,4 +1,5 @@
 /** Finds operations that a running member did not execute, for workloads in which it needs no other member to do so. */
+
 import type { CheckContext } from '../../harness/facts/checker.ts';
 import { clientImpact } from '../../harness/facts/clients.ts';
 import type { Violations } from '../../harness/facts/violations.ts';
@@ -6,6 +7,7 @@ import { formatClientError } from '../../harness/model/client-error.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import { formatTimestamp, names } from '../../harness/util/format.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
+import { formByTime } from './forms.ts';
 
 const MS = 1e6;
 /** Time allowed for a node to drain its backlog after a fault, ms. */
@@ -37,6 +39,7 @@ export function findUnexecuted(
     const faults = facts.operations.faultsDuring(op);
     const during = faults.length === 0 ? '' : `, during ${names(faults)}`;
     failures.add(
+      formByTime({ timeline }, operation.invoked.time),
       () =>
         `${operation.invoked.member} did not execute ${noun} at ${formatTimestamp(operation.invoked.time)}${during}: ${formatClientError(facts.operations.errorOf(op))}.`,
       () => linesOf(operation),

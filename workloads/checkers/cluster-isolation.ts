@@ -50,7 +50,10 @@ export function createClusterIsolationChecker(context: CheckContext): Checker {
       const summary = `${started}${first.member} listed ${first.subject} at ${formatTimestamp(first.time)}.`;
       const witness = { summary, lines: [start ?? [], first].flat().map((line) => ({ ...line })) };
       const merged = `two clusters merged: ${plural(listings.length, 'member')} listed a member of the other`;
-      return [{ ...result, verdict: 'invalid', reason: cause === undefined ? merged : `${merged}; ${cause}`, witness }];
+      const forms = [{ form: 'merged', count: listings.length, witness }];
+      return [
+        { ...result, verdict: 'invalid', reason: cause === undefined ? merged : `${merged}; ${cause}`, witness, forms },
+      ];
     },
   };
 }

@@ -48,6 +48,7 @@ export function findOffsetRegressions(operations: readonly ClientOperation[], vi
         if (isReplaced) continue;
         const reported = offsets?.[key] === undefined ? 'none' : String(offset);
         violations.add(
+          'reverted',
           () =>
             `${invoked.member} reported at ${formatTimestamp(ended.time)} that ${reported} is the committed offset of log ${key}, but ${highest.offset} was committed by ${formatTimestamp(highest.end)}.`,
           () => [highest.operation.ended as unknown as Data, ended as unknown as Data],

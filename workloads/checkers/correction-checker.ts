@@ -7,6 +7,7 @@
 import type { CheckContext } from '../../harness/facts/checker.ts';
 import type { ViewEntry, ViewHistory, ViewLog } from '../../harness/facts/views.ts';
 import { staleViewLines, statusLineOf } from '../../harness/facts/views.ts';
+import { mergeForms } from '../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
@@ -100,6 +101,7 @@ export class CorrectionChecker {
     this.order.checked++;
     if (why === undefined) return;
     this.order.add(
+      'illegal-transition',
       () =>
         `${observer} changed its view of ${subject} from ${this.#formatEntry(before)} to ${this.#formatEntry(after)} at ${formatTimestamp(after.time)}: ${why}.`,
       () => [statusLineOf(observer, subject, before), statusLineOf(observer, subject, after)],
@@ -125,6 +127,7 @@ export class CorrectionChecker {
       const reason = whyUnissued(subject, entry);
       if (reason === undefined) continue;
       this.incarnations.add(
+        'unissued-incarnation',
         () =>
           `${observer} listed ${subject} as ${this.#formatEntry(entry)} at ${formatTimestamp(entry.time)}, but ${subject} ${reason}.`,
         () => [statusLineOf(observer, subject, entry)],
@@ -165,6 +168,7 @@ export class CorrectionChecker {
     this.corrected.checked++;
     if (correction.type === 'corrected') return;
     this.corrected.add(
+      retractedAt === undefined ? 'never' : 'late',
       () => describeLateCorrection(log, suspicion, retractedAt, correction),
       () => staleViewLines(log, correction.deadline),
     );
@@ -186,6 +190,7 @@ export class CorrectionChecker {
       if (clockOf(observer, subject).windowFrom(from, boundMs).deadline > timeline.lastTime) continue;
       this.known.checked++;
       this.known.add(
+        last?.life === subjectUptime.life ? 'never' : 'missing-member',
         () =>
           `${subject} has been up in life ${subjectUptime.life} since ${formatTimestamp(subjectUptime.from)}, but at the end ` +
           `${observer} ${last === undefined ? 'does not list it' : `${viewVerb} ${this.#formatEntry(last)}`}.`,
@@ -237,6 +242,7 @@ export class CorrectionChecker {
       violations: tallies.reduce((sum, tally) => sum + tally.count, 0),
       isLate: violated.every(([, tally]) => tally === this.corrected || tally === this.known),
       witness: violated[0]?.[1].witness,
+      forms: mergeForms(tallies.flatMap(({ forms }) => forms)),
       inapplicable: this.#inapplicable(suspectVerb, suspectedVerb),
       missing: this.#missingEvidence(suspectedVerb) ?? incomplete,
       validReason,

@@ -2,11 +2,13 @@
  * Checks `final-availability`: the cluster serves clients at the end of the run. No claim exempts it. An outage that outlasts the recovery
  * bound is a violation; it is `unknown` if the run ended sooner, or if the plan permanently removed what the system needs to recover.
  */
+
 import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
 import { fieldsOf, isRecord } from '../../harness/facts/data-fields.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { HistoryLine } from '../../harness/model/history.ts';
+import type { Form } from '../../harness/model/violation-forms.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../harness/util/format.ts';
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from './claims.ts';
@@ -29,6 +31,7 @@ interface FinalReads {
 
 /** One sign that the cluster does not serve clients at the end. */
 interface Outage {
+  readonly form: Form;
   readonly text: string;
   /** When it began, ns. Undefined if it was observed only once. */
   readonly since?: number;
@@ -107,12 +110,18 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
     return conclude(binding, { ...failed, missing: `${found}, but the run ended too soon to tell; ${bound}` });
   const since = Math.min(...outages.map((outage) => outage.since ?? finalAt));
   const summary = `The outage began by ${formatTimestamp(since)} and lasted until the final reads at ${formatTimestamp(finalAt)}.`;
+  const lines = [{ type: 'phase', time: finalAt, phase: 'final' }];
   return conclude(binding, {
     ...failed,
     violations: 1,
     isLate: true,
     invalidReason: `${found}; ${bound}`,
-    witness: { summary, lines: [{ type: 'phase', time: finalAt, phase: 'final' }] },
+    witness: { summary, lines },
+    forms: outages.map(({ form, text }) => ({
+      form,
+      count: 1,
+      witness: { summary: `At ${formatTimestamp(finalAt)}, ${text}.`, lines },
+    })),
   });
 }
 
@@ -140,12 +149,19 @@ function whyMembersAreLost({ conditions: { livesLost } }: CheckContext): string 
   return livesLost.length === 0 ? undefined : `${names(livesLost)} stayed down or restarted without state`;
 }
 
+const formOf = (affected: readonly string[], members: readonly string[]): Form =>
+  affected.length < members.length ? 'partial-outage' : 'full-outage';
+
 function refusals({ facts, timeline }: CheckContext, members: readonly string[]): Outage | undefined {
   const sinceOf = (member: string): number => facts.serving.unavailableSince(member) ?? Number.POSITIVE_INFINITY;
   // Members may refuse clients while the cluster shuts down.
   const refusing = members.filter((member) => sinceOf(member) <= (timeline.finalAt ?? 0));
   if (refusing.length === 0) return undefined;
-  return { text: `${names(refusing)} could not serve clients`, since: Math.min(...refusing.map(sinceOf)) };
+  return {
+    form: formOf(refusing, members),
+    text: `${names(refusing)} could not serve clients`,
+    since: Math.min(...refusing.map(sinceOf)),
+  };
 }
 
 function failingProbes(
@@ -161,11 +177,18 @@ function failingProbes(
   );
   const affected = members.filter((member) => failing.some((line) => line.member === member));
   if (affected.length === 0) return undefined;
-  return { text: `probes through ${names(affected)} failed`, since: Math.min(...failing.map(({ from }) => from)) };
+  return {
+    form: formOf(affected, members),
+    text: `probes through ${names(affected)} failed`,
+    since: Math.min(...failing.map(({ from }) => from)),
+  };
 }
 
 function unreadableKeys({ words }: CheckedChannel, { written, read, round }: FinalReads): Outage | undefined {
   const keys = round < 0 ? [] : [...written].filter((key) => !read.has(key));
   if (keys.length === 0) return undefined;
-  return { text: `${plural(keys.length, words?.data?.item ?? 'key')} could not be read (${names(keys)})` };
+  return {
+    form: 'unreadable',
+    text: `${plural(keys.length, words?.data?.item ?? 'key')} could not be read (${names(keys)})`,
+  };
 }

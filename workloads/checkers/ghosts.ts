@@ -2,12 +2,17 @@
  * Checks that departed members and old incarnations are gone from the view of every correct, running member once the system's own retention
  * time has passed. Entries that it keeps for longer than a run waits are counted, and leave the property unchecked.
  */
+
 import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
 import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../harness/facts/membership/ghosts.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { groupByForm } from '../../harness/facts/violations.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../harness/model/channel-claims.ts';
+import { targetsOf } from '../../harness/model/fault.ts';
 import type { PropertyResult, Witness } from '../../harness/model/verdict.ts';
+import type { Form } from '../../harness/model/violation-forms.ts';
 import { formatDuration, formatNumber, formatTimestamp, names, plural, truncate } from '../../harness/util/format.ts';
+import { isPermanent } from '../../nemesis/registry.ts';
 import {
   claimOf,
   conclude,
@@ -72,12 +77,19 @@ function findOverdue(
   const [first] = overdue;
   const describe = (found: readonly RetainedGhost[]): string => describeGhosts(found, running, observers.size);
   const whyUnchecked = ghosts.length > 0 && `${describe(ghosts)}; ${whyNotDue(channel, ghosts, elapsedMs)}`;
-  const inapplicable = whyUnchecked || (silent.length > 0 ? `no final view from ${names(silent)}` : undefined);
+  const whySilent = silent.length > 0 ? `no final view from ${names(silent)}` : undefined;
+  const inapplicable = whyUnchecked || whySilent;
   return {
     checked: departed * observers.size,
     violations: overdue.length,
     isLate: true,
-    witness: witnessOf(overdue, time),
+    witness: first && witnessOf(first, overdue, time),
+    forms: groupByForm(
+      overdue,
+      (ghost) => formOf(context, ghost, running),
+      (one, group) => witnessOf(one, group, time),
+    ),
+    missing: whySilent,
     inapplicable: observers.size === 0 ? 'no correct member was up at the end' : inapplicable,
     hasUncheckedCases: true,
     validReason: `${plural(departed, 'departed member or old incarnation', 'departed members or old incarnations')} gone from all ${observers.size} views`,
@@ -132,9 +144,22 @@ function shorteningSetting({ plan, retentionMs }: CheckedChannel, ghost: Retaine
     .find((key) => (retentionMs?.(ghost, { ...plan.settings, [key]: 0 }) ?? Infinity) <= MAX_RETENTION_MS);
 }
 
-function witnessOf(overdue: readonly RetainedGhost[], finalTime: number): Witness | undefined {
-  const [first] = overdue;
-  if (first === undefined) return undefined;
+function formOf(
+  { plan, timeline }: CheckContext,
+  { subject, step }: RetainedGhost,
+  running: ReadonlyMap<string, number>,
+): Form {
+  if (subject === undefined) return 'unknown-member';
+  if (step !== undefined) return 'evicted-member';
+  const hasNewName = plan.faults.some(
+    (fault) => fault.id.startsWith('rollout-') && isPermanent(fault) && targetsOf(fault).includes(subject),
+  );
+  if (running.has(subject) || hasNewName) return 'old-address';
+  const last = timeline.uptimes.get(subject)?.at(-1);
+  return last?.leftAt !== undefined || last?.isDeliberate === true ? 'removed-member' : 'crashed-member';
+}
+
+function witnessOf(first: RetainedGhost, overdue: readonly RetainedGhost[], finalTime: number): Witness {
   const { observer, id, subject, status, step, hasLeft } = first;
   const what = subject === undefined || subject === id ? truncate(id) : `${truncate(id)} (${subject})`;
   const left = hasLeft === true && status !== 'left' ? ', although it had left the cluster' : '';

@@ -69,6 +69,7 @@ function findMissedLeaves(context: CheckContext, channel: CheckedChannel, exempt
       checked++;
       if (first.status === 'left') continue;
       violations.add(
+        joining === '' ? 'marked-dead' : 'while-joining',
         () =>
           `${member} left at ${formatTimestamp(leftAt)}${joining}, but ${observer} marked it dead at ${formatTimestamp(first.time)}.`,
         () => [statusLineOf(observer, member, first)],

@@ -55,6 +55,7 @@ function check(context: CheckContext, channel: CheckedChannel, all: readonly Fir
       });
     if (plan.members.some(({ name }) => name !== member && knows(name))) continue;
     violations.addAt(
+      uptimeIndex > 0 ? 'restart' : 'first-start',
       { members: [member], time },
       () => `${member} reported at ${formatTimestamp(time)} that it serves clients, but it knew no other member.`,
       () => [{ type: 'observe', time, member, kind: 'serves', serves: true }],

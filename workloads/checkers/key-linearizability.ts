@@ -2,6 +2,7 @@
  * Checks linearizability of a single key: each operation must appear to take effect at one instant between its start and end. Values are
  * unique, so a write and its reads are contiguous in any valid order, and no search over orders is needed (Gibbons and Korach 1997).
  */
+import type { Form } from '../../harness/model/violation-forms.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Data } from '../../impl/protocol.ts';
 import { findNonAtomicCas } from './cas-chains.ts';
@@ -80,6 +81,31 @@ export function findOrderViolation<Operation extends KeyOperation>(
     findTooFewDeletions([...writes.values(), ...valueReads], deletions, emptyReads) ??
     casViolationOf(findNonAtomicCas(writes, valueReads))
   );
+}
+
+export function formOfViolation({ kind }: OrderViolation<KeyOperation>): Form {
+  if (kind === 'unwritten' || kind === 'early') return 'unwritten';
+  return kind === 'double-cas' || kind === 'non-atomic-cas' ? 'non-atomic-cas' : 'stale-read';
+}
+
+/** Returns a violation of each form other than that of `first`. Leaving out reads cannot introduce one. */
+export function findOtherForms<Operation extends KeyOperation>(
+  operations: readonly Operation[],
+  first: OrderViolation<Operation>,
+): OrderViolation<Operation>[] {
+  const writes = new Map(operations.filter(({ f }) => f === 'write').map((write) => [write.value, write]));
+  const isUnwritten = ({ f, value, end }: Operation): boolean =>
+    f === 'read' && value !== null && end < (writes.get(value)?.start ?? Infinity);
+  const rest = operations.filter((each) => !isUnwritten(each));
+  const casReads = rest.filter(({ f, value, isCas }) => f === 'read' && value !== null && isCas);
+  const found = [
+    findOrderViolation(rest.filter(({ f, isCas }) => f !== 'read' || !isCas)),
+    findDoubleCas(writes, casReads) ?? findOrderViolation(rest.filter(({ f, isCas }) => f !== 'read' || isCas)),
+    findOrderViolation(rest),
+  ];
+  const byForm = new Map(found.flatMap((each) => (each === undefined ? [] : [[formOfViolation(each), each] as const])));
+  byForm.delete(formOfViolation(first));
+  return [...byForm.values()];
 }
 
 function casViolationOf<Operation extends KeyOperation>(

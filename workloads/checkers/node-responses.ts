@@ -49,6 +49,7 @@ export function checkResponsiveness(
     }
     const since = timedOut[0]?.invoked.time ?? 0;
     unresponsive.add(
+      'unresponsive',
       () =>
         `${member} responded to none of its last ${timedOut.length} requests, starting at ${formatTimestamp(since)}.`,
       () => timedOut.slice(0, 10).map(({ invoked }) => invoked as unknown as Data),
@@ -62,10 +63,13 @@ export function checkResponsiveness(
       ({ invoked, ended }) =>
         invoked.time >= faultFreeAt && ended !== undefined && !context.facts.operations.wasNoOp(invoked.op),
     );
-    if (errors.length < MIN_REQUESTS || silent > 0) continue;
+    if (errors.length < MIN_REQUESTS) continue;
+    // Timeouts are those of the unresponsive members.
+    if (silent > 0 && errors.filter(({ ended }) => ended?.error !== TIMEOUT_ERROR).length < MIN_REQUESTS) continue;
     unserved.push(f);
     const last = errors.at(-1) as ClientOperation;
     unresponsive.add(
+      'refused',
       () =>
         `None of ${requests.length} ${f} requests succeeded. The last, to ${last.invoked.member}: ${formatClientError(last.ended?.error ?? '')}.`,
       () => linesOf(last),
@@ -80,7 +84,9 @@ export function checkResponsiveness(
       (inconclusive.length > 0
         ? `${names(inconclusive)} never responded, but got too few requests to be sure: increase --rate`
         : undefined) ??
-      (neverSucceeded.size > 0 ? `no ${[...neverSucceeded.keys()].join(' or ')} request succeeded` : undefined),
+      (neverSucceeded.size > unserved.length
+        ? `no ${[...neverSucceeded.keys()].join(' or ')} request succeeded`
+        : undefined),
     validReason: 'every member kept responding',
     invalidReason:
       silent > 0 ? `${plural(silent, 'member')} stopped responding` : `no ${unserved.join(' or ')} request succeeded`,
@@ -116,6 +122,7 @@ export function checkResponses(
     if (invoked.f === 'echo') {
       if (echo === invoked.value) continue;
       violations.add(
+        'altered',
         () =>
           `${invoked.member} echoed ${truncate(String(JSON.stringify(echo)))}, but ${JSON.stringify(invoked.value)} was sent.`,
         lines,
@@ -126,9 +133,14 @@ export function checkResponses(
     const earlier = operationById.get(text);
     if (id !== undefined && earlier === undefined) operationById.set(text, operation);
     else if (id === undefined)
-      violations.add(() => `${invoked.member} returned no id at ${formatTimestamp(ended?.time ?? 0)}.`, lines);
+      violations.add(
+        'malformed',
+        () => `${invoked.member} returned no id at ${formatTimestamp(ended?.time ?? 0)}.`,
+        lines,
+      );
     else {
       violations.add(
+        'duplicate',
         () =>
           `${truncate(text)} was returned twice: by ${earlier?.invoked.member} at ${formatTimestamp(earlier?.ended?.time ?? 0)}, and by ${invoked.member} at ${formatTimestamp(ended?.time ?? 0)}.`,
         () => [earlier?.ended as unknown as Data, ...lines()],

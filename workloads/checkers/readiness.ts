@@ -3,8 +3,10 @@
  * rollout. A member is ready once it has joined, so the property has the fault model and the time bound of convergence. If members
  * lost their readiness while the cluster cannot serve clients, those of `final-availability` apply as well.
  */
+
 import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { groupByForm } from '../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../harness/util/format.ts';
@@ -58,20 +60,26 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
         ? 'never became'
         : `did not ${neverReady.length > 0 ? 'become or ' : ''}stay`;
     const unreadyText = `${names(unready.map(({ member }) => member))} ${what} ready`;
-    const lostText =
-      first?.unreadySince === undefined ? '' : `, lost its readiness at ${formatTimestamp(first.unreadySince)}`;
     const slowestMs = readyMs.reduce((max, ms) => Math.max(max, ms), 0);
-    const witness = first && {
-      summary: `${first.member} started at ${formatTimestamp(first.from)}${lostText}, and was not ready when the run ended at ${formatTimestamp(timeline.lastTime)}.`,
-      lines: [{ type: 'member', time: first.from, member: first.member, life: first.life, event: 'up' }],
-    };
+    const forms = groupByForm(
+      isOverdue ? unready : [],
+      ({ readyAt }) => (readyAt === undefined ? 'never' : 'lost'),
+      ({ member, from, life, unreadySince }) => {
+        const lostText = unreadySince === undefined ? '' : `, lost its readiness at ${formatTimestamp(unreadySince)}`;
+        return {
+          summary: `${member} started at ${formatTimestamp(from)}${lostText}, and was not ready when the run ended at ${formatTimestamp(timeline.lastTime)}.`,
+          lines: [{ type: 'member', time: from, member, life, event: 'up' }],
+        };
+      },
+    );
+    const whyUndecided = first && `${unreadyText}, and ${whyAllowed ?? 'the run ended before the bound'}`;
     return {
       checked: since === Infinity && exemptions.list.length > 0 ? 0 : readyMs.length + neverReady.length,
       violations: isOverdue ? unready.length : 0,
       isLate: true,
-      witness: isOverdue ? witness : undefined,
-      missing:
-        whyIncomplete(context) ?? (first && `${unreadyText}, and ${whyAllowed ?? 'the run ended before the bound'}`),
+      witness: forms[0]?.witness,
+      forms,
+      missing: whyIncomplete(context) ?? (isOverdue ? undefined : whyUndecided),
       validReason: `${plural(readyMs.length, 'start')} became ready; max ${formatDuration(slowestMs)}`,
       invalidReason: `${unreadyText}, ${formatDuration(waitedMs)} after the last fault; bound: ${formatDuration(boundMs)}`,
       details: { slowestMs },

@@ -19,7 +19,7 @@ export function withUnseenMessages(
   // A member that never returns may have had the only copy.
   const losesMembers = (conditions.stayDown ?? []).length > 0 || plan.closing.core !== undefined;
   const hasFinalRead = plan.workloads.some((workload) => workload.hasFinalRead === true);
-  if (findings.violations > 0 || findings.missing !== undefined || losesMembers || !hasFinalRead) return findings;
+  if (findings.missing !== undefined || losesMembers || !hasFinalRead) return findings;
 
   const succeeded = operations.filter(({ ended }) => ended?.type === 'ok');
   const polled = new Set(
@@ -34,6 +34,7 @@ export function withUnseenMessages(
     const { key, msg } = send.invoked.value as { readonly key: string; readonly msg: Data };
     if (polled.has(JSON.stringify([key, msg]))) continue;
     unseen.add(
+      'unseen',
       () =>
         `No poll returned message ${msg} of log ${key}, which ${send.invoked.member} acknowledged at ${formatTimestamp(send.ended?.time ?? 0)}.`,
       () => linesOf(send),
@@ -46,6 +47,7 @@ export function withUnseenMessages(
   const bound = `${formatDuration(convergenceMs)} after the heal`;
   const faultFreeAt = faultFreeSince(context) - conditions.schedulingMs * 1e6;
   const isEarly = (timeline.finalAt ?? 0) - Math.max(timeline.healedAt ?? 0, faultFreeAt) < convergenceMs * 1e6;
+  if (findings.violations > 0 && !isEarly) return { ...findings, forms: [...(findings.forms ?? []), ...unseen.forms] };
   return isEarly
     ? { ...findings, inapplicable: undefined, missing: `${reason}, but the run ended before the bound (${bound})` }
     : { ...findings, ...unseen.findings, isLate: true, invalidReason: `${reason} by ${bound}` };
