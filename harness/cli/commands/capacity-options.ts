@@ -6,10 +6,8 @@ import { MIN_SIZES } from '../../experiments/capacity/extrapolation.ts';
 import { type CapacityRequest, MAX_SIMULATED_SIZE, MAX_SIZE } from '../../experiments/capacity/request.ts';
 import { UserError } from '../../model/errors.ts';
 import { SEED_PATTERN } from '../../model/plan-limits.ts';
-import { parseInteger } from '../../model/units.ts';
 import { checkBetween, sizeOf } from '../../plan/regions.ts';
 import type { Threshold } from '../../slo/threshold.ts';
-import { listOf, once } from '../common/flags.ts';
 
 export const DEFAULTS = {
   members: [10, 30, 100],
@@ -48,20 +46,6 @@ export interface CapacityOptions extends LoadOptions {
 }
 
 const ascending = (sizes: Iterable<number>): number[] => [...new Set(sizes)].sort((a, b) => a - b);
-
-export function sizesFlag(flag: string) {
-  const size = (text: string): number => {
-    // A leading zero comes from a thousands separator, as in `10,000`.
-    if (/^0\d/.test(text)) throw new UserError(`${flag} has a comma inside a number`, text, 'write 10000, not 10,000');
-    return parseInteger(text, flag, 2, MAX_SIZE);
-  };
-  return once(flag, (text): readonly number[] => {
-    const sizes = listOf(flag, size)(text);
-    if (new Set(sizes).size !== sizes.length)
-      throw new UserError(`${flag} has the same size twice`, text, 'write it once');
-    return ascending(sizes);
-  });
-}
 
 const MODES = ['validate', 'maxDetection', 'maxBandwidth'] as const;
 const CONFLICTS = [

@@ -1,24 +1,23 @@
 /** The flags of `hearsay explore` for real systems, and checks for incompatible flags. */
 
 import type { Command } from '@commander-js/extra-typings';
-import { hostFailure } from '../../../nemesis/host-failure.ts';
-import { NEMESES } from '../../../nemesis/registry.ts';
-import { type ClusterName, clustersFor } from '../../app/cluster-registry.ts';
+import type { ClusterName } from '../../app/cluster-registry.ts';
 import { flagOf } from '../../app/options/aliases.ts';
-import { parseList } from '../../app/options/parse-options.ts';
 import type { PlanOptions } from '../../app/options/plan-from-options.ts';
-import { SYSTEMS_CLUSTER, type SystemFlags } from '../../app/subjects/real-system.ts';
-import { UserError, unknownName } from '../../model/errors.ts';
-import { DEPLOYMENT_FLAGS } from '../../search/generate/deployment.ts';
-import { type FaultChoice, SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
-import { choiceFlag, once } from '../common/flags.ts';
+import type { SystemFlags } from '../../app/subjects/real-system.ts';
+import {
+  checkKinds,
+  EXPLORE_PARSERS,
+  type FaultSelection,
+  SIMULATED_KINDS,
+} from '../../experiments/explore/parse-options.ts';
+import { UserError } from '../../model/errors.ts';
+import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
+import { once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
 import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../common/system-flags.ts';
 
 type SearchLoadOptions = Pick<PlanOptions, 'set' | 'rate' | 'seed'>;
-
-/** The value of `--faults`. With neither field, all kinds are sampled. */
-type FaultSelection = Pick<FaultChoice, 'kinds' | 'excluded'>;
 
 export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
   readonly cluster?: ClusterName | undefined;
@@ -35,7 +34,6 @@ export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
 }
 
 const MAX_CLUSTERS = 32;
-const SIMULATED_KINDS = [...NEMESES.map(({ type }) => type), hostFailure.type, ...DEPLOYMENT_FLAGS];
 
 export function addSystemSearchFlags(command: Command): void {
   command
@@ -51,36 +49,15 @@ export function addSystemSearchFlags(command: Command): void {
     .option(
       '--cluster <kind>',
       'netns, docker, kubernetes with --image, or sim for a Go service (default: netns; docker with --image)',
-      choiceFlag('--cluster', [...new Set([...clustersFor('system', SYSTEMS_CLUSTER), 'kubernetes', 'sim'] as const)]),
+      once('--cluster', EXPLORE_PARSERS.cluster),
     )
     .optionsGroup('Plans:')
     .option(
       '--faults <kinds>',
       `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all); all,-kill excludes one`,
-      once('--faults', parseKinds),
+      once('--faults', EXPLORE_PARSERS.faults),
     )
     .option(...setOption('override a setting; repeatable'));
-}
-
-/** Parses `kill,loss`, `none`, or `all,-kill,-loss`, in which `all` may be left out. */
-function parseKinds(text: string): FaultSelection {
-  if (text.trim() === 'none') return { kinds: [] };
-  const known = [...new Set([...SAMPLED_KINDS, ...SIMULATED_KINDS])];
-  const parts = text.split(',').map((part) => part.trim());
-  const excluded = parts.filter((part) => part.startsWith('-')).map((part) => part.slice(1));
-  const named = parts.filter((part) => part !== 'all' && !part.startsWith('-'));
-  if (named.length === parts.length) return { kinds: checkKinds(parseList(text, '--faults'), known) };
-  if (named.length > 0) {
-    const hint = 'either list kinds, as in kill,loss, or exclude them, as in all,-kill,-loss';
-    throw new UserError('--faults combines a list of kinds with all or an exclusion', text, hint);
-  }
-  return excluded.length === 0 ? {} : { excluded: checkKinds(excluded, known) };
-}
-
-function checkKinds(kinds: readonly string[], known: readonly string[]): readonly string[] {
-  const unknown = kinds.find((kind) => !known.includes(kind));
-  if (unknown === undefined) return kinds;
-  throw unknownName('unknown fault in --faults', unknown, known, `use none, or any of ${known.join(', ')}`);
 }
 
 const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster', 'upgradeTo'];

@@ -2,10 +2,9 @@
 import { stringify } from 'yaml';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
 import { resolvePlacement } from '../../app/options/plan-from-options.ts';
-import type { LoadedSlos } from '../../app/options/read-slo.ts';
+import { type LoadedSlos, slosForPlan } from '../../app/options/read-slo.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
-import { withAdapterGap } from '../../app/support/unsupported-slos.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
 import type { GateSide } from '../multi-run/gate.ts';
@@ -47,7 +46,7 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
     : planGate(side, { against, maxRuns }, protocols, write));
   const { target, planOf } = planned.after;
   const plan = planOf(1);
-  const slos = [...scenario.sharedSlos, ...scenario.slos].map((slo) => withAdapterGap(slo, target.subject.only, plan));
+  const slos = await slosForPlan([...scenario.sharedSlos, ...scenario.slos], plan, target.subject);
   return {
     ...planned,
     scenario,

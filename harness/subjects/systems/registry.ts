@@ -16,14 +16,19 @@ export const systems: ReadonlyMap<string, AnySystem> = new Map(
   [serf, consul, redis, alertmanager, tarantool, pekko, cassandra].map((system: AnySystem) => [system.name, system]),
 );
 
+/** Throws a UserError unless this is a built-in system or has the form of a path. */
+export function checkSystemName(nameOrPath: string): void {
+  if (!systems.has(nameOrPath) && !/[/\\]|\.m?[jt]s$/.test(nameOrPath)) {
+    const hint = `use ${[...systems.keys()].join(', ')}, or the path of an adapter, such as ./my-system.mjs`;
+    throw unknownName('unknown --system', nameOrPath, [...systems.keys()], hint);
+  }
+}
+
 /** Loads a built-in system by name, or a module whose default export is an adapter. Rejects with a UserError. */
 export async function loadSystem(nameOrPath: string): Promise<AnySystem> {
   const builtin = systems.get(nameOrPath);
   if (builtin !== undefined) return builtin;
-  if (!/[/\\]|\.m?[jt]s$/.test(nameOrPath)) {
-    const hint = `use ${[...systems.keys()].join(', ')}, or the path of an adapter, such as ./my-system.mjs`;
-    throw unknownName('unknown --system', nameOrPath, [...systems.keys()], hint);
-  }
+  checkSystemName(nameOrPath);
   if (!existsSync(nameOrPath)) {
     const fileHint = 'check the path, or generate an adapter with: hearsay new system my-system';
     throw new UserError('the --system file does not exist', nameOrPath, fileHint);

@@ -1,0 +1,86 @@
+/** Reads the options of one mapping of hearsay.yaml, on top of those that it inherits. */
+import { bothNamesError } from '../../../app/options/aliases.ts';
+import { excerpt, UserError } from '../../../model/errors.ts';
+import { atEntry, unknownKeyError } from './key-errors.ts';
+import type { OptionKey, Place } from './keys.ts';
+import { type Entry, entriesOf, isEmpty, isNull, isOff, textOf, wrongType } from './yaml-tree.ts';
+
+/** By leading name, with values as the library takes them. */
+export type Options = Readonly<Record<string, unknown>>;
+
+/** Throws a UserError, also for any key that does not belong in this place. */
+export function optionsOf(entries: readonly Entry[], place: Place, inherited: Options = {}): Options {
+  const options = { ...inherited };
+  const writtenAs = new Map<string, string>();
+  for (const entry of entries.filter(({ key }) => !place.otherKeys.includes(key))) {
+    const option = place.options.get(entry.key);
+    if (option === undefined) throw unknownKeyError(entry, place);
+    const { name } = option;
+    const earlier = writtenAs.get(name);
+    atEntry(entry, () => {
+      if (earlier !== undefined) throw bothNamesError(earlier, entry.key, name);
+    });
+    writtenAs.set(name, entry.key);
+    if (isEmpty(entry.value) && option.type === 'settings') continue;
+    // `partition:` looks like a request for the fault, and must not pass without it.
+    if (isEmpty(entry.value) && inherited[name] === undefined)
+      throw new UserError(`${entry.where}: ${entry.key} has no value`, undefined, 'give it one, or remove the key');
+    if (isOff(entry.value)) delete options[name];
+    else if (option.type === 'settings')
+      options[name] = settingsOf(entry, option, inherited[name] as Options | undefined);
+    else {
+      options[name] = optionValue(entry, option);
+      atEntry({ ...entry, key: name }, () => option.check(options[name]));
+    }
+  }
+  return options;
+}
+
+function optionValue(entry: Entry, { name, type }: OptionKey): unknown {
+  const { value: tree } = entry;
+  const value = tree.type === 'scalar' ? tree.value : undefined;
+  if (name === 'scenario' && tree.type !== 'scalar')
+    throw new UserError(`${entry.where}: scenario names a preset`, `a ${tree.type}`, 'did you mean scenarios?');
+  if (value === true && (type === 'boolean' || type === 'fault')) return true;
+  if (type === 'boolean') throw wrongType(entry, 'true or false', 'true');
+  if (type === 'fault' && /^(yes|no|on|off|true|false)$/i.test(String(value)))
+    throw wrongType(entry, 'true, false or a value of the fault', String(/^(yes|on|true)$/i.test(String(value))));
+  if (type === 'integer') {
+    if (Number.isInteger(value)) return value;
+    throw wrongType(entry, 'a whole number', '5');
+  }
+  if (tree.type === 'list') {
+    if (tree.items.length === 0)
+      throw new UserError(
+        `${entry.where}: ${entry.key} is an empty list`,
+        undefined,
+        'give it a value, or remove the key',
+      );
+    const texts = tree.items.map((item) => textOf({ ...entry, value: item }));
+    if (type === 'list') return texts;
+    throw wrongType(entry, 'one value', `"${excerpt(texts.join(','))}"`);
+  }
+  return textOf(entry);
+}
+
+/** Null restores a setting's default. `false` is an ordinary value here. */
+function settingsOf(entry: Entry, option: OptionKey, inherited: Options = {}): Options {
+  const example = '{ swim.probeIntervalMs: 500 }';
+  const settings = { ...inherited };
+  for (const setting of entriesOf(entry, example)) {
+    const { key, where, value: tree } = setting;
+    if (!key.includes('.'))
+      throw new UserError(
+        `${where}: a key of set must be PROTOCOL.SETTING or SYSTEM.SETTING`,
+        key,
+        `write set: ${example}`,
+      );
+    if (isNull(tree)) {
+      delete settings[key];
+      continue;
+    }
+    settings[key] = tree.type === 'scalar' && typeof tree.value === 'boolean' ? tree.value : textOf(setting);
+    atEntry({ key: entry.key, where }, () => option.check({ [key]: settings[key] }));
+  }
+  return settings;
+}

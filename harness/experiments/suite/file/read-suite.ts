@@ -1,0 +1,127 @@
+/** Reads hearsay.yaml. Every command checks the whole file, and a mistake throws a one-line UserError with its line. */
+import { dirname } from 'node:path';
+import { UserError } from '../../../model/errors.ts';
+import type { Expectation } from '../../../model/expectation.ts';
+import { parseExpectations } from '../../../model/violation-forms.ts';
+import type { Slo } from '../../../slo/slo-file.ts';
+import type { Scenario, Suite } from '../suite.ts';
+import { readSuiteText } from './find-file.ts';
+import { atEntry } from './key-errors.ts';
+import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
+import { type Options, optionsOf } from './options.ts';
+import { withResolvedPaths } from './paths.ts';
+import { slosOf } from './slos.ts';
+import { type Entry, entriesOf, isNull, isOff, parseYaml, plainValue, textOf } from './yaml-tree.ts';
+
+export type SectionName = 'capacity' | 'explore';
+
+/** What the file says to one command. */
+export interface Section extends Pick<Suite, 'path' | 'build'> {
+  /** The file's subject, overridden by the section's options. Paths are relative to the current directory. */
+  readonly options: Options;
+  readonly slos: readonly Slo[];
+  readonly expect: readonly Expectation[];
+}
+
+/** What a section inherits. The other options at the top describe the runs of scenarios. */
+const SUBJECT_KEYS = [
+  'system',
+  'protocol',
+  'program',
+  'binary',
+  'image',
+  'config',
+  'set',
+  'strict',
+  'cluster',
+  'attach',
+  'dockerHost',
+  'context',
+];
+const SCENARIOS_EXAMPLE = '{ crash: { kill: one } }';
+
+/** Without `path`, searches the current directory and its parents in the repository. */
+export function readSuite(path?: string): Suite {
+  const file = readSuiteText(path);
+  return parseSuite(file.text, file.path);
+}
+
+export function parseSuite(text: string, path: string): Suite {
+  const { build, scenarios, scenariosAt } = parseFile(text, path);
+  if (scenarios.length > 0) return { path, build, scenarios };
+  throw new UserError(`${scenariosAt}: there are no scenarios`, undefined, `write scenarios: ${SCENARIOS_EXAMPLE}`);
+}
+
+/** The file needs neither the section nor scenarios. */
+export function readSection(name: SectionName, given?: string): Section {
+  const { text, path } = readSuiteText(given);
+  const file = parseFile(text, path);
+  const { options, slos, expect } = file[name];
+  return { path, build: file.build, options, slos, expect };
+}
+
+const find = (entries: readonly Entry[], name: string): Entry | undefined => entries.find(({ key }) => key === name);
+
+function parseFile(text: string, path: string) {
+  const dir = dirname(path);
+  const root = parseYaml(text.replace(/\r\n?/g, '\n'), path);
+  if (root.type !== 'mapping') {
+    const what = isNull(root) ? 'the file is empty' : 'the file must be a mapping';
+    throw new UserError(`${path}:1: ${what}`, undefined, `write keys such as scenarios: ${SCENARIOS_EXAMPLE}`);
+  }
+  const top = root.entries.filter(({ key }) => !EXTENSION_KEY.test(key));
+  const shared = optionsOf(top, PLACES.top);
+  const sharedSlos = slosOf(find(top, 'slo'), dir).slos;
+  const subject = Object.fromEntries(Object.entries(shared).filter(([name]) => SUBJECT_KEYS.includes(name)));
+  const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
+    const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
+    return {
+      options: withResolvedPaths(optionsOf(entries, place, inherited), dir),
+      ...slosOf(find(entries, 'slo'), dir, inheritedSlos),
+      expect: expectationsOf(find(entries, 'expect')),
+    };
+  };
+  const [build, listed] = [find(top, 'build'), find(top, 'scenarios')];
+  const entries = listed === undefined ? [] : entriesOf(listed, SCENARIOS_EXAMPLE);
+  checkScenarios(entries, shared);
+  return {
+    build: build === undefined || isOff(build.value) ? undefined : textOf(build, '"COMMAND && COMMAND"'),
+    scenariosAt: listed?.where ?? `${path}:1`,
+    scenarios: entries.map(
+      (entry): Scenario => ({
+        name: entry.key,
+        source: entry.where,
+        ...read(entry, PLACES.scenario, shared, sharedSlos),
+      }),
+    ),
+    capacity: read(find(top, 'capacity'), PLACES.capacity, subject),
+    explore: read(find(top, 'explore'), PLACES.explore, subject),
+  };
+}
+
+function checkScenarios(entries: readonly Entry[], shared: Options): void {
+  const seen = new Map<string, string>();
+  for (const { key, where, value } of entries) {
+    const error = (what: string, hint: string) => new UserError(`${where}: ${what}`, key, hint);
+    if (!SCENARIO_NAME.test(key))
+      throw error('invalid scenario name', 'use up to 64 letters, digits, - and _, beginning with a letter or digit');
+    const earlier = seen.get(key.toLowerCase());
+    if (earlier !== undefined)
+      throw error(
+        `this name differs only in case from that at ${earlier}`,
+        'rename one, because each gets a directory',
+      );
+    seen.set(key.toLowerCase(), where);
+    if (RESERVED_NAMES.includes(key) || (value.type === 'scalar' && !isNull(value) && keysOf(PLACES.top).includes(key)))
+      throw error('this key is not a scenario', 'move it into a scenario, or to the top of the file');
+    if (isNull(value) && PLACES.scenario.options.get(key)?.type === 'fault' && shared[key] === undefined)
+      throw error("a scenario's name injects no fault", `write ${key}: { ${key}: VALUE }`);
+  }
+}
+
+function expectationsOf(entry: Entry | undefined): Expectation[] {
+  if (entry === undefined || isOff(entry.value)) return [];
+  return entriesOf(entry, '{ PROPERTY: "the reason" }').flatMap((each) =>
+    atEntry(each, () => parseExpectations(each.key, plainValue(each.value))),
+  );
+}
