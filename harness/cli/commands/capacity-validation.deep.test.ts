@@ -7,13 +7,13 @@ import { entryOf } from '../../../impl/primitives/entries.ts';
 import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
 import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from '../../experiments/capacity/estimates.ts';
 import { TOLERANCES } from '../../experiments/capacity/growth.ts';
+import { requestOf } from '../../experiments/capacity/options.ts';
 import { simulateCapacity } from '../../experiments/capacity/simulated-runs.ts';
 import { type Aspect, type Comparison, MODELS } from '../../experiments/capacity/validation-data.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { median } from '../../slo/compare.ts';
 import { callCli } from '../call-cli.testkit.ts';
-import { requestOf } from './capacity-options.ts';
 import {
   CRASH,
   LOSS_AND_PARTITION,

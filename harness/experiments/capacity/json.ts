@@ -6,7 +6,7 @@ import type { CapacityRequest } from './request.ts';
 import { validationRows, verdictOn } from './validation.ts';
 
 /** `answers` has the metrics of the whole cluster at the requested sizes and at the answer to the SLOs; `answersByScope` has their parts. */
-export function capacityJson(request: CapacityRequest, estimates: Estimates, slo: SloAnswer | undefined): object {
+export function capacityJson(request: CapacityRequest, estimates: Estimates, slo: SloAnswer | undefined) {
   const { capacity } = estimates;
   const sizes = [...new Set([...request.asked, ...(slo?.largest ? [slo.largest] : [])])];
   const all = estimates.all(sizes);

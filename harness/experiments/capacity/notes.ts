@@ -97,7 +97,7 @@ function simulationNotes(request: CapacityRequest, capacity: Capacity): Draft[] 
 
 function systemNotes(
   request: CapacityRequest,
-  { phases }: NonNullable<CapacityRequest['system']>,
+  { phases, cluster }: NonNullable<CapacityRequest['system']>,
   capacity: Capacity,
 ): Draft[] {
   const span = (phase: keyof (typeof phases)[number]): string => {
@@ -114,7 +114,7 @@ function systemNotes(
     ],
     [
       'Wire',
-      "all IP packets between members, counted by the kernel, without Ethernet. Clients' packets and hearsay's polling are not counted, and no probes run",
+      `all IP packets between members, counted by the ${cluster === 'sim' ? 'simulator' : 'kernel'}, without Ethernet. Clients' packets and hearsay's polling are not counted, and no probes run`,
       true,
     ],
     [

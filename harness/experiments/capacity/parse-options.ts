@@ -21,6 +21,10 @@ function parseSizes(text: string, flag: string): readonly number[] {
 export const CAPACITY_PARSERS = {
   members: (text: string) => parseSizes(text, '--members'),
   fit: (text: string) => parseSizes(text, '--fit'),
+  cluster: (text: string): 'sim' => {
+    if (text === 'sim') return text;
+    throw new UserError('--cluster can only be sim here', text, 'leave it out to measure real clusters');
+  },
   loss: (text: string) => parseFraction(text, '--loss'),
   runs: (text: string) => parseInteger(text, '--runs', 1, MAX_RUNS),
   maxDetection: (text: string) => parseUpperThreshold(text, '--max-detection', 'ms'),

@@ -1,11 +1,13 @@
 /** The simulations of `capacity`. Each seed has a run without a crash, one with a crash and a restart, and runs for failure detection. */
 
+import { setImmediate } from 'node:timers/promises';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import { BYTE_COUNTS } from '../../facts/bandwidth.ts';
 import { meanKey } from '../../facts/metrics/declarations/bandwidth.ts';
+import { InterruptedError } from '../../model/errors.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
 import { combineVerdicts } from '../../model/verdict.ts';
@@ -114,6 +116,8 @@ function preformedMeans(request: CapacityRequest, seed: string, protocols: Proto
 
 export interface SimulationOptions {
   readonly log?: (text: string) => void;
+  /** Checked before each seed. */
+  readonly signal?: AbortSignal | undefined;
   /** Further statistics to aggregate; see `aggregateCapacity`. */
   readonly wanted?: readonly string[];
   /** Leaves out the runs with a restart, for a caller that reads no peaks. */
@@ -169,7 +173,14 @@ async function simulateSize(
     // These simulations never yield and store nothing, so Ctrl-C is left to end the process at once.
     signal: new AbortController().signal,
     log,
-    executor: { execute: async ({ plan }) => ({ result: simulateSeed(request, plan, protocols, options) }) },
+    executor: {
+      async execute({ plan }) {
+        // An abort from another thread arrives only through the event loop.
+        await setImmediate();
+        if (options.signal?.aborted) throw new InterruptedError();
+        return { result: simulateSeed(request, plan, protocols, options) };
+      },
+    },
     observer: {
       finished({ properties, ...measured }, _, run) {
         const verdict = combineVerdicts(properties);
@@ -184,6 +195,7 @@ async function simulateSize(
       },
     },
   });
+  if (options.signal?.aborted) throw new InterruptedError();
   return runs;
 }
 

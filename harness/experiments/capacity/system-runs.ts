@@ -56,6 +56,7 @@ export interface SystemExecution {
   readonly setup: SystemSetup;
   readonly runs: readonly SystemRun[];
   readonly parallel: number | undefined;
+  readonly signal?: AbortSignal | undefined;
   log(line: string): void;
 }
 
@@ -64,6 +65,7 @@ export async function executeMissing({
   setup: { subject },
   runs,
   parallel,
+  signal,
   log,
 }: SystemExecution): Promise<StopReason> {
   const bySize = new Map<number, SystemRun[]>();
@@ -80,7 +82,10 @@ export async function executeMissing({
   }
   const missing = runs.filter((run) => !isFinished(run));
   const minutes = Math.ceil(Math.max(...missing.map(({ plan }) => plan.closing.healAtMs)) / 60_000);
-  if (missing.length > 0) log(`${missing.length} of ${plural(runs.length, 'run')} to do, each of about ${minutes} min`);
+  if (missing.length > 0)
+    log(
+      `${missing.length} of ${plural(runs.length, 'run')} to do, each of about ${minutes} min${subject.isSimulated ? ' of virtual time' : ''}`,
+    );
   let done = runs.length - missing.length;
   const legacyMarkerIn = (directory: string) => {
     const file = join(directory, BUILD_FILE);
@@ -92,6 +97,7 @@ export async function executeMissing({
     arms,
     runs: runs.length / arms.length,
     parallel,
+    signal,
     log,
     records: { legacyMarkerIn },
     measure: ({ plan, verdict }) => `${plan.members.length} members, ${verdict.verdict}`,

@@ -4,7 +4,7 @@ import { splitStatistic } from '../../model/measurements.ts';
 import { formatChange, formatNumber, listed } from '../../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { kindOfMetric, TOLERANCES } from './growth.ts';
-import type { CapacityRequest } from './request.ts';
+import { type CapacityRequest, isSimulated } from './request.ts';
 import { type Aspect, type Comparison, MODELS, SYSTEMS, type Validation } from './validation-data.ts';
 
 /** A model disagrees with its system if their medians differ by more than this fraction. */
@@ -21,6 +21,7 @@ export interface ValidationRow extends Comparison {
 }
 
 const validationOf = ({ system }: Subject, name: string): Validation => {
+  if (system?.cluster === 'sim') return {};
   const known = system === undefined ? MODELS : SYSTEMS;
   return (Object.hasOwn(known, name) && known[name]) || {};
 };
@@ -93,8 +94,7 @@ export function verdictOf(subject: Subject, aspect: Aspect | undefined, isExtrap
     (row) => row.aspect === aspect && row.isPublished !== true && (isExtrapolated || row.of === 'model'),
   );
   const rowsOf = (of: ValidationRow['of'], name: string) => rows.filter((row) => row.of === of && row.subject === name);
-  const untested =
-    subject.system === undefined ? subject.protocols.filter((name) => rowsOf('model', name).length === 0) : [];
+  const untested = isSimulated(subject) ? subject.protocols.filter((name) => rowsOf('model', name).length === 0) : [];
   const texts = [
     ...subject.protocols.flatMap((name) => describe(`${name} model`, rowsOf('model', name))),
     ...(untested.length === 0 ? [] : [`NOT validated against a real system: ${listed(untested)}`]),

@@ -10,6 +10,7 @@ import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
 import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
+import { inheritedSubject, usableOptions } from './section-subject.ts';
 import { slosOf } from './slos.ts';
 import { type Entry, entriesOf, isNull, isOff, parseYaml, plainValue, textOf } from './yaml-tree.ts';
 
@@ -21,23 +22,9 @@ export interface Section extends Pick<Suite, 'path' | 'build'> {
   readonly options: Options;
   readonly slos: readonly Slo[];
   readonly expect: readonly Expectation[];
+  readonly notes: readonly string[];
 }
 
-/** What a section inherits. The other options at the top describe the runs of scenarios. */
-const SUBJECT_KEYS = [
-  'system',
-  'protocol',
-  'program',
-  'binary',
-  'image',
-  'config',
-  'set',
-  'strict',
-  'cluster',
-  'attach',
-  'dockerHost',
-  'context',
-];
 const SCENARIOS_EXAMPLE = '{ crash: { kill: one } }';
 
 /** Without `path`, searches the current directory and its parents in the repository. */
@@ -57,7 +44,7 @@ export function readSection(name: SectionName, given?: string): Section {
   const { text, path } = readSuiteText(given);
   const file = parseFile(text, path);
   const { options, slos, expect } = file[name];
-  return { path, build: file.build, options, slos, expect };
+  return { path, build: file.build, slos, expect, ...usableOptions(options, PLACES[name], path) };
 }
 
 const find = (entries: readonly Entry[], name: string): Entry | undefined => entries.find(({ key }) => key === name);
@@ -72,7 +59,6 @@ function parseFile(text: string, path: string) {
   const top = root.entries.filter(({ key }) => !EXTENSION_KEY.test(key));
   const shared = optionsOf(top, PLACES.top);
   const sharedSlos = slosOf(find(top, 'slo'), dir).slos;
-  const subject = Object.fromEntries(Object.entries(shared).filter(([name]) => SUBJECT_KEYS.includes(name)));
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     return {
@@ -80,6 +66,18 @@ function parseFile(text: string, path: string) {
       ...slosOf(find(entries, 'slo'), dir, inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
     };
+  };
+  const section = (name: SectionName) => {
+    const [entry, place] = [find(top, name), PLACES[name]];
+    const own = entry?.value.type === 'mapping' ? entry.value.entries.filter(({ value }) => !isOff(value)) : [];
+    return read(
+      entry,
+      place,
+      inheritedSubject(
+        shared,
+        own.map(({ key }) => place.options.get(key)?.name ?? key),
+      ),
+    );
   };
   const [build, listed] = [find(top, 'build'), find(top, 'scenarios')];
   const entries = listed === undefined ? [] : entriesOf(listed, SCENARIOS_EXAMPLE);
@@ -94,8 +92,8 @@ function parseFile(text: string, path: string) {
         ...read(entry, PLACES.scenario, shared, sharedSlos),
       }),
     ),
-    capacity: read(find(top, 'capacity'), PLACES.capacity, subject),
-    explore: read(find(top, 'explore'), PLACES.explore, subject),
+    capacity: section('capacity'),
+    explore: section('explore'),
   };
 }
 

@@ -1,13 +1,16 @@
 /** The options of `hearsay capacity`, and the request that they make. */
 import { parseProtocols } from '../../app/options/parse-options.ts';
 import type { PlanOptions } from '../../app/options/plan-from-options.ts';
-import type { SystemSubject } from '../../app/subjects/subject.ts';
-import { MIN_SIZES } from '../../experiments/capacity/extrapolation.ts';
-import { type CapacityRequest, MAX_SIMULATED_SIZE, MAX_SIZE } from '../../experiments/capacity/request.ts';
+import { readSlo, slosForPlan } from '../../app/options/read-slo.ts';
+import type { Subject, SystemSubject } from '../../app/subjects/subject.ts';
 import { UserError } from '../../model/errors.ts';
+import type { Plan } from '../../model/plan.ts';
 import { SEED_PATTERN } from '../../model/plan-limits.ts';
 import { checkBetween, sizeOf } from '../../plan/regions.ts';
+import type { Slo } from '../../slo/slo-file.ts';
 import type { Threshold } from '../../slo/threshold.ts';
+import { MIN_SIZES } from './extrapolation.ts';
+import { type CapacityRequest, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
 
 export const DEFAULTS = {
   members: [10, 30, 100],
@@ -30,7 +33,11 @@ export interface CapacityOptions extends LoadOptions {
   readonly binary?: string | undefined;
   readonly image?: string | undefined;
   readonly config?: string | undefined;
-  readonly slo?: string | undefined;
+  readonly cluster?: 'sim' | undefined;
+  /** The path of an SLO file, or the SLOs of hearsay.yaml. */
+  readonly slo?: string | readonly Slo[] | undefined;
+  /** The hearsay.yaml that has supplied options. */
+  readonly file?: string | undefined;
   readonly members?: readonly number[] | undefined;
   readonly fit?: readonly number[] | undefined;
   readonly loss?: number | undefined;
@@ -106,7 +113,13 @@ export function requestOf(options: CapacityOptions, seed: string, system?: Syste
   if (!seeds.every((each) => SEED_PATTERN.test(each))) {
     throw new UserError('--seed is too long', seed, 'write at most 60 characters');
   }
-  const valued = { '--config': options.config, '--slo': options.slo, '--fit': options.fit?.join(',') };
+  const valued = {
+    '--file': options.file,
+    '--cluster': options.cluster,
+    '--config': options.config,
+    '--slo': typeof options.slo === 'string' ? options.slo : undefined,
+    '--fit': options.fit?.join(','),
+  };
   const flags = Object.entries(valued).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
   return {
     ...sizesOf(options, system),
@@ -122,4 +135,13 @@ export function requestOf(options: CapacityOptions, seed: string, system?: Syste
     ratePerSecond: options.rate,
     overrides: options.set ?? [],
   };
+}
+
+export async function slosOf(
+  { slo }: CapacityOptions,
+  plan: Plan,
+  log: (text: string) => void,
+  subject: Pick<Subject, 'protocols' | 'only'>,
+): Promise<readonly Slo[] | undefined> {
+  return typeof slo === 'object' ? slosForPlan(slo, plan, subject) : (await readSlo(slo, plan, log, subject))?.slos;
 }

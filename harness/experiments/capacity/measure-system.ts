@@ -7,29 +7,19 @@ import { defaultRunDirectory } from '../../app/execution/run-directory.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
 import { checkPlacement } from '../../app/options/plan-from-options.ts';
-import { readSlo } from '../../app/options/read-slo.ts';
 import { readSystemConfig } from '../../app/options/system-config.ts';
-import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { resolveSystem } from '../../app/subjects/real-system.ts';
-import { Estimates } from '../../experiments/capacity/estimates.ts';
-import { figureOf } from '../../experiments/capacity/largest-cluster.ts';
-import { aggregateCapacity } from '../../experiments/capacity/rows.ts';
-import { lossFaults } from '../../experiments/capacity/simulated-runs.ts';
-import { phasesOf } from '../../experiments/capacity/system-plan.ts';
-import {
-  executeMissing,
-  isFinished,
-  measureStored,
-  type SystemRun,
-  systemRuns,
-} from '../../experiments/capacity/system-runs.ts';
-import { UnavailableError } from '../../model/errors.ts';
+import { UnavailableError, UserError } from '../../model/errors.ts';
 import { OVERLOADED } from '../../model/overload.ts';
-import { EXIT } from '../../model/verdict.ts';
 import { writeAllAtomically } from '../../run/store/store.ts';
-import type { CliIo } from '../common/io.ts';
-import { type CapacityOptions, requestOf } from './capacity-options.ts';
-import { OUT_HINT, reportCapacity } from './capacity-report.ts';
+import { Estimates } from './estimates.ts';
+import { figureOf } from './largest-cluster.ts';
+import { type CapacityOptions, requestOf, slosOf } from './options.ts';
+import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
+import { aggregateCapacity } from './rows.ts';
+import { lossFaults } from './simulated-runs.ts';
+import { phasesOf } from './system-plan.ts';
+import { executeMissing, isFinished, measureStored, type SystemRun, systemRuns } from './system-runs.ts';
 
 /** Marks a directory that can be resumed, and holds the seed of its runs. */
 const SEED_FILE = 'capacity-seed.txt';
@@ -39,15 +29,22 @@ function storedSeed(out: string | undefined): string | undefined {
   return file !== undefined && existsSync(file) ? readText(file, 'the seed of the stored runs').trim() : undefined;
 }
 
-/** Resolves to the exit code. Rejects with a UserError if the system cannot run. */
+/** Resolves to undefined if it was interrupted. Rejects with a UserError if the system cannot run. */
 export async function measureSystem(
   name: string,
   options: CapacityOptions,
-  io: CliIo,
-  protocols: ProtocolSet,
-): Promise<number> {
-  const log = (line: string): void => void io.stderr.write(`${line}\n`);
-  const subject = await resolveSystem(name, { binary: options.binary, image: options.image });
+  context: CapacityContext,
+): Promise<CapacityResults | undefined> {
+  const { protocols, signal } = context;
+  const { binary, image, cluster } = options;
+  const log = (line: string): void => context.log(`${line}\n`);
+  const subject = await resolveSystem(name, { binary, image, cluster });
+  if (cluster === 'sim' && !subject.isSimulated)
+    throw new UserError(
+      subject.whyNotSimulated ?? 'an image cannot run in the simulator',
+      '--cluster sim',
+      'leave it out',
+    );
   const config = options.config === undefined ? undefined : readSystemConfig(options.config, subject);
   const earlierSeed = storedSeed(options.out);
   const seed = options.seed ?? earlierSeed ?? generateSeed();
@@ -57,9 +54,7 @@ export async function measureSystem(
   const setup = { subject, config, options: { profile, set, workload, rate, time, faults: lossFaults(request.loss) } };
   const out = options.out ?? defaultRunDirectory(seed, new Date());
   const runs = systemRuns(setup, request.members, request.seeds, out);
-  const slos = (
-    await readSlo(options.slo, (runs[0] as SystemRun).plan, (text) => io.stderr.write(text), { ...subject, protocols })
-  )?.slos;
+  const slos = await slosOf(options, (runs[0] as SystemRun).plan, context.log, { ...subject, protocols });
   const build = (await subject.version?.()) ?? subject.only.name;
 
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
@@ -67,12 +62,12 @@ export async function measureSystem(
   if (config !== undefined) log(config.summary);
   let isComplete = false;
   try {
-    isComplete = (await executeMissing({ setup, runs, parallel: options.parallel, log })) === 'all';
+    isComplete = (await executeMissing({ setup, runs, parallel: options.parallel, signal, log })) === 'all';
   } finally {
     if (!runs.some(isFinished)) created?.discard();
     else if (!isComplete && created !== undefined) log(`to resume, repeat the command with --out ${shellQuote(out)}`);
   }
-  if (!isComplete) return EXIT.interrupted;
+  if (!isComplete) return undefined;
   const finished = runs.filter(isFinished);
   if (finished.length === 0)
     throw new UnavailableError(
@@ -88,6 +83,7 @@ export async function measureSystem(
   );
   const system = {
     build,
+    cluster,
     config: config?.planned.file,
     phases: request.members.map((members) => phasesOf(setup, members)),
   };
@@ -101,5 +97,5 @@ export async function measureSystem(
     return publishDirectory(out, options.out);
   };
   const estimates = new Estimates(capacity, () => subject.only.syncIntervalScale);
-  return reportCapacity({ request: { ...request, system }, estimates, slos, protocols, write }, options, io);
+  return { request: { ...request, system }, estimates, slos, protocols, write };
 }
