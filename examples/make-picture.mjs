@@ -1,5 +1,5 @@
 // Takes the screenshots in docs/: runs hearsay in the simulator, and opens the reports in Chromium.
-//   npm run build && node examples/make-picture.mjs
+//   npm run build && node examples/make-picture.mjs   # in a checkout
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

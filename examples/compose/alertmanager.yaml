@@ -1,5 +1,5 @@
 # Three Alertmanagers as one cluster.
-#   docker compose --file examples/compose/alertmanager.yaml --project-name alerts up --detach
+#   docker compose --file node_modules/hearsay/examples/compose/alertmanager.yaml --project-name alerts up --detach
 services:
   alertmanager:
     image: ${IMAGE:-prom/alertmanager:v0.28.1}

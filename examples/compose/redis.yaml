@@ -1,5 +1,5 @@
 # A Redis Cluster of three masters with a replica each. The image may also be a redis one: IMAGE=redis:8 docker compose ...
-#   docker compose --file examples/compose/redis.yaml --project-name shop up --detach
+#   docker compose --file node_modules/hearsay/examples/compose/redis.yaml --project-name shop up --detach
 services:
   redis:
     image: ${IMAGE:-valkey/valkey:9}

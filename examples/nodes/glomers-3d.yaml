@@ -1,5 +1,5 @@
 # Targets of the Gossip Glomers challenge 3d, for 25 nodes and a delay of 100 ms:
-#   npm run nemesis -- --program ./broadcast --members 25 --rate 50/s --delay 100ms --slo examples/nodes/glomers-3d.yaml
+#   npx --no hearsay nemesis --program ./broadcast --members 25 --rate 50/s --delay 100ms --slo node_modules/hearsay/examples/nodes/glomers-3d.yaml
 # Half of Maelstrom's operations are reads, and here reads do not count: its 100 operations a second are 50 broadcasts, and its 30 messages
 # per operation are 60 per broadcast.
 # Nodes are polled ten times a second, which adds up to 100 ms: the challenge's 400 ms and 600 ms are 500 ms and 700 ms here.

@@ -2,7 +2,7 @@
  * An operator step that is part of a member's start. In plan.json, n3 crashes permanently, n4 is added to replace it, is killed halfway, and
  * tries again:
  *
- *   npm run nemesis -- --system ./examples/replacement/adapter.mjs --plan examples/replacement/plan.json
+ *   npx --no hearsay nemesis --system ./node_modules/hearsay/examples/replacement/adapter.mjs --plan node_modules/hearsay/examples/replacement/plan.json
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';

@@ -17,7 +17,7 @@ const SCRIPTS = Object.keys(JSON.parse(readFileSync('package.json', 'utf8')).scr
 
 /** Matches text that starts with a command, or with a bare flag. */
 const COMMAND_START = new RegExp(
-  `^((\\w+=\\S* )*(npm run [\\w-]|hearsay [a-z]|node .*cli\\.js )|(${COMMANDS.join('|')}) |--[a-z-]+( |$))`,
+  `^((\\w+=\\S* )*(npm run [\\w-]|npx --no hearsay |hearsay [a-z]|node .*cli\\.js )|(${COMMANDS.join('|')}) |--[a-z-]+( |$))`,
 );
 
 /** Splits the first shell command into arguments, dropping any comment, pipe, or remark after two spaces. */
@@ -88,6 +88,7 @@ async function check(text: string, isPart = false): Promise<string | undefined> 
     argv = script === 'hearsay' ? given : [script, ...given];
     if (script !== 'hearsay' && !COMMANDS.includes(script)) return undefined;
   }
+  if (args[0] === 'npx' && argv[0]?.startsWith('-')) return 'before a command, npx keeps the flags';
   // `hearsay COMMAND` is a placeholder.
   if (/^[A-Z]+$/.test(argv[0] ?? '')) return undefined;
   return (await parse(argv, isPart)) ?? (isPart ? undefined : await plan(argv));
@@ -104,7 +105,7 @@ function inPage(location: string): Documented[] {
   const block = /^```[\s\S]*?^```$|^ {4}.*$/gm;
   const lines = (page.match(block) ?? [])
     .flatMap((text) => text.split('\n'))
-    .map((line) => line.replace(/^.*?(?=(\w+=\S* )*npm run )/, '').trim());
+    .map((line) => line.replace(/^.*?(?=(\w+=\S* )*(npm run|npx --no) )/, '').trim());
   const inline = [...page.replace(block, '').matchAll(/`([^`]+)`/g)].map(([, text = '']) => text.replace(/\s+/g, ' '));
   return [...lines.map((text) => ({ location, text })), ...inline.map((text) => ({ location, text, isPart: true }))];
 }
@@ -113,7 +114,8 @@ function inExamples(): Documented[] {
   const entries = ['docker', 'examples'].flatMap((name) => readdirSync(name, { recursive: true, withFileTypes: true }));
   const files = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   return files.flatMap((location) => {
-    const calls = readFileSync(location, 'utf8').match(/(\w+=\S* )*npm run [^`\n]*|(?<=`)hearsay [^`]+/g) ?? [];
+    const calls =
+      readFileSync(location, 'utf8').match(/(\w+=\S* )*(npm run|npx --no) [^`\n]*|(?<=`)hearsay [^`]+/g) ?? [];
     return calls.map((text) => ({ location, text }));
   });
 }
@@ -126,8 +128,11 @@ async function inHelp(): Promise<Documented[]> {
 }
 
 test('the CLI accepts every documented command', async () => {
-  const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'corpus/README.md', 'corpus/libraries/README.md'];
-  pages.push(...readdirSync('docs').flatMap((name) => (name.endsWith('.md') ? `docs/${name}` : [])));
+  const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md'];
+  for (const directory of ['docs', 'corpus']) {
+    const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
+    pages.push(...names.filter((name) => name.endsWith('.md')).map((name) => join(directory, name)));
+  }
   const sources = [pages.flatMap(inPage), inExamples(), await inHelp()];
   const errors: string[] = [];
   for (const source of sources) {
@@ -145,6 +150,8 @@ test.each([
   ['npm run nemesis -- --los 0.1', 'unknown option'],
   ['hearsay nemesis --loss 1.5   # too much', '--loss'],
   ['npm run nemesis --loss 0.1', 'npm keeps the flags'],
+  ['npx --no hearsay nemesis --los 0.1', 'unknown option'],
+  ['npx --no hearsay --help', 'npx keeps the flags'],
   ['npm run nemeses', 'no such script'],
   ['npm run hearsay -- shrink', 'missing required argument'],
   ['hearsay nemesis --set swim.nonsense=1', 'nonsense'],

@@ -1,12 +1,12 @@
 /** Runs the deterministic commands of the introductory pages, and checks that the output shown there is real. */
-import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 
 /** Matches an indented command that is seeded or reads earlier runs, or a block of output. */
-const STEP = /^ {4}(npm run .*(?:--seed |-- compare |-- check ).*|echo .*)$|^```text\n(.*?(?:\n.*?)*?)\n```$/gm;
+const STEP = /^ {4}(npx --no hearsay (?:.*--seed|compare|check) .*|echo .*)$|^```text\n(.*?(?:\n.*?)*?)\n```$/gm;
 
 /** Splits into lines and ignores alignment, which depends on rows that the pages omit. */
 const linesOf = (text: string): string[] =>
@@ -18,11 +18,12 @@ const linesOf = (text: string): string[] =>
 test.each([
   ['README.md', [0, 3, 0]],
   ['docs/tutorial.md', [0, 1, 0, 0, 3]],
-  ['docs/capacity.md', [0]],
+  ['docs/capacity.md', [0, 0]],
 ])('%s shows real output', async (page, expectedCodes) => {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-docs-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
-  symlinkSync(resolve('examples'), join(cwd, 'examples'));
+  mkdirSync(join(cwd, 'node_modules'));
+  symlinkSync(resolve('.'), join(cwd, 'node_modules/hearsay'));
   const env = { CLI: resolve('dist/cli.js'), NO_COLOR: '1' };
   const codes: (number | undefined)[] = [];
   let printed: string[] = [];
@@ -31,7 +32,7 @@ test.each([
       for (const line of linesOf(shown)) expect(printed.join('\n')).toContain(line);
       continue;
     }
-    const direct = command.replace(/^npm run (?:hearsay|(\w+)) --/, 'node "$CLI" $1');
+    const direct = command.replace('npx --no hearsay', 'node "$CLI"');
     const { exitCode, stdout } = await execa(direct, { shell: true, cwd, env, reject: false });
     codes.push(exitCode);
     printed = linesOf(stdout);

@@ -1,0 +1,69 @@
+/** The manual, the examples and the programs' messages must work for someone who has only node_modules/hearsay. */
+import { readFileSync } from 'node:fs';
+import { execa } from 'execa';
+import { expect, test } from 'vitest';
+import { deadLinks } from './links.testkit.ts';
+
+const { stdout } = await execa('npm', [
+  'pack',
+  '--dry-run',
+  '--json',
+  '--ignore-scripts',
+  '--foreground-scripts=false',
+]);
+const packed = Object.values<{ files: { path: string }[] }>(JSON.parse(stdout)).flatMap(({ files }) =>
+  files.map(({ path }) => path),
+);
+const isPacked = (path: string): boolean => packed.some((file) => `${file}/`.startsWith(path.replace(/\/?$/, '/')));
+
+const texts = packed
+  .filter((path) => !path.endsWith('.png'))
+  .map((path) => ({ path, text: readFileSync(path, 'utf8') }));
+const pages = texts.filter(({ path }) => path.endsWith('.md'));
+
+const findIn = (
+  files: typeof texts,
+  find: (text: string, path: string) => readonly string[] | null | undefined,
+): string[] => files.flatMap(({ path, text }) => (find(text, path) ?? []).map((found) => `${path}: ${found}`));
+
+/** Without `--no`, npx downloads a package that is not installed. */
+const REGISTRY_FETCH =
+  /\b(?:npx|bunx|(?:p?npm|yarn) (?:install|i|add|exec|x|dlx|update))(?: (?!--no )-[\w-]+)* hearsay(?![\w/-]|\.\w)/g;
+
+/** Returns the lines with a command that works only in a checkout, unless they say so. */
+function checkoutCommands(text: string): string[] {
+  const script = /npm run (?!build\b)[\w-]/;
+  const path =
+    /\b(?:npx|node|sh|cp|docker|kubectl|go build) (?:[^`]*[ =])?(?:\.\/)?(?:(?:examples|corpus|docker)\/|dist\/cli|slo\.yaml)/;
+  return text.split('\n').filter((line) => (script.test(line) || path.test(line)) && !line.includes('checkout'));
+}
+
+test('every link and anchor resolves within the package', () => {
+  expect(pages.length).toBeGreaterThan(30);
+  expect(findIn(pages, (text, path) => deadLinks(path, text, isPacked))).toEqual([]);
+  expect(deadLinks('docs/page.md', '[a](../harness/model/system.ts) [b](../examples)', isPacked)).toHaveLength(1);
+});
+
+test('every page that a message or template names is in the package', () => {
+  const namedIn = (text: string) => text.match(/(?<=^|[^\w/]|hearsay\/)docs\/[\w-]+\.md(?:#[\w-]+)?/g) ?? [];
+  const code = texts.filter(({ path }) => !path.endsWith('.md'));
+  expect(findIn(code, namedIn).length).toBeGreaterThan(5);
+  expect(findIn(code, (text) => namedIn(text).flatMap((page) => deadLinks('.', `[](${page})`, isPacked)))).toEqual([]);
+});
+
+test('every path in node_modules/hearsay exists there', () => {
+  const namedIn = (text: string) => text.match(/(?<=node_modules\/hearsay\/)[\w./-]*\w/g) ?? [];
+  expect(findIn(texts, namedIn).length).toBeGreaterThan(20);
+  expect(findIn(texts, (text) => namedIn(text).filter((path) => !isPacked(path)))).toEqual([]);
+});
+
+test('no command in the manual or the examples needs a checkout without saying so', () => {
+  expect(checkoutCommands('npm run hunt\nnpx --no hearsay replay corpus/a.json\nsh examples/a.sh')).toHaveLength(3);
+  const forUsers = texts.filter(({ path }) => /^(docs|examples|corpus)\//.test(path));
+  expect(findIn(forUsers, checkoutCommands)).toEqual([]);
+});
+
+test('nothing makes npm fetch the name hearsay from a registry', () => {
+  expect('npx hearsay; npx -y hearsay; npm i -D hearsay@1; npx --no hearsay'.match(REGISTRY_FETCH)).toHaveLength(3);
+  expect(findIn(texts, (text) => text.match(REGISTRY_FETCH))).toEqual([]);
+});
