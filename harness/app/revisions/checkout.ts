@@ -1,13 +1,13 @@
-/** Checks out and builds another revision of a repository, without touching its working tree. */
+/** Checks out another revision of a repository, without touching its working tree. */
 import { existsSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { UnavailableError } from '../../model/errors.ts';
 import type { Cleanup } from './cleanup.ts';
 
-const tryGit = (cwd: string, ...args: string[]) => execa('git', args, { cwd, reject: false, stdin: 'ignore' });
+export const tryGit = (cwd: string, ...args: string[]) => execa('git', args, { cwd, reject: false, stdin: 'ignore' });
 
-async function git(cwd: string, ...args: string[]): Promise<string> {
+export async function git(cwd: string, ...args: string[]): Promise<string> {
   const { failed, stdout, stderr, shortMessage } = await tryGit(cwd, ...args);
   if (!failed) return stdout;
   throw new UnavailableError(`git ${args[0]} failed: ${stderr || shortMessage}`, cwd, 'check the repository');
@@ -69,9 +69,4 @@ async function submodulesOf(commit: string, repository: string): Promise<Map<str
       return path === undefined || pinned === undefined ? [] : [[path, pinned] as const];
     }),
   );
-}
-
-/** Runs the shell command that builds a checkout, with this process's output. Resolves to whether it succeeded. */
-export async function runBuild(command: string, cwd: string, cancelSignal: AbortSignal): Promise<boolean> {
-  return !(await execa('bash', ['-ec', command], { cwd, cancelSignal, stdio: 'inherit', reject: false })).failed;
 }

@@ -1,4 +1,6 @@
 /** Removes what building another revision has created, and verifies that it is gone. */
+import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 
 interface Created {
   readonly name: string;
@@ -11,6 +13,12 @@ export class Cleanup {
 
   add(created: Created): void {
     this.#created.unshift(created);
+  }
+
+  temporaryDirectory(parent: string): string {
+    const path = realpathSync(mkdtempSync(join(parent, 'hearsay-')));
+    this.add({ name: path, remove: () => rmSync(path, { recursive: true }), exists: () => existsSync(path) });
+    return path;
   }
 
   /** Removes the newest first. Resolves to the names of what may be left, and never rejects. */

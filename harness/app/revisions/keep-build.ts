@@ -1,19 +1,28 @@
 /** Keeps the build of an old revision apart from the next one, which may overwrite an image tag or an installed file. */
-import { randomBytes } from 'node:crypto';
+
 import { cpSync, existsSync, mkdtempSync, realpathSync, statSync, symlinkSync, utimesSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
-import { connectEngine } from '../../clusters/docker/engine/engine.ts';
-import { inspectImage } from '../../clusters/docker/image/image.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isIdentified, isSameBuild } from '../../model/build.ts';
 import type { LocatedBuild, LocatedPart } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
 import type { Cleanup } from './cleanup.ts';
+import { tagImage } from './image-tags.ts';
 
 export interface BuiltRevision {
   readonly build: LocatedBuild;
   readonly checkout: string;
   /** The files of its parts that the build command wrote. Undefined if there is no such command. */
   readonly written: readonly string[] | undefined;
+}
+
+/** Longer than a tick of the clock that file times come from. */
+const FILE_CLOCK_TICK_MS = 20;
+
+/** Resolves to a file time that is later than that of all existing files. */
+export async function fileClockMs(scratch: string): Promise<number> {
+  await sleep(FILE_CLOCK_TICK_MS);
+  return statSync(mkdtempSync(join(scratch, 'start-'))).ctimeMs;
 }
 
 export function filesWrittenSince(startMs: number, { parts }: LocatedBuild): string[] {
@@ -57,7 +66,7 @@ export function whyNotDistinct(old: BuiltRevision, next: LocatedBuild): string |
   return differs ? undefined : 'the files that hearsay can see are the same on both sides';
 }
 
-const installedFiles = ({ written = [], checkout }: BuiltRevision): string[] =>
+export const installedFiles = ({ written = [], checkout }: BuiltRevision): string[] =>
   written.filter((file) => !file.startsWith(checkout + sep));
 
 /** What the old build installed is newer than the working tree's sources, so `make` would take it for up to date. */
@@ -80,30 +89,15 @@ export async function keepBuild(old: BuiltRevision, directory: string, cleanup: 
       ? []
       : copyPart(path, files, directory),
   );
-  return image === undefined ? copies : [await tagImage(image, cleanup), ...copies];
+  return image === undefined ? copies : [(await tagImage(image, cleanup)) ?? image.name, ...copies];
 }
 
 /** Keeps the layout, for relative imports, and the name, on which some programs dispatch. */
-function copyPart(path: string, files: readonly string[], directory: string): string {
+export function copyPart(path: string, files: readonly string[], directory: string): string {
   const root = mkdtempSync(join(directory, 'kept-'));
   for (const file of files) cpSync(file, join(root, 'files', file), { dereference: true });
   const copy = join(root, 'files', realpathSync(path));
   if (basename(copy) === basename(path)) return copy;
   symlinkSync(copy, join(root, basename(path)));
   return join(root, basename(path));
-}
-
-async function tagImage({ name, digest = '', host }: LocatedPart, cleanup: Cleanup): Promise<string> {
-  // No build can move an id or a digest, and removing the only tag of such an image would delete it.
-  if (name.includes('sha256:') || /^[0-9a-f]{12,}$/.test(name)) return name;
-  const engine = await connectEngine(host);
-  const [repo, tag] = ['hearsay-baseline', randomBytes(4).toString('hex')];
-  const kept = `${repo}:${tag}`;
-  await engine.getImage(`sha256:${digest}`).tag({ repo, tag });
-  cleanup.add({
-    name: `the image ${kept}`,
-    remove: () => engine.getImage(kept).remove({ noprune: true }),
-    exists: async () => (await inspectImage(engine, kept)) !== undefined,
-  });
-  return kept;
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { runBuild } from '../../app/revisions/checkout.ts';
+import { runBuild } from '../../app/revisions/run-build.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { programPath } from '../../clusters/common/program-path.ts';
 import { InterruptedError, UnavailableError } from '../../model/errors.ts';
@@ -45,10 +45,8 @@ export class Job {
     }
   }
 
-  async build(cwd: string): Promise<boolean> {
-    const isBuilt = await runBuild(this.buildCommand, cwd, this.#signal);
-    if (this.#signal.aborted) throw new InterruptedError();
-    return isBuilt;
+  build(cwd: string): Promise<boolean> {
+    return runBuild(this.buildCommand, cwd, this.#signal, 'stdout');
   }
 
   /** Resolves to undefined if the flags do not work there. The run itself then says why. */

@@ -1,11 +1,11 @@
 /** Builds and runs a commit and its baseline: paired if the builds are shown to be apart, and otherwise each directly after its build. */
-import { existsSync, mkdtempSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { checkOut } from '../../app/revisions/checkout.ts';
 import type { Cleanup } from '../../app/revisions/cleanup.ts';
 import {
   type BuiltRevision,
+  fileClockMs,
   filesWrittenSince,
   keepBuild,
   markOutdated,
@@ -63,14 +63,10 @@ export async function runWithBaseline(commit: string, sides: Sides): Promise<num
   return runBaselineLast(commit, sides);
 }
 
-/** Longer than a tick of the clock that file times come from. */
-const FILE_CLOCK_TICK_MS = 20;
-
 /** Always in a new checkout, where no earlier output can make the build skip a step. */
 async function buildBaseline(commit: string, { job, cwd, scratch, cleanup, log }: Sides) {
   const checkout = await checkOut(commit, cwd, mkdtempSync(join(scratch, 'before-')), cleanup);
-  await sleep(FILE_CLOCK_TICK_MS);
-  const startMs = statSync(mkdtempSync(join(scratch, 'start-'))).ctimeMs;
+  const startMs = await fileClockMs(scratch);
   if (!(await job.build(checkout))) {
     log(`the baseline ${commit} does not build`);
     return undefined;

@@ -1,5 +1,5 @@
 /** The steps of action.yml. Each resolves to an exit code, or to undefined if the job goes on. */
-import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { trapInterrupt } from '../../app/execution/interrupt.ts';
@@ -50,9 +50,8 @@ export async function runStep({ environment, stdout }: CliIo): Promise<number | 
     );
   const commit = await baselineCommit(environment);
   await job.installPackages();
-  const scratch = realpathSync(mkdtempSync(join(requiredVariable(environment, 'RUNNER_TEMP'), 'hearsay-')));
   const cleanup = new Cleanup();
-  cleanup.add({ name: scratch, remove: () => rmSync(scratch, { recursive: true }), exists: () => existsSync(scratch) });
+  const scratch = cleanup.temporaryDirectory(requiredVariable(environment, 'RUNNER_TEMP'));
   try {
     const sides = { job, cwd: process.cwd(), scratch, cleanup, log };
     const code = await (commit === undefined ? runCommit(sides) : runWithBaseline(commit, sides));

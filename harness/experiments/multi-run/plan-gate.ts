@@ -12,7 +12,8 @@ import { type Gate, type GateSide, planSides } from './gate.ts';
 export const GATE_DEFAULTS = { runs: 10, budgetFactor: 3 } as const;
 
 export interface GateFlags {
-  readonly against: readonly string[];
+  /** The values of `--against`, or the old side itself. */
+  readonly against: readonly string[] | GateSide;
   readonly maxRuns?: number | undefined;
 }
 
@@ -31,7 +32,8 @@ export async function planGate(
   const { runs = GATE_DEFAULTS.runs, planning, backend } = newer.request;
   const { maxRuns = Math.min(MAX_RUNS, GATE_DEFAULTS.budgetFactor * runs) } = flags;
   if (maxRuns < runs) throw new UserError('--max-runs is below --runs', String(maxRuns), `use at least ${runs}`);
-  const older = await resolveBaseline(flags.against, newer.request, protocols);
+  const { against } = flags;
+  const older = 'subject' in against ? against : await resolveBaseline(against, newer.request, protocols);
   const [before, after] = await planSides(older, newer, runs);
   const plan = after.first;
   const subject = subjectOf(plan, newer.subject);

@@ -1,4 +1,5 @@
 /** Plans all scenarios, so that a mistake in one shows at once, and then runs them concurrently. */
+
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
 import { trapInterrupt } from '../../app/execution/interrupt.ts';
@@ -10,9 +11,10 @@ import { EXIT } from '../../model/verdict.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { Host } from '../runner/host.ts';
 import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
+import type { Builds } from './builds.ts';
 import { loadedSlos, type PlannedScenario, planScenario, type ScenarioFlags } from './plan-scenario.ts';
 import { runScenario, type ScenarioContext } from './run-scenario.ts';
-import type { Scenario, ScenarioError, ScenarioResult, Suite, SuiteResult } from './suite.ts';
+import type { ScenarioError, ScenarioResult, Suite, SuiteResult } from './suite.ts';
 
 export interface SuiteOptions
   extends Pick<ScenarioFlags, 'runs' | 'maxRuns'>,
@@ -22,7 +24,7 @@ export interface SuiteOptions
   readonly out?: string | undefined;
   /** The file has further scenarios. */
   readonly isSelection?: boolean;
-  readonly builds?: Pick<SuiteResult, 'revision' | 'against'> & { baselineOf?(scenario: Scenario): readonly string[] };
+  readonly builds?: Builds;
   onPlanned?(scenarios: readonly PlannedScenario[]): void;
 }
 
@@ -33,6 +35,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   const { out, builds: { revision, against } = {} } = options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
   const planned = await planAll(suite, seed, options);
+  options.builds?.throwIfInterrupted?.();
   const setup = {
     kind: against === undefined ? 'suite' : 'suite of gates',
     seed,

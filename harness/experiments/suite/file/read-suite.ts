@@ -49,7 +49,8 @@ export function readSection(name: SectionName, given?: string): Section {
 
 const find = (entries: readonly Entry[], name: string): Entry | undefined => entries.find(({ key }) => key === name);
 
-function parseFile(text: string, path: string) {
+/** The paths of options start at `base`, which is another checkout for `--against`. */
+export function parseFile(text: string, path: string, base = dirname(path)) {
   const dir = dirname(path);
   const root = parseYaml(text.replace(/\r\n?/g, '\n'), path);
   if (root.type !== 'mapping') {
@@ -62,7 +63,7 @@ function parseFile(text: string, path: string) {
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     return {
-      options: withResolvedPaths(optionsOf(entries, place, inherited), dir),
+      options: withResolvedPaths(optionsOf(entries, place, inherited), base),
       ...slosOf(find(entries, 'slo'), dir, inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
     };
@@ -84,6 +85,7 @@ function parseFile(text: string, path: string) {
   checkScenarios(entries, shared);
   return {
     build: build === undefined || isOff(build.value) ? undefined : textOf(build, '"COMMAND && COMMAND"'),
+    shared: withResolvedPaths(shared, base),
     scenariosAt: listed?.where ?? `${path}:1`,
     scenarios: entries.map(
       (entry): Scenario => ({

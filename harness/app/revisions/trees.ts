@@ -1,0 +1,14 @@
+import { join, relative, sep } from 'node:path';
+
+/** The roots of a repository's working tree, and of another revision's checkout. */
+export interface Trees {
+  readonly working: string;
+  readonly old: string;
+}
+
+export const isInside = (path: string, root: string): boolean => (path + sep).startsWith(root + sep);
+
+/** Returns the counterpart of an absolute path in the working tree, and any other path as it is. */
+export function inOldTree(path: string, { working, old }: Trees): string {
+  return isInside(path, working) && !isInside(path, old) ? join(old, relative(working, path)) : path;
+}

@@ -1,0 +1,57 @@
+/** Makes sure that the old side runs nothing of the working tree, and nothing that the next build can overwrite. */
+import { existsSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import { shellQuote } from '../../../app/execution/self-command.ts';
+import { copyPart, filesWrittenSince, installedFiles, markOutdated } from '../../../app/revisions/keep-build.ts';
+import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
+import { isIdentified } from '../../../model/build.ts';
+import { UserError } from '../../../model/errors.ts';
+import type { Scenario } from '../suite.ts';
+import { type LocatedSide, locateSide } from './locate-side.ts';
+
+export interface BuiltCheckout {
+  readonly trees: Trees;
+  readonly scratch: string;
+  /** The file time at which its build began. */
+  readonly startMs: number;
+  /** Collects the files that the build has written outside the checkout. */
+  readonly overwritten: Set<string>;
+}
+
+/** Rejects with a UserError. */
+export async function isolateSide(
+  options: Scenario['options'],
+  { trees, scratch, startMs, overwritten }: BuiltCheckout,
+): Promise<LocatedSide> {
+  const side = await locateSide(options);
+  const {
+    build,
+    subject: { only },
+  } = side;
+  const built = { build, checkout: trees.old, written: filesWrittenSince(startMs, build) };
+  for (const file of installedFiles(built)) overwritten.add(file);
+  markOutdated(built);
+  const program = only !== undefined && 'program' in only ? String(only.program) : undefined;
+  // A relative program is looked up in the current directory, where it may not be built yet.
+  const isRelative = /^[^/]+\//.test(program ?? '') && build.parts.some(({ kind }) => kind === 'binary');
+  let binary = isRelative ? inOldTree(resolve(program ?? ''), trees) : undefined;
+  for (const { kind, path, files = [] } of build.parts) {
+    if (path === undefined || kind === 'hearsay') continue;
+    const installed = files.find((file) => overwritten.has(file));
+    const counterpart = inOldTree(path, trees);
+    if (kind === 'binary' && program !== undefined && !isInside(path, trees.old)) {
+      if (installed !== undefined) binary = copyPart(path, files, scratch);
+      // An interpreter on the PATH may lie in the working tree, as that of a virtual environment does.
+      else if (counterpart !== path && (program.includes('/') || existsSync(counterpart))) binary = counterpart;
+    } else if (installed !== undefined) {
+      throw new UserError('both builds write the same file', installed, 'build it inside the repository');
+    } else if (counterpart !== path && kind !== 'binary') {
+      const hint = "name it by a relative path, in an adapter with new URL('./FILE', import.meta.url)";
+      throw new UserError('it would run a file of the working tree', relative('', path) || '.', hint);
+    }
+  }
+  if (binary !== undefined) return locateSide({ ...options, binary });
+  if (options.program === undefined || isIdentified(build) || options.cluster === 'sim') return side;
+  // A command such as `python3 -m node` finds its code in the current directory.
+  return locateSide({ ...options, program: `cd ${shellQuote(inOldTree(resolve(), trees))} && ${options.program}` });
+}

@@ -1,0 +1,21 @@
+import { planRuns } from '../../../app/options/plan-from-options.ts';
+import { type LocatedBuild, locateBuild } from '../../../app/subjects/build-identity.ts';
+import { resolveOptions } from '../../../library/resolve-options.ts';
+import type { GateSide } from '../../multi-run/gate.ts';
+import type { Scenario } from '../suite.ts';
+
+export interface LocatedSide extends GateSide {
+  readonly build: LocatedBuild;
+}
+
+/** Loads a scenario's subject, and finds the files and images that it runs. Rejects with a UserError. */
+export async function locateSide(options: Scenario['options']): Promise<LocatedSide> {
+  const { subject, request } = await resolveOptions(options);
+  // An adapter's command may depend on the seed.
+  const { first } = await planRuns(
+    subject,
+    { ...request.planning, ...(options.plan === undefined && { seed: '1' }) },
+    request.runs,
+  );
+  return { subject, request, build: await locateBuild(subject, first) };
+}

@@ -1,0 +1,42 @@
+/** The pull request that adds hearsay is compared with a revision that has no adapter yet. */
+import { cpSync, existsSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { git } from '../../../app/revisions/checkout.ts';
+import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
+import { dependenciesOf } from '../../../app/subjects/identity/dependencies.ts';
+import type { Suite } from '../suite.ts';
+
+/**
+ * Copies the modules and files that the scenarios name and the checkout lacks, and resolves to their names. A module brings its imports,
+ * and its directory if that is new. What git ignores is left out, since it may have been built from the new code.
+ */
+export async function copyMissingFiles({ scenarios }: Suite, trees: Trees, hasOwnFile: boolean): Promise<string[]> {
+  const isMissing = (path: string): boolean => !existsSync(inOldTree(path, trees));
+  const named = scenarios
+    .flatMap(({ options: { system, protocol, config, plan, upgradeTo } }) => [
+      plan,
+      upgradeTo,
+      config,
+      ...(hasOwnFile ? [] : [system, protocol]),
+    ])
+    .flat()
+    .map((value) => String(value ?? '').replace(/#.*/, ''))
+    .filter((path) => /[./]/.test(path) && existsSync(path))
+    .map((path) => realpathSync(path));
+  const wanted: string[] = [];
+  for (const path of new Set(named.filter(isMissing)))
+    wanted.push(isMissing(dirname(path)) ? dirname(path) : path, ...(await dependenciesOf(path).catch(() => [])));
+  if (wanted.length === 0) return [];
+  const names = (await git(trees.working, 'ls-files', '-z', '-co', '--exclude-standard')).split('\0').filter((name) => {
+    const path = join(trees.working, name);
+    return (
+      wanted.some((root) => isInside(path, root)) &&
+      existsSync(path) &&
+      isMissing(path) &&
+      !name.includes('node_modules/')
+    );
+  });
+  for (const name of names)
+    cpSync(join(trees.working, name), join(trees.old, name), { recursive: true, verbatimSymlinks: true });
+  return names;
+}

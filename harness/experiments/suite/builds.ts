@@ -1,0 +1,116 @@
+/** Builds what a suite tests: the revision of `--against` first, so that the working tree's build is the one that stays. */
+import { dirname } from 'node:path';
+import { trapInterrupt } from '../../app/execution/interrupt.ts';
+import { commitOf } from '../../app/revisions/checkout.ts';
+import { Cleanup } from '../../app/revisions/cleanup.ts';
+import { runBuild } from '../../app/revisions/run-build.ts';
+import { revisionAt } from '../../app/subjects/identity/revision.ts';
+import { isIdentified, isSameBuild } from '../../model/build.ts';
+import { InterruptedError, UserError } from '../../model/errors.ts';
+import { EXIT } from '../../model/verdict.ts';
+import type { GateFlags } from '../multi-run/plan-gate.ts';
+import { type BuildContext, buildRevision } from './baseline/build-revision.ts';
+import { checkNoRevision } from './baseline/check-no-revision.ts';
+import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
+import type { Scenario, Suite, SuiteResult } from './suite.ts';
+
+export interface Builds extends Pick<SuiteResult, 'revision' | 'against'> {
+  baselineOf?(scenario: Scenario): GateFlags['against'];
+  /** While there is a checkout to remove, Ctrl-C does not end the process. */
+  throwIfInterrupted?(): void;
+}
+
+interface BuildOptions {
+  readonly against?: string | undefined;
+  /** Whether the working tree is built. The other revision always is. */
+  readonly build: boolean;
+  /** A revision that cannot be built is then reported, and the working tree is tested alone. */
+  readonly allowRegression?: boolean | undefined;
+  log(line: string): void;
+}
+
+const short = (commit: string): string => commit.slice(0, 7);
+
+/** Rejects with a UserError or an InterruptedError. What it has created for the other revision is removed in any case. */
+export async function withBuilds<T>(
+  suite: Suite,
+  options: BuildOptions,
+  use: (builds: Builds) => Promise<T>,
+): Promise<T> {
+  const { against, log } = options;
+  const dir = dirname(suite.path);
+  const head = await revisionAt(dir);
+  const revision = head && short(head.commit) + (head.changes === undefined ? '' : '-dirty');
+  const commit = against === undefined ? undefined : await commitOf(against, dir);
+  if (against !== undefined && commit === undefined) await checkNoRevision(against, suite);
+  const [interrupt, cleanup] = [trapInterrupt(), new Cleanup()];
+  const throwIfInterrupted = (): void => {
+    if (interrupt.wasInterrupted()) throw new InterruptedError();
+  };
+  const context = { signal: interrupt.signal, cleanup, log, overwritten: new Set<string>() };
+  try {
+    if (against === undefined || commit === undefined) {
+      if (options.build) await buildWorkingTree(suite, context);
+      throwIfInterrupted();
+      interrupt.end();
+      return await use({ revision, against, ...(against !== undefined && { baselineOf: () => [against] }) });
+    }
+    const label = commit.startsWith(against) ? short(commit) : `${against} (${short(commit)})`;
+    const builds = await buildBoth(suite, { commit, label }, options, context).finally(throwIfInterrupted);
+    return await use({ ...builds, revision, throwIfInterrupted });
+  } finally {
+    for (const name of await cleanup.run()) log(`warning: could not remove ${name}`);
+    for (const file of context.overwritten) log(`warning: ${file} is still that of ${against}; build it again`);
+    interrupt.end();
+  }
+}
+
+async function buildWorkingTree({ path, build }: Suite, { signal, log, overwritten }: BuildContext): Promise<void> {
+  if (build === undefined) return;
+  log(`building: ${build.trim()}`);
+  if (!(await runBuild(build, dirname(path), signal, 'stderr')))
+    throw new UserError(`${path}: the build failed`, build, 'see its output above', EXIT.invalid);
+  overwritten.clear();
+}
+
+async function buildBoth(
+  suite: Suite,
+  revision: { readonly commit: string; readonly label: string },
+  options: BuildOptions,
+  context: BuildContext,
+): Promise<Builds> {
+  const { label } = revision;
+  const attach = suite.scenarios.map((scenario) => scenario.options.attach).find(Boolean);
+  if (attach !== undefined)
+    throw new UserError('an attached cluster cannot run another revision', attach, 'leave --against out');
+  const old = await buildRevision(suite, revision, context).catch((error: unknown) =>
+    error instanceof UserError ? error : Promise.reject(error),
+  );
+  if (options.build || context.overwritten.size > 0) await buildWorkingTree(suite, context);
+  // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both sides may have them.
+  const same: string[] = [];
+  for (const { name, source, options: given } of suite.scenarios) {
+    const { build } = await locateSide(given).catch((error: unknown) => {
+      if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
+      throw error;
+    });
+    if (!isIdentified(build)) context.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
+    if (old instanceof Map && isSameBuild(old.get(name)?.build, build)) same.push(name);
+  }
+  if (old instanceof UserError) {
+    old.message = `cannot compare with ${label}: ${old.message}`;
+    if (options.allowRegression !== true) throw Object.assign(old, { exitCode: EXIT.unknown });
+    context.log(`warning: ${old.message}`);
+    return {};
+  }
+  const isSame = same.length === suite.scenarios.length;
+  if (same.length > 0)
+    context.log(
+      `note: ${label} and the working tree give the same build${isSame ? '' : ` for ${same.join(', ')}`}` +
+        (suite.build === undefined ? `; ${suite.path} has no build command` : ''),
+    );
+  return {
+    against: isSame ? `${label}, the same build` : label,
+    baselineOf: ({ name }) => old.get(name) as LocatedSide,
+  };
+}
