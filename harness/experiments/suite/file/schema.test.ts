@@ -1,0 +1,85 @@
+/** hearsay.schema.json, and the tables of docs/configuration.md. After changing an option, run `npm test -- file/schema -u`. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { z } from 'zod';
+import { UserError } from '../../../model/errors.ts';
+import { keysOf, PLACES, type Place } from './keys.ts';
+import { STRUCTURAL_MISTAKES } from './mistakes.testkit.ts';
+import { parseSuite } from './read-suite.ts';
+import { descriptionOf, suiteSchema } from './schema.testkit.ts';
+
+const MANUAL = resolve('docs/configuration.md');
+const schemaText = JSON.stringify(suiteSchema(), null, 2);
+const validator = z.fromJSONSchema(JSON.parse(schemaText));
+const schemaAccepts = (text: string): boolean => validator.safeParse(parse(text, { merge: true })).success;
+
+function readerAccepts(text: string): boolean {
+  try {
+    return parseSuite(text, 'hearsay.yaml').scenarios.length > 0;
+  } catch (error) {
+    if (error instanceof UserError) return false;
+    throw error;
+  }
+}
+
+it('is current, and in the package', async () => {
+  // One line for each key keeps the file and its diffs small.
+  const text = schemaText.replace(/\n {9,}|\n {8}(?=[}\]])/g, ' ');
+  await expect(`${text}\n`).toMatchFileSnapshot(resolve('hearsay.schema.json'));
+  expect(JSON.parse(readFileSync('package.json', 'utf8')).files).toContain('hearsay.schema.json');
+});
+
+it('refuses wrong keys and types', () => {
+  expect(STRUCTURAL_MISTAKES.map(([text]) => text).filter(schemaAccepts)).toEqual([]);
+});
+
+const VALUES = [
+  ...[true, false, null, 5, 0.1, '5s', '10%', '5/s', 'one', 'sim', 'quick', 'default', 'drawn', 'serf', 'slo.yaml'],
+  ...[['swim'], [6, 12], {}, { 'swim.fanout': 3 }, { 'swim/convergence_ms.max': '< 1s' }, { ghosts: 'known' }],
+  { 'swim/detection': [{ form: 'late', reason: 'known' }, { reason: 'known' }] },
+];
+
+it.each(Object.entries(PLACES))('accepts what the reader accepts in %s', (name, place) => {
+  const fileWith = (entry: object): string => {
+    const placed = name === 'top' ? entry : name === 'scenario' ? { scenarios: { a: entry } } : { [name]: entry };
+    return JSON.stringify({ scenarios: { a: null }, ...placed });
+  };
+  const accepted = keysOf(place)
+    .flatMap((key) => VALUES.map((value) => fileWith({ [key]: value })))
+    .filter(readerAccepts);
+  expect(accepted.length).toBeGreaterThan(3 * place.options.size);
+  expect(accepted.filter((text) => !schemaAccepts(text))).toEqual([]);
+});
+
+it("accepts the manual's files, as the reader does", () => {
+  const blocks = readFileSync(MANUAL, 'utf8').match(/(?<=```yaml\n).*?(?=```)/gs) ?? [];
+  const files = blocks.filter((text) => /^scenarios:/m.test(text));
+  expect(files.length).toBeGreaterThan(1);
+  expect(files.filter((text) => !schemaAccepts(text) || !readerAccepts(text))).toEqual([]);
+});
+
+it('lists every option in the manual', async () => {
+  const tables: Record<string, Place> = {
+    'a scenario': PLACES.scenario,
+    capacity: PLACES.capacity,
+    explore: PLACES.explore,
+  };
+  const rowsOf = (place: Place): string[] =>
+    [...new Set(place.options.values())]
+      .map(
+        (option) =>
+          `| \`${option.name}\` | ${option.type} | ${descriptionOf(option, place).replaceAll('|', '\\|')} |\n`,
+      )
+      .sort();
+  const text = Object.entries(tables).reduce(
+    (page, [name, place]) => {
+      const table = new RegExp(`^(\\| option of ${name} .*\\n.*\\n)(\\|.*\\n)*`, 'm');
+      expect(page).toMatch(table);
+      return page.replace(table, (_, head) => head + rowsOf(place).join(''));
+    },
+    readFileSync(MANUAL, 'utf8'),
+  );
+  await expect(text).toMatchFileSnapshot(MANUAL);
+});
