@@ -12,16 +12,15 @@ import {
   type WorkerCall,
 } from './messages.ts';
 import { deserializeError, serializeError } from './serialized-error.ts';
-import type { RunResult } from './types.ts';
 
 interface PendingStep {
   resolve(addresses: ClusterAddresses): void;
   reject(error: Error): void;
 }
 
-export class CallWorker {
+export class CallWorker<Result> {
   /** Settles after the thread has exited. */
-  readonly result: Promise<RunResult>;
+  readonly result: Promise<Result>;
   /** Resolves when a cluster has started. Stays pending for a run, or if the start fails. */
   readonly started: Promise<ClusterAddresses>;
   readonly #worker: Worker;
@@ -29,12 +28,12 @@ export class CallWorker {
   #lastStep = 0;
   #isEnding = false;
   #onStarted: PendingStep['resolve'] = () => undefined;
-  #outcome: { readonly result: RunResult } | { readonly error: Error } | undefined;
+  #outcome: { readonly result: Result } | { readonly error: Error } | undefined;
 
   constructor(call: WorkerCall) {
     // A worker inherits the caller's Node options, and Node rejects an entry file if they include --input-type.
     const entry = `import(${JSON.stringify(pathToFileURL(programPath('library-worker.js')).href)})`;
-    const transferList = call.adapter === undefined ? [] : [call.adapter.port];
+    const transferList = 'adapter' in call && call.adapter !== undefined ? [call.adapter.port] : [];
     // `stdout` and `stderr` stop Node from piping into the caller's streams. Output arrives as messages instead.
     this.#worker = new Worker(entry, { eval: true, workerData: call, transferList, stdout: true, stderr: true });
     this.#worker.on('message', (message: FromWorker) => this.#receive(message));
@@ -71,7 +70,7 @@ export class CallWorker {
   #receive(message: FromWorker): void {
     if (message.type === 'output') process[message.stream].write(message.chunk);
     else if (message.type === 'started') this.#onStarted(inThisRealm(message.addresses));
-    else if (message.type === 'done') this.#outcome = { result: inThisRealm(message.result) };
+    else if (message.type === 'done') this.#outcome = { result: inThisRealm(message.result as Result) };
     else if (message.type === 'failed') this.#outcome = { error: deserializeError(message.error) };
     else {
       const step = this.#steps.get(message.id);
@@ -81,7 +80,7 @@ export class CallWorker {
     }
   }
 
-  #exited(code: number): RunResult {
+  #exited(code: number): Result {
     this.#isEnding = true;
     this.#outcome ??= { error: new Error(`the run ended with exit code ${code}; does your code call process.exit()?`) };
     for (const { reject } of this.#steps.values()) reject(this.#endedError());

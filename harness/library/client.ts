@@ -7,11 +7,30 @@ import { exportAdapter } from './adapter-bridge.ts';
 import { serveAdapter } from './adapter-rpc-server.ts';
 import { CallWorker } from './call-worker.ts';
 import { cloneable } from './cloneable.ts';
-import type { StepName, WorkerCall } from './messages.ts';
-import type { Run, RunningCluster, RunOptions, RunResult, StartCluster } from './types.ts';
+import type { Call, ClusterCall, StepName } from './messages.ts';
+import type {
+  Capacity,
+  CapacityResult,
+  Compare,
+  CompareResult,
+  Run,
+  RunningCluster,
+  RunOptions,
+  RunResult,
+  StartCluster,
+} from './types.ts';
 
 /** Executes one run, like `hearsay nemesis`. If it cannot start, rejects with a one-line error and leaves nothing behind. */
 export const run: Run = async (options = {}) => (await startCall('run', options)).result;
+
+/** Compares two sets of stored runs, like `hearsay compare`. */
+export const compare: Compare = async (before, after, options = {}) =>
+  startWorker<CompareResult>({ kind: 'compare', sides: cloneable([before, after]), options: cloneable(options) })
+    .result;
+
+/** Estimates bandwidth and latencies by cluster size, like `hearsay capacity`. */
+export const capacity: Capacity = async ({ signal, ...options } = {}) =>
+  startWorker<CapacityResult>({ kind: 'capacity', options: cloneable(options) }, signal).result;
 
 export const startCluster: StartCluster = async (options = {}) => {
   options.signal?.throwIfAborted();
@@ -45,32 +64,29 @@ export const startCluster: StartCluster = async (options = {}) => {
   };
 };
 
-interface StartedCall {
-  readonly worker: CallWorker;
+interface StartedCall<Result> {
+  readonly worker: CallWorker<Result>;
   /** Settles once the thread has exited and the adapter's RPC server, if any, is closed. */
-  readonly result: Promise<RunResult>;
+  readonly result: Promise<Result>;
 }
 
-async function startCall(kind: WorkerCall['kind'], { signal, ...given }: RunOptions): Promise<StartedCall> {
+function startWorker<Result>(call: Call, signal?: AbortSignal, environment = { ...process.env }): StartedCall<Result> {
+  const worker = new CallWorker<Result>({ ...call, environment, isAborted: signal?.aborted === true });
+  const abort = (): void => worker.end();
+  signal?.addEventListener('abort', abort);
+  return { worker, result: worker.result.finally(() => signal?.removeEventListener('abort', abort)) };
+}
+
+async function startCall(kind: ClusterCall['kind'], { signal, ...given }: RunOptions): Promise<StartedCall<RunResult>> {
   const environment = { ...process.env };
   const { system } = given;
   const isObject = typeof system === 'object' && !(system instanceof URL);
   const served = isObject ? await serveAdapter(system) : undefined;
   try {
-    const worker = new CallWorker({
-      kind,
-      options: cloneable({ ...given, system: served?.path ?? system }),
-      adapter: served && exportAdapter(served.adapter),
-      environment,
-      isAborted: signal?.aborted === true,
-    });
-    const abort = (): void => worker.end();
-    signal?.addEventListener('abort', abort);
-    const result = worker.result.finally(() => {
-      signal?.removeEventListener('abort', abort);
-      served?.close();
-    });
-    return { worker, result };
+    const options = cloneable({ ...given, system: served?.path ?? system });
+    const adapter = served && exportAdapter(served.adapter);
+    const { worker, result } = startWorker<RunResult>({ kind, options, adapter }, signal, environment);
+    return { worker, result: result.finally(() => served?.close()) };
   } catch (error) {
     served?.close();
     throw error;

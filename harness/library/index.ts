@@ -1,3 +1,3 @@
 /** The library's entry point: `import { run } from 'hearsay'`. */
-export { run, startCluster } from './client.ts';
+export { capacity, compare, run, startCluster } from './client.ts';
 export type * from './types.ts';

@@ -2,17 +2,25 @@
 import { UserError } from '../model/errors.ts';
 import type { ExportedAdapter } from './adapter-bridge.ts';
 import type { SerializedError } from './serialized-error.ts';
-import type { RunningCluster, RunOptions, RunResult } from './types.ts';
+import type { CapacityOptions, CompareOptions, RunningCluster, RunOptions } from './types.ts';
 
-/** The `workerData` of the thread. */
-export interface WorkerCall {
+export interface ClusterCall {
   readonly kind: 'run' | 'startCluster';
   readonly options: RunOptions;
   /** Present if `system` was an object. `options.system` is then the path of the socket that serves it. */
   readonly adapter: ExportedAdapter | undefined;
+}
+
+export type Call =
+  | ClusterCall
+  | { readonly kind: 'compare'; readonly sides: readonly unknown[]; readonly options: CompareOptions }
+  | { readonly kind: 'capacity'; readonly options: CapacityOptions };
+
+/** The `workerData` of the thread. */
+export type WorkerCall = Call & {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly isAborted: boolean;
-}
+};
 
 export type ClusterAddresses = Pick<RunningCluster, 'members' | 'addressMap'>;
 
@@ -30,7 +38,7 @@ export type FromWorker =
   | { readonly type: 'step-done'; readonly id: number; readonly addresses: ClusterAddresses }
   | { readonly type: 'step-failed'; readonly id: number; readonly error: SerializedError }
   /** One of these two is the outcome of the call. The thread exits after it. */
-  | { readonly type: 'done'; readonly result: RunResult }
+  | { readonly type: 'done'; readonly result: unknown }
   | { readonly type: 'failed'; readonly error: SerializedError };
 
 export function clusterEndedError(): UserError {

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { sendConsoleToStderr } from '../subjects/protocols/console-to-stderr.ts';
 import { importAdapter } from './adapter-bridge.ts';
+import { executeCapacity } from './capacity.ts';
+import { executeCompare } from './compare.ts';
 import type { ClusterAddresses, FromWorker, ToWorker, WorkerCall } from './messages.ts';
 import { type ResolvedCall, resolveCall } from './resolve-options.ts';
 import { executeRun } from './run.ts';
@@ -17,7 +19,7 @@ import type { RunResult } from './types.ts';
 const CLEANUP_TIMEOUT_MS = 10_000;
 
 const port = parentPort as MessagePort;
-const { kind, adapter, environment, isAborted }: WorkerCall = workerData;
+const { environment, isAborted }: WorkerCall = workerData;
 const send = (message: FromWorker): void => port.postMessage(message);
 
 // The worker inherits the real process environment, but a test runner may have replaced `process.env`. Use the caller's.
@@ -59,9 +61,15 @@ async function serveCluster(call: ResolvedCall): Promise<RunResult> {
   return cluster.end();
 }
 
+async function execute(call: WorkerCall): Promise<unknown> {
+  if (call.kind === 'compare') return executeCompare(call.sides, call.options);
+  if (call.kind === 'capacity') return executeCapacity(call.options, shutdown.signal);
+  const resolved = await resolveCall(call, call.adapter && importAdapter(call.adapter));
+  return call.kind === 'run' ? executeRun(resolved, shutdown.signal) : serveCluster(resolved);
+}
+
 try {
-  const call = await resolveCall(workerData, adapter && importAdapter(adapter));
-  send({ type: 'done', result: await (kind === 'run' ? executeRun(call, shutdown.signal) : serveCluster(call)) });
+  send({ type: 'done', result: await execute(workerData) });
   // Exits only this thread, even if a custom protocol left a timer running.
   process.exit();
 } catch (error) {

@@ -15,8 +15,8 @@ import {
   whyNoPrivateEngine,
 } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
+import { readSummary } from '../../experiments/multi-run/read-summary.ts';
 import { EXIT } from '../../model/verdict.ts';
-import { readSummary } from '../common/read-summary.ts';
 
 const STEPS: readonly { readonly name: string; readonly run: string }[] = parse(
   readFileSync(join(ROOT, 'action.yml'), 'utf8'),

@@ -12,13 +12,13 @@ import {
   eventLines,
   runDirectoriesIn,
 } from '../../experiments/multi-run/output-files.ts';
+import { readSummary, storedSeries } from '../../experiments/multi-run/read-summary.ts';
 import { writeSeriesFiles } from '../../experiments/multi-run/result-files.ts';
 import type { SeriesSummary } from '../../experiments/multi-run/series-summary.ts';
 import { hasAllHistories, recheckStoredRuns } from '../../experiments/multi-run/stored-runs.ts';
 import { FILES } from '../../run/store/store.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { caveatsOf, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { readSummary, storedSeries } from './read-summary.ts';
 
 type RecheckOptions = Omit<StoredRunOptions, 'write' | 'slo'>;
 

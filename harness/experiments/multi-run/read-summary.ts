@@ -3,14 +3,14 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDirectory, readText } from '../../app/execution/files.ts';
-import { remeasuredSummary } from '../../experiments/multi-run/current-summary.ts';
-import { BASELINE_FILE, storedChangeThreshold } from '../../experiments/multi-run/output-files.ts';
-import { storedContext } from '../../experiments/multi-run/result-files.ts';
-import type { FinishedRuns } from '../../experiments/multi-run/series-summary.ts';
-import type { StoredRunsOptions } from '../../experiments/multi-run/stored-runs.ts';
 import { UserError } from '../../model/errors.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
+import { remeasuredSummary } from './current-summary.ts';
+import { BASELINE_FILE, storedChangeThreshold } from './output-files.ts';
+import { storedContext } from './result-files.ts';
+import type { FinishedRuns } from './series-summary.ts';
+import type { StoredRunsOptions } from './stored-runs.ts';
 
 /** Reads a summary. If its values follow other definitions, they are computed again where the histories are there. */
 export async function readCurrentSummary(path: string, options: StoredRunsOptions): Promise<Summary> {

@@ -1,0 +1,56 @@
+/** The library's `capacity`: `hearsay capacity` without terminal output. */
+import { realpathSync } from 'node:fs';
+import { MAX_COLUMNS } from '../../reports/summary/result.ts';
+import { loadProtocols } from '../app/load-custom-protocols.ts';
+import { measureCapacity } from '../experiments/capacity/measure.ts';
+import { checkConflicts } from '../experiments/capacity/options.ts';
+import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../experiments/capacity/parse-options.ts';
+import { storeCapacity } from '../experiments/capacity/results.ts';
+import { InterruptedError } from '../model/errors.ts';
+import { EXIT } from '../model/verdict.ts';
+import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
+import type { CapacityOptions, CapacityResult } from './types.ts';
+
+const OWN_NAMES = ['members', 'fit', 'loss', 'runs', 'cluster', 'exact'] as const;
+const NAMES = [...SHARED_WITH_RUN, ...OWN_NAMES, 'slo', 'out'] satisfies (keyof CapacityOptions)[];
+
+const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
+  value === undefined ? undefined : parse(String(value));
+
+export async function executeCapacity(given: CapacityOptions, signal: AbortSignal): Promise<CapacityResult> {
+  const { members, fit, loss, runs, cluster, exact, protocol, ...shared } = checkedOptions(given, 'capacity', NAMES);
+  const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), process.env);
+  const options = {
+    ...readOptions({ ...shared, protocol: protocol && names }),
+    members: parsed(members, PARSERS.members),
+    fit: parsed(fit, PARSERS.fit),
+    loss: parsed(loss, PARSERS.loss),
+    runs: parsed(runs, PARSERS.runs),
+    cluster: parsed(cluster, PARSERS.cluster),
+    exact: readBoolean('exact', exact),
+  };
+  checkConflicts(options);
+  const results = await measureCapacity(options, { protocols, signal, log: () => undefined });
+  if (results === undefined) throw new InterruptedError();
+  const { exitCode, directory, text, json } = await storeCapacity(results);
+  const { answers, declined, slo } = json();
+  return {
+    passed: exitCode === EXIT.ok,
+    exitCode,
+    report: text({ paint: (_style, plain) => plain, columns: MAX_COLUMNS }),
+    // `runs/latest` would point elsewhere after the next call.
+    folder: options.out ?? realpathSync(directory),
+    estimates: answers.map(({ members, figure, value, between, basis, isCensored, validation }) => ({
+      members,
+      metric: figure,
+      value: isCensored ? Number.POSITIVE_INFINITY : value,
+      interval: between,
+      basis,
+      validation,
+    })),
+    declined: declined
+      .filter(({ scope }) => scope === '')
+      .map(({ members, figure, declined: reason }) => ({ members, metric: figure, reason })),
+    largestCluster: slo?.largest,
+  };
+}

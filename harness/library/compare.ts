@@ -1,0 +1,48 @@
+/** The library's `compare`: `hearsay compare` for runs, without terminal output. */
+import { loadProtocols } from '../app/load-custom-protocols.ts';
+import { checkComparisonFlags, compareStored } from '../experiments/multi-run/compare-stored.ts';
+import { seriesMarkdown } from '../experiments/multi-run/series-summary.ts';
+import { UserError } from '../model/errors.ts';
+import { parseFraction } from '../model/units.ts';
+import { EXIT } from '../model/verdict.ts';
+import type { ComparedRow } from '../slo/compare.ts';
+import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
+import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
+
+const NAMES = ['minChange', 'gate', 'allowRegression', 'system', 'out'] satisfies (keyof CompareOptions)[];
+
+export async function executeCompare(
+  [before, after]: readonly unknown[],
+  given: CompareOptions,
+): Promise<CompareResult> {
+  if (typeof before !== 'string' || typeof after !== 'string')
+    throw new UserError(
+      'compare needs two directories of runs',
+      undefined,
+      'call compare(before.folder, after.folder)',
+    );
+  const options = checkedOptions(given, 'compare', NAMES);
+  const { system, out } = readOptions({ system: options.system, out: options.out });
+  const flags = {
+    minChange: options.minChange === undefined ? undefined : parseFraction(String(options.minChange), '--min-change'),
+    gate: readBoolean('gate', options.gate),
+    allowRegression: readBoolean('allowRegression', options.allowRegression),
+  };
+  checkComparisonFlags(flags);
+  const { protocols } = await loadProtocols([], process.env);
+  const series = await compareStored(before, after, { ...flags, system, out, protocols, log: () => undefined });
+  const { exitCode } = series.model.result;
+  const { rows = [], skipped = [] } = series.compared?.comparison ?? {};
+  return {
+    passed: exitCode === EXIT.ok,
+    exitCode,
+    report: seriesMarkdown(series),
+    folder: out,
+    metrics: rows.map(metricOf),
+    skipped: skipped.map(({ figure, reason }) => ({ metric: figure.name, reason })),
+  };
+}
+
+function metricOf({ figure, before, after, interval, p, change }: ComparedRow): ComparedMetric {
+  return { metric: figure.name, before, after, interval, p, change };
+}
