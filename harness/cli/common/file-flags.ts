@@ -3,6 +3,7 @@ import type { Command, CommandUnknownOpts, Option } from '@commander-js/extra-ty
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { flagOf } from '../../app/options/aliases.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { withBuilds } from '../../experiments/suite/builds.ts';
 import { readSection, type Section, type SectionName } from '../../experiments/suite/file/read-suite.ts';
 import { SUITE_FILE } from '../../experiments/suite/suite.ts';
 import { UserError } from '../../model/errors.ts';
@@ -48,6 +49,7 @@ export async function withFile<Options extends object>(
   if (other !== undefined)
     throw new UserError(`${section.path} has another kind of subject`, flagOf(other), 'leave this flag or --file out');
   for (const note of section.notes) log(`note: ${note}`);
+  await withBuilds({ ...section, scenarios: [] }, { build: build !== false, log }, async () => undefined);
   const { protocol } = section.options;
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), io.environment);
   const values: Section['options'] = { ...section.options, protocol: protocol && names };
