@@ -127,5 +127,12 @@ export function measureStored(setup: SystemSetup, { plan, directory }: SystemRun
   const { properties, metrics, metricBounds } = withTraffic(analyzer.end(), traffic.phases());
   // The cluster formed before the run began.
   const { forming_ms: _, ...measured } = metrics;
-  return { seed: plan.seed, plan, verdict: combineVerdicts(properties), metrics: measured, metricBounds };
+  return {
+    cluster: subject.defaults.cluster,
+    seed: plan.seed,
+    plan,
+    verdict: combineVerdicts(properties),
+    metrics: measured,
+    metricBounds,
+  };
 }
