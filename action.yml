@@ -2,18 +2,23 @@ name: hearsay release gate
 description: Inject faults into a build and its baseline, and fail on a violated property, a missed SLO or a regression.
 
 inputs:
+  file:
+    description: The scenarios that `hearsay test` runs, if they are not in hearsay.yaml at the root of the repository.
+    default: ''
   args:
-    description: Flags of `hearsay nemesis`, such as `--system serf --binary ./serf --kill one`. Quotes group words; nothing is expanded.
-    required: true
+    description: >-
+      In place of hearsay.yaml, flags of `hearsay nemesis`, such as `--system serf --binary ./serf --kill one`. Quotes group words;
+      nothing is expanded.
+    default: ''
   build:
-    description: A shell command that builds what is tested. It runs in each side's checkout, at most twice, and last for this commit.
+    description: With `args`, a shell command that builds what is tested. It runs in each side's checkout, at most twice, and last for this commit.
     default: ''
   slo:
-    description: The path of an SLO file.
+    description: With `args`, the path of an SLO file.
     default: ''
   runs:
-    description: Runs per side. A paired comparison that is undecided adds more, up to `--max-runs` in `args`.
-    default: '10'
+    description: Runs per side, by default as for `hearsay test`, or 10 with `args`. A paired comparison that is undecided adds more.
+    default: ''
   baseline:
     description: >-
       The git revision to compare with; empty for none. The default is the base of a pull request, or the previous commit, and needs
@@ -31,7 +36,7 @@ inputs:
 
 outputs:
   directory:
-    description: Has the runs and reports, in `before`, `after` and `comparison`.
+    description: Has the runs and reports. That is the `--out` of `hearsay test`; with `args`, they are in `before`, `after` and `comparison`.
     value: ${{ steps.install.outputs.directory }}
 
 # The steps are implemented in harness/cli/action/.
@@ -42,6 +47,7 @@ runs:
       id: install
       shell: bash
       env:
+        SUITE: ${{ inputs.file }}
         ARGS: ${{ inputs.args }}
         NAME: ${{ inputs.name }}
         BUILD: ${{ inputs.build }}
@@ -57,7 +63,7 @@ runs:
     # Adding or removing a label changes no code, so the commit's runs are evaluated again. "Re-run jobs" makes new ones.
     - name: Restore the runs of this commit
       id: cached
-      if: inputs.baseline != '' && contains(github.event.action, 'label') && github.run_attempt == 1
+      if: inputs.args != '' && inputs.baseline != '' && contains(github.event.action, 'label') && github.run_attempt == 1
       uses: actions/cache/restore@v6
       with:
         path: ${{ steps.install.outputs.directory }}/*/summary.json
@@ -69,17 +75,19 @@ runs:
       if: steps.cached.outputs.cache-matched-key == ''
       shell: bash
       env:
+        SUITE: ${{ inputs.file }}
         ARGS: ${{ inputs.args }}
         BUILD: ${{ inputs.build }}
         SLO: ${{ inputs.slo }}
         RUNS: ${{ inputs.runs }}
         BASELINE: ${{ inputs.baseline }}
+        ALLOW_REGRESSION: ${{ inputs.allow-regression }}
         SUDO: ${{ inputs.sudo }}
         OUT: ${{ steps.install.outputs.directory }}
       run: exec node "$GITHUB_ACTION_PATH/dist/action.js" run
 
     - name: Cache the runs of this commit
-      if: inputs.baseline != '' && github.event_name == 'pull_request' && steps.cached.outputs.cache-matched-key == ''
+      if: inputs.args != '' && inputs.baseline != '' && github.event_name == 'pull_request' && steps.cached.outputs.cache-matched-key == ''
       uses: actions/cache/save@v6
       with:
         path: ${{ steps.install.outputs.directory }}/*/summary.json
@@ -88,6 +96,7 @@ runs:
     - name: Gate
       shell: bash
       env:
+        ARGS: ${{ inputs.args }}
         BASELINE: ${{ inputs.baseline }}
         ALLOW_REGRESSION: ${{ inputs.allow-regression }}
         CODE: ${{ steps.nemesis.outputs.code }}

@@ -16,8 +16,6 @@ const WORD = new RegExp(`(?:${QUOTED.source}|\\S)+`, 'gs');
 
 /** Splits the input `args` as xargs does: quotes and backslashes group words, and nothing is expanded. */
 export function splitArgs(text = ''): string[] {
-  if (text.trim() === '')
-    throw new UserError('the input args is empty', undefined, 'give it flags of hearsay nemesis, such as --partition');
   if (/['"]/.test(text.replace(QUOTED, '')))
     throw new UserError('the input args has an unmatched quote', text, 'close it');
   return (text.replace(/\\\r?\n/g, ' ').match(WORD) ?? []).map((word) => word.replace(QUOTED, '$1$2$3'));

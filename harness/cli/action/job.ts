@@ -1,10 +1,12 @@
 /** The programs that the action runs: the user's build, and hearsay itself, as root if the input `sudo` says so. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { runBuild } from '../../app/revisions/run-build.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { programPath } from '../../clusters/common/program-path.ts';
+import { GATE_DEFAULTS } from '../../experiments/multi-run/plan-gate.ts';
 import { InterruptedError, UnavailableError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { type Environment, requiredVariable, splitArgs } from './inputs.ts';
@@ -22,10 +24,10 @@ export class Job {
   readonly #signal: AbortSignal;
 
   constructor(environment: Environment, signal: AbortSignal) {
-    const { ARGS, BUILD = '', RUNS = '', SLO, SUDO, PATH, GITHUB_RUN_ID, GITHUB_RUN_ATTEMPT } = environment;
+    const { ARGS, BUILD = '', RUNS, SLO, SUDO, PATH, GITHUB_RUN_ID, GITHUB_RUN_ATTEMPT } = environment;
     this.out = requiredVariable(environment, 'OUT');
     this.buildCommand = BUILD.trim();
-    this.#args = [...splitArgs(ARGS), '--runs', RUNS];
+    this.#args = [...splitArgs(ARGS), '--runs', RUNS || String(GATE_DEFAULTS.runs)];
     this.#seed = `${GITHUB_RUN_ID}-${GITHUB_RUN_ATTEMPT}`;
     this.#slo = SLO ? ['--slo', SLO] : [];
     this.#sudo = SUDO === 'true' ? ['sudo', 'env', `PATH=${PATH}`] : [];
@@ -68,14 +70,27 @@ export class Job {
       (arg, index, all) => !/^--max-runs(=|$)/.test(arg) && all[index - 1] !== '--max-runs',
     );
     const slo = side === 'after' ? this.#slo : [];
-    return this.#nemesis([...args, '--seed', `${this.#seed}-${side}`, '--out', join(this.out, side), ...slo], cwd);
+    return this.#hearsay(
+      ['nemesis', ...args, '--seed', `${this.#seed}-${side}`, '--out', join(this.out, side), ...slo],
+      cwd,
+    );
   }
 
   runPaired(against: readonly string[], cwd: string): Promise<number> {
-    return this.#nemesis(
-      [...this.#args, '--seed', this.#seed, '--out', this.out, ...this.#slo, ...againstFlags(against)],
+    return this.#hearsay(
+      ['nemesis', ...this.#args, '--seed', this.#seed, '--out', this.out, ...this.#slo, ...againstFlags(against)],
       cwd,
     );
+  }
+
+  /** `hearsay test` also builds, so it needs the job's variables, and writes into the working tree. */
+  async runSuite(args: readonly string[]): Promise<number> {
+    const sudo = this.#sudo.flatMap((word) => (word === 'sudo' ? [word, '--preserve-env', '--set-home'] : word));
+    try {
+      return await this.#hearsay(['test', ...args, '--out', this.out], '.', sudo);
+    } finally {
+      await this.takeOwnership('.');
+    }
   }
 
   /** Gives what root has written back to the runner's user. */
@@ -87,12 +102,9 @@ export class Job {
     });
   }
 
-  async #nemesis(args: readonly string[], cwd: string): Promise<number> {
+  async #hearsay(args: readonly string[], cwd: string, sudo = this.#sudo): Promise<number> {
     try {
-      const { exitCode } = await this.#run(
-        [...this.#sudo, process.execPath, programPath('cli.js'), 'nemesis', ...args],
-        cwd,
-      );
+      const { exitCode } = await this.#run([...sudo, process.execPath, programPath('cli.js'), ...args], cwd);
       return exitCode ?? EXIT.internal;
     } finally {
       await this.takeOwnership(this.out);

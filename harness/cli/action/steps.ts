@@ -1,4 +1,5 @@
 /** The steps of action.yml. Each resolves to an exit code, or to undefined if the job goes on. */
+
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -13,6 +14,7 @@ import type { CliIo } from '../common/io.ts';
 import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } from './inputs.ts';
 import { Job } from './job.ts';
 import { hasResult, runCommit, runWithBaseline } from './run-sides.ts';
+import { runsSuite, suiteArgs } from './suite-args.ts';
 
 function setOutput(environment: Environment, name: string, value: string | number): void {
   appendFileSync(requiredVariable(environment, 'GITHUB_OUTPUT'), `${name}=${value}\n`);
@@ -26,7 +28,10 @@ async function baselineCommit({ BASELINE }: Environment): Promise<string | undef
 }
 
 export async function prepareStep({ environment }: CliIo): Promise<undefined> {
-  splitArgs(environment.ARGS);
+  if (runsSuite(environment)) suiteArgs(environment);
+  else if (environment.SUITE)
+    throw new UserError('the inputs file and args cannot be combined', environment.SUITE, 'leave one of them out');
+  else splitArgs(environment.ARGS);
   setOutput(
     environment,
     'directory',
@@ -50,6 +55,11 @@ export async function runStep({ environment, stdout }: CliIo): Promise<number | 
     );
   const commit = await baselineCommit(environment);
   await job.installPackages();
+  if (runsSuite(environment)) {
+    const code = await job.runSuite(suiteArgs(environment));
+    setOutput(environment, 'code', code);
+    return existsSync(join(job.out, FILES.markdown)) ? undefined : code;
+  }
   const cleanup = new Cleanup();
   const scratch = cleanup.temporaryDirectory(requiredVariable(environment, 'RUNNER_TEMP'));
   try {
@@ -73,8 +83,8 @@ export async function runStep({ environment, stdout }: CliIo): Promise<number | 
 export async function gateStep({ environment }: CliIo): Promise<number> {
   const cwd = requiredVariable(environment, 'OUT');
   const summary = requiredVariable(environment, 'GITHUB_STEP_SUMMARY');
-  if (!environment.BASELINE) {
-    appendFileSync(summary, readFileSync(join(cwd, 'after', FILES.markdown)));
+  if (runsSuite(environment) || !environment.BASELINE) {
+    appendFileSync(summary, readFileSync(join(cwd, runsSuite(environment) ? '.' : 'after', FILES.markdown)));
     return Number(requiredVariable(environment, 'CODE'));
   }
   rmSync(join(cwd, 'comparison'), { recursive: true, force: true });
