@@ -146,6 +146,7 @@ export function createVerdictSchema(z: typeof Zod) {
   return z.strictObject({
     format: z.literal(VERDICT_FORMAT),
     version: z.literal(VERDICT_VERSION),
+    hearsay: z.string().optional(),
     verdict: z.enum(['valid', 'invalid', 'unknown']),
     exitCode: z.int().min(0).max(255),
     seed: z.string(),

@@ -268,6 +268,8 @@ export interface MembershipAnomalies {
 export interface RunVerdict extends Measurements {
   readonly format: typeof VERDICT_FORMAT;
   readonly version: typeof VERDICT_VERSION;
+  /** The version that checked the run. Undefined before 0.5.0. */
+  readonly hearsay?: string | undefined;
   readonly verdict: 'valid' | 'invalid' | 'unknown';
   readonly exitCode: number;
   readonly seed: string;

@@ -16,6 +16,7 @@ import { EXIT, hasViolation, type PropertyResult } from '../../model/verdict.ts'
 import { makePlan } from '../../plan/make-plan.ts';
 import { AdapterSupport, type Support } from '../../subjects/systems/adapter-support.ts';
 import type { CliIo } from '../common/io.ts';
+import { jsonLine } from '../common/json-output.ts';
 import { BASE_REQUEST } from '../common/plan-request.ts';
 import { createStepLogger } from '../common/progress.ts';
 
@@ -71,7 +72,7 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
     stream.write(paragraphs(`${badge} ${label}: ${reason}`));
   }
   const checks = lines.map(([check, verdict, reason]) => ({ check, verdict, reason }));
-  if (json) io.stdout.write(`${JSON.stringify({ system: name, checks, properties, metrics })}\n`);
+  if (json) io.stdout.write(jsonLine({ system: name, checks, properties, metrics }));
   const verdicts = lines.map(([, verdict]) => verdict);
   const exitCode = exitCodeOfVerdicts(verdicts);
   const next = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')} --partition --loss 0.1`);

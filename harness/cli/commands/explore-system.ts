@@ -32,6 +32,7 @@ import type { SystemSearchEnv } from '../../search/systems/search-environment.ts
 import { searchSystem } from '../../search/systems/search-system.ts';
 import { formatDuration, plural } from '../../util/format.ts';
 import type { CliIo } from '../common/io.ts';
+import { jsonLine } from '../common/json-output.ts';
 import { createSearchLine } from '../common/search-progress.ts';
 import type { SystemSearchFlags } from './explore-system-flags.ts';
 
@@ -134,7 +135,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   const exitCode = interruption.signal.aborted ? EXIT.interrupted : searchExitCode(record);
   const shownCode = problem instanceof UserError ? problem.exitCode : problem === undefined ? exitCode : EXIT.internal;
   (flags.json === true ? io.stderr : io.stdout).write(systemSearchSummary(record, context, shownCode));
-  if (flags.json === true) io.stdout.write(`${JSON.stringify(record)}\n`);
+  if (flags.json === true) io.stdout.write(jsonLine(record));
   // Thrown only now, so that findings from before the error are still reported.
   if (problem !== undefined) throw problem;
   return exitCode;

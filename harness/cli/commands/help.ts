@@ -1,7 +1,9 @@
 /** `hearsay --help` and `hearsay help`: the commands in groups. */
+
 import type { Command, CommandUnknownOpts } from '@commander-js/extra-typings';
 import { COMMAND_ALIASES } from '../../app/options/aliases.ts';
 import { unknownName } from '../../model/errors.ts';
+import { HEARSAY_VERSION } from '../../model/version.ts';
 import { EXIT_CODES, introOf, notesOf } from '../common/help.ts';
 
 /** The group of the commands that only `hearsay help --all` lists. */
@@ -47,7 +49,7 @@ export function addHelpCommand(program: Command): void {
       notesOf({
         ...(showsAll && { Aliases: ALIASES }),
         'Exit codes': EXIT_CODES,
-        Help: ['hearsay COMMAND --help', 'hearsay help --all lists every command', 'hearsay --version'],
+        Help: ['hearsay COMMAND --help', 'hearsay help --all lists every command', `--version: ${HEARSAY_VERSION}`],
       }),
     );
 }

@@ -1,4 +1,5 @@
 /** `--json` for a command whose steps print as they go. */
+import { HEARSAY_VERSION } from '../../model/version.ts';
 import type { CliIo } from './io.ts';
 
 export interface JsonOutput {
@@ -12,6 +13,9 @@ export function jsonOutput(io: CliIo, json: boolean | undefined): JsonOutput {
   if (json !== true) return { io, printJson: () => undefined };
   return {
     io: { ...io, stdout: io.stderr },
-    printJson: (result) => void io.stdout.write(`${JSON.stringify(result)}\n`),
+    printJson: (result) => void io.stdout.write(jsonLine(result)),
   };
 }
+
+/** Formats a result for `--json`, with the version that produced it. */
+export const jsonLine = (result: object): string => `${JSON.stringify({ ...result, hearsay: HEARSAY_VERSION })}\n`;

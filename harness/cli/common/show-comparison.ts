@@ -7,6 +7,7 @@ import { type ComparisonTable, terminalTable } from '../../experiments/multi-run
 import { resultLineOf } from '../../experiments/multi-run/result-line.ts';
 import { seriesMarkdown } from '../../experiments/multi-run/series-summary.ts';
 import { type CliIo, terminalOf } from './io.ts';
+import { jsonLine } from './json-output.ts';
 
 /** The flags of `compare`. */
 export interface ComparisonOptions extends Omit<StoredComparison, 'log'> {
@@ -28,7 +29,7 @@ export async function showComparison(
   if (markdown && !json) io.stdout.write(seriesMarkdown(series));
   const infoStream = json || markdown ? io.stderr : io.stdout;
   if (table === undefined) infoStream.write(`${runs.whyNotCompared}\n\n`);
-  else if (json) io.stdout.write(`${JSON.stringify(jsonOf(table))}\n`);
+  else if (json) io.stdout.write(jsonLine(jsonOf(table)));
   else if (!markdown) io.stdout.write(terminalTable(table, terminalOf(io, io.stdout, verbose)));
   if (out !== undefined) infoStream.write(`report: ${series.runs.report}\n`);
   if (gate) infoStream.write(`${gateText({ ...model, next: [] }, terminalOf(io, infoStream, verbose))}\n`);

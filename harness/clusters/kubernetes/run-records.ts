@@ -6,7 +6,7 @@ import type { Kubectl } from './kubectl.ts';
 export interface PodRecord extends RunRecord {
   /** The members' namespace. */
   readonly namespace: string;
-  /** The injectors' image. Missing in records written by releases up to f7e92da. */
+  /** The injectors' image. Missing in records written by versions up to 0.3. */
   readonly image?: string | undefined;
   /** Set by the API server. */
   readonly createdAt?: string | undefined;

@@ -29,7 +29,7 @@ export interface Validation {
   readonly limits?: { readonly [aspect in Aspect]?: string };
 }
 
-const OLD = { release: 'f7e92da' } as const;
+const OLD = { release: '0.3' } as const;
 
 function against(
   reference: string,

@@ -1,7 +1,7 @@
 /** The summary of a directory of runs, compared with its baseline if it has one. */
 
 import { dirname, join } from 'node:path';
-import { text as markdownText } from '../../../reports/markdown/layout.ts';
+import { FOOTER, text as markdownText } from '../../../reports/markdown/layout.ts';
 import { runsMarkdown } from '../../../reports/markdown/summary.ts';
 import type { Change, NextStep, Outcome, RunsSummary } from '../../../reports/summary/model.ts';
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
@@ -54,7 +54,7 @@ export function summarizeSeries(runs: FinishedRuns): SeriesSummary {
 
 export function seriesMarkdown({ runs: { mode, whyNotCompared = '' }, model, compared }: SeriesSummary): string {
   const line = mode === undefined ? model.result.line : resultLineOf(model.result);
-  if (mode === 'comparison' && compared !== undefined) return `**${line}**\n\n${markdownTable(compared)}`;
+  if (mode === 'comparison' && compared !== undefined) return `**${line}**\n\n${markdownTable(compared)}\n${FOOTER}\n`;
   const changes = compared === undefined ? markdownText(whyNotCompared) : markdownChanges(compared);
   return runsMarkdown({ ...model, result: { ...model.result, line } }, changes);
 }

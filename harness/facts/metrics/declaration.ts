@@ -28,7 +28,7 @@ export interface MetricSpec {
   readonly clock?: { readonly from: string; readonly until: string; readonly never: string };
   /** How exact a value is: in words, and as the largest error on a real cluster, in the metric's unit or as a share of the value. */
   readonly resolution: { readonly text: string; readonly absolute?: number; readonly relative?: number };
-  /** How the definition differs from that of release f7e92da, if it does. Stored values of that release are then not comparable. */
+  /** How the definition differs from that of version 0.3, if it does. Stored values of that release are then not comparable. */
   readonly changed?: string;
   /** The statistics by which releases are compared. Undefined if the metric is not compared. */
   readonly compared?: readonly ComparisonSpec[];

@@ -28,7 +28,7 @@ export function metricFields(spec: MetricSpec): (readonly [label: string, text: 
     ['resolution', resolution.text],
     ['scopes', scopes.map((scope) => SCOPE_FORMS[scope].form).join(', ')],
     ['compared by', compared?.map(({ statistic }) => (statistic ? `${name}.${statistic}` : name)).join(', ')],
-    ['changed since release f7e92da', changed],
+    ['changed since version 0.3', changed],
   ] as const;
   return fields.flatMap(([label, text]) => (text ? [[label, text] as const] : []));
 }

@@ -1,7 +1,7 @@
 /** Formats a finding as a bug report for the system's maintainers. */
 import { release, type } from 'node:os';
 import { relative } from 'node:path';
-import { HEARSAY_VERSION } from '../../../app/version.ts';
+import { HEARSAY_VERSION } from '../../../model/version.ts';
 import type { SearchFinding } from '../../../search/systems/search-record.ts';
 import { logsAround } from './log-excerpt.ts';
 import { FINDING_FILES, findingDirectory } from './search-files.ts';

@@ -2,12 +2,14 @@
  * The output directory of a search on a real system: `search.json` to resume from, `runs/` with the failing runs, and for each kind of
  * failure its plans and a bug report for the system's maintainers.
  */
+
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readText } from '../../../app/execution/files.ts';
 import { createRunDirectory } from '../../../app/execution/run-directory.ts';
 import { UserError } from '../../../model/errors.ts';
 import { planText } from '../../../model/plan.ts';
+import { HEARSAY_VERSION } from '../../../model/version.ts';
 import type { Profile } from '../../../plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../run/store/store.ts';
 import { emptyRecord, type SearchFinding, type SearchRecord } from '../../../search/systems/search-record.ts';
@@ -30,6 +32,7 @@ export interface SearchSubject {
 interface SearchFile extends SearchSubject {
   readonly format: typeof FORMAT;
   readonly version: typeof VERSION;
+  readonly hearsay: string;
   readonly record: SearchRecord;
 }
 
@@ -72,7 +75,7 @@ export function openSearchDirectory(out: string | undefined, seed: string, subje
       return run;
     },
     save() {
-      const content: SearchFile = { format: FORMAT, version: VERSION, ...subject, record };
+      const content: SearchFile = { format: FORMAT, version: VERSION, hearsay: HEARSAY_VERSION, ...subject, record };
       writeAtomically(join(path, SEARCH_FILE), `${JSON.stringify(content)}\n`);
     },
     abandon: () => created?.discard(),
