@@ -120,9 +120,9 @@ test('a revision without the file and the adapter gets them, the packages, and i
 });
 
 test('a new scenario has the old settings, but for those that it sets', async () => {
-  project(suiteOf('protocol: swim\nset: { probeIntervalMs: 300 }'), {
+  project(suiteOf('protocol: swim\nset: { swim.probeIntervalMs: 300 }'), {
     'hearsay.yaml':
-      'protocol: swim\nset: { probeIntervalMs: 600 }\nscenarios:\n  other: { set: { probeTimeoutMs: 90 } }',
+      'protocol: swim\nset: { swim.probeIntervalMs: 600 }\nscenarios:\n  other: { set: { swim.probeTimeoutMs: 90 } }',
   });
   expect((await oldSide()).side?.request.planning.set?.map(({ text }) => text)).toEqual(['300', '90']);
 });
