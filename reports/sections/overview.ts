@@ -50,7 +50,7 @@ export function noteList(notes: readonly Note[]): Markup | undefined {
 }
 
 export function sloPanel(slos: Parameters<typeof sloTable>[0]): Markup {
-  const none = html`<p class="note">None. Try <code>--slo slo.yaml</code>.</p>`;
+  const none = html`<p class="note">None. The command <code>init</code> proposes some.</p>`;
   return html`<section id="slos"><h2>SLOs</h2>${slos.length === 0 ? none : sloTable(slos)}</section>`;
 }
 

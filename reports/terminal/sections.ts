@@ -48,7 +48,7 @@ export function noteLines(notes: readonly Note[], terminal: Terminal): string[] 
 const MAX_MARKS = 20;
 
 export function sloLines(slos: readonly SloRow[], terminal: Terminal): string[] {
-  if (slos.length === 0) return [`${terminal.paint('bold', 'SLOs')}  none (try --slo slo.yaml)`];
+  if (slos.length === 0) return [`${terminal.paint('bold', 'SLOs')}  none (the command init proposes some)`];
   const hasRuns = slos.some(({ overRuns }) => overRuns !== undefined);
   const rows = slos.map((slo): TableRow => {
     const { status, title, name, measured, threshold, reason, caveat, isMaximum, overRuns } = slo;

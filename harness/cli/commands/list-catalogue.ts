@@ -57,9 +57,10 @@ function describeDeclaration(protocol: AnyDeclaration) {
   };
 }
 
-export function describeCatalogue({ catalog }: ProtocolSet) {
+export function describeCatalogue({ catalog }: ProtocolSet, adapters: readonly AnyDeclaration[] = []) {
   const protocols = catalog.protocols.map(describeDeclaration);
-  const systemEntries = [...systems.values(), nodes].map(describeDeclaration);
+  const builtin = [...systems.values(), nodes].filter(({ name }) => adapters.every((adapter) => adapter.name !== name));
+  const systemEntries = [...builtin, ...adapters].map(describeDeclaration);
   const workloads = catalog.workloads.map(({ name, summary, operations, properties }) => ({
     name,
     summary,

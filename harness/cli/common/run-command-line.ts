@@ -55,7 +55,7 @@ function rejectFlagsSwallowedByNpm(command: CommandUnknownOpts | undefined, envi
     return [value === 'true' ? `--${name}` : `--${name}=${value}`];
   });
   if (swallowed.length === 0) return;
-  const hint = 'put -- before the first flag, as in npm run nemesis -- --partition';
+  const hint = `put -- before the first flag, as in npm run ${environment.npm_lifecycle_event ?? 'nemesis'} -- --partition`;
   throw new UserError('npm consumed flags that were meant for hearsay', swallowed.join(' '), hint);
 }
 

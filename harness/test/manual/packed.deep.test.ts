@@ -1,19 +1,11 @@
 /** The manual, the examples and the programs' messages must work for someone who has only node_modules/hearsay. */
+
 import { readFileSync } from 'node:fs';
-import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { deadLinks } from './links.testkit.ts';
+import { packedFiles } from './packed.testkit.ts';
 
-const { stdout } = await execa('npm', [
-  'pack',
-  '--dry-run',
-  '--json',
-  '--ignore-scripts',
-  '--foreground-scripts=false',
-]);
-const packed = Object.values<{ files: { path: string }[] }>(JSON.parse(stdout)).flatMap(({ files }) =>
-  files.map(({ path }) => path),
-);
+const packed = await packedFiles();
 const isPacked = (path: string): boolean => packed.some((file) => `${file}/`.startsWith(path.replace(/\/?$/, '/')));
 
 const texts = packed

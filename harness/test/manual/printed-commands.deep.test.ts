@@ -1,0 +1,94 @@
+/** Runs hearsay from its packed files in a user's project, and then the commands that it prints. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
+import { EMPTY_VEGA } from '../../../reports/stub-renderer.testkit.ts';
+import { protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
+import { ROOT } from '../../clusters/common/context.testkit.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { packedFiles } from './packed.testkit.ts';
+
+const project = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-installed-')));
+const cwd = join(project, 'sub directory');
+afterAll(() => rmSync(project, { recursive: true, force: true }));
+
+beforeAll(async () => {
+  const modules = join(project, 'node_modules');
+  for (const file of await packedFiles()) cpSync(join(ROOT, file), join(modules, 'hearsay', file));
+  const link = (target: string, name: string): void => {
+    mkdirSync(dirname(join(modules, name)), { recursive: true });
+    symlinkSync(target, join(modules, name));
+  };
+  for (const name of Object.keys(manifest.dependencies)) link(join(ROOT, 'node_modules', name), name);
+  link(`../hearsay/${manifest.bin.hearsay}`, '.bin/hearsay');
+  writeFileSync(join(modules, 'hearsay/dist/vega.js'), EMPTY_VEGA);
+  writeFiles(project, {
+    'package.json': '{}',
+    'my protocol.mjs': protocolWithFanout(1),
+    'hearsay.yaml':
+      '{ protocol: ./my protocol.mjs, cluster: sim, runs: 1, slo: { message_rate.max: "< 0.001" }, scenarios: { short: { time: 2s } } }',
+  });
+  mkdirSync(cwd);
+});
+
+async function shell(command: string) {
+  const env = { PATH: process.env.PATH, HOME: project, npm_config_offline: 'true' };
+  const { all, exitCode } = await execa('bash', ['-c', command], {
+    cwd,
+    env,
+    extendEnv: false,
+    all: true,
+    reject: false,
+  });
+  expect(all).not.toMatch(/npm run|npm exec|npm error/);
+  return { all, exitCode };
+}
+
+const hearsay = (args: string) => shell(`../node_modules/.bin/hearsay ${args}`);
+
+const commandsIn = (text: string): string[] => [
+  ...new Set(text.match(/(HEARSAY_PROTOCOLS=('.*?'|\S+) )?npx --no hearsay .*?(?=, or |; |$)/gm)),
+];
+
+test.each([
+  ['', { nemesis: EXIT.ok, help: EXIT.ok }],
+  ['list swin', { list: EXIT.ok }],
+  ['new protocol mine', { nemesis: EXIT.ok }],
+  [
+    'nemesis --cluster sim --protocol textbook/swim --members 3 --partition --seed 1',
+    { nemesis: EXIT.invalid, shrink: EXIT.ok },
+  ],
+  ['nemesis --cluster sim --protocol swim --members 4 --loss 0.6 --seed 1', { list: EXIT.ok }],
+  ['test --file .. --seed 1', { nemesis: EXIT.slo }],
+])('the commands that `hearsay %s` prints work', async (args, expected) => {
+  const { all } = await hearsay(args);
+  const codes: Record<string, number | undefined> = {};
+  for (const command of commandsIn(all)) {
+    expect(command).not.toContain(project);
+    const name = /--no hearsay (\S+)/.exec(command)?.[1] ?? '';
+    const isRealTime = name === 'nemesis' && !command.includes('--cluster');
+    codes[name] = (await shell(isRealTime ? `${command} --cluster sim --seed 1` : command)).exitCode;
+  }
+  expect(codes, all).toEqual(expected);
+});
+
+test('list explains the adapter that new has written', async () => {
+  await hearsay('new system service');
+  expect(await hearsay('list ./service.mjs')).toEqual({
+    exitCode: EXIT.ok,
+    all: expect.stringContaining('convergence'),
+  });
+});
+
+test('a message names the files of the package where they are', async () => {
+  writeFiles(cwd, { 'broken.json': '{' });
+  const { all } = await hearsay('benchmark --scenario ./broken.json');
+  expect(existsSync(join(cwd, /see the files in (\S+)/.exec(all)?.[1] ?? 'none')), all).toBe(true);
+});
+
+test('prints its version through npx', async () => {
+  expect((await shell('npx --no -- hearsay --version')).all).toBe(manifest.version);
+});
