@@ -1,4 +1,5 @@
 /** The library's `capacity`: `hearsay capacity` without terminal output. */
+
 import { realpathSync } from 'node:fs';
 import { MAX_COLUMNS } from '../../reports/summary/result.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
@@ -8,6 +9,7 @@ import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../experiments/cap
 import { storeCapacity } from '../experiments/capacity/results.ts';
 import { InterruptedError } from '../model/errors.ts';
 import { EXIT } from '../model/verdict.ts';
+import { HEARSAY_VERSION } from '../model/version.ts';
 import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
 
@@ -35,6 +37,7 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
   const { exitCode, directory, text, json } = await storeCapacity(results);
   const { answers, declined, slo } = json();
   return {
+    hearsay: HEARSAY_VERSION,
     passed: exitCode === EXIT.ok,
     exitCode,
     report: text({ paint: (_style, plain) => plain, columns: MAX_COLUMNS }),

@@ -1,10 +1,12 @@
 /** The library's `compare`: `hearsay compare` for runs, without terminal output. */
+
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { checkComparisonFlags, compareStored } from '../experiments/multi-run/compare-stored.ts';
 import { seriesMarkdown } from '../experiments/multi-run/series-summary.ts';
 import { UserError } from '../model/errors.ts';
 import { parseFraction } from '../model/units.ts';
 import { EXIT } from '../model/verdict.ts';
+import { HEARSAY_VERSION } from '../model/version.ts';
 import type { ComparedRow } from '../slo/compare.ts';
 import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
 import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
@@ -34,6 +36,7 @@ export async function executeCompare(
   const { exitCode } = series.model.result;
   const { rows = [], skipped = [] } = series.compared?.comparison ?? {};
   return {
+    hearsay: HEARSAY_VERSION,
     passed: exitCode === EXIT.ok,
     exitCode,
     report: seriesMarkdown(series),

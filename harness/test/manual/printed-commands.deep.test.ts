@@ -29,7 +29,7 @@ beforeAll(async () => {
     'package.json': '{}',
     'my protocol.mjs': protocolWithFanout(1),
     'hearsay.yaml':
-      '{ protocol: ./my protocol.mjs, cluster: sim, runs: 1, slo: { message_rate.max: "< 0.001" }, scenarios: { short: { time: 2s } } }',
+      '{ protocol: ./my protocol.mjs, cluster: sim, runs: 1, slo: { messages_per_member_second: "< 0.001" }, scenarios: { short: { time: 2s } } }',
   });
   mkdirSync(cwd);
 });
@@ -85,7 +85,7 @@ test('list explains the adapter that new has written', async () => {
 
 test('a message names the files of the package where they are', async () => {
   writeFiles(cwd, { 'broken.json': '{' });
-  const { all } = await hearsay('benchmark --scenario ./broken.json');
+  const { all } = await hearsay('benchmark --cases ./broken.json');
   expect(existsSync(join(cwd, /see the files in (\S+)/.exec(all)?.[1] ?? 'none')), all).toBe(true);
 });
 
