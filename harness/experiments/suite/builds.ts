@@ -1,4 +1,5 @@
 /** Builds what a suite tests: the revision of `--against` first, so that the working tree's build is the one that stays. */
+
 import { dirname } from 'node:path';
 import { trapInterrupt } from '../../app/execution/interrupt.ts';
 import { commitOf } from '../../app/revisions/checkout.ts';
@@ -7,7 +8,7 @@ import { runBuild } from '../../app/revisions/run-build.ts';
 import { revisionAt } from '../../app/subjects/identity/revision.ts';
 import { isIdentified, isSameBuild } from '../../model/build.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
-import { EXIT } from '../../model/verdict.ts';
+import { exitCodeFor } from '../../model/exit-code.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
 import { type BuildContext, buildRevision } from './baseline/build-revision.ts';
 import { checkNoRevision } from './baseline/check-no-revision.ts';
@@ -69,7 +70,7 @@ async function buildWorkingTree({ path, build }: Suite, { signal, log, overwritt
   if (build === undefined) return;
   log(`building: ${build.trim()}`);
   if (!(await runBuild(build, dirname(path), signal, 'stderr')))
-    throw new UserError(`${path}: the build failed`, build, 'see its output above', EXIT.invalid);
+    throw new UserError(`${path}: the build failed`, build, 'see its output above', exitCodeFor({ invalid: true }));
   overwritten.clear();
 }
 
@@ -99,7 +100,7 @@ async function buildBoth(
   }
   if (old instanceof UserError) {
     old.message = `cannot compare with ${label}: ${old.message}`;
-    if (options.allowRegression !== true) throw Object.assign(old, { exitCode: EXIT.unknown });
+    if (options.allowRegression !== true) throw Object.assign(old, { exitCode: exitCodeFor({ unknown: true }) });
     context.log(`warning: ${old.message}`);
     return {};
   }
