@@ -1,6 +1,8 @@
 /** Layout shared by the terminal output of searches and experiments. */
+
 import { MAX_COLUMNS, wordOf } from '../../reports/summary/result.ts';
 import { type Terminal, wrap } from '../../reports/terminal/layout.ts';
+import { describeExpectation, type ExpectationResult } from '../model/expectation.ts';
 import { EXIT } from '../model/verdict.ts';
 
 /** Full width and no colour, for text that may go to either stream or into a log. */
@@ -31,3 +33,6 @@ export function timeLeft(ms: number): string {
   const seconds = Math.ceil(Math.max(0, ms) / 1000);
   return seconds < 120 ? `${seconds} s left` : `${Math.round(seconds / 60)} min left`;
 }
+
+export const expectationLines = (results: readonly ExpectationResult[] = []): string[] =>
+  results.flatMap((result) => wrapped('! ', describeExpectation(result, 'trial')));

@@ -9,6 +9,12 @@ export interface Expectation {
   readonly reason: string;
 }
 
+/** An expectation for generated plans. */
+export interface ScopedExpectation extends Expectation {
+  /** It applies only to plans with all these kinds of fault. */
+  readonly faults?: readonly string[] | undefined;
+}
+
 export interface ExpectationResult extends Expectation {
   /** The number of runs in which it occurred. */
   readonly occurred: number;
@@ -33,6 +39,11 @@ export function describeExpectation(result: ExpectationResult, unit: 'run' | 'tr
 export function expectedPhrase(results: readonly ExpectationResult[] = []): string[] {
   const { length } = results.filter(({ occurred }) => occurred > 0);
   return length === 0 ? [] : [plural(length, 'expected failure')];
+}
+
+export function noViolationText(results: readonly ExpectationResult[] | undefined): string {
+  const [expected] = expectedPhrase(results);
+  return expected === undefined ? 'no violation' : `${expected} and no other violation`;
 }
 
 export function areExpectationResults(stored: unknown): stored is ExpectationResult[] {

@@ -81,6 +81,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
       io.stderr.write(`shrinking ${plural(tally.groups.length, 'failure')}; Ctrl-C skips this\n`);
       shrunk = await shrinkFailures(tally.groups, {
         pool: systemPool,
+        expect: space.expect,
         threads,
         directory: resultDir.path,
         signal: controller.signal,

@@ -7,6 +7,7 @@ import { scenarios } from '../../../workloads/scenarios/registry.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
+import { VIOLATION_FORMS } from '../../model/violation-forms.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
 import { nodes } from '../../subjects/maelstrom/declaration.ts';
@@ -76,6 +77,7 @@ export function describeCatalogue({ catalog }: ProtocolSet, adapters: readonly A
     .map(({ name, doc }) => ({
       name,
       doc,
+      forms: Object.entries(VIOLATION_FORMS[name] ?? {}).map(([form, meaning]) => ({ name: form, doc: meaning })),
       workloads: workloads.filter((workload) => workload.properties.includes(name)).map((workload) => workload.name),
       claimedBy: [...protocols, ...systemEntries]
         .filter(({ claims }) => claims.some((claim) => claim.property === name && claim.strength !== 'none'))

@@ -79,9 +79,12 @@ const DETAILS: Readonly<Record<Kind, (catalogue: Catalogue, terminal: Terminal) 
       entryLines(flag, doc, [`  default window: ${windowText(defaultWindow)} of --time`, `  heal: ${heal}`], terminal),
     ),
   properties: ({ properties }, terminal) =>
-    properties.flatMap(({ name, doc, claimedBy }) => {
+    properties.flatMap(({ name, doc, claimedBy, forms }) => {
       const scope = claimedBy.length > 0 ? `  claimed by: ${claimedBy.join(', ')}` : '  checked for every subject';
-      return entryLines(name, doc, [scope], terminal);
+      const formLines = forms.map(
+        (form, index) => `  form ${form.name}${index === 0 ? ' (default)' : ''}: ${form.doc}`,
+      );
+      return entryLines(name, doc, [scope, ...formLines], terminal);
     }),
   metrics: ({ metrics }, terminal) => [
     METRIC_FORM,

@@ -1,5 +1,7 @@
 /** What `hearsay shrink` runs its plans on: protocols, a Maelstrom program, or a system in the simulator. */
+import { dirname, join } from 'node:path';
 import { formatCommand } from '../../app/execution/artifacts.ts';
+import { readText } from '../../app/execution/files.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { flagOf } from '../../app/options/aliases.ts';
 import { checkUpgradeTarget, withUpgrade } from '../../app/options/plan-upgrade.ts';
@@ -15,16 +17,20 @@ import { needsNewBuild, runCommand } from '../../experiments/explore/systems/shr
 import { SystemTrials } from '../../experiments/explore/systems/system-trials.ts';
 import { isProgram } from '../../model/declarations.ts';
 import { UserError } from '../../model/errors.ts';
+import type { ScopedExpectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PropertyResult } from '../../model/verdict.ts';
+import { parseExploreFile } from '../../search/explore-file.ts';
 import type { SearchedSystem } from '../../search/generate/generate-trial.ts';
 import { behaviourLookup, quickSettings, violationsBy } from '../../search/shrink/oracle.ts';
 import { FEW_REGENERATED, type ShrinkOptions } from '../../search/shrink/shrink.ts';
 import { runsService, runTrial, violatedProperties } from '../../search/trial.ts';
 import { nodes } from '../../subjects/maelstrom/declaration.ts';
+import { EXPLORE_FILE } from './explore-trials.ts';
 
 export interface ShrinkTargetFlags extends Partial<SearchedSystem> {
   readonly program?: string | undefined;
+  readonly expect?: readonly ScopedExpectation[] | undefined;
 }
 
 export interface ShrinkTarget extends Awaited<ReturnType<typeof readPlanOrRun>> {
@@ -41,22 +47,24 @@ export interface ShrinkTarget extends Awaited<ReturnType<typeof readPlanOrRun>> 
 
 /** Reads the plan at `path`, and runs it once. Rejects with a UserError if the simulator cannot. */
 export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loaded: ProtocolSet): Promise<ShrinkTarget> {
-  const { program, system, binary, strict, upgradeTo } = flags;
+  const { program, system, binary, strict, upgradeTo, expect } = flags;
   const systemFlags = { binary, strict, upgradeTo };
   if (system !== undefined && program !== undefined)
     throw new UserError('--system and --program cannot be combined', program, 'leave one of them out');
-  if (system !== undefined) return systemTarget(path, { system, ...systemFlags });
+  if (system !== undefined) return systemTarget(path, { system, ...systemFlags }, expect);
   const protocols = withProgram(loaded, program);
   const simulated = protocolSubject(protocols);
   const read = await readPlanOrRun(path, simulated.registry.catalog);
   const plan = program === undefined ? read.plan : asProtocolPlan(read.plan);
   const { only } = subjectOf(plan, simulated);
-  if (only !== undefined && isProgram(only)) return systemTarget(path, { system: only.name, ...systemFlags }, read);
+  if (only !== undefined && isProgram(only))
+    return systemTarget(path, { system: only.name, ...systemFlags }, expect, read);
   if (only !== undefined) throw notSimulatedError(only.name, path);
   const [unused] = Object.entries(systemFlags).find(([, value]) => value !== undefined) ?? [];
   if (unused !== undefined) throw new UserError('this flag needs a plan of a system', flagOf(unused), 'leave it out');
   const subject = program === undefined ? simulated : nodeProgram(program);
-  const { analyzerDeps, catalog, byName } = protocols;
+  const { catalog, byName } = protocols;
+  const analyzerDeps = { ...protocols.analyzerDeps, expect };
   return {
     ...read,
     plan,
@@ -80,6 +88,7 @@ export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loade
 async function systemTarget(
   path: string,
   flags: SearchedSystem,
+  expect: ShrinkTargetFlags['expect'],
   alreadyRead?: Awaited<ReturnType<typeof readPlanOrRun>>,
 ): Promise<ShrinkTarget> {
   const simulated = await SystemTrials.load(flags);
@@ -100,9 +109,9 @@ async function systemTarget(
       const hint = 'leave it out, and run the printed command with your binaries';
       throw new UserError('--confirm-on cannot build the Go source of --binary or --upgrade-to', undefined, hint);
     },
-    violations: violatedProperties(runTrial(plan, simulated.deps, { isFull: true }).properties),
+    violations: violatedProperties(runTrial(plan, { ...simulated.deps, expect }, { isFull: true }).properties),
     options: { maxRegenerated: FEW_REGENERATED },
-    violationsBy: (candidate, isFull) => simulated.violationsBy(candidate, isFull),
+    violationsBy: (candidate, isFull) => simulated.violationsBy(candidate, isFull, expect),
     commands: (shrunk, planPath) => ({
       replay: runCommand(shrunk, planPath, flags, 'sim'),
       'confirm on real processes': runCommand(shrunk, planPath, flags),
@@ -119,4 +128,16 @@ function notSimulatedError(name: string, path: string): UserError {
       ? 'add --program with a program that the simulator can run: Go, Rust or JavaScript source'
       : 'remove faults from the plan by hand, and use hearsay replay',
   );
+}
+
+/** Returns the expected failures of the search that stored this plan. A plan can be shrunk without an intact search result. */
+export async function expectationsBeside(planPath: string): Promise<ShrinkTargetFlags['expect']> {
+  const path = join(dirname(planPath), EXPLORE_FILE);
+  if (!/\.(plan|shrunk)\.json$/.test(planPath)) return undefined;
+  try {
+    return (await parseExploreFile(readText(path, 'the search result'), path)).space.expect;
+  } catch (error) {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  }
 }

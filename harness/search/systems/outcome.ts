@@ -1,5 +1,6 @@
 /** The part of a real system's run result that a search uses. */
 
+import type { ExpectationResult } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../model/verdict.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
@@ -10,6 +11,7 @@ export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {
   readonly runDir: string | null;
   /** Wall-clock time of the run's start, in ms since the Unix epoch. */
   readonly zeroMs?: number | undefined;
+  readonly expectations?: readonly ExpectationResult[] | undefined;
 };
 
 /** One occurrence of a violation in a run. */

@@ -1,4 +1,5 @@
 /** The progress and findings of a search of a real system. Stored as JSON, so that the search can be resumed. */
+import type { ExpectationResult } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import { type Coverage, emptyCoverage } from '../coverage.ts';
 import type { ViolationOccurrence } from './outcome.ts';
@@ -52,6 +53,8 @@ export interface SearchRecord {
   readonly coverage: Coverage;
   /** The reasons for the first few unknown verdicts, each with the number of its plan. */
   readonly unclear: string[];
+  /** How often each expected failure occurred in the generated plans. Undefined if the search has none. */
+  expectations?: readonly ExpectationResult[] | undefined;
   /** The findings: one per distinct kind of failure. */
   finds: SearchFinding[];
 }

@@ -8,7 +8,7 @@ import type { Plan } from '../../model/plan.ts';
 import { AdaptiveLimiter } from '../../run/adaptive-limiter.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
 import { withKillsFor } from '../generate/host-failures.ts';
-import { EFFECT_PROPERTIES } from '../tally.ts';
+import { addExpectations, EFFECT_PROPERTIES } from '../tally.ts';
 import { tookEffect } from '../trial.ts';
 import { isOverload, kindsOf, occurrenceIn, outcomeOf, type SystemRun, violatedIn } from './outcome.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
@@ -84,6 +84,7 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
   record.runs++;
   if (run === 'not started') return;
   if (outcome !== 'void') {
+    addExpectations(record, run);
     const effective = plan.faults.filter(({ id }) => tookEffect(id, run.properties));
     // The summary lists deployments by their flags, as `--faults` does.
     const kinds = Object.fromEntries(kindsOf({ faults: effective }).map((kind) => [kind, 1]));

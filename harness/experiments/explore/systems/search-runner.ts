@@ -2,6 +2,7 @@
  * Executes the runs of a search on a real system, as `hearsay nemesis` would, each in its own directory. A generated plan reuses a cluster
  * that an earlier run left healthy, if there is one.
  */
+
 import { rmSync } from 'node:fs';
 import { kindOf, type PlannedFault } from '../../../../nemesis/registry.ts';
 import type { ClusterName } from '../../../app/cluster-registry.ts';
@@ -9,7 +10,9 @@ import { runIntoDirectory } from '../../../app/execution/run-once.ts';
 import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { ReusableCluster } from '../../../clusters/netns/reusable-cluster.ts';
 import { isStartFailure } from '../../../model/errors.ts';
+import type { ScopedExpectation } from '../../../model/expectation.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { withExpectedFailures } from '../../../search/expected-failures.ts';
 import { outcomeOf, type SystemRun, violatedIn } from '../../../search/systems/outcome.ts';
 import type { SystemSearchEnv } from '../../../search/systems/search-environment.ts';
 import type { SearchDirectory } from './search-files.ts';
@@ -19,6 +22,7 @@ export interface SearchRunnerOptions {
   readonly chosen: SystemSubject;
   readonly cluster: ClusterName;
   readonly signal: AbortSignal;
+  readonly expect?: readonly ScopedExpectation[] | undefined;
 }
 
 type SearchRunResult = Awaited<ReturnType<SystemSearchEnv['run']>>;
@@ -44,6 +48,12 @@ export class SystemSearchRunner implements Pick<SystemSearchEnv, 'run' | 'drop'>
   }
 
   async run(plan: Plan, clusterMode: 'reuse' | 'fresh'): Promise<SearchRunResult> {
+    const run = await this.#run(plan, clusterMode);
+    // Applied only now, because a cluster with an expected failure must not be reused either.
+    return typeof run === 'object' ? withExpectedFailures(run, plan, this.#options.expect) : run;
+  }
+
+  async #run(plan: Plan, clusterMode: 'reuse' | 'fresh'): Promise<SearchRunResult> {
     if (clusterMode === 'fresh' || this.#options.cluster !== 'netns') {
       // Stop the idle clusters, which would compete with this run for CPU.
       await this.end();
@@ -61,7 +71,7 @@ export class SystemSearchRunner implements Pick<SystemSearchEnv, 'run' | 'drop'>
       else await reusable.end();
     }
     // A reused cluster may have fallen apart since its last run, so retry on another.
-    return run === 'not started' && isFormed ? this.run(plan, clusterMode) : run;
+    return run === 'not started' && isFormed ? this.#run(plan, clusterMode) : run;
   }
 
   drop({ runDir }: Pick<SystemRun, 'runDir'>): void {

@@ -1,9 +1,11 @@
 /** Shrinks the failures that a search found in a simulated system, and formats the commands that confirm them on real processes. */
+
 import { join } from 'node:path';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
 import { parseUpgrade } from '../../../app/options/parse-upgrade.ts';
 import { SYSTEMS_CLUSTER } from '../../../app/subjects/real-system.ts';
+import type { ScopedExpectation } from '../../../model/expectation.ts';
 import { type Plan, planText } from '../../../model/plan.ts';
 import { startsNewVersion } from '../../../model/upgrade.ts';
 import { writeAtomically } from '../../../run/store/store.ts';
@@ -32,6 +34,7 @@ export interface ShrinkContext {
   readonly threads: number;
   readonly directory: string;
   readonly signal: AbortSignal;
+  readonly expect?: readonly ScopedExpectation[] | undefined;
 }
 
 /** Returns the name of the files of a search's `index`th kind of failure, without their suffix. */
@@ -40,7 +43,7 @@ export const failureName = ({ property }: FailureGroup, index: number): string =
 /** Shrinks each failure and stores its plan. After an interrupt, it returns those that are done. */
 export async function shrinkFailures(
   groups: readonly FailureGroup[],
-  { pool, threads, directory, signal }: ShrinkContext,
+  { pool, threads, directory, signal, expect }: ShrinkContext,
 ): Promise<ReadonlyMap<FailureGroup, ShrunkFailure>> {
   const shrunk = new Map<FailureGroup, ShrunkFailure>();
   const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
@@ -48,7 +51,7 @@ export async function shrinkFailures(
   const timeoutMs = Math.max(MIN_SHRINK_MS, SHRINK_MS / Math.ceil(groups.length / threads));
   const tasks = groups.map(async (group, index) => {
     const { property } = group;
-    const { plan, minimal, runs } = await pool.shrink({ plan: group.plan, property, timeoutMs });
+    const { plan, minimal, runs } = await pool.shrink({ plan: group.plan, property, expect, timeoutMs });
     const path = join(directory, `${failureName(group, index)}.shrunk.json`);
     writeAtomically(path, planText(plan));
     const size = `${plural(plan.members.length, 'member')} and ${plural(plan.operations.length, 'operation')}`;

@@ -8,6 +8,7 @@ import { shellQuote } from '../../../app/execution/self-command.ts';
 import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { missingEvidence } from '../../../model/evidence.ts';
 import { exitCodeFor } from '../../../model/exit-code.ts';
+import { noViolationText } from '../../../model/expectation.ts';
 import type { Profile } from '../../../plan/plan-request.ts';
 import { SAMPLED_KINDS } from '../../../search/systems/generate-faults.ts';
 import type { Rate } from '../../../search/systems/rates.ts';
@@ -15,7 +16,7 @@ import type { SearchFinding, SearchRecord } from '../../../search/systems/search
 import { formatDuration, plural } from '../../../util/format.ts';
 import type { KnownFailure } from '../../reproduce/known-failures.ts';
 import { similarFailureLines } from '../../reproduce/match-known-failure.ts';
-import { PLAIN_TERMINAL, resultLine, timeLeft, wrapped } from '../../terminal-text.ts';
+import { expectationLines, PLAIN_TERMINAL, resultLine, timeLeft, wrapped } from '../../terminal-text.ts';
 import { FINDING_FILES, findingDirectory } from './search-files.ts';
 
 /**
@@ -58,11 +59,13 @@ export function systemSearchSummary(
 ): string {
   const confirmed = record.finds.filter((finding) => finding.state === 'sure' || isReproducedWithoutControl(finding));
   const missing = missingEvidence('noViolation', record);
-  const noneConfirmed = record.finds.length === 0 ? (missing ?? 'no violation') : 'no confirmed failure';
+  const noneConfirmed =
+    record.finds.length === 0 ? (missing ?? noViolationText(record.expectations)) : 'no confirmed failure';
   const found = confirmed.length === 0 ? noneConfirmed : plural(confirmed.length, 'distinct failure');
   const effort = `${plural(planCount(record), 'plan')} in ${timeText(record.elapsedMs)}`;
   return joinSections([
     coverageLines(record, context),
+    expectationLines(record.expectations),
     ...record.finds.map((finding, index) => findingLines(finding, index, context)),
     confirmed.length === 0 && missing === undefined ? noFindingsContext(context) : [],
     [

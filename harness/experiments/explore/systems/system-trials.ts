@@ -78,9 +78,9 @@ export class SystemTrials {
   }
 
   /** Returns the violated properties; none if the plan is malformed, or if real processes would not accept it. */
-  violationsBy(plan: Plan, isFull = false): readonly PropertyResult[] {
+  violationsBy(plan: Plan, isFull = false, expect?: TrialSpace['expect']): readonly PropertyResult[] {
     if (!plan.faults.every(this.#supports)) return [];
-    return violationsBy(plan, this.deps, this.subject.registry.catalog, isFull);
+    return violationsBy(plan, { ...this.deps, expect }, this.subject.registry.catalog, isFull);
   }
 }
 

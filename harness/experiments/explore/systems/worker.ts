@@ -1,7 +1,9 @@
 /** Worker thread for a search of a system in the simulator. The pool calls its functions by name. */
+
 import { Tinypool } from 'tinypool';
 import { keepingUserError } from '../../../model/errors.ts';
 import { type BatchTask, runTrials } from '../../../search/batch.ts';
+import { isSameForm } from '../../../search/expected-failures.ts';
 import { FEW_REGENERATED, type ShrinkResult, shrink as shrinkPlan } from '../../../search/shrink/shrink.ts';
 import type { SearchTally } from '../../../search/tally.ts';
 import { sendConsoleToStderr } from '../../../subjects/protocols/console-to-stderr.ts';
@@ -15,11 +17,15 @@ export function search(task: BatchTask): SearchTally {
   return keepingUserError(() => runTrials(task, (seed) => system.generate(task.space, seed), system.deps));
 }
 
-export function shrink({ plan, property, timeoutMs }: ShrinkTask): ShrinkResult {
+export function shrink({ plan, property, expect, timeoutMs }: ShrinkTask): ShrinkResult {
   const endAt = performance.now() + timeoutMs;
+  const violationsBy = (each: ShrinkTask['plan']) =>
+    system.violationsBy(each, false, expect).filter(({ name }) => name === property);
+  const original = expect && violationsBy(plan)[0];
   return shrinkPlan({
     plan,
-    fails: (candidate) => system.violationsBy(candidate).some(({ name }) => name === property),
+    fails: (candidate) =>
+      violationsBy(candidate).some((found) => original === undefined || isSameForm(original, found)),
     maxRuns: Infinity,
     maxRegenerated: FEW_REGENERATED,
     isOver: () => performance.now() >= endAt,
