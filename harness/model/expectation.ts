@@ -32,7 +32,7 @@ export function describeExpectation(result: ExpectationResult, unit: 'run' | 'tr
   const name = `expected failure ${expectationLabel(result)}`;
   if (occurred > 0) return `${name} occurred in ${occurred} of ${plural(checked, unit)}: ${reason}`;
   if (checked === 0) return `${name} was not checked in any ${unit}: ${reason}`;
-  return `${name} did not occur in ${plural(checked, unit)}, and may be fixed: ${reason}`;
+  return `${name} did not occur in ${plural(checked, unit)}: ${reason}`;
 }
 
 /** Returns the phrase for a result line, or none if no expected failure occurred. */
@@ -51,4 +51,20 @@ export function areExpectationResults(stored: unknown): stored is ExpectationRes
     [each?.property, each?.form, each?.reason].every((text) => typeof text === 'string') &&
     [each?.occurred, each?.checked].every(Number.isInteger);
   return Array.isArray(stored) && stored.every(isIntact);
+}
+
+/** Adds up the results of the same expectation. */
+export function sumExpectationResults(results: readonly ExpectationResult[]): ExpectationResult[] {
+  const sums = new Map<string, ExpectationResult>();
+  for (const result of results) {
+    const key = expectationLabel(result);
+    const sum = sums.get(key) ?? { occurred: 0, checked: 0 };
+    sums.set(key, {
+      ...result,
+      ...sum,
+      occurred: sum.occurred + result.occurred,
+      checked: sum.checked + result.checked,
+    });
+  }
+  return [...sums.values()];
 }

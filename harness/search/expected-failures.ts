@@ -1,9 +1,14 @@
 /** Expected failures in generated plans, whose faults differ from those of the scenario that expects them. */
 
-import { type ExpectationResult, expectationLabel, type ScopedExpectation } from '../model/expectation.ts';
+import {
+  type ExpectationResult,
+  expectationLabel,
+  type ScopedExpectation,
+  sumExpectationResults,
+} from '../model/expectation.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
-import { applyExpectations, expectationResults, sumExpectationResults } from '../slo/expectations.ts';
+import { applyExpectations, expectationResults } from '../slo/expectations.ts';
 import { sampledKindOf } from './generate/fault-kinds.ts';
 
 /** Applies the expectations whose kinds of fault the plan has, and adds what the run shows about each expectation. */

@@ -100,19 +100,3 @@ export function expectationResults(
     return { property, form, reason, occurred: 1, checked: 1, witness: found.witness.summary };
   });
 }
-
-/** Adds up the results of the same expectation. */
-export function sumExpectationResults(results: readonly ExpectationResult[]): ExpectationResult[] {
-  const sums = new Map<string, ExpectationResult>();
-  for (const result of results) {
-    const key = expectationLabel(result);
-    const sum = sums.get(key) ?? { occurred: 0, checked: 0 };
-    sums.set(key, {
-      ...result,
-      ...sum,
-      occurred: sum.occurred + result.occurred,
-      checked: sum.checked + result.checked,
-    });
-  }
-  return [...sums.values()];
-}

@@ -83,6 +83,10 @@ describe('ghosts', () => {
     const { ghosts } = history.list(4000, ['n1'], { id: 'stranger', status: 'dead' }).finish(20_000, MEMBERS);
     expect(ghosts).toMatchObject({ verdict: 'invalid', violations: 4 });
     expect(ghosts?.reason).toMatch(/old n3.*stranger/);
+    expect(ghosts?.forms).toMatchObject([
+      { form: 'old-address', count: 3 },
+      { form: 'unknown-member', count: 1 },
+    ]);
   });
 
   it('names the setting that shortens a retention which is too long to wait for', () => {
@@ -126,5 +130,23 @@ describe('addresses in convergence', () => {
     const result = history.finish(20_000, MEMBERS).property(createConvergenceChecker, 'convergence');
     expect(result.verdict).toBe(verdict);
     if (verdict === 'invalid') expect(result.reason).toContain(`n1 lists n3 at ${address}`);
+  });
+});
+
+describe('forms of convergence', () => {
+  it.each([
+    [['missing-bystander'], { n1: ['n1'], n2: SURVIVORS }],
+    [['departed-member'], { n1: SURVIVORS, n2: MEMBERS }],
+    [['missing-bystander', 'departed-member'], { n1: ['n1'], n2: MEMBERS }],
+    [['missing-bystander', 'departed-member'], { n1: ['n1', 'n3'], n2: ['n1', 'n3'] }],
+  ])('finds %s in the views %j, and a wrong address beside them', (forms, views) => {
+    const history = new Cluster().crashN3();
+    history.list(4000, ['n2'], { id: 'n1-a', subject: 'n1', status: 'alive', address: '192.0.2.1' });
+    history.phase(10_000, 'heal').phase(20_000, 'final');
+    for (const [name, alive] of Object.entries(views))
+      history.view(20_000, name, 1, 'sys', alive.join(), { alive, suspect: [] });
+    const result = history.end(20_001).property(createConvergenceChecker, 'convergence');
+    expect(result.forms?.map(({ form }) => form)).toEqual([...forms, 'wrong-address']);
+    expect(result.missing).toBeUndefined();
   });
 });

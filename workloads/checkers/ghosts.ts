@@ -12,7 +12,7 @@ import { targetsOf } from '../../harness/model/fault.ts';
 import type { PropertyResult, Witness } from '../../harness/model/verdict.ts';
 import type { Form } from '../../harness/model/violation-forms.ts';
 import { formatDuration, formatNumber, formatTimestamp, names, plural, truncate } from '../../harness/util/format.ts';
-import { isPermanent } from '../../nemesis/registry.ts';
+import { isPermanent, nemesisOf } from '../../nemesis/registry.ts';
 import {
   claimOf,
   conclude,
@@ -152,7 +152,7 @@ function formOf(
   if (subject === undefined) return 'unknown-member';
   if (step !== undefined) return 'evicted-member';
   const hasNewName = plan.faults.some(
-    (fault) => fault.id.startsWith('rollout-') && isPermanent(fault) && targetsOf(fault).includes(subject),
+    (fault) => nemesisOf(fault)?.type === 'rollout' && isPermanent(fault) && targetsOf(fault).includes(subject),
   );
   if (running.has(subject) || hasNewName) return 'old-address';
   const last = timeline.uptimes.get(subject)?.at(-1);

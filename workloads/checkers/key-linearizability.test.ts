@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { findOrderViolation } from './key-linearizability.ts';
+import { findOrderViolation, findOtherForms, formOfViolation } from './key-linearizability.ts';
 import type { KeyOperation } from './key-operation.ts';
 
 /** A compare-and-set that replaces `from` with `value`. */
@@ -162,4 +162,16 @@ describe('linearizability of a single key', () => {
     );
     expect(violations).toBeGreaterThan(100);
   });
+});
+
+it.each([
+  ['w1[1,2] r9[3,4] r1[5,6]', [], ['unwritten']],
+  ['w1[1,2] r9[3,4] r-[5,6]', [], ['unwritten', 'stale-read']],
+  ['w1[1,2] r-[5,6]', ['a', 'b'], ['stale-read', 'non-atomic-cas']],
+])('%s, with concurrent compare-and-sets to %j, has the forms %j', (text, swaps, forms) => {
+  const history = historyOf(text);
+  const from = history[0]?.value ?? null;
+  history.push(...swaps.flatMap((value) => toOperations({ f: 'cas', from, value, start: 7, end: 8 })));
+  const first = findOrderViolation(history);
+  expect(first && [first, ...findOtherForms(history, first)].map(formOfViolation)).toEqual(forms);
 });

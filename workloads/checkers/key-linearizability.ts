@@ -100,7 +100,7 @@ export function findOtherForms<Operation extends KeyOperation>(
   const casReads = rest.filter(({ f, value, isCas }) => f === 'read' && value !== null && isCas);
   const found = [
     findOrderViolation(rest.filter(({ f, isCas }) => f !== 'read' || !isCas)),
-    findDoubleCas(writes, casReads) ?? findOrderViolation(rest.filter(({ f, isCas }) => f !== 'read' || isCas)),
+    findDoubleCas(writes, casReads) ?? casViolationOf(findNonAtomicCas(writes, casReads)),
     findOrderViolation(rest),
   ];
   const byForm = new Map(found.flatMap((each) => (each === undefined ? [] : [[formOfViolation(each), each] as const])));

@@ -12,6 +12,7 @@ import {
   SIMULATED_KINDS,
 } from '../../experiments/explore/parse-options.ts';
 import { UserError } from '../../model/errors.ts';
+import type { ScopedExpectation } from '../../model/expectation.ts';
 import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
 import { once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
@@ -29,6 +30,8 @@ export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
   readonly members?: readonly [number, number] | undefined;
   readonly time?: readonly [number, number] | undefined;
   readonly keepGoing?: true | undefined;
+  /** The expected failures of hearsay.yaml. */
+  readonly expect?: readonly ScopedExpectation[] | undefined;
   readonly out?: string | undefined;
   readonly json?: true | undefined;
 }

@@ -78,6 +78,7 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
     chosen: resolved,
     cluster,
     signal: interruption.signal,
+    expect: flags.expect,
   });
   let currentStep: string | undefined;
   const show = (): void => progress.update(() => formatSearchProgress(record, budgetMs - spentMs(), currentStep));

@@ -54,6 +54,7 @@ export async function withFile<Options extends object>(
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), io.environment);
   const values: Section['options'] = { ...section.options, protocol: protocol && names };
   const options = { ...flags };
+  if (section.expect.length > 0) options.expect = section.expect;
   for (const option of command.options) {
     const name = option.attributeName();
     if (values[name] === undefined) continue;

@@ -51,7 +51,12 @@ export async function measureSystem(
   const request = requestOf(options, seed, subject);
   checkPlacement({}, subject.defaults.cluster, Math.max(...request.members));
   const { profile, set, workload, rate, time } = options;
-  const setup = { subject, config, options: { profile, set, workload, rate, time, faults: lossFaults(request.loss) } };
+  const setup = {
+    subject,
+    config,
+    expect: request.expect,
+    options: { profile, set, workload, rate, time, faults: lossFaults(request.loss) },
+  };
   const out = options.out ?? defaultRunDirectory(seed, new Date());
   const runs = systemRuns(setup, request.members, request.seeds, out);
   const slos = await slosOf(options, (runs[0] as SystemRun).plan, context.log, { ...subject, protocols });

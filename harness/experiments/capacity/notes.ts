@@ -1,4 +1,5 @@
 /** What a reader must know to use capacity's tables. */
+import { describeExpectation } from '../../model/expectation.ts';
 import { crossRegionFraction } from '../../plan/regions.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
@@ -32,6 +33,9 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
       'Failed runs',
       failed.length > 0 && `the values include runs that are invalid or unknown: ${failedCounts.join(', ')}`,
     ],
+    ...(capacity.expectations ?? [])
+      .filter(({ checked }) => checked > 0)
+      .map((each): Draft => ['Known failure', describeExpectation(each)]),
     [
       'Discarded runs',
       missing.length > 0 &&

@@ -29,6 +29,7 @@ type LoadOptions = Pick<
 >;
 
 export interface CapacityOptions extends LoadOptions {
+  readonly expect?: CapacityRequest['expect'];
   readonly system?: string | undefined;
   readonly binary?: string | undefined;
   readonly image?: string | undefined;
@@ -134,6 +135,7 @@ export function requestOf(options: CapacityOptions, seed: string, system?: Syste
     workloads: options.workload,
     ratePerSecond: options.rate,
     overrides: options.set ?? [],
+    expect: options.expect,
   };
 }
 

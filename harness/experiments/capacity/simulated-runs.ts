@@ -15,6 +15,7 @@ import { makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest, RequestedFault } from '../../plan/plan-request.ts';
 import { scaledTo } from '../../plan/regions.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
+import { withExpectedFailures } from '../../search/expected-failures.ts';
 import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
 import { formatDuration, plural } from '../../util/format.ts';
 import { runExperiment } from '../runner/experiment.ts';
@@ -178,7 +179,7 @@ async function simulateSize(
         // An abort from another thread arrives only through the event loop.
         await setImmediate();
         if (options.signal?.aborted) throw new InterruptedError();
-        return { result: simulateSeed(request, plan, protocols, options) };
+        return { result: withExpectedFailures(simulateSeed(request, plan, protocols, options), plan, request.expect) };
       },
     },
     observer: {

@@ -1,8 +1,10 @@
 /** The plan of one run of `capacity --system`: a warm-up, the steady state, a crash, and the restart. */
+
 import type { PlanOptions } from '../../app/options/plan-from-options.ts';
 import { planFromOptions, sharedWindowMs } from '../../app/options/plan-from-options.ts';
 import type { SystemConfig } from '../../app/options/system-config.ts';
 import type { SystemSubject } from '../../app/subjects/subject.ts';
+import type { ScopedExpectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import { GOLDEN_RATIO } from '../../plan/fault-shift.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
@@ -18,6 +20,8 @@ const MAX_RESTART_MS = 30_000;
 export interface SystemSetup {
   readonly subject: SystemSubject;
   readonly config: SystemConfig | undefined;
+  /** The expected failures of hearsay.yaml. */
+  readonly expect?: readonly ScopedExpectation[] | undefined;
   /** `time` is the duration of the steady state. Without `workload`, clients only read views. */
   readonly options: Pick<PlanOptions, 'profile' | 'set' | 'workload' | 'rate' | 'time' | 'faults'>;
 }

@@ -10,6 +10,7 @@ import { combineVerdicts } from '../../model/verdict.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { readHistory } from '../../run/store/history-file.ts';
 import { FILES } from '../../run/store/store.ts';
+import { withExpectedFailures } from '../../search/expected-failures.ts';
 import { plural } from '../../util/format.ts';
 import type { Arm } from '../runner/arm.ts';
 import { runExperiment } from '../runner/experiment.ts';
@@ -62,7 +63,7 @@ export interface SystemExecution {
 
 /** Executes the missing runs. Rejects with a UserError if a stored run has another plan or build, since one fit must not mix them. */
 export async function executeMissing({
-  setup: { subject },
+  setup: { subject, expect },
   runs,
   parallel,
   signal,
@@ -100,7 +101,8 @@ export async function executeMissing({
     signal,
     log,
     records: { legacyMarkerIn },
-    measure: ({ plan, verdict }) => `${plan.members.length} members, ${verdict.verdict}`,
+    measure: ({ plan, verdict }) =>
+      `${plan.members.length} members, ${combineVerdicts(withExpectedFailures(verdict, plan, expect).properties)}`,
     // Only times and rates are used.
     isConclusive: () => false,
     observer: { finished: (outcome) => log(`${++done} of ${runs.length} runs: ${outcome}`) },
@@ -124,7 +126,9 @@ export function measureStored(setup: SystemSetup, { plan, directory }: SystemRun
     analyzer.line(line);
     watch(line);
   });
-  const { properties, metrics, metricBounds } = withTraffic(analyzer.end(), traffic.phases());
+  const analysis = analyzer.end();
+  const { properties, expectations } = withExpectedFailures(analysis, plan, setup.expect);
+  const { metrics, metricBounds } = withTraffic(analysis, traffic.phases());
   // The cluster formed before the run began.
   const { forming_ms: _, ...measured } = metrics;
   return {
@@ -134,5 +138,6 @@ export function measureStored(setup: SystemSetup, { plan, directory }: SystemRun
     verdict: combineVerdicts(properties),
     metrics: measured,
     metricBounds,
+    expectations,
   };
 }

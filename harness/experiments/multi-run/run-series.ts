@@ -1,11 +1,11 @@
 /** Judges several runs as one. Live runs and stored runs both pass through here, so that they get the same result. */
 
 import { type SummaryInput, summaryOf } from '../../app/execution/run-summary.ts';
-import type { Expectation, ExpectationResult } from '../../model/expectation.ts';
+import { type Expectation, type ExpectationResult, sumExpectationResults } from '../../model/expectation.ts';
 import type { Measurements } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { expectationResults, sumExpectationResults, verdictExpecting } from '../../slo/expectations.ts';
+import { expectationResults, verdictExpecting } from '../../slo/expectations.ts';
 import { MultiRunEvaluator } from '../../slo/over-runs.ts';
 import { PooledMetrics } from '../../slo/pooled.ts';
 import { RunTotalsRecorder } from '../../slo/run-totals.ts';

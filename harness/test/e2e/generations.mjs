@@ -14,7 +14,7 @@ function list(state, id, entry, ctx) {
 }
 
 function tick(state, ctx) {
-  const { bug } = ctx.settings;
+  const { bug, keepsDeparted } = ctx.settings;
   ctx.setTimer(BEAT_MS, null);
   const { address } = state.entries.get(state.id);
   const dead = [...state.entries]
@@ -23,7 +23,7 @@ function tick(state, ctx) {
   for (const name of ctx.roster) if (name !== ctx.self) ctx.stream(name, { id: state.id, address, dead });
   for (const [id, entry] of state.entries) {
     const silentMs = id === state.id ? 0 : ctx.monotonic() - entry.heardAt;
-    const isKept = bug === 'keeps-old-generations' && view(state).alive.includes(entry.subject);
+    const isKept = view(state).alive.includes(entry.subject) ? bug === 'keeps-old-generations' : keepsDeparted;
     if (silentMs > TIMEOUT_MS + RETENTION_MS && !isKept) list(state, id, { ...entry, status: 'removed' }, ctx);
     else if (silentMs > TIMEOUT_MS) list(state, id, { ...entry, status: 'dead' }, ctx);
   }
@@ -56,6 +56,12 @@ export default {
       values: ['none', 'keeps-old-generations', 'resurrects', 'keeps-address'],
       unit: 'name',
       doc: 'The seeded flaw.',
+      source: 'own',
+    },
+    keepsDeparted: {
+      default: false,
+      unit: 'flag',
+      doc: 'A second flaw: members that are gone stay listed.',
       source: 'own',
     },
   },

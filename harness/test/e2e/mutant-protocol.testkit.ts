@@ -6,7 +6,7 @@ import { compileFunction } from 'node:vm';
 import { build, type Plugin } from 'esbuild';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { LATE_MUTANTS } from './late-mutants.testkit.ts';
-import { MUTANTS, RARE_MUTANTS, type SourceEdit } from './mutants.testkit.ts';
+import { MUTANTS, type Mutant, RARE_MUTANTS, type SourceEdit } from './mutants.testkit.ts';
 import { SLOW_MUTANTS } from './slow-mutants.testkit.ts';
 
 const IMPL = fileURLToPath(new URL('../../../impl/', import.meta.url));
@@ -30,12 +30,16 @@ function patchPlugin(edits: readonly SourceEdit[], applied: Set<SourceEdit>): Pl
   };
 }
 
-/** Bundles the mutant into a script that assigns the exports of the protocol's module to the variable `mutant`. */
-export async function mutantScript(name: string): Promise<string> {
-  const mutant = [...MUTANTS, ...RARE_MUTANTS, ...SLOW_MUTANTS, ...LATE_MUTANTS].find(
-    (candidate) => candidate.name === name,
-  );
+function mutantNamed(name: string): Mutant {
+  const mutant = [...MUTANTS, ...RARE_MUTANTS, ...SLOW_MUTANTS, ...LATE_MUTANTS].find((each) => each.name === name);
   if (mutant === undefined) throw new Error(`no mutant is called ${name}`);
+  return mutant;
+}
+
+/** Bundles the mutant into a script that assigns the exports of the protocol's module to the variable `mutant`. `a+b` has both bugs. */
+export async function mutantScript(name: string): Promise<string> {
+  const [first = '', ...others] = name.split('+');
+  const mutant = { ...mutantNamed(first), edits: [first, ...others].flatMap((each) => mutantNamed(each).edits) };
   const applied = new Set<SourceEdit>();
   const { outputFiles } = await build({
     entryPoints: [`${IMPL}${mutant.of}/${mutant.of}.ts`],

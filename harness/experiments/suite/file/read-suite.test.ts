@@ -152,6 +152,10 @@ it('does not choose between two files', () => {
 it('gives a section the subject, but not the options of runs', () => {
   enterProject({ 'hearsay.yaml': EXAMPLE });
   const subject = { system: './hearsay/adapter.mjs', image: 'registry' };
-  expect(readSection('capacity')).toMatchObject({ options: { ...subject, members: '200' }, slos: [], expect: [] });
+  expect(readSection('capacity')).toMatchObject({
+    options: { ...subject, members: '200' },
+    slos: [],
+    expect: [{ property: 'ghosts', faults: ['rollout'] }],
+  });
   expect(readSection('explore').options).toEqual(subject);
 });

@@ -1,10 +1,12 @@
 /** Reads hearsay.yaml. Every command checks the whole file, and a mistake throws a one-line UserError with its line. */
+
 import { dirname } from 'node:path';
 import { UserError } from '../../../model/errors.ts';
-import type { Expectation } from '../../../model/expectation.ts';
+import type { Expectation, ScopedExpectation } from '../../../model/expectation.ts';
 import { parseExpectations } from '../../../model/violation-forms.ts';
 import type { Slo } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
+import { carriedExpectations } from './carried-expectations.ts';
 import { readSuiteText } from './find-file.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
@@ -21,7 +23,8 @@ export interface Section extends Pick<Suite, 'path' | 'build'> {
   /** The file's subject, overridden by the section's options. Paths are relative to the current directory. */
   readonly options: Options;
   readonly slos: readonly Slo[];
-  readonly expect: readonly Expectation[];
+  /** The section's own, and those that carry over from scenarios. */
+  readonly expect: readonly ScopedExpectation[];
   readonly notes: readonly string[];
 }
 
@@ -43,7 +46,8 @@ export function parseSuite(text: string, path: string): Suite {
 export function readSection(name: SectionName, given?: string): Section {
   const { text, path } = readSuiteText(given);
   const file = parseFile(text, path);
-  const { options, slos, expect } = file[name];
+  const { options, slos } = file[name];
+  const expect = [...file[name].expect, ...carriedExpectations(file.scenarios, options)];
   return { path, build: file.build, slos, expect, ...usableOptions(options, PLACES[name], path) };
 }
 

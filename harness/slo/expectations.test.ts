@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest';
+import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
+import { anomalyRows } from './anomalies.ts';
+import { expectationResults, verdictExpecting, violationsOf } from './expectations.ts';
+
+const KNOWN = { property: 'lost-writes', form: 'during-fault', reason: 'replication is asynchronous' };
+const HELD: PropertyResult = {
+  name: 'lost-writes',
+  channel: 'a',
+  verdict: 'valid',
+  reason: '',
+  judged: 9,
+  violations: 0,
+};
+
+function lost(names: readonly string[], more: Partial<PropertyResult> = {}): PropertyResult {
+  const forms = names.map((form) => ({ form, count: 2, witness: { summary: `witness of ${form}`, lines: [] } }));
+  return { ...HELD, verdict: 'invalid', violations: 2 * forms.length, witness: forms[0]?.witness, forms, ...more };
+}
+
+const runOf = (properties: readonly PropertyResult[], more: Partial<RunVerdict> = {}) =>
+  ({ verdict: 'invalid', exitCode: 1, slos: [], properties, ...more }) as RunVerdict;
+
+describe('a run with an expected failure', () => {
+  const known = lost(['during-fault']);
+  const missed = { metric: 'm', threshold: '< 1', measured: 2, met: false };
+
+  it.each([
+    ['nothing else', 0, runOf([known])],
+    ['another form', 1, runOf([lost(['during-fault', 'fault-free'])])],
+    ['the same form of another property', 1, runOf([known, { ...known, name: 'stale-reads' }])],
+    ['a violation without a form', 1, runOf([{ ...known, violations: 3 }])],
+    ['no forms at all', 1, runOf([{ ...known, forms: undefined }])],
+    ['an unknown property', 2, runOf([known, { ...HELD, name: 'detection', verdict: 'unknown' }])],
+    ['missing evidence for the same property', 2, runOf([{ ...known, missing: 'no final view from n2' }])],
+    ['a missed SLO', 3, runOf([known], { slos: [missed] })],
+    ['a missed bound under overload', 2, runOf([lost(['during-fault', 'unreplicated'])], { isOverloaded: true })],
+    ['a safety violation under overload', 1, runOf([lost(['during-fault', 'fault-free'])], { isOverloaded: true })],
+    ['an interrupt', 130, runOf([known], { exitCode: 130 })],
+  ])('and %s exits with %d', (_, code, run) => {
+    expect(verdictExpecting(run, [KNOWN]).exitCode).toBe(code);
+  });
+
+  it('shows the witness, the count and the name of the other form', () => {
+    const [result] = verdictExpecting(runOf([lost(['during-fault', 'fault-free'])]), [KNOWN]).properties;
+    expect(result).toMatchObject({ violations: 2, witness: { summary: 'witness of fault-free' } });
+    expect(result?.reason).toContain('lost-writes (fault-free)');
+  });
+
+  it('covers one protocol of several, and only by its name', () => {
+    const ofA = { ...KNOWN, property: 'a/lost-writes' };
+    const [one, both] = [runOf([known, { ...HELD, channel: 'b' }]), runOf([known, { ...known, channel: 'b' }])];
+    expect(verdictExpecting(one, [ofA]).verdict).toBe('valid');
+    expect(verdictExpecting(both, [ofA]).verdict).toBe('invalid');
+    expect(verdictExpecting(both, [KNOWN]).verdict).toBe('invalid');
+    expect(violationsOf(both).map(({ property }) => property)).toEqual(['a/lost-writes', 'b/lost-writes']);
+  });
+});
+
+it.each([
+  ['occurred', lost(['during-fault']), 1, 1],
+  ['did not occur', HELD, 0, 1],
+  ['occurred in another form', lost(['fault-free']), 0, 1],
+  ['was not checked', { ...HELD, verdict: 'not-applicable' as const }, 0, 0],
+  ['was unknown', { ...HELD, verdict: 'unknown' as const }, 0, 0],
+])('counts a run in which the failure %s', (_, result, occurred, checked) => {
+  const { properties } = verdictExpecting(runOf([result]), [KNOWN]);
+  expect(expectationResults(properties, [KNOWN])).toMatchObject([{ occurred, checked }]);
+});
+
+it.each([
+  ['as often as before', [3, 4], [4, 3], false],
+  ['less often', [8], [0, 2], false],
+  ['in more runs', [0], [3], true],
+  ['more often in each run', [3, 4], [8, 9], true],
+  ['more often, if the baseline reached that count once', [3, 3, 3, 3, 3, 3, 3, 3, 3, 8], [8], true],
+])('compares an expected failure that occurs %s', (_, before, after, isRegression) => {
+  const runsWith = (counts: number[]) =>
+    Array.from({ length: 10 }, (_, run) => {
+      const count = counts[run % counts.length] ?? 0;
+      return { seed: `${run}`, verdict: 'valid', figures: {}, expected: count === 0 ? undefined : { ghosts: count } };
+    });
+  const rows = anomalyRows({ before: runsWith(before), after: runsWith(after) }, 0.005, true);
+  expect(rows.map(({ change }) => change)).toEqual(isRegression ? ['worse'] : []);
+});
