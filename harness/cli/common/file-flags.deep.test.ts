@@ -90,3 +90,9 @@ it.each([
   writeFileSync('hearsay.yaml', text);
   expect(await call(line)).toMatchObject({ code: 64, stderr: expect.stringContaining(named) });
 });
+
+it('points to --file only if the command names no subject', async () => {
+  writeFileSync('hearsay.yaml', 'system: serf');
+  expect((await call('capacity --image a')).stderr).toContain('--file');
+  expect((await call('capacity --image a --protocol swim')).stderr).not.toContain('--file');
+});

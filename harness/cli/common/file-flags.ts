@@ -1,4 +1,5 @@
 /** `--file` for commands other than `test`: hearsay.yaml supplies the flags that the command line leaves out. */
+import { existsSync } from 'node:fs';
 import type { Command, CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { flagOf } from '../../app/options/aliases.ts';
@@ -10,6 +11,8 @@ import { UserError } from '../../model/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { textFlag } from './flags.ts';
 import type { CliIo } from './io.ts';
+
+const SUBJECT_FLAGS = ['system', 'protocol', 'program', 'validate'];
 
 export function addFileFlags(command: Command): void {
   command
@@ -38,14 +41,16 @@ export async function withFile<Options extends object>(
   const { file, build, ...flags } = given.options as Readonly<Record<string, unknown>>;
   if (file === undefined) {
     if (build === false) throw new UserError('--no-build needs --file', undefined, 'add --file, or leave it out');
+    if (SUBJECT_FLAGS.every((name) => flags[name] === undefined) && existsSync(SUITE_FILE))
+      io.stderr.write(
+        `note: without --file, ${command.name()} runs the built-in protocols, not the subject of ${SUITE_FILE}\n`,
+      );
     return { ...given, options: flags as Options };
   }
   const log = (line: string): void => void io.stderr.write(`${line}\n`);
   const section = readSection(command.name() as SectionName, file === true ? undefined : String(file));
   // The file's build, settings and expected failures would not apply to another kind of subject.
-  const other = ['system', 'protocol', 'program', 'validate'].find(
-    (name) => flags[name] !== undefined && section.options[name] === undefined,
-  );
+  const other = SUBJECT_FLAGS.find((name) => flags[name] !== undefined && section.options[name] === undefined);
   if (other !== undefined)
     throw new UserError(`${section.path} has another kind of subject`, flagOf(other), 'leave this flag or --file out');
   for (const note of section.notes) log(`note: ${note}`);

@@ -3,7 +3,7 @@
 import { dirname } from 'node:path';
 import { UserError } from '../../../model/errors.ts';
 import type { Expectation, ScopedExpectation } from '../../../model/expectation.ts';
-import { parseExpectations } from '../../../model/violation-forms.ts';
+import { formsOf, parseExpectations } from '../../../model/violation-forms.ts';
 import type { Slo } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { carriedExpectations } from './carried-expectations.ts';
@@ -14,7 +14,7 @@ import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
 import { inheritedSubject, usableOptions } from './section-subject.ts';
 import { slosOf } from './slos.ts';
-import { type Entry, entriesOf, isNull, isOff, parseYaml, plainValue, textOf } from './yaml-tree.ts';
+import { type Entry, entriesOf, isNull, isOff, parseYaml, plainValue, type Tree, textOf } from './yaml-tree.ts';
 
 export type SectionName = 'capacity' | 'explore';
 
@@ -125,7 +125,12 @@ function checkScenarios(entries: readonly Entry[], shared: Options): void {
 
 function expectationsOf(entry: Entry | undefined): Expectation[] {
   if (entry === undefined || isOff(entry.value)) return [];
-  return entriesOf(entry, '{ PROPERTY: "the reason" }').flatMap((each) =>
-    atEntry(each, () => parseExpectations(each.key, plainValue(each.value))),
-  );
+  return entriesOf(entry, '{ PROPERTY: "the reason" }').flatMap(({ key, where, value }) => {
+    const parse = (tree: Tree, at = where) =>
+      atEntry({ key, where: at }, () => parseExpectations(key, plainValue(tree)));
+    // An item of a list has its own line, unless the mistake is in the property's name.
+    const items = value.type === 'list' && formsOf(key).length > 0 ? value.items : [];
+    for (const item of items) if (item.type === 'mapping') parse(item, item.entries[0]?.where);
+    return parse(value);
+  });
 }

@@ -1,5 +1,6 @@
 /** Parses YAML into a tree in which aliases and merge keys are resolved, and every value knows its line. */
 import {
+  type Document,
   isAlias,
   isMap,
   isScalar,
@@ -7,6 +8,7 @@ import {
   LineCounter,
   type ParsedNode,
   parseDocument,
+  visit,
   type YAMLError,
   type YAMLMap,
 } from 'yaml';
@@ -37,7 +39,7 @@ export function parseYaml(text: string, file: string): Tree {
   const at = (offset: number): string => `${file}:${lines.linePos(offset).line}`;
   const [problem] = [...document.errors, ...document.warnings];
   if (problem !== undefined) {
-    const offset = Math.min(problem.pos[0], text.trimEnd().length);
+    const offset = Math.min(unclosedAt(document, text) ?? problem.pos[0], problem.pos[0], text.trimEnd().length);
     throw syntaxError(problem, at(offset), text.split('\n')[lines.linePos(offset).line - 1] ?? '');
   }
   const anchors = new Map<string, { readonly tree: Tree; readonly size: number }>();
@@ -98,6 +100,24 @@ function withMerged(entries: Map<string, Entry>): Entry[] {
     for (const entry of source.entries) if (!entries.has(entry.key)) entries.set(entry.key, entry);
   }
   return [...entries.values()];
+}
+
+const CLOSERS: Readonly<Record<string, string>> = { '"': '"', "'": "'", '{': '}', '[': ']' };
+
+/** Returns the offset of a quote or bracket that is never closed. The parser reports where it gave up, which can be many lines later. */
+function unclosedAt(document: Document, text: string): number | undefined {
+  let offset: number | undefined;
+  if (document.errors.some(({ code }) => code === 'RESOURCE_EXHAUSTION')) return undefined;
+  visit(document, {
+    Value(_, node) {
+      const [start = 0, end = 0] = node.range ?? [];
+      const closer = isScalar(node) || node.flow ? CLOSERS[text.charAt(start)] : undefined;
+      // A quote also ends at the opening quote of a later line, where the error then is.
+      const isCutShort = isScalar(node) && end === document.errors[0]?.pos[0];
+      if (closer !== undefined && (text[end - 1] !== closer || isCutShort)) offset ??= start;
+    },
+  });
+  return offset;
 }
 
 const SYNTAX_HINTS: Readonly<Partial<Record<YAMLError['code'], string>>> = {
