@@ -61,7 +61,7 @@ test.each([
     'nemesis --cluster sim --protocol textbook/swim --members 3 --partition --seed 1',
     { nemesis: EXIT.invalid, shrink: EXIT.ok },
   ],
-  ['nemesis --cluster sim --protocol swim --members 4 --loss 0.6 --seed 1', { list: EXIT.ok }],
+  ['nemesis --cluster sim --protocol swim,rumor --members 4 --byzantine 1:accuse --seed 1', { list: EXIT.ok }],
   ['test --file .. --seed 1', { nemesis: EXIT.slo }],
 ])('the commands that `hearsay %s` prints work', async (args, expected) => {
   const { all } = await hearsay(args);
