@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
-import { afterAll, afterEach, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { ROOT } from '../clusters/common/context.testkit.ts';
 import { type RunOptions, type RunResult, run, startCluster } from './index.ts';
 
@@ -69,9 +69,13 @@ it('isolates concurrent runs whose protocols have the same name', async () => {
   const files = kinds.map((kind) =>
     writeProtocol(`${kind}.mjs`, { header: `console.log('${kind}');`, kind: `'${kind}'` }),
   );
+  // The library forwards what a protocol prints to the caller's stderr.
+  const stderr = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => stderr.mockRestore());
   const alone: string[] = [];
   for (const protocol of files) alone.push(hashOf(await runShort({ protocol })));
   expect(alone[0]).not.toBe(alone[1]);
+  expect(stderr.mock.calls.map(([chunk]) => chunk).join('')).toBe('apple\npear\n');
 
   const runAll = (cluster: 'sim' | 'local') => Promise.all(files.map((protocol) => runShort({ protocol, cluster })));
   const [simulated, local] = await Promise.all([runAll('sim'), runAll('local')]);
