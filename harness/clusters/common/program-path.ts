@@ -14,6 +14,7 @@ type DistProgram =
   | 'queue.js'
   | 'driver.js'
   | 'sim-driver.cjs'
+  | 'dockerode.cjs'
   | 'worker.js'
   | 'library-worker.js'
   | 'sweep-worker.js'
