@@ -59,3 +59,10 @@ test('nothing makes npm fetch the name hearsay from a registry', () => {
   expect('npx hearsay; npx -y hearsay; npm i -D hearsay@1; npx --no hearsay'.match(REGISTRY_FETCH)).toHaveLength(3);
   expect(findIn(texts, (text) => text.match(REGISTRY_FETCH))).toEqual([]);
 });
+
+test("every Go file is in a module of its own, and so not part of the user's ./...", () => {
+  const modules = packed.filter((path) => path.endsWith('/go.mod')).map((path) => path.replace(/go\.mod$/, ''));
+  const sources = packed.filter((path) => path.endsWith('.go'));
+  expect(sources.length).toBeGreaterThan(10);
+  expect(sources.filter((path) => !modules.some((directory) => path.startsWith(directory)))).toEqual([]);
+});
