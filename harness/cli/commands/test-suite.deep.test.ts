@@ -1,0 +1,80 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execaNode } from 'execa';
+import { afterAll, expect, test, vi } from 'vitest';
+import { programPath } from '../../clusters/common/program-path.ts';
+import { callCli } from '../call-cli.testkit.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'hearsay-test-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+const SWIM = 'protocol: swim\ncluster: sim\nmembers: 4\nruns: 2\n';
+const DETECTION = 'slo: { detection_ms.max: "< 4s" }\n';
+const BOTH = 'scenarios:\n  steady: { time: 2s }\n  crash: { kill: one }\n';
+
+function project(text: string) {
+  const dir = mkdtempSync(join(root, 'project-'));
+  const [file, out] = [join(dir, 'hearsay.yaml'), join(dir, 'out')];
+  writeFileSync(file, SWIM + text);
+  return { out, args: ['test', '--file', file, '--out', out] };
+}
+
+async function runTest(text: string, ...flags: string[]) {
+  const { out, args } = project(text);
+  return { out, ...(await callCli(...args, '--seed', '1', ...flags)) };
+}
+
+const historyHash = (run: string): string => JSON.parse(readFileSync(join(run, 'verdict.json'), 'utf8')).historyHash;
+
+test('a scenario has the histories of nemesis with the same options', async () => {
+  const { code, out, stderr } = await runTest(BOTH, 'crash');
+  expect([code, existsSync(join(out, 'steady'))]).toEqual([0, false]);
+  expect(stderr).toContain('[2/2] crash, run 2: valid');
+  const flags = '--protocol swim --cluster sim --members 4 --runs 2 --kill one --seed 1'.split(' ');
+  await callCli('nemesis', ...flags, '--out', join(out, 'nemesis'));
+  expect(historyHash(join(out, 'crash/run-2'))).toBe(historyHash(join(out, 'nemesis/run-2')));
+});
+
+test('a shared SLO applies where it is due, and check agrees', async () => {
+  expect((await runTest(DETECTION + BOTH)).code).toBe(0);
+  const { code, out } = await runTest(`set: { probeIntervalMs: 600 }\n${DETECTION}${BOTH}`);
+  expect(code).toBe(3);
+  expect((await callCli('check', join(out, 'steady'))).code).toBe(0);
+  expect((await callCli('check', join(out, 'crash'))).code).toBe(3);
+});
+
+test('SLOs that are due nowhere do not pass, unless scenarios were left out', async () => {
+  expect((await runTest(`${DETECTION}scenarios:\n  steady: { time: 2s }\n`)).code).toBe(2);
+  expect((await runTest(DETECTION + BOTH, 'steady')).code).toBe(0);
+});
+
+test('a gate takes enough runs to show a regression', async () => {
+  const slower = [`set: { probeIntervalMs: 600 }\n${BOTH}`, 'crash', '--against', 'probeIntervalMs=200'] as const;
+  const { code, stderr } = await runTest(...slower);
+  expect(stderr).toContain('crash: 10 runs of each build');
+  expect(code).toBe(3);
+  expect((await runTest(...slower, '--allow-regression')).code).toBe(0);
+});
+
+test.each([
+  [BOTH, ['crahs'], /unknown scenario.*did you mean crash/],
+  [BOTH, ['--max-runs', '20'], /--max-runs has no effect/],
+  [`${BOTH}  bad: { kill: n9 }\n`, [], /hearsay\.yaml:8: scenario bad: /],
+])('a mistake is one line, and nothing runs (%#)', async (text, flags, message) => {
+  const { code, out, stderr } = await runTest(text, ...flags);
+  expect(stderr.trimEnd().split('\n')).toEqual([expect.stringMatching(message)]);
+  expect([code, existsSync(out)]).toEqual([64, false]);
+});
+
+test('an interrupted test resumes with its seed, and a finished one is not reused', async () => {
+  const { out, args } = project(BOTH);
+  args.push('--runs', '8');
+  const child = execaNode(programPath('cli.js'), args, { reject: false, cwd: root });
+  const hasRun = () => ['steady', 'crash'].some((name) => existsSync(join(out, name, 'run-1/finished.txt')));
+  await vi.waitUntil(hasRun, { timeout: 60_000, interval: 5 });
+  child.kill('SIGINT');
+  expect((await child).exitCode).toBe(130);
+  expect(await callCli(...args)).toMatchObject({ code: 0, stderr: expect.stringContaining('reusing') });
+  expect((await callCli(...args)).code).toBe(64);
+});

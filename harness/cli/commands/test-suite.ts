@@ -1,0 +1,92 @@
+/** `hearsay test`: runs the scenarios of a project's hearsay.yaml. */
+import type { Command } from '@commander-js/extra-typings';
+import { publishDirectory } from '../../app/execution/latest-link.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
+import { GATE_DEFAULTS } from '../../experiments/multi-run/plan-gate.ts';
+import { withBuilds } from '../../experiments/suite/builds.ts';
+import { readSuite } from '../../experiments/suite/file/read-suite.ts';
+import { writeSuiteFiles } from '../../experiments/suite/output/suite-files.ts';
+import { DEFAULT_RUNS } from '../../experiments/suite/plan-scenario.ts';
+import { runSuite } from '../../experiments/suite/run-suite.ts';
+import { SUITE_FILE, type Suite } from '../../experiments/suite/suite.ts';
+import { UserError, unknownName } from '../../model/errors.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { MAX_RUNS } from '../../slo/compare.ts';
+import { integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
+import {
+  addCommand,
+  type CommandHelp,
+  EXIT_CODES,
+  JSON_OPTION,
+  MARKDOWN_OPTION,
+  VERBOSE_OPTION,
+} from '../common/help.ts';
+import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';
+import { showSuite } from '../common/show-suite.ts';
+import { suiteProgress } from '../common/suite-progress.ts';
+
+const HELP: CommandHelp = {
+  summary: `run the scenarios of ${SUITE_FILE}, and check their SLOs`,
+  description: `Build the project and run the scenarios of ${SUITE_FILE} concurrently, with one report and one exit code. hearsay init writes the file.`,
+  examples: [
+    ['test', 'all scenarios'],
+    ['test partition --against main', 'one scenario, compared with another revision'],
+  ],
+  notes: { 'Exit codes': EXIT_CODES },
+};
+
+export function addTestCommand(program: Command, io: CliIo, finish: Finish): void {
+  addCommand(program, 'test', HELP)
+    .argument('[scenarios...]', 'the scenarios to run (default: all)')
+    .option('--file <file>', `the scenarios' file (default: the nearest ${SUITE_FILE})`, textFlag('--file'))
+    .option('--against <revision>', 'also build this git revision, and fail on a regression', textFlag('--against'))
+    .option(
+      '--runs <n>',
+      `runs per scenario (default: as in the file, or ${DEFAULT_RUNS}; with --against at least ${GATE_DEFAULTS.runs})`,
+      once('--runs', parseRuns),
+    )
+    .option(
+      '--max-runs <n>',
+      `with --against: go on to n runs while undecided (default: ${GATE_DEFAULTS.budgetFactor} times --runs)`,
+      integerFlag('--max-runs', 1, MAX_RUNS),
+    )
+    .option('--allow-regression', 'with --against: report regressions, but do not fail on them')
+    .option('--no-build', "do not run the file's build command in the working tree")
+    .option(
+      '--seed <seed>',
+      'the seed of all scenarios (default: as in the file, or random)',
+      once('--seed', parseSeed),
+    )
+    .option(...PARALLEL_OPTION)
+    .option('--out <dir>', 'a new directory for the results, or that of an interrupted test', textFlag('--out'))
+    .option(...VERBOSE_OPTION)
+    .option(...MARKDOWN_OPTION)
+    .option(...JSON_OPTION)
+    .action(async (names, flags) => {
+      checkOneFormat(flags);
+      const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression');
+      if (idle && flags.against === undefined)
+        throw new UserError(`${idle} has no effect without --against`, undefined, 'add --against, or leave it out');
+      const all = await readSuite(flags.file);
+      const suite = selectScenarios(all, names);
+      const isSelection = suite.scenarios.length < all.scenarios.length;
+      const progress = suiteProgress(io);
+      const result = await withBuilds(suite, { ...flags, log: progress.log }, (builds) =>
+        runSuite(suite, { ...flags, ...progress, builds, isSelection }),
+      );
+      await writeSuiteFiles(result);
+      if (result.exitCode === EXIT.interrupted)
+        progress.log(`to resume, repeat the command with --out ${shellQuote(result.dir)}`);
+      showSuite({ ...result, dir: publishDirectory(result.dir, flags.out) }, flags, io);
+      finish(result.exitCode);
+    });
+}
+
+function selectScenarios(suite: Suite, names: readonly string[]): Suite {
+  const known = suite.scenarios.map(({ name }) => name);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw unknownName('unknown scenario', unknown, known, `${suite.path} has ${known.join(', ')}`);
+  return { ...suite, scenarios: suite.scenarios.filter(({ name }) => names.length === 0 || names.includes(name)) };
+}
