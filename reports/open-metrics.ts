@@ -34,22 +34,42 @@ export function openMetrics(
 }
 
 /** `pooled` has the metrics of the series, or of the newer side. */
-export function outcomeMetrics(outcome: Outcome, pooled: Measurements = { metrics: {} }): string {
-  const { name: run, subject, backend, result, runs, changes, caveats } = outcome;
-  return exposition({ subject, backend, run }, (add) => {
-    addResult(result.exitCode, caveats, add);
-    for (const [verdict, count] of Object.entries(runs?.verdicts ?? {}))
-      add('runs', 'Runs by verdict.', { verdict }, count);
-    if (runs !== undefined) addSlos(runs.slos, add);
-    for (const { name, status } of changes)
-      add(
-        'regression',
-        '1 if it is worse than the baseline, and that was not accepted.',
-        { metric: name },
-        Number(status === 'worse'),
-      );
-    for (const key of Object.keys(pooled.metrics)) addMetric(pooled, key, add);
+export function outcomeMetrics(outcome: Outcome, pooled?: Measurements): string {
+  const { name: run, subject, backend } = outcome;
+  return exposition({ subject, backend, run }, (add) => addOutcome(outcome, add, pooled));
+}
+
+export function suiteMetrics(
+  scenarios: readonly { outcome: Outcome; pooled: Measurements | undefined }[],
+  revision: string | undefined,
+): string {
+  return exposition({ revision }, (add) => {
+    for (const { outcome, pooled } of scenarios) {
+      const { name: scenario, subject, backend } = outcome;
+      const labelled: AddSample = (family, help, labels, value) =>
+        add(family, help, { subject, backend, scenario, ...labels }, value);
+      addOutcome(outcome, labelled, pooled);
+    }
   });
+}
+
+function addOutcome(
+  { result, runs, changes, caveats }: Outcome,
+  add: AddSample,
+  pooled: Measurements = { metrics: {} },
+): void {
+  addResult(result.exitCode, caveats, add);
+  for (const [verdict, count] of Object.entries(runs?.verdicts ?? {}))
+    add('runs', 'Runs by verdict.', { verdict }, count);
+  if (runs !== undefined) addSlos(runs.slos, add);
+  for (const { name, status } of changes)
+    add(
+      'regression',
+      '1 if it is worse than the baseline, and that was not accepted.',
+      { metric: name },
+      Number(status === 'worse'),
+    );
+  for (const key of Object.keys(pooled.metrics)) addMetric(pooled, key, add);
 }
 
 function exposition(common: Labels, fill: (add: AddSample) => void): string {

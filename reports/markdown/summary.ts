@@ -57,7 +57,7 @@ function failureItem({ status, text: title, runs }: RunsFailure): string {
   return [`${MARKS[status]} **${text(title)}**`, ...shown, ...more].join('\n  - ');
 }
 
-function sloTable(slos: readonly SloRow[]): string {
+export function sloTable(slos: readonly SloRow[]): string {
   const hasRuns = slos.some(({ overRuns }) => overRuns !== undefined);
   const rows = slos.map(({ status, title, name, measured, threshold, caveat, reason, isMaximum, overRuns }) => {
     const stress = (cell: string): string => (status === 'missed' ? `**${text(cell)}**` : text(cell));

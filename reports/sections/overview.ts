@@ -38,7 +38,7 @@ export function resultHeader(
   return html`<header class="headline ${toneOf(result)}">
 <h1 class="result"><span class="word">${result.word.toUpperCase()}</span> <span>${brief(result.reason)}</span></h1>
 <p class="setting">${brief(setup.filter(Boolean).join(' · '))}</p>
-<dl class="tiles">${tiles}</dl>${below}</header>`;
+${tiles.length > 0 && html`<dl class="tiles">${tiles}</dl>`}${below}</header>`;
 }
 
 export function noteList(notes: readonly Note[]): Markup | undefined {

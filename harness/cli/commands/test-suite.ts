@@ -78,7 +78,7 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       await writeSuiteFiles(result);
       if (result.exitCode === EXIT.interrupted)
         progress.log(`to resume, repeat the command with --out ${shellQuote(result.dir)}`);
-      showSuite({ ...result, dir: publishDirectory(result.dir, flags.out) }, flags, io);
+      showSuite(result, flags, io, publishDirectory(result.dir, flags.out));
       finish(result.exitCode);
     });
 }

@@ -1,0 +1,73 @@
+/** The files that tell the result of a suite. All of them agree with its exit code. */
+import { suiteJunit } from '../../../../reports/junit.ts';
+import { documentOf, folded, list, MARKS, table, text } from '../../../../reports/markdown/layout.ts';
+import { sloTable } from '../../../../reports/markdown/summary.ts';
+import { suiteMetrics } from '../../../../reports/open-metrics.ts';
+import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
+import { HEARSAY_VERSION } from '../../../model/version.ts';
+import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
+import { markdownChanges } from '../../multi-run/comparison-table.ts';
+import { SUITE_RESULT_FILE, type SuiteResult } from '../suite.ts';
+import { suitePage } from './suite-page.ts';
+import { findingsOf, notesOf, type SuiteSummary, summarizeSuite } from './suite-summary.ts';
+
+export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
+  const summary = summarizeSuite(suite);
+  const { seed, revision, against } = suite;
+  const measured = summary.rows.map(({ outcome, series }) => {
+    const totals = series?.runs.summary.totals;
+    return { outcome, pooled: totals && withHighestPeaks(totals) };
+  });
+  writeAllAtomically(suite.dir, {
+    [FILES.report]: suitePage(summary),
+    [FILES.markdown]: suiteMarkdown(summary),
+    [FILES.junit]: suiteJunit(
+      measured.map(({ outcome }) => outcome),
+      { seed, ...(revision && { revision }), ...(against && { against }) },
+    ),
+    [FILES.openMetrics]: suiteMetrics(measured, revision),
+    [SUITE_RESULT_FILE]: `${JSON.stringify(suiteJson(suite, summary), null, 1)}\n`,
+  });
+}
+
+export function suiteJson({ seed, revision, against, exitCode }: SuiteResult, { rows }: SuiteSummary) {
+  const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
+    ...{ name, result: word, exitCode: result.exitCode, reason: result.reason, report, caveats, changes },
+    verdicts: series?.model.verdicts,
+    slos: series?.runs.summary.slos ?? [],
+    expectations: series?.model.expectations ?? [],
+  }));
+  return {
+    format: 'hearsay-suite',
+    version: 1,
+    hearsay: HEARSAY_VERSION,
+    seed,
+    revision,
+    against,
+    exitCode,
+    scenarios,
+  };
+}
+
+export function suiteMarkdown(summary: SuiteSummary): string {
+  const { result, facts, rows, heads, cellsOf } = summary;
+  const findings = rows.flatMap((row) =>
+    findingsOf(row).map(
+      (each) => `**${text(row.name)}**: ${text([each.text, each.witness].filter(Boolean).join('; '))}`,
+    ),
+  );
+  return documentOf(result, [
+    text(facts.join(' · ')),
+    table(
+      ['scenario', 'result', ...heads],
+      rows.map((row) => [text(row.name), `${MARKS[row.status]} ${row.word}`, ...cellsOf(row)]),
+      2,
+    ),
+    list([...findings, ...notesOf(summary).map((note) => text(note.text))]),
+    ...rows.map(({ name, series }) =>
+      series
+        ? folded(name, [sloTable(series.model.slos), series.compared ? markdownChanges(series.compared) : ''])
+        : '',
+    ),
+  ]);
+}

@@ -1,0 +1,51 @@
+/** The page of a suite. It opens with scenarios against results, and links to each scenario's own page. */
+import { documentOf, footerOf } from '../../../../reports/document.ts';
+import { html, type Markup } from '../../../../reports/html.ts';
+import { brief, navigation, noteList, resultHeader } from '../../../../reports/sections/overview.ts';
+import { bandwidthTable, latencyTable, mark, sloTable, table } from '../../../../reports/sections/summary-tables.ts';
+import { setupFacts } from '../../../../reports/summary/setup.ts';
+import { plural } from '../../../util/format.ts';
+import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary } from './suite-summary.ts';
+
+const idOf = ({ name }: ScenarioRow): string => `scenario-${name}`;
+const link = ({ name, report }: ScenarioRow): Markup =>
+  report ? html`<a href="${report}">${name}</a>` : html`${name}`;
+
+export function suitePage(summary: SuiteSummary): string {
+  const { result, facts, rows, heads, cellsOf } = summary;
+  const lines = rows.map(
+    (row) =>
+      html`<tr><th scope="row">${mark(row.status)} ${link(row)}</th><td><span class="badge ${row.status === 'allowed' ? 'doubt' : row.status}">${row.word}</span></td>${cellsOf(row).map((cell) => html`<td class="number">${cell}</td>`)}</tr>`,
+  );
+  const findings = rows.flatMap((row) => {
+    const items = findingsOf(row).map(
+      ({ text, witness }) => html`<p class="witness">${brief(text)}${witness && html`<br>${brief(witness)}`}</p>`,
+    );
+    return items.length === 0
+      ? []
+      : html`<li class="${row.status}">${mark(row.status)} <b>${link(row)}</b>${items}</li>`;
+  });
+  const header = resultHeader(
+    result,
+    [...facts, `exit code ${result.exitCode}`],
+    [],
+    [
+      table(['scenario', 'result'], heads, lines),
+      findings.length > 0 && html`<ul class="findings">${findings}</ul>`,
+      noteList(notesOf(summary)),
+    ],
+  );
+  const body = html`${navigation(rows.map((row) => [idOf(row), row.name]))}${header}
+<main>${rows.map(scenarioSection)}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
+  return documentOf(`${result.word} · ${plural(rows.length, 'scenario')} · hearsay`, body);
+}
+
+function scenarioSection(row: ScenarioRow): Markup {
+  const { name, status, report, series, outcome } = row;
+  const model = series?.model;
+  const details =
+    model &&
+    html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.slos.length > 0 && sloTable(model.slos)}
+<details class="fold"${model.slos.length === 0 && ' open'}><summary>Latency and bandwidth, ${plural(model.pooledRuns, 'run')} pooled</summary>${latencyTable(model.latency.filter(({ isPrimary }) => isPrimary))}${bandwidthTable(model.bandwidth.filter(({ isPrimary }) => isPrimary))}</details>`;
+  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${details}</section>`;
+}
