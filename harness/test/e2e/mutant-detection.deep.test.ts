@@ -227,7 +227,7 @@ describe.each(DEFECTS)('$defect, with $faults', ({ scenario, faults, options, mi
 /**
  * Properties whose violations are tested elsewhere. In workloads/checkers/: missing responses, and failover, service and survival, which
  * only real systems claim. In nodes.deep.test.ts and logs-and-transactions.test.ts: responses of Maelstrom programs. In linearizability.test.ts:
- * the order of a key's operations. In public-reports.deep.test.ts: leaves. In deployments.test.ts, ghosts.deep.test.ts and addresses.test.ts: deployments.
+ * the order of a key's operations. In public-reports.deep.test.ts: leaves. In deployments.deep.test.ts, ghosts.deep.test.ts and addresses.test.ts: deployments.
  * A fault without effect only makes a run unknown (idle-faults.test.ts).
  */
 const TESTED_ELSEWHERE = [
