@@ -45,7 +45,7 @@ export interface FaultRow {
     | undefined;
 }
 
-/** `allowed`: violated outside the fault model, which is no defect. `unchecked`: does not apply, or could not be checked. */
+/** `allowed`: violated outside the fault model, which is no defect, or only as expected. `unchecked`: does not apply, or could not be checked. */
 export type PropertyStatus = Exclude<Verdict, 'not-applicable'> | 'allowed' | 'unchecked';
 
 export interface PropertyRow {

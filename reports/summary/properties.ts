@@ -7,7 +7,8 @@ import { whyDetectionUnchecked } from './guarantees.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
 import { outOfModelOf } from './out-of-scope.ts';
 
-function propertyStatus({ verdict, violations }: PropertyResult): PropertyStatus {
+function propertyStatus({ verdict, violations, expected }: PropertyResult): PropertyStatus {
+  if (verdict === 'valid' && expected !== undefined) return 'allowed';
   if (verdict !== 'not-applicable') return verdict;
   return violations > 0 ? 'allowed' : 'unchecked';
 }
@@ -41,7 +42,7 @@ export function propertyCounts(run: Pick<RunVerdict, 'properties' | 'unpromised'
     applicable,
     open,
     excused: excusedViolations(run.properties),
-    guaranteed: propertiesHeld(run).length,
+    guaranteed: propertiesHeld(run).filter(({ expected }) => expected === undefined).length,
   };
 }
 

@@ -87,12 +87,14 @@ function explained({ status, name, measured, threshold, reason, overRuns }: SloR
 }
 
 export function runResult(
-  { verdict, exitCode, seed }: Pick<RunVerdict, 'verdict' | 'exitCode' | 'seed'>,
+  run: Pick<RunVerdict, 'verdict' | 'exitCode' | 'seed' | 'properties'>,
   properties: readonly PropertyRow[],
   counts: PropertyCounts,
   slos: readonly SloRow[],
   columns?: number,
 ): Result {
+  const { verdict, exitCode, seed } = run;
+  const expected = run.properties.flatMap((property) => property.expected ?? []).length;
   const isInterrupted = exitCode === EXIT.interrupted;
   const counted = (wanted: 'invalid' | 'unknown', verb: string, detail: Detail): string => {
     const all = properties.filter(({ status }) => status === wanted).map(({ name }) => name);
@@ -106,7 +108,8 @@ export function runResult(
       return [...(exitCode === EXIT.slo ? sloPhrases(slos, detail).slice(0, 1) : []), gap].join(', ');
     }
     if (isInterrupted) return heldText(counts, detail);
-    return [...(exitCode === EXIT.ok ? [heldText(counts, detail)] : []), ...sloPhrases(slos, detail)].join(', ');
+    const held = [heldText(counts, detail), ...(expected === 0 ? [] : [plural(expected, 'expected failure')])];
+    return [...(exitCode === EXIT.ok ? held : []), ...sloPhrases(slos, detail)].join(', ');
   };
   const result = fitResult(
     isInterrupted ? verdict : wordOf(exitCode),
@@ -115,5 +118,5 @@ export function runResult(
     columns,
     seed,
   );
-  return withWarning(result, counts.open + counts.excused > 0);
+  return withWarning(result, expected + counts.open + counts.excused > 0);
 }

@@ -35,8 +35,10 @@ export function occurrenceIn(run: SystemRun, property: string): ViolationOccurre
     return typeof time === 'number' ? [time / 1e6] : [];
   });
   const untilMs = Math.max(0, ...times);
+  const summary = result?.witness?.summary ?? result?.reason ?? '';
+  const forms = run.expectations && result?.forms?.map(({ form }) => form).join(', ');
   return {
-    summary: result?.witness?.summary ?? result?.reason ?? '',
+    summary: forms === undefined ? summary : `Unexpected form ${forms}: ${summary}`,
     runDir: run.runDir,
     zeroMs: run.zeroMs,
     // Cap the interval: a witness may start with views from long before the violation.
