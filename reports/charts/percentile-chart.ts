@@ -9,10 +9,11 @@ import { powersOfTen } from './series-chart.ts';
 export interface PercentileSeries {
   readonly name: string;
   readonly colour: string;
+  readonly strokeDash?: readonly number[];
   readonly points: readonly PercentilePoint[];
 }
 
-export const PERCENTILE_LEGEND = '● max. ▲ and dashes: lower bound, never completed';
+export const PERCENTILE_LEGEND = '● max. ▲ and short dashes: lower bound, never completed';
 
 /** The y axis spans at most this many powers of ten, and starts at this value or above. Faster samples are not drawn. */
 const MAX_DECADES = 5;
@@ -60,6 +61,11 @@ export function percentileChart(id: string, label: string, series: readonly Perc
       })),
   );
   const color = { field: 'colour', type: 'nominal', scale: null };
+  const dashes = {
+    domain: series.map((_, index) => index),
+    range: series.map(({ strokeDash = [] }) => (strokeDash.length === 0 ? [1, 0] : [...strokeDash])),
+  };
+  const strokeDash = { field: 'index', type: 'nominal', scale: dashes, legend: null };
   const layers = [false, true].flatMap((isCensored): ChartLayer[] => {
     const parts = rows.map((points) => points.filter((point) => point.isCensored === isCensored));
     const shape = isCensored ? 'triangle-up' : 'circle';
@@ -67,7 +73,7 @@ export function percentileChart(id: string, label: string, series: readonly Perc
       {
         data: { values: parts.flat() },
         mark: { type: 'line', strokeWidth: 2, ...(isCensored && { strokeDash: [3, 3] }) },
-        encoding: { x, y, color, detail: { field: 'index', type: 'nominal' } },
+        encoding: { x, y, color, ...(!isCensored && { strokeDash }), detail: { field: 'index', type: 'nominal' } },
       },
       {
         data: { values: rows.flatMap((points) => points.slice(-1)).filter((last) => last.isCensored === isCensored) },

@@ -4,8 +4,9 @@ import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
 import { html, type Markup } from '../html.ts';
-import { PALETTE, seriesColour } from '../palette.ts';
-import { faultLegend, type ReportModel } from '../report-model.ts';
+import { PALETTE } from '../palette.ts';
+import { faultLegend, protocolsOf, type ReportModel } from '../report-model.ts';
+import { protocolColour } from '../series-style.ts';
 import { errorRateHighlight, highlightsOf } from '../summary/highlights.ts';
 import type { PropertyRow, RunSummary } from '../summary/model.ts';
 import { sampledPercentiles } from '../summary/percentiles.ts';
@@ -71,7 +72,13 @@ function findings({ summary, spaceTime, verdict }: ReportModel): Markup | undefi
 
 export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {
   const { summary, verdict } = model;
-  const latency = latencyPanel('Latency', summary.latency, (key) => sampledPercentiles(verdict, key), charts);
+  const latency = latencyPanel(
+    'Latency',
+    summary.latency,
+    (key) => sampledPercentiles(verdict, key),
+    charts,
+    protocolsOf(model),
+  );
   const [slos, checked] = [sloPanel(summary.slos), [propertiesPanel(summary), faultsPanel(summary)]];
   // The side column holds the SLOs if there are any, and has no room for more.
   const hasSlos = summary.slos.length > 0;
@@ -82,7 +89,7 @@ function bandwidthPanel(model: ReportModel, charts: ChartRegistry): Markup {
   const rows = model.summary.bandwidth.filter(({ isPrimary }) => isPrimary);
   if (rows.length === 0)
     return html`<section id="bandwidth"><h2>Bandwidth</h2><p class="note">No traffic was recorded.</p></section>`;
-  const protocols = model.plan.channels.map(({ name }, index) => ({ name, colour: seriesColour(index) }));
+  const protocols = protocolsOf(model).map((name, _, all) => ({ name, colour: protocolColour(name, all) }));
   const chart = bandwidthChart(model.frame, model.facts.traffic, protocols);
   const legend = [{ colour: PALETTE.theory, text: 'busiest member', line: [] }, ...faultLegend(model)];
   const colourOf = ({ title }: (typeof rows)[number]) => protocols.find(({ name }) => name === title)?.colour;

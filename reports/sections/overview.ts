@@ -4,7 +4,7 @@ import { capitalize, sentence } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { PERCENTILE_LEGEND, percentileChart } from '../charts/percentile-chart.ts';
 import { type HtmlValue, html, type Markup, noBreakUnits, shorten } from '../html.ts';
-import { SERIES_COLOURS, seriesColour } from '../palette.ts';
+import { seriesStyles } from '../series-style.ts';
 import { type Highlight, latencyLabel } from '../summary/highlights.ts';
 import type { LatencyRow, Note, Result } from '../summary/model.ts';
 import type { PercentilePoint } from '../summary/percentiles.ts';
@@ -60,16 +60,18 @@ export function latencyPanel(
   latency: readonly LatencyRow[],
   percentilesOf: (key: string) => readonly PercentilePoint[],
   charts: ChartRegistry,
+  protocols: readonly string[] = [],
 ): Markup {
   const rows = latency.filter(({ isPrimary }) => isPrimary);
-  // From the palette's end: its first colours stand for the protocols in the bandwidth table.
-  const colourOf = (row: LatencyRow): string =>
-    seriesColour(SERIES_COLOURS.length - 1 - (rows.indexOf(row) % SERIES_COLOURS.length));
+  const styleOf = seriesStyles(
+    rows.map(({ key }) => key),
+    protocols,
+  );
   const series = rows.map((row) => ({
     name: latencyLabel(row),
-    colour: colourOf(row),
+    ...styleOf(row.key),
     points: percentilesOf(row.key),
   }));
   const chart = percentileChart('percentiles', 'Latency by percentile, one line for each row of the table', series);
-  return html`<section id="latency" class="beside"><div><h2>${heading}</h2>${latencyTable(rows, colourOf) ?? html`<p class="note">No samples.</p>`}</div>${chart && charts.compactFigure(chart, [], PERCENTILE_LEGEND)}</section>`;
+  return html`<section id="latency" class="beside"><div><h2>${heading}</h2>${latencyTable(rows, styleOf) ?? html`<p class="note">No samples.</p>`}</div>${chart && charts.compactFigure(chart, [], PERCENTILE_LEGEND)}</section>`;
 }

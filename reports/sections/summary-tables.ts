@@ -2,6 +2,7 @@
 import { formatNumber, sentence } from '../../harness/util/format.ts';
 import { swatch } from '../chart-registry.ts';
 import { breakable, html, type Markup, numberCell, SCROLL_ATTRS } from '../html.ts';
+import type { SeriesStyle } from '../series-style.ts';
 import { latencyLabel } from '../summary/highlights.ts';
 import type { BandwidthRow, LatencyRow, SloRow, Value } from '../summary/model.ts';
 import { markOf, type Status } from '../terminal/layout.ts';
@@ -30,18 +31,21 @@ export function table(labels: readonly string[], numbers: readonly string[], row
 type ColourOf<Row> = (row: Row) => string | undefined;
 
 const swatchOf = (colour: string | undefined) => colour && swatch({ colour, text: '' });
-const lineSwatchOf = (colour: string | undefined) => colour && swatch({ colour, text: '', line: [] });
+const lineSwatchOf = ({ colour, strokeDash }: SeriesStyle) => swatch({ colour, text: '', line: [...strokeDash] });
 
-export function latencyTable(latency: readonly LatencyRow[], colourOf?: ColourOf<LatencyRow>): Markup | undefined {
+export function latencyTable(
+  latency: readonly LatencyRow[],
+  styleOf?: (key: string) => SeriesStyle,
+): Markup | undefined {
   if (latency.length === 0) return undefined;
   // Beside a chart there is no room for the keys and the range over runs.
-  const isFull = colourOf === undefined;
+  const isFull = styleOf === undefined;
   const hasRuns = isFull && latency.some(({ runMedians }) => runMedians !== undefined);
   const rows = latency.map((row) => {
     const { title, key, count, never, p50, p95, p99, max, runMedians } = row;
     const label = isFull
       ? html`<th scope="row">${title}</th><td><code>${breakable(key)}</code></td>`
-      : html`<th scope="row" title="${key}">${lineSwatchOf(colourOf(row))}${latencyLabel(row)}</th>`;
+      : html`<th scope="row" title="${key}">${lineSwatchOf(styleOf(key))}${latencyLabel(row)}</th>`;
     const neverCell = never === 0 ? numberCell(0) : html`<td class="number"><b>${formatNumber(never)}</b></td>`;
     return html`<tr>${label}${numberCell(count)}${[p50, p95, p99, max].map(valueCell)}${neverCell}${hasRuns && html`<td class="number">${runMedians}</td>`}</tr>`;
   });

@@ -47,12 +47,19 @@ function loadTable({ sizes }: Capacity): Markup {
 }
 
 function charts(rows: readonly CapacityRow[], registry: ChartRegistry): Markup[] {
+  const names = [
+    ...new Set([
+      ...rows.map(({ scope }) => scope),
+      ...rows.filter(({ figure }) => figure.includes('.')).map(quantileOf),
+    ]),
+  ];
+  const page = { registry, colourOf: (name: string) => seriesColour(names.indexOf(name)) };
   return CAPACITY_METRICS.flatMap(({ metric, unit, quantiles, isVariant }, metricIndex) => {
     if (isVariant) return [];
     const groups = groupRows(rows.filter(({ figure: name }) => name === metric || name.startsWith(`${metric}.`)));
     if (groups.length === 0) return [];
     if (quantiles.length === 0)
-      return [chartSection(registry, `chart-${metricIndex}`, metric, unit, groups, (row) => row.scope)];
+      return [chartSection(page, `chart-${metricIndex}`, metric, unit, groups, (row) => row.scope)];
     // Overall quantiles mix different protocols, so they appear only in the table.
     const scopes = [...new Set(groups.map(([{ scope }]) => scope))].filter((scope) => scope !== '');
     // A metric that is always zero gets a note instead of a chart.
@@ -62,7 +69,7 @@ function charts(rows: readonly CapacityRow[], registry: ChartRegistry): Markup[]
     const sections = scopes.map((scope, index) => {
       if (isZero(scope)) return undefined;
       const ofScope = groups.filter(([first]) => first.scope === scope);
-      return chartSection(registry, `chart-${metricIndex}-${index}`, `${scope}: ${metric}`, unit, ofScope, quantileOf);
+      return chartSection(page, `chart-${metricIndex}-${index}`, `${scope}: ${metric}`, unit, ofScope, quantileOf);
     });
     const zeroNotes = zeros.length > 0 ? [html`<h3>${zeros.join(', ')}: ${metric}</h3><p>${ALL_ZERO_NOTE}</p>`] : [];
     return [...sections.filter((section) => section !== undefined), ...zeroNotes];
@@ -70,16 +77,16 @@ function charts(rows: readonly CapacityRow[], registry: ChartRegistry): Markup[]
 }
 
 function chartSection(
-  registry: ChartRegistry,
+  { registry, colourOf }: { registry: ChartRegistry; colourOf(name: string): string },
   id: string,
   title: string,
   unit: string,
   groups: readonly (readonly [CapacityRow, ...CapacityRow[]])[],
   nameOf: (row: CapacityRow) => string,
 ): Markup {
-  const series = groups.map((group, index): CapacitySeries => ({ colour: seriesColour(index), rows: group }));
-  const legend = groups.flatMap((group, index): LegendEntry[] => {
-    const [colour, text] = [seriesColour(index), scopeText(nameOf(group[0]))];
+  const series = groups.map((group): CapacitySeries => ({ colour: colourOf(nameOf(group[0])), rows: group }));
+  const legend = groups.flatMap((group): LegendEntry[] => {
+    const [colour, text] = [colourOf(nameOf(group[0])), scopeText(nameOf(group[0]))];
     const theory = group.some(({ expected }) => expected !== null);
     return [{ colour, text, line: [] }, ...(theory ? [{ colour, text: `${text}, theory`, line: DASHES }] : [])];
   });
