@@ -7,6 +7,7 @@ import type { MetricSpec } from '../harness/facts/metrics/declaration.ts';
 import { specOfName } from '../harness/facts/metrics/format-metric.ts';
 import { type Measurements, STATISTICS } from '../harness/model/measurements.ts';
 import type { RunVerdict } from '../harness/model/verdict.ts';
+import { HEARSAY_VERSION } from '../harness/model/version.ts';
 import { sanitize } from './html.ts';
 import type { Outcome, RunSummary, SloRow, Value } from './summary/model.ts';
 import { readStatistic, readValue } from './summary/values.ts';
@@ -89,6 +90,7 @@ function exposition(common: Labels, fill: (add: AddSample) => void): string {
 
 function addResult(exitCode: number, caveats: readonly string[] | undefined, add: AddSample): void {
   add('exit_code', '0 valid, 1 invalid, 2 unknown, 3 SLO missed, 130 interrupted.', {}, exitCode);
+  add('version', 'The version of hearsay.', { version: HEARSAY_VERSION }, 1);
   for (const text of new Set(caveats)) add('caveat', 'A limitation that the subject declares.', { text }, 1);
 }
 

@@ -1,10 +1,12 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { execaNode } from 'execa';
 import { afterAll, expect, test, vi } from 'vitest';
 import { programPath } from '../../clusters/common/program-path.ts';
 import { callCli } from '../call-cli.testkit.ts';
+import { NO_BROWSER, seriousViolations, startBrowser, watchedPage } from '../chromium.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-test-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -38,7 +40,7 @@ test('a scenario has the histories of nemesis with the same options', async () =
 
 test('a shared SLO applies where it is due, and check agrees', async () => {
   expect((await runTest(DETECTION + BOTH)).code).toBe(0);
-  const { code, out } = await runTest(`set: { probeIntervalMs: 600 }\n${DETECTION}${BOTH}`);
+  const { code, out } = await runTest(`set: { swim.probeIntervalMs: 600 }\n${DETECTION}${BOTH}`);
   expect(code).toBe(3);
   expect((await callCli('check', join(out, 'steady'))).code).toBe(0);
   expect((await callCli('check', join(out, 'crash'))).code).toBe(3);
@@ -50,7 +52,7 @@ test('SLOs that are due nowhere do not pass, unless scenarios were left out', as
 });
 
 test('a gate takes enough runs to show a regression', async () => {
-  const slower = [`set: { probeIntervalMs: 600 }\n${BOTH}`, 'crash', '--against', 'probeIntervalMs=200'] as const;
+  const slower = [`set: { swim.probeIntervalMs: 600 }\n${BOTH}`, 'crash', '--against', 'probeIntervalMs=200'] as const;
   const { code, stderr } = await runTest(...slower);
   expect(stderr).toContain('crash: 10 runs of each build');
   expect(code).toBe(3);
@@ -78,3 +80,56 @@ test('an interrupted test resumes with its seed, and a finished one is not reuse
   expect(await callCli(...args)).toMatchObject({ code: 0, stderr: expect.stringContaining('reusing') });
   expect((await callCli(...args)).code).toBe(64);
 });
+
+const MARKUP = '<img src=x onerror=alert(1)> | *';
+const EXPECTING = `${DETECTION}${BOTH}  known: { time: 2s, expect: { convergence: "${MARKUP}" } }\n`;
+const FAILING = `set: { swim.probeIntervalMs: 600 }\n${EXPECTING}`;
+
+test('every file names the scenarios and agrees with the exit code', async () => {
+  const { out, code, stdout } = await runTest(FAILING, '--json');
+  const read = (file: string): string => readFileSync(join(out, file), 'utf8');
+  const scenarios = [
+    { name: 'steady', exitCode: 0 },
+    { name: 'crash', exitCode: 3 },
+    { name: 'known', exitCode: 0 },
+  ];
+  expect(JSON.parse(stdout)).toMatchObject({ exitCode: code, scenarios });
+  expect(JSON.parse(read('suite.json'))).toEqual(JSON.parse(stdout));
+  const suites = [...read('junit.xml').matchAll(/<testsuite name="hearsay (\w+) .*? failures="(\d)"/g)];
+  expect(suites.map(([, name, failures]) => `${name} ${failures}`)).toEqual(['steady 0', 'crash 2', 'known 0']);
+  expect(read('metrics.prom')).toMatch(/^hearsay_exit_code\{.*scenario="crash"\} 3$/m);
+  expect(read('summary.md')).toContain('1 expected failure did not occur');
+  for (const file of ['report.html', 'summary.md', 'junit.xml']) expect(read(file)).not.toContain(MARKUP);
+  for (const args of [
+    ['check', out],
+    ['compare', out, out],
+  ])
+    expect((await callCli(...args)).stderr).toContain('pass one of them');
+});
+
+test.skipIf(NO_BROWSER)(
+  'the page fits two widths, is accessible, and its links lead to files',
+  { timeout: 180_000 },
+  async () => {
+    const browser = await startBrowser();
+    try {
+      for (const text of [EXPECTING, FAILING]) {
+        const { out } = await runTest(text);
+        for (const [width, colorScheme] of [
+          [390, 'dark'],
+          [1280, 'light'],
+        ] as const) {
+          const { page, complaints } = await watchedPage(browser, { viewport: { width, height: 800 }, colorScheme });
+          await page.goto(pathToFileURL(join(out, 'report.html')).href);
+          expect(complaints).toEqual([]);
+          expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
+          const links = await page.evaluate<string[]>('[...document.links].map(({ href }) => href)');
+          expect(links.filter((link) => !existsSync(new URL(link)))).toEqual([]);
+          expect(await seriousViolations(page)).toEqual([]);
+        }
+      }
+    } finally {
+      await browser.close();
+    }
+  },
+);

@@ -3,6 +3,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { isDirectory, readText } from '../../app/execution/files.ts';
+import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
 import { UserError } from '../../model/errors.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
@@ -24,6 +25,7 @@ export function readSummary(path: string): Summary {
   const hint = 'create runs with: hearsay nemesis --runs 10 --out DIR';
   if (!existsSync(path)) throw new UserError('the directory does not exist', path, hint);
   if (!existsSync(file)) {
+    rejectSuiteDirectory(path);
     const problem = readdirSync(path).length === 0 ? 'the directory is empty' : 'the directory has no summary of runs';
     throw new UserError(problem, path, hint);
   }

@@ -5,7 +5,6 @@ import type { Slo } from '../../slo/slo-file.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
 
 export const SUITE_FILE = 'hearsay.yaml';
-export const SUITE_RESULT_FILE = 'suite.json';
 
 export interface Scenario {
   readonly name: string;

@@ -4,10 +4,11 @@ import { documentOf, folded, list, MARKS, table, text } from '../../../../report
 import { sloTable } from '../../../../reports/markdown/summary.ts';
 import { suiteMetrics } from '../../../../reports/open-metrics.ts';
 import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
+import { SUITE_RESULT_FILE } from '../../../app/execution/suite-directory.ts';
 import { HEARSAY_VERSION } from '../../../model/version.ts';
 import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
 import { markdownChanges } from '../../multi-run/comparison-table.ts';
-import { SUITE_RESULT_FILE, type SuiteResult } from '../suite.ts';
+import type { SuiteResult } from '../suite.ts';
 import { suitePage } from './suite-page.ts';
 import { findingsOf, notesOf, type SuiteSummary, summarizeSuite } from './suite-summary.ts';
 

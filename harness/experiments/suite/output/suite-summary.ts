@@ -49,7 +49,7 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
     rows.some(({ series, outcome }) => series && read(series, outcome) !== undefined),
   );
   const facts = [
-    ...new Set(rows.flatMap(({ outcome }) => [outcome.subject, outcome.backend])),
+    ...new Set(rows.map(({ outcome: { subject, backend } }) => backend && `${subject} on ${backend}`)),
     revision && `revision ${revision}`,
     against && `against ${against}`,
     `seed ${seed}`,
