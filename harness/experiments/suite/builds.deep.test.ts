@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { execaNode } from 'execa';
+import { execa, execaNode } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   adapterOf,
@@ -117,6 +117,30 @@ test('a revision without the file and the adapter gets them, the packages, and i
     versions: ['OLD'],
     log: expect.stringContaining('app/hearsay/adapter.mjs'),
   });
+});
+
+test('an upgraded dependency is installed in its old version', async () => {
+  const manifest = (version: string) => JSON.stringify({ name: 'gossip', version });
+  const root = { dependencies: { gossip: 'file:gossip.tgz' } };
+  const packages = { '': root, 'node_modules/gossip': { version: '1.0.0', resolved: 'file:gossip.tgz' } };
+  project(
+    {
+      ...ADAPTER,
+      'service.mjs': "import 'gossip';",
+      'package/package.json': manifest('1.0.0'),
+      'package/index.js': '// OLD',
+    },
+    { 'node_modules/gossip/package.json': manifest('2.0.0'), 'node_modules/gossip/index.js': '// NEW' },
+  );
+  await execa('tar', ['-czf', 'gossip.tgz', 'package']);
+  commit('.', {
+    'package.json': JSON.stringify(root),
+    'package-lock.json': JSON.stringify({ lockfileVersion: 3, packages }),
+  });
+  vi.stubEnv('npm_config_offline', 'true');
+  vi.stubEnv('npm_config_loglevel', 'silent');
+  expect((await oldSide()).versions).toEqual(['OLD']);
+  expect(readFileSync('node_modules/gossip/index.js', 'utf8')).toBe('// NEW');
 });
 
 test('a new scenario has the old settings, but for those that it sets', async () => {
