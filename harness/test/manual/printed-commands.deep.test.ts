@@ -1,5 +1,15 @@
 /** Runs hearsay from its packed files in a user's project, and then the commands that it prints. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
@@ -50,7 +60,9 @@ async function shell(command: string) {
 const hearsay = (args: string) => shell(`../node_modules/.bin/hearsay ${args}`);
 
 const commandsIn = (text: string): string[] => [
-  ...new Set(text.match(/(HEARSAY_PROTOCOLS=('.*?'|\S+) )?npx --no hearsay .*?(?=, or |; |$)/gm)),
+  ...new Set(
+    text.replace(/\\\n */g, '').match(/(HEARSAY_PROTOCOLS=('.*?'|\S+) )?npx --no hearsay .*?(?=, or |; |$)/gm),
+  ),
 ];
 
 test.each([
@@ -89,6 +101,13 @@ test('a message names the files of the package where they are', async () => {
   expect(existsSync(join(cwd, /see the files in (\S+)/.exec(all)?.[1] ?? 'none')), all).toBe(true);
 });
 
-test('prints its version through npx', async () => {
+test('names its version through npx, and in every result', async () => {
   expect((await shell('npx --no -- hearsay --version')).all).toBe(manifest.version);
+  await hearsay('test --file .. --out versions');
+  const formats = ['report.html', 'junit.xml', 'summary.md', 'metrics.prom'];
+  const files = ['.', 'short', 'short/run-1'].flatMap((dir) => formats.map((name) => join(dir, name)));
+  files.push('suite.json', 'short/summary.json', 'short/run-1/verdict.json');
+  expect(files.filter((file) => !readFileSync(join(cwd, 'versions', file), 'utf8').includes(manifest.version))).toEqual(
+    [],
+  );
 });
