@@ -22,8 +22,8 @@ const LEAVES = COMMANDS.flatMap((command): [string, CommandUnknownOpts][] =>
 
 const listedIn = async (...argv: string[]) => (await callCli(...argv)).stdout.match(/(?<=^ {2})[a-z]+(?= {2})/gm);
 
-test('--help lists 13 commands, and help --all lists every one', async () => {
-  expect(await listedIn('--help')).toHaveLength(13);
+test('--help lists 15 commands, and help --all lists every one', async () => {
+  expect(await listedIn('--help')).toHaveLength(15);
   expect(await listedIn('help')).toEqual(await listedIn('--help'));
   expect(await listedIn('help', '--all')).toEqual(COMMANDS.map((command) => command.name()));
 });

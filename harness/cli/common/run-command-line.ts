@@ -64,6 +64,8 @@ async function loadCustomProtocols(
   argv: readonly string[],
   environment: CliIo['environment'],
 ): Promise<{ readonly protocols: ProtocolSet; readonly args: readonly string[] }> {
+  // `init` writes the paths into its file, and loads them only after `--build`.
+  if (argv[0] === 'init') return { protocols: BUILTIN_PROTOCOLS, args: argv };
   const flagIndex = argv.findIndex((arg) => arg === '--protocol' || arg.startsWith('--protocol='));
   const valueIndex = argv[flagIndex] === '--protocol' ? flagIndex + 1 : flagIndex;
   const given = flagIndex < 0 ? '' : (argv[valueIndex] ?? '').replace(/^--protocol=/, '');

@@ -37,10 +37,11 @@ export function fillTemplate(template: GoTemplate, { name, given, importPath, he
   return text.replace(/\{\{(\w+)\}\}/g, (_, key: string) => values[key] ?? '');
 }
 
-const stringLiteral = (text: string): string => (/^[\w ./@~+-]*$/.test(text) ? `'${text}'` : JSON.stringify(text));
+export const stringLiteral = (text: string): string =>
+  /^[\w ./@~+-]*$/.test(text) ? `'${text}'` : JSON.stringify(text);
 
 /** Returns comment lines to append to another one, or nothing if the output describes no flags. */
-function helpComment(help: string): string {
+export function helpComment(help: string): string {
   // Package flag prints each description on the line after its flag.
   const lines = help
     .replace(/\n {4}\t/g, '  ')

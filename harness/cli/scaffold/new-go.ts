@@ -58,7 +58,10 @@ export function newGoSystem(name: string, given: string, io: CliIo): void {
 }
 
 /** Throws a UserError if `given` is no package, or a library that is not accepted. */
-function inspect(given: string, acceptsLibrary: boolean): { readonly importPath: string; readonly isMain: boolean } {
+export function inspect(
+  given: string,
+  acceptsLibrary: boolean,
+): { readonly importPath: string; readonly isMain: boolean } {
   const source = { package: given };
   return inBuildDirectory(source, (directory) => {
     const service = setUpBuild(source, directory);

@@ -1,8 +1,10 @@
-/** Writes the files of `hearsay new`. */
+/** Writes the files of `hearsay new` and `hearsay init`. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { fileError } from '../../app/execution/files.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { UserError } from '../../model/errors.ts';
+import { makeDirectories, removeEmptyDirectories } from '../../run/store/make-directories.ts';
 import type { CliIo } from '../common/io.ts';
 
 export interface NewFile {
@@ -16,16 +18,19 @@ export function checkAbsent(paths: readonly string[]): void {
     throw new UserError('the file already exists', existing, 'choose another name, or move the file');
 }
 
-/** Writes the files to the working directory. Throws a UserError rather than overwrite a file. */
+/** Writes all files or none. Throws a UserError rather than overwrite a file. */
 export function writeNewFiles(files: readonly NewFile[], io: CliIo): void {
   checkAbsent(files.map(({ path }) => path));
+  const directories: string[][] = [];
   for (const [index, { path, text }] of files.entries()) {
     try {
+      directories.unshift(makeDirectories(dirname(resolve(path))));
       writeFileSync(path, text, { flag: 'wx' });
     } catch (error) {
-      // Truncated files would block the next attempt.
-      if (asDiskFull(error) !== undefined)
-        for (const file of files.slice(0, index + 1)) rmSync(file.path, { force: true });
+      // Some of the files, or a truncated one, would block the next attempt.
+      const written = asDiskFull(error) === undefined ? index : index + 1;
+      for (const file of files.slice(0, written)) rmSync(file.path, { force: true });
+      for (const created of directories) removeEmptyDirectories(created);
       throw fileError(error, path, `the file ${path}`, 'run this in a writable directory');
     }
   }

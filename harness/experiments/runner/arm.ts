@@ -32,7 +32,7 @@ export interface CheckedRun {
 const MAX_CLUSTERS_PER_CPU = 10;
 
 /** Concurrent clusters delay each other, long before the host counts as overloaded. That must not decide an SLO below this. */
-const TIGHT_MS = 250;
+export const TIGHT_MS = 250;
 
 const isTight = ({ spec, statistic, threshold }: Slo): boolean =>
   spec.unit === 'ms' && statistic !== 'count' && !meetsThreshold(threshold, TIGHT_MS);

@@ -1,0 +1,132 @@
+/** The steps of `init`: scaffold, build, choose scenarios, measure, and write. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { formatCommand } from '../../app/execution/artifacts.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import { withBuilds } from '../../experiments/suite/builds.ts';
+import { readSuiteText, suiteFileIn } from '../../experiments/suite/file/find-file.ts';
+import { parseSuite } from '../../experiments/suite/file/read-suite.ts';
+import { writeSuiteFiles } from '../../experiments/suite/output/suite-files.ts';
+import { measureSuite } from '../../experiments/suite/proposal/measure.ts';
+import { type Options, standardScenarios, withDefaults } from '../../experiments/suite/proposal/standard-scenarios.ts';
+import { newSuiteText, withProposals } from '../../experiments/suite/proposal/suite-text.ts';
+import type { SuiteOptions } from '../../experiments/suite/run-suite.ts';
+import { SUITE_FILE } from '../../experiments/suite/suite.ts';
+import { paragraphs } from '../../experiments/terminal-text.ts';
+import { resolveOptions } from '../../library/resolve-options.ts';
+import { UserError } from '../../model/errors.ts';
+import { exitCodeFor } from '../../model/exit-code.ts';
+import { FILES } from '../../run/store/store.ts';
+import type { CliIo } from '../common/io.ts';
+import { suiteProgress } from '../common/suite-progress.ts';
+import { chooseInitSubject } from './init-subject.ts';
+import { ignoreFiles, packageDir } from './project.ts';
+import { proposalsText } from './show-proposals.ts';
+import { workflowFor } from './workflow.ts';
+import { writeNewFiles } from './write-files.ts';
+
+export interface InitRequest {
+  /** Has only the keys that were given. */
+  readonly options: Options;
+  readonly go: string | undefined;
+  readonly build: string | undefined;
+  /** Undefined if nothing is to be measured. */
+  readonly measure: Pick<SuiteOptions, 'runs' | 'seed' | 'parallel'> | undefined;
+  /** The command line, for repeating it. */
+  readonly command: string;
+}
+
+/** Resolves to the exit code. */
+export async function initProject(request: InitRequest, io: CliIo): Promise<number> {
+  const { go, build, measure } = request;
+  const existing = suiteFileIn('.');
+  if (existing !== undefined) return measureAgain(existing, request, io);
+  const { options: given, scaffold } = chooseInitSubject(request.options, go);
+  if (scaffold !== undefined) {
+    writeNewFiles([...scaffold.files, ...(await ignoreFiles())], io);
+    const check = `${build === undefined ? '' : `(${build}) && `}${checkCommand(given)}`;
+    io.stdout.write(
+      `${paragraphs(...scaffold.steps)}check: ${check}\nthen, to write ${SUITE_FILE} and a workflow: ${request.command}\n`,
+    );
+    return exitCodeFor({});
+  }
+  return withBuilds(
+    { path: SUITE_FILE, build, scenarios: [] },
+    { build: true, log: suiteProgress(io).log },
+    async (builds) => {
+      const options = await withDefaults(given);
+      const scenarios = await standardScenarios(options);
+      const draft = newSuiteText({ options, build, scenarios, packageDir: packageDir() });
+      const workflow = workflowFor((await resolveOptions(options)).subject, options, build);
+      const measured = measure && (await measureText(draft, SUITE_FILE, { ...measure, builds }, io));
+      for (const [name, each] of Object.entries(scenarios))
+        if (typeof each === 'string') io.stdout.write(paragraphs(`left out: ${name}: ${each}`));
+      const hasWorkflow = existsSync(workflow.path);
+      writeNewFiles(
+        [
+          { path: SUITE_FILE, text: measured?.text ?? draft },
+          ...(hasWorkflow ? [] : [workflow]),
+          ...(await ignoreFiles()),
+        ],
+        io,
+      );
+      io.stdout.write(
+        hasWorkflow
+          ? `kept: ${workflow.path}\n`
+          : paragraphs(...workflow.gaps.map((gap) => `warning: the workflow lacks ${gap}`)),
+      );
+      if (measured === undefined) io.stdout.write(`to propose SLOs: ${formatCommand('init')}\n`);
+      io.stdout.write(`next: ${formatCommand('test')}\n`);
+      return measured?.exitCode ?? exitCodeFor({});
+    },
+  );
+}
+
+async function measureAgain(path: string, { options, go, build, measure }: InitRequest, io: CliIo): Promise<number> {
+  if (measure === undefined || Object.keys(options).length > 0 || (go ?? build) !== undefined)
+    throw new UserError(
+      `${path} already exists`,
+      undefined,
+      'run hearsay init without flags to measure its scenarios again, or move it to start anew',
+    );
+  const { text } = readSuiteText(path);
+  const { exitCode, copy } = await withBuilds(
+    parseSuite(text, path),
+    { build: true, log: suiteProgress(io).log },
+    (builds) => measureText(text, path, { ...measure, builds }, io),
+  );
+  io.stdout.write(
+    `${path} is unchanged\ncompare: diff ${path} ${shellQuote(copy)}\naccept: cp ${shellQuote(copy)} ${path}\n`,
+  );
+  return exitCode;
+}
+
+/** Resolves to the text with the proposals. A copy is stored with the runs. */
+async function measureText(draft: string, path: string, options: Partial<SuiteOptions>, io: CliIo) {
+  const suite = parseSuite(draft, path);
+  const { result, proposals } = await measureSuite(suite, { ...options, ...suiteProgress(io) });
+  const [first] = result.scenarios;
+  if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))
+    throw new UserError(
+      `no scenario could run: ${first.error}`,
+      undefined,
+      `check with ${checkCommand(suite.scenarios[0]?.options ?? {})}`,
+      first.exitCode,
+    );
+  const text = withProposals(draft, suite, proposals);
+  await writeSuiteFiles(result);
+  const copy = join(result.dir, 'proposed.yaml');
+  io.stdout.write(`\n${proposalsText(proposals)}report: ${join(result.dir, FILES.report)}\n`);
+  writeNewFiles([{ path: copy, text }], io);
+  const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
+  return { text, copy, exitCode: exitCodeFor({ unknown: !isReady }) };
+}
+
+/** Returns a short command that shows whether the subject works. */
+function checkCommand({ system, protocol, program, image, binary, cluster }: Options): string {
+  const isReal = system !== undefined && cluster !== 'sim';
+  const flags = Object.entries({ system, protocol, program, image, binary, ...(!isReal && { cluster }) }).flatMap(
+    ([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(String(value))}`),
+  );
+  return formatCommand(`${isReal ? 'doctor' : 'nemesis'} ${flags.join(' ')}`);
+}

@@ -1,0 +1,83 @@
+/** What `init` needs to know about the project in the current directory. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { readText } from '../../app/execution/files.ts';
+import { tryGit } from '../../app/revisions/checkout.ts';
+import type { NewFile } from './write-files.ts';
+
+interface Manifest {
+  readonly main?: unknown;
+  readonly scripts?: { readonly start?: unknown };
+  readonly dependencies?: { readonly hearsay?: unknown };
+  readonly devDependencies?: { readonly hearsay?: unknown };
+}
+
+/** Returns the root of the repository, or the current directory outside one. */
+export function repositoryRoot(dir = resolve()): string {
+  if (existsSync(join(dir, '.git'))) return dir;
+  return dirname(dir) === dir ? resolve() : repositoryRoot(dirname(dir));
+}
+
+/** Returns the nearest directory that has the file, up to the root of the repository. */
+export function directoryWith(file: string, dir = resolve()): string | undefined {
+  if (existsSync(join(dir, file))) return dir;
+  return dir === repositoryRoot() || dir === dirname(dir) ? undefined : directoryWith(file, dirname(dir));
+}
+
+/** Returns a relative path that cannot be taken for a name. */
+export const explicitPath = (from: string, to: string): string => relative(from, to).replace(/^(?!\.\.(\/|$))/, './');
+
+export const packageDir = (): string =>
+  explicitPath('.', join(directoryWith('node_modules/hearsay') ?? '.', 'node_modules/hearsay'));
+
+function manifestIn(dir: string): Manifest {
+  try {
+    return JSON.parse(readText(join(dir, 'package.json'), 'package.json')) ?? {};
+  } catch {
+    // It only improves guesses.
+    return {};
+  }
+}
+
+/** Returns the script that starts a Node service, if the project seems to be one. */
+export function nodeEntry(): string | undefined {
+  const { main, scripts } = manifestIn('.');
+  const started = /\bnode\s.*?(\S+\.[cm]?[jt]s)\s*$/.exec(String(scripts?.start))?.[1];
+  const usual = ['server', 'service', 'index', 'main', 'app'].flatMap((name) => [`${name}.js`, `${name}.mjs`]);
+  return started ?? [String(main), ...usual, ...usual.map((file) => `src/${file}`)].find((file) => existsSync(file));
+}
+
+/** Returns a valid name for an adapter, which is none of `taken`. */
+export function projectName(taken: readonly string[]): string {
+  const name = basename(resolve())
+    .toLowerCase()
+    .replace(/[^a-z0-9]+/g, '-');
+  return /^[a-z].{0,31}$/.test(name) && !taken.includes(name) ? name : 'service';
+}
+
+/** Returns why a fresh checkout could not install hearsay, if it could not. */
+export function installProblem(): string | undefined {
+  const dirs = [directoryWith('package.json'), directoryWith('node_modules/hearsay')].flatMap((dir) => dir ?? []);
+  for (const dir of dirs) {
+    const { dependencies, devDependencies } = manifestIn(dir);
+    const source = devDependencies?.hearsay ?? dependencies?.hearsay;
+    if (typeof source !== 'string') continue;
+    const isOutside =
+      source.startsWith('file:') && relative(repositoryRoot(), resolve(dir, source.slice(5))).startsWith('..');
+    return isOutside
+      ? `${source} is outside the repository; install it from a git URL, or from an archive that you commit`
+      : undefined;
+  }
+  return 'it is not in package.json; install it from a git URL, or from an archive that you commit';
+}
+
+/** Keeps results out of `git status`, unless they are ignored already or runs/ has the project's own files. */
+export async function ignoreFiles(): Promise<NewFile[]> {
+  const path = 'runs/.gitignore';
+  const [ignored, tracked] = await Promise.all([
+    tryGit('.', 'check-ignore', 'runs/latest'),
+    tryGit('.', 'ls-files', 'runs'),
+  ]);
+  if (existsSync(path) || ignored.exitCode === 0 || tracked.stdout) return [];
+  return [{ path, text: "# hearsay's results\n*\n!.gitignore\n" }];
+}

@@ -1,0 +1,118 @@
+/** The GitHub workflow that `init` writes. */
+import { join, relative } from 'node:path';
+import { stringify } from 'yaml';
+import { shellQuote } from '../../app/execution/self-command.ts';
+import type { Subject } from '../../app/subjects/subject.ts';
+import { isAdapter } from '../../app/support/adapter-gaps.ts';
+import type { Options } from '../../experiments/suite/proposal/standard-scenarios.ts';
+import { directoryWith, installProblem, repositoryRoot } from './project.ts';
+import type { NewFile } from './write-files.ts';
+
+const INSTALLERS = {
+  'package-lock.json': 'npm ci',
+  'pnpm-lock.yaml': 'corepack enable && pnpm install --frozen-lockfile',
+  'yarn.lock': 'corepack enable && yarn install --frozen-lockfile',
+  'package.json': 'npm install',
+};
+
+export interface Workflow extends NewFile {
+  /** What the runner will lack. */
+  readonly gaps: readonly string[];
+}
+
+const fromRoot = (path: string): string => relative(repositoryRoot(), path) || '.';
+const scalar = (text: string): string => stringify(text, { lineWidth: 0, blockQuote: false }).trim();
+const expression = (text: string): string => `\${{ ${text} }}`;
+
+/** Returns the steps that install the project and the subject. */
+function setUp({ only }: Subject, options: Options, build: string | undefined, cluster: string) {
+  const { binary, image } = options;
+  const steps: string[] = [];
+  const problem = installProblem();
+  const gaps = problem === undefined ? [] : [`hearsay: ${problem}`];
+  const run = (command: string): number => steps.push(`- run: ${scalar(command)}`);
+  const goModule = directoryWith('go.mod');
+  if (goModule !== undefined)
+    steps.push(
+      '- uses: actions/setup-go@v6',
+      '  with:',
+      `    go-version-file: ${scalar(fromRoot(join(goModule, 'go.mod')))}`,
+    );
+  const [lock, installer] = Object.entries(INSTALLERS).find(([file]) => directoryWith(file)) ?? [
+    'package.json',
+    'npm install',
+  ];
+  run(installer);
+  const installDir = fromRoot(directoryWith(lock) ?? '.');
+  if (installDir !== fromRoot('.')) steps.push(`  working-directory: ${scalar(installDir)}`);
+
+  const packages = cluster === 'netns' ? ['iproute2', 'nftables', 'iptables', 'libfaketime'] : [];
+  if (isAdapter(only) && cluster !== 'sim' && (binary ?? image) === undefined && only.program !== 'node') {
+    const name = /^apt-get install ([\w.+ -]+)$/.exec(only.install ?? '')?.[1];
+    if (name !== undefined) packages.push(name);
+    else if (build === undefined) gaps.push(`${only.program}: add a step that installs it, unless the runner has it`);
+  }
+  if (packages.length > 0) run(`sudo apt-get update && sudo apt-get install -y ${packages.join(' ')}`);
+  if (build === undefined && image !== undefined) run(`docker pull ${shellQuote(image)}`);
+  else if (build === undefined && binary !== undefined) gaps.push(`${binary}: add build: COMMAND to hearsay.yaml`);
+  if (cluster === 'kubernetes') gaps.push('a Kubernetes cluster: add a step that configures kubectl');
+  return { steps, gaps };
+}
+
+export function workflowFor(subject: Subject, options: Options, build: string | undefined): Workflow {
+  const cluster =
+    options.cluster === undefined || options.cluster === 'auto' ? subject.defaults.cluster : options.cluster;
+  const { steps, gaps } = setUp(subject, options, build, cluster);
+  const dir = fromRoot('.');
+  // Each project of a repository has its own workflow.
+  const name = dir === '.' ? 'hearsay' : `hearsay-${dir.replace(/\W+/g, '-')}`;
+  const isRoot = cluster === 'netns';
+  const text = `# Runs the scenarios of hearsay.yaml. A pull request is also compared with its base, and the label
+# allow-regression accepts a regression.
+name: ${name}
+on:
+  pull_request:
+    types: [opened, reopened, synchronize, labeled, unlabeled]
+  push:
+    branches: [main, master]
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency:
+  group: ${name}-${expression('github.ref')}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90${dir === '.' ? '' : `\n    defaults:\n      run:\n        working-directory: ${scalar(dir)}`}
+    steps:
+      # A pull request is checked out as a merge commit, whose first parent is the base.
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 2
+      - uses: actions/setup-node@v6
+        with:
+          node-version: ${process.versions.node.split('.')[0]}
+      ${steps.join('\n      ')}${isRoot ? '\n      # On Ubuntu, only root may create network namespaces.' : ''}
+      - name: Test
+        env:
+          BASE: ${expression("github.event_name == 'pull_request' && 'HEAD^1' || ''")}
+          ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || ''")}
+        run: >-
+          ${isRoot ? 'sudo -E env "PATH=$PATH" ' : ''}npx --no hearsay test --out "$RUNNER_TEMP/hearsay"
+          \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}
+      - name: Summary
+        if: ${expression('!cancelled()')}
+        working-directory: ${expression('runner.temp')}
+        run: |
+          if [ -d hearsay ]; then sudo chown -R "$USER" hearsay; fi
+          if [ -f hearsay/summary.md ]; then cat hearsay/summary.md >> "$GITHUB_STEP_SUMMARY"; fi
+      - uses: actions/upload-artifact@v7
+        if: ${expression('!cancelled()')}
+        with:
+          name: ${name}
+          path: ${expression('runner.temp')}/hearsay
+`;
+  return { path: relative('', join(repositoryRoot(), '.github/workflows', `${name}.yml`)), text, gaps };
+}

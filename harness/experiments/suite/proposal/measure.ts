@@ -1,0 +1,45 @@
+/** Runs a suite without its SLOs, and makes a proposal for each scenario. */
+
+import { addTo } from '../../../../impl/primitives/entries.ts';
+import { InterruptedError } from '../../../model/errors.ts';
+import type { Plan } from '../../../model/plan.ts';
+import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
+import { runSuite, type SuiteOptions } from '../run-suite.ts';
+import type { Suite, SuiteResult } from '../suite.ts';
+import { type Proposal, propose } from './propose.ts';
+
+export interface Measured {
+  readonly result: SuiteResult;
+  readonly proposals: ReadonlyMap<string, Proposal>;
+}
+
+export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
+  const [plans, runs] = [new Map<string, Plan>(), new Map<string, RunVerdict[]>()];
+  const scenarios = suite.scenarios.map((scenario) => ({ ...scenario, slos: [], sharedSlos: [] }));
+  const result = await runSuite(
+    { ...suite, scenarios },
+    {
+      ...options,
+      onPlanned(planned) {
+        for (const { scenario, after } of planned) plans.set(scenario.name, after.planOf(1));
+        options.onPlanned?.(planned);
+      },
+      onRun(verdict, position) {
+        addTo(runs, position.scenario, verdict);
+        options.onRun(verdict, position);
+      },
+    },
+  );
+  const isCutShort = result.scenarios.some((each) =>
+    'series' in each ? each.series.runs.interruptedOf !== undefined : each.exitCode === EXIT.interrupted,
+  );
+  if (isCutShort || result.exitCode === EXIT.interrupted)
+    throw Object.assign(new InterruptedError(), { message: 'interrupted; nothing was proposed' });
+  const proposals = result.scenarios.map((each): [string, Proposal] => [
+    each.name,
+    'error' in each
+      ? { slos: [], expect: [], notes: [], problem: each.error }
+      : propose(runs.get(each.name) ?? [], plans.get(each.name) as Plan),
+  ]);
+  return { result, proposals: new Map(proposals) };
+}

@@ -1,0 +1,81 @@
+/** What the measured runs of a scenario suggest for its entry in hearsay.yaml. Pure. */
+import { type Expectation, expectationLabel } from '../../../model/expectation.ts';
+import type { Plan } from '../../../model/plan.ts';
+import type { RunVerdict } from '../../../model/verdict.ts';
+import { prepareSlos } from '../../../slo/evaluate.ts';
+import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';
+import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
+import { parseSlo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
+import { plural } from '../../../util/format.ts';
+import { candidatesFor, MIN_RUNS, type ProposedSlo, proposeSlo } from './propose-slos.ts';
+
+/** Marks what a person must decide. */
+export const REVIEW = 'REVIEW';
+
+export interface Proposal {
+  readonly slos: readonly ProposedSlo[];
+  readonly expect: readonly Expectation[];
+  /** What has no threshold, and why. */
+  readonly notes: readonly string[];
+  /** Why `test` would not pass reliably, or would pass without thresholds. */
+  readonly problem?: string | undefined;
+}
+
+/** `plan` is that of any of the runs. */
+export function propose(measured: readonly RunVerdict[], plan: Plan): Proposal {
+  const expect = expectationsFor(measured);
+  const runs = measured.map((run) => verdictExpecting(run, expect));
+  const calm = runs.filter((run) => run.isOverloaded !== true);
+  const valid = calm.filter(({ verdict }) => verdict === 'valid');
+  const unknown = describe('unknown', calm);
+  const overloaded = `the machine was overloaded in ${runs.length - calm.length} of ${plural(runs.length, 'run')}`;
+  const invalid = describe('invalid', runs);
+  if (valid.length < MIN_RUNS) return { slos: [], expect, notes: [], problem: invalid ?? unknown ?? overloaded };
+
+  const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
+  const slos: ProposedSlo[] = [];
+  const notes = calm.length < runs.length ? [`${overloaded}, which are left out`] : [];
+  for (const candidate of candidatesFor(plan)) {
+    const slo = proposeSlo(candidate, valid, isSimulated);
+    if (slo === undefined) continue;
+    if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
+    else if (evaluateProposed([slo], valid, plan).every(({ met }) => met)) slos.push(slo);
+  }
+  const isUnknownRare = calm.length - valid.length <= calm.length / 5;
+  if (unknown !== undefined && isUnknownRare)
+    slos.push({ name: UNKNOWN_RUNS.name, threshold: '<= 2', comment: `${REVIEW}: ${unknown}` });
+  return { slos, expect, notes, problem: invalid ?? (isUnknownRare ? undefined : unknown) };
+}
+
+/** Evaluates the thresholds as `test` would. */
+export function evaluateProposed(
+  proposed: readonly ProposedSlo[],
+  runs: readonly RunVerdict[],
+  plan: Plan,
+): SloOverRuns[] {
+  const slos = proposed.map(({ name, threshold }) => parseSlo(name, threshold, name, { workloads: [], channels: [] }));
+  const [evaluate, evaluator] = [prepareSlos(slos, plan), new MultiRunEvaluator(slos)];
+  for (const run of runs) evaluator.add({ ...run, ...evaluate(run) });
+  return evaluator.end();
+}
+
+function expectationsFor(runs: readonly RunVerdict[]): Expectation[] {
+  const byRun = runs.map((run) => new Map(violationsOf(run).map((each) => [expectationLabel(each), each])));
+  return [...new Map(byRun.flatMap((found) => [...found]))].map(([label, { property, form, witness }]) => {
+    const { length } = byRun.filter((found) => found.has(label));
+    return {
+      property,
+      form,
+      reason: `${REVIEW}: init saw this in ${length} of ${plural(runs.length, 'run')}. ${witness}`,
+    };
+  });
+}
+
+/** Undefined if no run has the verdict. */
+function describe(verdict: 'invalid' | 'unknown', runs: readonly RunVerdict[]): string | undefined {
+  const found = runs.filter((run) => run.verdict === verdict);
+  if (found.length === 0) return undefined;
+  const property = found[0]?.properties.find((each) => each.verdict === verdict);
+  const reason = property === undefined ? 'no property was checked' : `${property.name}: ${property.reason}`;
+  return `${verdict} in ${found.length} of ${plural(runs.length, 'run')}: ${reason}`;
+}
