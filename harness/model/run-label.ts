@@ -4,10 +4,13 @@
 export const runLabel = (run: number, series?: string): string =>
   `${series === undefined ? '' : `${series}, `}run ${run}`;
 
-/** `baseline`: on the older side of a gate. `series`: judged together with other runs. */
-export type RunRole = 'alone' | 'series' | 'baseline';
+export const scenarioLabel = (scenario: string, label: string): string => `scenario ${scenario}, ${label}`;
+
+/** `baseline`: on the older side of a gate. `series`: judged together with other runs. `scenario`: also against expected failures. */
+export type RunRole = 'alone' | 'series' | 'baseline' | 'scenario';
 
 export function roleOf(label = ''): RunRole {
+  if (label.startsWith('scenario ')) return 'scenario';
   if (/^before, run \d+$/.test(label)) return 'baseline';
   return /^(after, |[^\s=]+=[^,]*, )?run \d+$/.test(label) ? 'series' : 'alone';
 }

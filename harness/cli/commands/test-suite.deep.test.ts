@@ -61,6 +61,7 @@ test('a gate takes enough runs to show a regression', async () => {
 
 test.each([
   [BOTH, ['crahs'], /unknown scenario.*did you mean crash/],
+  [`${BOTH}  bad: { protocol: null }\n`, [], /nothing says what to test/],
   [BOTH, ['--max-runs', '20'], /--max-runs has no effect/],
   [`${BOTH}  bad: { kill: n9 }\n`, [], /hearsay\.yaml:8: scenario bad: /],
 ])('a mistake is one line, and nothing runs (%#)', async (text, flags, message) => {
@@ -97,6 +98,7 @@ test('every file names the scenarios and agrees with the exit code', async () =>
   expect(JSON.parse(read('suite.json'))).toEqual(JSON.parse(stdout));
   const suites = [...read('junit.xml').matchAll(/<testsuite name="hearsay (\w+) .*? failures="(\d)"/g)];
   expect(suites.map(([, name, failures]) => `${name} ${failures}`)).toEqual(['steady 0', 'crash 2', 'known 0']);
+  expect(read('crash/run-1/junit.xml')).toMatch(/name="hearsay scenario crash, run 1 on sim".* failures="0"/);
   expect(read('metrics.prom')).toMatch(/^hearsay_exit_code\{.*scenario="crash"\} 3$/m);
   expect(read('summary.md')).toContain('1 expected failure did not occur');
   for (const file of ['report.html', 'summary.md', 'junit.xml']) expect(read(file)).not.toContain(MARKUP);

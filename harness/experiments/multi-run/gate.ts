@@ -47,9 +47,9 @@ export async function planSides(before: GateSide, after: GateSide, runs: number)
 }
 
 export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host' | 'signal' | 'onRun' | 'log'> {
-  readonly before: Pick<SeriesRequest, 'target' | 'planOf'>;
+  readonly before: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
   /** Only this side is held to SLOs. */
-  readonly after: Pick<SeriesRequest, 'target' | 'planOf'>;
+  readonly after: Pick<SeriesRequest, 'target' | 'planOf' | 'scenario'>;
   /** Applies to both sides, so that their expected failures can be compared. */
   readonly expect?: SeriesRequest['expect'];
   readonly maxRuns: number;

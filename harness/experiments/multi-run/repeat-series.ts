@@ -7,7 +7,7 @@ import { storeSummary } from '../../app/execution/run-summary.ts';
 import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import type { Expectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
-import { runLabel } from '../../model/run-label.ts';
+import { runLabel, scenarioLabel } from '../../model/run-label.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { makeDirectories } from '../../run/store/make-directories.ts';
 import { FILES } from '../../run/store/store.ts';
@@ -27,6 +27,7 @@ export interface SeriesRequest {
   readonly planOf: (run: number) => Plan;
   /** Tells the series of one experiment apart. */
   readonly name?: string;
+  readonly scenario?: string;
   readonly pairing?: Summary['pairing'];
   readonly expect?: readonly Expectation[] | undefined;
 }
@@ -54,7 +55,10 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
       expect,
     }),
     directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),
-    labelOf: (run) => (name === undefined && runs === 1 ? undefined : runLabel(run, name)),
+    labelOf(run) {
+      if (request.scenario !== undefined) return scenarioLabel(request.scenario, runLabel(run, name));
+      return name === undefined && runs === 1 ? undefined : runLabel(run, name);
+    },
   };
 }
 

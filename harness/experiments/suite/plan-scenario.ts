@@ -35,6 +35,17 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const { against, maxRuns } = flags;
   if (against !== undefined && options.attach !== undefined)
     throw new UserError('an attached cluster cannot run another revision', options.attach, 'leave --against out');
+  // A project that forgot its subject would pass with the built-in protocols.
+  if (
+    [options.system, options.protocol, options.program, options.plan, options.scenario].every(
+      (each) => each === undefined,
+    )
+  )
+    throw new UserError(
+      'nothing says what to test',
+      undefined,
+      'add system, protocol or program at the top of the file',
+    );
   const seed = options.seed ?? (options.plan === undefined ? flags.seed : undefined);
   const { subject, request, protocols } = await resolveOptions({ ...options, seed });
   // The few runs that suffice for SLOs could never show a significant difference.

@@ -40,7 +40,7 @@ export function runScenario(planned: PlannedScenario, context: ScenarioContext):
 async function runAlone({ scenario, after, runs }: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
   const { name, expect } = scenario;
   const { dir } = context;
-  const arm = await seriesArm({ ...after, name, expect, dir, runs });
+  const arm = await seriesArm({ ...after, scenario: name, expect, dir, runs });
   const onRun = (verdict: RunVerdict, run: number): void => context.onRun(verdict, { scenario: name, run, runs });
   await runSeries({ ...context, arms: [arm], runs, onRun });
   const summary = arm.series.summary();
@@ -59,7 +59,9 @@ async function runAgainst(
 ): Promise<SeriesSummary> {
   let total = runs;
   const sides = await runGate({
-    ...{ ...context, before, after, expect, runs, maxRuns },
+    ...{ ...context, expect, runs, maxRuns },
+    before: { ...before, scenario: name },
+    after: { ...after, scenario: name },
     output: { path: context.dir, discard: () => undefined },
     onRun: (verdict, run, arm) => context.onRun(verdict, { scenario: name, run, runs: total, side: arm.name }),
     onMoreRuns(more) {
