@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { junit } from './junit.ts';
+import { testedOf } from './summary/build.ts';
 import { syntheticRun } from './synthetic-run.testkit.ts';
 import { xmlError } from './well-formed.testkit.ts';
 
@@ -33,6 +34,18 @@ test('gives the cases of repeated runs distinct names that do not depend on the 
   // Users' CI systems already track a single run's cases by these names.
   expect(identities('a')).toContain('<testcase classname="hearsay.property" name="lost-writes [anti-entropy]"');
   expect(identities('a')[0]).toMatch(/^<testsuite name="hearsay seed a on /);
+});
+
+test('names the faults and the revision, and keeps the names of labelled runs', () => {
+  const verdict = { ...syntheticRun({ operations: 4 }).input.verdict, seed: '1', cluster: 'sim' };
+  const build = { digest: '', configuration: '', parts: [], revision: { commit: '0123456789', changes: 'a' } };
+  const tested = testedOf('3 members, 5 s, sim; partition; loss 10 %', build);
+  expect(junit(verdict, 1, undefined, tested)).toContain('name="hearsay seed 1 on sim with partition; loss 10 %"');
+  const labelled = junit(verdict, 1, 'run 2', tested);
+  expect(labelled).toContain('name="hearsay run 2 on sim"');
+  expect(labelled).toContain('name="faults" value="partition; loss 10 %"');
+  expect(labelled).toContain('name="revision" value="01234567-dirty"');
+  expect(junit(verdict, 1, undefined, testedOf('3 members, 5 s, sim', undefined))).toBe(junit(verdict, 1));
 });
 
 test('stays well formed with hostile text', () => {

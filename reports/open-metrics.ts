@@ -9,7 +9,7 @@ import { type Measurements, STATISTICS } from '../harness/model/measurements.ts'
 import type { RunVerdict } from '../harness/model/verdict.ts';
 import { HEARSAY_VERSION } from '../harness/model/version.ts';
 import { sanitize } from './html.ts';
-import type { Outcome, RunSummary, SloRow, Value } from './summary/model.ts';
+import type { Outcome, RunSummary, SloRow, Tested, Value } from './summary/model.ts';
 import { readStatistic, readValue } from './summary/values.ts';
 
 type Labels = Readonly<Record<string, string | undefined>>;
@@ -23,10 +23,12 @@ export function openMetrics(
   summary: RunSummary,
   run: Measurements & Pick<RunVerdict, 'cluster' | 'caveats'>,
   label?: string,
+  tested?: Tested,
 ): string {
   // The seed is no label, so that the runs of successive builds form one time series.
   return exposition({ subject: summary.setup.subject, backend: run.cluster, run: label }, (add) => {
     addResult(summary.result.exitCode, run.caveats, add);
+    addTested(tested, add);
     for (const status of PROPERTY_STATUSES)
       add('properties', 'Properties by result.', { status }, summary.counts[status]);
     addSlos(summary.slos, add);
@@ -37,7 +39,10 @@ export function openMetrics(
 /** `pooled` has the metrics of the series, or of the newer side. */
 export function outcomeMetrics(outcome: Outcome, pooled?: Measurements): string {
   const { name: run, subject, backend } = outcome;
-  return exposition({ subject, backend, run }, (add) => addOutcome(outcome, add, pooled));
+  return exposition({ subject, backend, run }, (add) => {
+    addOutcome(outcome, add, pooled);
+    addTested(outcome.tested, add);
+  });
 }
 
 export function suiteMetrics(
@@ -92,6 +97,11 @@ function addResult(exitCode: number, caveats: readonly string[] | undefined, add
   add('exit_code', '0 valid, 1 invalid, 2 unknown, 3 SLO missed, 130 interrupted.', {}, exitCode);
   add('version', 'The version of hearsay.', { version: HEARSAY_VERSION }, 1);
   for (const text of new Set(caveats)) add('caveat', 'A limitation that the subject declares.', { text }, 1);
+}
+
+/** As labels of every sample, these would start new time series with each commit. */
+function addTested(tested: Tested | undefined, add: AddSample): void {
+  if (tested !== undefined) add('tested', 'The faults and the git revision that were tested.', { ...tested }, 1);
 }
 
 function addSlos(slos: readonly SloRow[], add: AddSample): void {

@@ -1,6 +1,7 @@
 /** Names the build that was tested. */
-import { type Build, type BuildPart, isSameBuild } from '../../harness/model/build.ts';
+import { type Build, type BuildPart, isSameBuild, type Revision } from '../../harness/model/build.ts';
 import { plural } from '../../harness/util/format.ts';
+import type { Tested } from './model.ts';
 
 const MAX_PARTS_SHOWN = 3;
 
@@ -9,6 +10,17 @@ const short = (digest: string): string => digest.slice(0, 8);
 const partText = ({ kind, name, digest }: BuildPart): string =>
   `${kind} ${name} (${digest === undefined ? 'not identified' : short(digest)})`;
 
+const revisionText = ({ commit, changes }: Revision): string => short(commit) + (changes === undefined ? '' : '-dirty');
+
+/** `ran` describes the conditions: `7 members, 20 s, sim; partition; loss 10 %`. */
+export function testedOf(ran: string, build: Build | undefined): Tested {
+  const [, ...faults] = ran.split('; ');
+  return {
+    faults: faults.join('; ') || undefined,
+    revision: build?.revision && revisionText(build.revision),
+  };
+}
+
 /** Returns `binary serf (3f2a91c0), config 77d0e1b2, git 530af0a4-dirty`. */
 export function describeBuild({ parts, configuration, revision }: Build): string {
   const hidden = parts.length - MAX_PARTS_SHOWN;
@@ -16,9 +28,7 @@ export function describeBuild({ parts, configuration, revision }: Build): string
     ...parts.slice(0, MAX_PARTS_SHOWN).map(partText),
     ...(hidden > 0 ? [plural(hidden, 'more part')] : []),
     `config ${short(configuration)}`,
-    ...(revision === undefined
-      ? []
-      : [`git ${short(revision.commit)}${revision.changes === undefined ? '' : '-dirty'}`]),
+    ...(revision === undefined ? [] : [`git ${revisionText(revision)}`]),
   ].join(', ');
 }
 

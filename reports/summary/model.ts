@@ -13,6 +13,13 @@ export interface Value extends Reading {
   readonly text: string;
 }
 
+/** Tells a result from those of other commands and commits. */
+export interface Tested {
+  /** `partition; loss 10 %`. Undefined without faults. */
+  readonly faults?: string | undefined;
+  readonly revision?: string | undefined;
+}
+
 export interface Setup {
   /** The protocols, system or program under test. */
   readonly subject: string;
@@ -217,6 +224,7 @@ export interface Outcome {
   readonly name: string;
   readonly subject: string;
   readonly backend?: string | undefined;
+  readonly tested?: Tested;
   readonly result: Pick<Result, 'exitCode' | 'reason'>;
   /** Undefined if the runs need not pass by themselves. */
   readonly runs?: RunsSummary | undefined;

@@ -3,6 +3,7 @@
 import { dirname, join } from 'node:path';
 import { FOOTER, text as markdownText } from '../../../reports/markdown/layout.ts';
 import { runsMarkdown } from '../../../reports/markdown/summary.ts';
+import { testedOf } from '../../../reports/summary/build.ts';
 import type { Change, NextStep, Outcome, RunsSummary } from '../../../reports/summary/model.ts';
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
 import type { Summary } from '../../slo/summary.ts';
@@ -66,6 +67,7 @@ export function outcomeOf({ runs, model, compared }: SeriesSummary): Outcome {
     name: name ?? (mode === undefined ? 'all runs' : 'comparison'),
     subject: model.setup.subject,
     backend,
+    tested: testedOf(summary.ran, summary.build),
     result: model.result,
     runs: mode === 'comparison' ? undefined : model,
     changes: compared === undefined ? [] : changesOf(compared.comparison, acceptsRegressions),
