@@ -53,7 +53,9 @@ test('SLOs that are due nowhere do not pass, unless scenarios were left out', as
 
 test('a gate takes enough runs to show a regression', async () => {
   const slower = [`set: { swim.probeIntervalMs: 600 }\n${BOTH}`, 'crash', '--against', 'probeIntervalMs=200'] as const;
-  const { code, stderr } = await runTest(...slower);
+  const { code, out, stdout, stderr } = await runTest(...slower);
+  expect(stdout.replace(/ \\\n +/g, ' ')).toMatch(/ test crash --file \S+ --against \S+ --seed 1\n/);
+  expect(readFileSync(join(out, 'report.html'), 'utf8')).toMatch(/ open><summary>Comparison.*?detection_ms/s);
   expect(stderr).toContain('crash: 10 runs of each build');
   expect(code).toBe(3);
   expect((await runTest(...slower, '--allow-regression')).code).toBe(0);
@@ -101,6 +103,7 @@ test('every file names the scenarios and agrees with the exit code', async () =>
   expect(read('crash/run-1/junit.xml')).toMatch(/name="hearsay scenario crash, run 1 on sim".* failures="0"/);
   expect(read('metrics.prom')).toMatch(/^hearsay_exit_code\{.*scenario="crash"\} 3$/m);
   expect(read('summary.md')).toContain('1 expected failure did not occur');
+  expect(read('summary.md')).toMatch(/worst run: measured [\d.]+ s/);
   for (const file of ['report.html', 'summary.md', 'junit.xml']) expect(read(file)).not.toContain(MARKUP);
   for (const args of [
     ['check', out],

@@ -237,7 +237,10 @@ export function markdownChanges(table: ComparisonTable): string {
 }
 
 /** The unchanged metrics are folded away. `charts` follow the regressions. */
-export function htmlTable(table: ComparisonTable, charts: Markup | undefined): Markup {
+export const htmlTable = (table: ComparisonTable, charts: Markup | undefined): Markup =>
+  html`<section id="comparison"><h2>Comparison with the baseline</h2>${htmlChanges(table, charts)}</section>`;
+
+export function htmlChanges(table: ComparisonTable, charts?: Markup): Markup {
   const heads = HEADINGS.map((text, column) =>
     column < FIRST_NUMBER ? html`<th scope="col">${text}</th>` : html`<th scope="col" class="number">${text}</th>`,
   );
@@ -255,7 +258,7 @@ export function htmlTable(table: ComparisonTable, charts: Markup | undefined): M
   const having = (...changes: MetricChange[]) =>
     groupsOf(table.comparison).filter(({ change }) => changes.includes(change));
   const unchanged = having('same');
-  return html`<section id="comparison"><h2>Comparison with the baseline</h2>${tableOf(having('worse'))}${charts}${tableOf(having('better', 'unclear'))}
+  return html`${tableOf(having('worse'))}${charts}${tableOf(having('better', 'unclear'))}
 ${unchanged.map(({ rows }) => html`<details><summary>${plural(rows.length, 'metric')} unchanged</summary>${tableOf(unchanged)}</details>`)}
-${notesOf(table, table.comparison.rows).map((note) => html`<p class="note">${note}</p>`)}</section>`;
+${notesOf(table, table.comparison.rows).map((note) => html`<p class="note">${note}</p>`)}`;
 }

@@ -5,6 +5,7 @@ import { brief, navigation, noteList, resultHeader } from '../../../../reports/s
 import { bandwidthTable, latencyTable, mark, sloTable, table } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
+import { htmlChanges } from '../../multi-run/comparison-table.ts';
 import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary } from './suite-summary.ts';
 
 const idOf = ({ name }: ScenarioRow): string => `scenario-${name}`;
@@ -47,5 +48,8 @@ function scenarioSection(row: ScenarioRow): Markup {
     model &&
     html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.slos.length > 0 && sloTable(model.slos)}
 <details class="fold"${model.slos.length === 0 && ' open'}><summary>Latency and bandwidth, ${plural(model.pooledRuns, 'run')} pooled</summary>${latencyTable(model.latency.filter(({ isPrimary }) => isPrimary))}${bandwidthTable(model.bandwidth.filter(({ isPrimary }) => isPrimary))}</details>`;
-  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${details}</section>`;
+  const comparison =
+    series?.compared &&
+    html`<details class="fold"${outcome.changes.some((change) => change.status === 'worse') && ' open'}><summary>Comparison with the baseline</summary>${htmlChanges(series.compared)}</details>`;
+  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${details}${comparison}</section>`;
 }

@@ -2,6 +2,7 @@
 import { relative } from 'node:path';
 import type { Outcome, Result } from '../../../../reports/summary/model.ts';
 import { fitResult, inBrackets, withWarning, wordOf } from '../../../../reports/summary/result.ts';
+import { sloDetail } from '../../../../reports/summary/slos.ts';
 import { expectedPhrase } from '../../../model/expectation.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
@@ -96,7 +97,7 @@ function resultOf({ exitCode, seed }: SuiteResult, rows: readonly ScenarioRow[])
       red.length === 0 && met > 0 && `${plural(met, 'SLO')} met`,
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
       ...expectedPhrase(expectations),
-      gone > 0 && `${plural(gone, 'expected failure')} did not occur`,
+      gone > 0 && detail !== 'counts' && `${plural(gone, 'expected failure')} did not occur`,
     ]
       .filter(Boolean)
       .join(', ');
@@ -122,8 +123,9 @@ export function findingsOf({ series, outcome, word }: ScenarioRow): { text: stri
   const found = [
     ...(word === 'valid' ? [] : (series?.model.failures ?? [])).map(({ text, slo, runs: [first] }) => ({
       text,
-      witness:
-        slo === undefined && first?.detail ? `run ${first.number}, seed ${first.seed}: ${first.detail}` : undefined,
+      witness: slo
+        ? `worst run: ${sloDetail(slo)}`
+        : first?.detail && `run ${first.number}, seed ${first.seed}: ${first.detail}`,
     })),
     ...outcome.changes
       .filter(({ status }) => status === 'worse' || status === 'accepted')
