@@ -5,6 +5,9 @@ import type { Scenario, Suite } from '../suite.ts';
 import { type Proposal, REVIEW } from './propose.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
+/** Small enough for two cores to run all sizes at once. */
+const FIRST_ESTIMATE = { fit: [6, 8, 12, 16], runs: 1 };
+
 const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
 /** Tells the comments that the next measurement replaces from the user's. */
 const NOTE = ' init: ';
@@ -26,7 +29,10 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
       build,
       ...options,
       scenarios: Object.fromEntries(entries.filter(([, each]) => typeof each !== 'string')),
-      capacity: options.program === undefined ? { members: 100 } : undefined,
+      capacity:
+        options.program === undefined
+          ? { members: 100, ...(options.system !== undefined && FIRST_ESTIMATE) }
+          : undefined,
     },
     { aliasDuplicateObjects: false },
   );
@@ -41,7 +47,12 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
       'Measure them again, and get new thresholds: npx --no hearsay init',
       ...entries.flatMap(([name, each]) => (typeof each === 'string' ? `${name} is left out: ${oneLine(each)}` : [])),
     ],
-    capacity: ['Estimate a larger cluster: npx --no hearsay capacity --file hearsay.yaml'],
+    capacity: [
+      'Estimate a larger cluster: npx --no hearsay capacity --file hearsay.yaml',
+      ...(options.system === undefined
+        ? []
+        : ['This is a first estimate. For numbers to plan by, delete fit and runs, and allow half an hour.']),
+    ],
   };
   for (const { key, value } of (document.contents as YAMLMap<Scalar<string>>).items) {
     key.commentBefore = (comments[key.value] ?? []).flatMap((text) => wrapped(' ', text)).join('\n');
