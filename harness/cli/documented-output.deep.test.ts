@@ -16,8 +16,8 @@ const linesOf = (text: string): string[] =>
     .filter((line) => line !== '');
 
 test.each([
-  ['README.md', [0, 3, 0]],
-  ['docs/tutorial.md', [0, 1, 0, 0, 3]],
+  ['README.md', [0, 0]],
+  ['docs/tutorial.md', [0, 1, 0, 0, 3, 0, 0, 0, 3]],
   ['docs/capacity.md', [0, 0]],
 ])('%s shows real output', async (page, expectedCodes) => {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-docs-'));
