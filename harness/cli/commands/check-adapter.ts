@@ -20,6 +20,8 @@ import { jsonLine } from '../common/json-output.ts';
 import { BASE_REQUEST } from '../common/plan-request.ts';
 import { createStepLogger } from '../common/progress.ts';
 
+const MEMBERS = 4;
+
 /** Tests an adapter, prints a line for each check, and returns the exit code. */
 export async function checkSystem(system: SystemSubject, json: boolean, io: CliIo): Promise<number> {
   const { name } = system.only;
@@ -75,8 +77,11 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
   if (json) io.stdout.write(jsonLine({ system: name, checks, properties, metrics }));
   const verdicts = lines.map(([, verdict]) => verdict);
   const exitCode = exitCodeOfVerdicts(verdicts);
-  const next = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')} --partition --loss 0.1`);
-  if (exitCode === EXIT.ok) stream.write(`next: ${next}\n`);
+  const nemesis = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')}`);
+  const fault = hasViolation(killed) ? 'kill' : hasViolation(partitioned) ? 'partition' : undefined;
+  if (exitCode === EXIT.ok) stream.write(`next: ${nemesis} --partition --loss 0.1\n`);
+  else if (fault !== undefined)
+    stream.write(`for each member's views and log: ${nemesis} --${fault} --members ${MEMBERS} --profile quick\n`);
   const passed = verdicts.filter((verdict) => verdict === 'valid').length;
   stream.write(`${resultLine(exitCode, `${passed} of ${verdicts.length} checks passed;`)}\n`);
   return exitCode;
@@ -117,6 +122,6 @@ function adapterCheckPlan(
     nemesis,
     argument: nemesis.parse(true),
   }));
-  const run = { seed: `check-${type}`, nodes: 4, timeMs: defaults.timeMs, protocols: [system.name] };
+  const run = { seed: `check-${type}`, nodes: MEMBERS, timeMs: defaults.timeMs, protocols: [system.name] };
   return makePlan({ ...BASE_REQUEST, ...run, profile: 'quick', faults }, catalog);
 }

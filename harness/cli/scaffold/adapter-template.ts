@@ -37,6 +37,7 @@ export default {
   //    \`others\` lists the other members as { name, address }. Any of them may be down.${launch.type === 'go' ? launch.help : ''}
   command: ({ name, address, others }) => ({
     args: [${script}],
+    // To write a configuration file into that directory, add files: { 'config.json': JSON.stringify({ name }) },
     environment: {
       NAME: name,
       HOST: address,
