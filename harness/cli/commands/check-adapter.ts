@@ -79,11 +79,13 @@ export async function checkSystem(system: SystemSubject, json: boolean, io: CliI
   const exitCode = exitCodeOfVerdicts(verdicts);
   const nemesis = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')}`);
   const fault = hasViolation(killed) ? 'kill' : hasViolation(partitioned) ? 'partition' : undefined;
-  if (exitCode === EXIT.ok) stream.write(`next: ${nemesis} --partition --loss 0.1\n`);
+  if (exitCode === EXIT.ok)
+    stream.write(`next: ${nemesis} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`);
   else if (fault !== undefined)
     stream.write(`for each member's views and log: ${nemesis} --${fault} --members ${MEMBERS} --profile quick\n`);
   const passed = verdicts.filter((verdict) => verdict === 'valid').length;
-  stream.write(`${resultLine(exitCode, `${passed} of ${verdicts.length} checks passed;`)}\n`);
+  const applicable = verdicts.filter((verdict) => verdict !== 'not-applicable').length;
+  stream.write(`${resultLine(exitCode, `${passed} of ${applicable} checks passed;`)}\n`);
   return exitCode;
 }
 

@@ -4,6 +4,7 @@ import { parseCluster } from '../../app/cluster-registry.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { parseMemberCount } from '../../app/options/parse-options.ts';
+import { MEASURED_RUNS } from '../../experiments/suite/proposal/measure.ts';
 import { MIN_RUNS } from '../../experiments/suite/proposal/propose-slos.ts';
 import { choiceFlag, integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
 import { addCommand, type CommandHelp } from '../common/help.ts';
@@ -11,8 +12,6 @@ import type { CliIo, Finish } from '../common/io.ts';
 import { SEED_OPTION, setOption } from '../common/load-flags.ts';
 import { BINARY_OPTION, CONFIG_OPTION, imageOption, programOption, systemOption } from '../common/system-flags.ts';
 import { initProject } from '../scaffold/init-project.ts';
-
-const DEFAULT_RUNS = 10;
 
 const HELP: CommandHelp = {
   summary: 'write hearsay.yaml with measured SLOs, and a CI workflow',
@@ -52,11 +51,15 @@ export function addInitCommand(program: Command, io: CliIo, finish: Finish): voi
       once('--cluster', parseCluster),
     )
     .optionsGroup('Measuring:')
-    .option('--runs <n>', `runs of each scenario (default: ${DEFAULT_RUNS})`, integerFlag('--runs', MIN_RUNS, 1000))
+    .option(
+      '--runs <n>',
+      `runs of each scenario (default: ${MEASURED_RUNS.processes}; in containers ${MEASURED_RUNS.containers})`,
+      integerFlag('--runs', MIN_RUNS, 1000),
+    )
     .option(...SEED_OPTION)
     .option(...PARALLEL_OPTION)
     .option('--no-measure', 'write the scenarios without SLOs')
-    .action(async ({ go, build, measure, runs = DEFAULT_RUNS, seed, parallel, set: overrides, ...given }) => {
+    .action(async ({ go, build, measure, runs, seed, parallel, set: overrides, ...given }) => {
       const set =
         overrides && Object.fromEntries(overrides.map(({ protocol, key, text }) => [`${protocol}.${key}`, text]));
       const command = formatCommand(program.args.map(shellQuote).join(' '));

@@ -62,6 +62,7 @@ export default {
         return { [name]: 'alive', ...Object.fromEntries(entries) };
       },
       // Optional: if the service replicates keys, adapt this and add 'register' to \`workloads\`. Values are strings.
+      // If it has no deletes, return { type: 'fail', error: 'unsupported' } for them.
       async operate(f, { key, value }) {
         const method = { read: 'GET', write: 'PUT', delete: 'DELETE' }[f];
         const response = await request(\`/kv/\${encodeURIComponent(key)}\`, { method, body: f === 'write' ? value : undefined });

@@ -58,9 +58,9 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
       const scenarios = await standardScenarios(options);
       const draft = newSuiteText({ options, build, scenarios, packageDir: packageDir() });
       const workflow = workflowFor((await resolveOptions(options)).subject, options, build);
-      const measured = measure && (await measureText(draft, SUITE_FILE, { ...measure, builds }, io));
       for (const [name, each] of Object.entries(scenarios))
         if (typeof each === 'string') io.stdout.write(paragraphs(`left out: ${name}: ${each}`));
+      const measured = measure && (await measureText(draft, SUITE_FILE, { ...measure, builds }, io));
       const hasWorkflow = existsSync(workflow.path);
       writeNewFiles(
         [
@@ -104,6 +104,7 @@ async function measureAgain(path: string, { options, go, build, measure }: InitR
 /** Resolves to the text with the proposals. A copy is stored with the runs. */
 async function measureText(draft: string, path: string, options: Partial<SuiteOptions>, io: CliIo) {
   const suite = parseSuite(draft, path);
+  io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
   const { result, proposals } = await measureSuite(suite, { ...options, ...suiteProgress(io) });
   const [first] = result.scenarios;
   if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))

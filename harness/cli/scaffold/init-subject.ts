@@ -22,7 +22,7 @@ export interface ChosenSubject {
   readonly scaffold?: { readonly files: readonly NewFile[]; readonly steps: readonly string[] };
 }
 
-const ownName = (): string => projectName([...systems.keys(), ...BUILTIN_PROTOCOLS.byName.keys()]);
+const ownName = (path?: string): string => projectName([...systems.keys(), ...BUILTIN_PROTOCOLS.byName.keys()], path);
 
 export function chooseInitSubject(given: Options, go: string | undefined): ChosenSubject {
   const { protocol, program, image, binary } = given;
@@ -63,7 +63,19 @@ function withAdapter(options: Options, launch: Launch): ChosenSubject {
   ];
   return {
     options,
-    scaffold: { files: [{ path, text: adapterText(ownName(), launch, `${packageDir()}/docs`) }], steps },
+    scaffold: {
+      files: [
+        {
+          path,
+          text: adapterText(
+            ownName('program' in launch ? launch.program : options.image?.toString()),
+            launch,
+            `${packageDir()}/docs`,
+          ),
+        },
+      ],
+      steps,
+    },
   };
 }
 
@@ -80,7 +92,7 @@ function goSubject(given: Options, go: string): ChosenSubject {
   const { importPath, isMain } = inspect(go, true);
   const source = isPublished(go) ? go : explicitPath(dirname(ADAPTER), go);
   if (isMain) {
-    const help = cluster === 'sim' ? helpOf(name, source) : '';
+    const help = cluster === 'sim' ? helpOf(executableOf(importPath), source) : '';
     return withAdapter(asSystem, { type: 'go', program: executableOf(importPath), source, help });
   }
   const values = { name, given: source, importPath };

@@ -48,8 +48,9 @@ export function nodeEntry(): string | undefined {
 }
 
 /** Returns a valid name for an adapter, which is none of `taken`. */
-export function projectName(taken: readonly string[]): string {
-  const name = basename(resolve())
+export function projectName(taken: readonly string[], path = '.'): string {
+  const name = basename(resolve(path))
+    .replace(/[:@].*/, '')
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-');
   return /^[a-z].{0,31}$/.test(name) && !taken.includes(name) ? name : 'service';

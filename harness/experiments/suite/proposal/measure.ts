@@ -8,6 +8,9 @@ import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Suite, SuiteResult } from '../suite.ts';
 import { type Proposal, propose } from './propose.ts';
 
+/** A host carries far fewer clusters of containers at once. */
+export const MEASURED_RUNS = { processes: 10, containers: 5 } as const;
+
 export interface Measured {
   readonly result: SuiteResult;
   readonly proposals: ReadonlyMap<string, Proposal>;
@@ -16,10 +19,14 @@ export interface Measured {
 export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
   const [plans, runs] = [new Map<string, Plan>(), new Map<string, RunVerdict[]>()];
   const scenarios = suite.scenarios.map((scenario) => ({ ...scenario, slos: [], sharedSlos: [] }));
+  const hasContainers = scenarios.some(
+    ({ options: { image, cluster } }) => image !== undefined || cluster === 'docker',
+  );
   const result = await runSuite(
     { ...suite, scenarios },
     {
       ...options,
+      runs: options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'],
       onPlanned(planned) {
         for (const { scenario, after } of planned) plans.set(scenario.name, after.planOf(1));
         options.onPlanned?.(planned);

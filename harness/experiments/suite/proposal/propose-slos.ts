@@ -79,7 +79,10 @@ export function proposeSlo(
 
   const isRecovery = kind === 'recovery';
   if (isRecovery && median(readings.map(({ low, high }) => high - 2 * low)) > MAX_RESOLUTION_MS)
-    return { name, reason: `the measurement is too coarse (${rangeOf(name, readings)})` };
+    return {
+      name,
+      reason: `the measurement is too coarse (a run gives only wide bounds, within ${rangeOf(name, readings)})`,
+    };
 
   const isTime = specOfName(name)?.unit === 'ms';
   const typical = median(readings.map(({ low, high }) => (low + high) / 2));

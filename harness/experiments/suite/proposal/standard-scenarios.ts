@@ -1,6 +1,6 @@
 /** Chooses the standard scenarios that a subject and this host support. No member is started. */
 import type { Subject } from '../../../app/subjects/subject.ts';
-import { isAdapter } from '../../../app/support/adapter-gaps.ts';
+import { isAdapter, isBuiltIn } from '../../../app/support/adapter-gaps.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/systems/adapter-support.ts';
@@ -53,9 +53,11 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
   const [victim = 'one'] = Object.keys((isAdapter(only) && only.memberRoles) || {});
   const all = checkedWorkloads(target.subject) ?? [];
   const load = shared.workload === undefined && all.length > planOf(1).workloads.length ? { workload: all } : {};
+  // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
+  const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
   /** The first variant that is supported is taken. */
   const variants: Record<string, readonly Options[]> = {
-    steady: [load, {}],
+    steady: [{ ...load, ...strict }, strict],
     partition: [{ partition: true, loss: '10%', ...load }, { partition: true, loss: '10%' }, { partition: true }],
     crash: [{ kill: victim }, { kill: 'one' }],
     'host-failure': [{ hostFailure: victim }, { hostFailure: 'one' }],
