@@ -49,7 +49,7 @@ export default {
   connect({ name, address, others }) {
     const request = async (path, options) => {
       const response = await fetch(\`http://\${address}:\${PORT}\${path}\`, { signal: AbortSignal.timeout(2000), ...options });
-      if (response.ok || (response.status === 404 && options?.method === 'GET')) return response;
+      if (response.ok || (response.status === 404 && ['GET', 'DELETE'].includes(options?.method))) return response;
       throw new Error(\`\${path}: status \${response.status}\`);
     };
     // Accepts a member's name, its address, or ADDRESS:PORT.

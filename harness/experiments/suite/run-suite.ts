@@ -25,6 +25,8 @@ export interface SuiteOptions
   /** The file has further scenarios. */
   readonly isSelection?: boolean;
   readonly builds?: Builds;
+  /** Changes a scenario's plans before they run. */
+  adjust?(planned: PlannedScenario): PlannedScenario;
   onPlanned?(scenarios: readonly PlannedScenario[]): void;
 }
 
@@ -71,7 +73,7 @@ async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions
         against: options.builds?.baselineOf?.(given),
       });
       for (const note of each.notes) log(note);
-      planned.push(each);
+      planned.push(options.adjust?.(each) ?? each);
     } catch (error) {
       if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
       throw error;

@@ -4,9 +4,12 @@ import { addTo } from '../../../../impl/primitives/entries.ts';
 import { InterruptedError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { EXIT, type RunVerdict } from '../../../model/verdict.ts';
+import { withDefaultReadBack } from '../../../plan/read-back.ts';
+import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Suite, SuiteResult } from '../suite.ts';
 import { type Proposal, propose } from './propose.ts';
+import { candidatesFor } from './propose-slos.ts';
 
 /** A host carries far fewer clusters of containers at once. */
 export const MEASURED_RUNS = { processes: 10, containers: 5 } as const;
@@ -27,6 +30,7 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
     {
       ...options,
       runs: options.runs ?? MEASURED_RUNS[hasContainers ? 'containers' : 'processes'],
+      adjust: withTimedWrites,
       onPlanned(planned) {
         for (const { scenario, after } of planned) plans.set(scenario.name, after.planOf(1));
         options.onPlanned?.(planned);
@@ -49,4 +53,13 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
       : propose(runs.get(each.name) ?? [], plans.get(each.name) as Plan),
   ]);
   return { result, proposals: new Map(proposals) };
+}
+
+/** A simulated store is read back only for an SLO on write propagation, which is yet to be proposed. */
+function withTimedWrites(planned: PlannedScenario): PlannedScenario {
+  const { target, planOf } = planned.after;
+  const isCandidate = candidatesFor(planOf(1)).some(({ name }) => name.startsWith('write_all_ms'));
+  if (target.cluster !== 'sim' || !isCandidate) return planned;
+  const { protocols } = target.subject.choices;
+  return { ...planned, after: { target, planOf: (run) => withDefaultReadBack(planOf(run), protocols) } };
 }

@@ -81,7 +81,7 @@ export function proposeSlo(
   if (isRecovery && median(readings.map(({ low, high }) => high - 2 * low)) > MAX_RESOLUTION_MS)
     return {
       name,
-      reason: `the measurement is too coarse (a run gives only wide bounds, within ${rangeOf(name, readings)})`,
+      reason: `each run gives only wide bounds for it (${rangeOf(name, readings)})`,
     };
 
   const isTime = specOfName(name)?.unit === 'ms';

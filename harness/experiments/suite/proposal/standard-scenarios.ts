@@ -91,7 +91,8 @@ async function firstSupported(name: string, shared: Options, variants: readonly 
       return options;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
-      refusal = error.message;
+      // The user gave no flag that could be left out.
+      refusal = error.message.replace(/ \(given: --[^)]*\); leave out --[\w-]+$/, '');
     }
   }
   return refusal;
