@@ -120,7 +120,8 @@ function notesOfRuns({ runs, totals, expectations = [] }: Summary): Note[] {
     ),
     ...notes(
       'evidence',
-      unguaranteed > 0 && `no guarantee was checked in ${unguaranteed} of ${plural(runs.length, 'run')}`,
+      unguaranteed > 0 &&
+        `only the default properties were checked in ${unguaranteed} of ${plural(runs.length, 'run')}, and no claim of the subject`,
       open && `the ${open.name} property was not checked in any run: ${open.reason}`,
       totals === undefined && 'this summary has no pooled samples: hearsay check computes them from the runs',
     ),

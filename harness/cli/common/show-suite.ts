@@ -37,6 +37,7 @@ export function showSuite(suite: SuiteResult, flags: SuiteFlags, io: CliIo, show
     joinSections([
       wrap('', facts.join(' · '), terminal),
       table('Scenario', ['result', ...heads], lines, terminal),
+      uncheckedLines(rows, terminal),
       noteLines(notesOf(summary), terminal),
       ...rows.map((row) => detailLines(row, scenarioCommand(row, suite, flags), terminal)),
       closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),
@@ -75,4 +76,13 @@ function detailLines(row: ScenarioRow, command: string, terminal: Terminal): str
     ...(findings.length > 0 ? wrapCommand('  replay  ', replay, terminal) : []),
     ...(terminal.isVerbose ? [...latencyLines('Latency', latency, terminal), ...sloLines(slos, terminal)] : []),
   ];
+}
+
+/** Names the properties that no run of a scenario checked. */
+function uncheckedLines(rows: readonly ScenarioRow[], terminal: Terminal): string[] {
+  const parts = rows.flatMap(({ name, series }) => {
+    const unchecked = series?.model.properties?.unchecked ?? [];
+    return unchecked.length === 0 ? [] : `${name}: ${unchecked.join(', ')}`;
+  });
+  return parts.length === 0 ? [] : wrap('Not checked  ', parts.join('; '), terminal);
 }

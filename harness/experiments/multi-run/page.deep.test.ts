@@ -161,7 +161,9 @@ test('notes below the result that runs lost writes, or had no guarantees to chec
   expect(notesOf(page({}))).not.toMatch(/lost|guarantee/);
   expect(notesOf(lost)).toContain('Acknowledged writes were lost in 3 of 3 runs.');
   expect(lost).toMatch(/<span class="badge valid">valid<\/span>[^<]*writes were lost/);
-  expect(notesOf(unguaranteed)).toContain('No guarantee was checked in 3 of 3 runs.');
+  expect(notesOf(unguaranteed)).toContain(
+    'Only the default properties were checked in 3 of 3 runs, and no claim of the subject.',
+  );
 });
 
 test('charts the pairs of an overloaded host, and no anomaly', () => {

@@ -44,10 +44,10 @@ beforeAll(async () => {
   mkdirSync(cwd);
 });
 
-async function shell(command: string) {
+async function shell(command: string, dir = cwd) {
   const env = { PATH: process.env.PATH, HOME: project, npm_config_offline: 'true' };
   const { all, exitCode } = await execa('bash', ['-c', command], {
-    cwd,
+    cwd: dir,
     env,
     extendEnv: false,
     all: true,
@@ -85,6 +85,25 @@ test.each([
     codes[name] = (await shell(isRealTime ? `${command} --cluster sim --seed 1` : command)).exitCode;
   }
   expect(codes, all).toEqual(expected);
+});
+
+test('the commands that init prints and writes work', async () => {
+  const dir = join(project, 'new');
+  mkdirSync(dir);
+  const { all } = await shell('npx --no hearsay init --protocol swim --members 3 --runs 3 --seed 1', dir);
+  const commands = commandsIn(`${all}\n${readFileSync(join(dir, 'hearsay.yaml'), 'utf8')}`);
+  expect(commands.map((command) => command.split(' ')[3])).toEqual(['test', 'init', 'capacity']);
+  for (const command of commands) {
+    const small = command.includes('capacity') ? '--members 5 --runs 1' : '--runs 3';
+    expect(await shell(`${command} ${small} --seed 1`, dir), command).toMatchObject({ exitCode: EXIT.ok });
+  }
+});
+
+test('the commands that a search prints work', async () => {
+  const { all } = await hearsay('explore --protocol textbook/swim --runs 30 --parallel 1 --seed 1');
+  const commands = commandsIn(all);
+  expect(commands, all).not.toEqual([]);
+  for (const command of commands) expect((await shell(command)).exitCode, command).toBeLessThanOrEqual(EXIT.invalid);
 });
 
 test('list explains the adapter that new has written', async () => {

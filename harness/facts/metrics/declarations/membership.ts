@@ -99,7 +99,7 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
       'pairs that are still separated (see false_deaths_per_member_hour) when the clock stops. After its own restart, an observer lists ' +
       'only what it recalled or has reported since',
     clock: {
-      from: 'the restart, or the end of the last separation of the two if that is later',
+      from: 'the restart (for a real system, the first response of the new process), or the end of the last separation of the two if that is later',
       until:
         'the observer lists the current life of the member as alive, and not only under an id or at an address that the member had in an earlier boot and has given up',
       never: INTERRUPTED,
