@@ -1,5 +1,7 @@
 /** The terminal output of `hearsay list`: an index of all names, an overview of one kind, and full entries. */
+
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
+import { DEFAULT_CLAIM_SOURCE } from '../../model/channel-claims.ts';
 import { type Catalogue, KINDS, type Kind, type ProtocolEntry } from './list-catalogue.ts';
 import { declarationLines, METRIC_FORM, overviewLines } from './list-metrics.ts';
 
@@ -121,7 +123,10 @@ function subjectLines(subject: ProtocolEntry, tolerance: readonly string[], term
     ),
     ...section(
       'claims',
-      claims.map(({ property, strength, statement }) => `${property} (${strength}): ${statement}`),
+      claims.map(
+        ({ property, strength, statement, source }) =>
+          `${property} (${source.startsWith(`${DEFAULT_CLAIM_SOURCE}:`) ? 'default' : strength}): ${statement}`,
+      ),
     ),
     ...tolerance,
     ...section(

@@ -49,7 +49,11 @@ function defaultClaims(adapter: Partial<Adapter<unknown>>) {
   const { isLinearizable = false } = adapter;
   const beyond = isLinearizable ? whyMajorityMayLoseState : () => 'the adapter does not claim this';
   const dataClaims: FallbackClaim[] = [
-    claim('lost-writes', 'no acknowledged write is lost, unless a later write replaced it', beyond),
+    claim(
+      'lost-writes',
+      `no acknowledged write is lost, unless a later write replaced it${isLinearizable ? '' : '; fails a run only with --strict'}`,
+      beyond,
+    ),
     { ...phantomClaimOf(adapter), source: SOURCE, isDefault: true },
   ];
   if (isLinearizable) {
@@ -57,8 +61,10 @@ function defaultClaims(adapter: Partial<Adapter<unknown>>) {
     const source = 'isLinearizable in the adapter';
     dataClaims.push({ ...claim('linearizability', statement, beyond), source, isDefault: false });
   }
-  const converges = `${CONVERGENCE_MS / 1000} s after the heal, all members list exactly the running members`;
-  const detects = `${DETECTION_MS / 1000} s after a member crashes, no other member marks it alive`;
+  const bound = (name: string, defaultMs: number): string =>
+    adapter.bounds === undefined ? `${defaultMs / 1000} s` : `the adapter's ${name}`;
+  const converges = `${bound('convergenceMs', CONVERGENCE_MS)} after the heal, all members list exactly the running members`;
+  const detects = `${bound('detectionMs', DETECTION_MS)} after a member crashes, no other member marks it alive`;
   const membershipClaims = [claim('convergence', converges), claim('detection', detects, whyNoDetectionBound)];
   return adapter.workloads?.some(isDataWorkload) ? [...membershipClaims, ...dataClaims] : membershipClaims;
 }

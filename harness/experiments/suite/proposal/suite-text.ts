@@ -6,7 +6,10 @@ import { type Proposal, REVIEW } from './propose.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
 /** Small enough for two cores to run all sizes at once. */
-const FIRST_ESTIMATE = { fit: [6, 8, 12, 16], runs: 1 };
+const firstEstimate = ({ image }: Options) => ({
+  ...(image === undefined ? { fit: [6, 8, 12, 16] } : { members: 50, fit: [3, 4, 6, 8] }),
+  runs: 1,
+});
 
 const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
 /** Tells the comments that the next measurement replaces from the user's. */
@@ -31,7 +34,7 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
       scenarios: Object.fromEntries(entries.filter(([, each]) => typeof each !== 'string')),
       capacity:
         options.program === undefined
-          ? { members: 100, ...(options.system !== undefined && FIRST_ESTIMATE) }
+          ? { members: 100, ...(options.system !== undefined && firstEstimate(options)) }
           : undefined,
     },
     { aliasDuplicateObjects: false },
