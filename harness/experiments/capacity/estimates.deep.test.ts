@@ -15,7 +15,7 @@ import { verdictOf } from './validation.ts';
 type Truth = (members: number) => number;
 const exactly = (truth: Truth): Estimates => estimatesOf((n) => run(n, metricsOf(truth(n))));
 const linear: Truth = (n) => 100 + 10 * n;
-const quadratic: Truth = (n) => n * n;
+const cubic: Truth = (n) => n ** 3;
 
 /** With restarts at 500 members, whose peaks are four times those of the fit. */
 const withRestarts = (): Estimates => {
@@ -69,8 +69,14 @@ describe('extrapolation', () => {
     expect(estimatesOf(runAt).at(1000, MEAN.sent)).toHaveProperty('declined', expect.stringContaining('+100 %'));
   });
 
+  test('follows quadratic growth of the mean, and declines it for the peak and for latency', () => {
+    const estimates = exactly((n) => n * n);
+    expect((estimates.valueAt(100, MEAN.sent)?.value ?? 0) / 10_000).toBeCloseTo(1, 1);
+    for (const figure of [PEAK.sent, DETECTION]) expect(estimates.at(100, figure)).toHaveProperty('declined');
+  });
+
   test.each<[string, Truth]>([
-    ['quadratic growth', quadratic],
+    ['cubic growth', cubic],
     ['a step at the largest size', (n) => (n > 32 ? 1000 : 500)],
   ])('declines %s, and keeps the sizes that were run', (_, truth) => {
     const estimates = exactly(truth);
@@ -167,8 +173,8 @@ describe('the largest cluster', () => {
 
   test('stops at the sizes that were run if the fit is declined', () => {
     const loose = `${MEAN.sent}: "< 1MB/s"`;
-    expect(answer(loose, exactly(quadratic))).toMatchObject({ largest: 48, basis: 'simulated' });
-    expect(answer(loose, exactly(quadratic), 100).status).toBe('unknown');
+    expect(answer(loose, exactly(cubic))).toMatchObject({ largest: 48, basis: 'simulated' });
+    expect(answer(loose, exactly(cubic), 100).status).toBe('unknown');
   });
 
   test('is none if the smallest size misses, and a range if the mean falls before it rises', () => {
@@ -238,7 +244,7 @@ describe('the results', () => {
   });
 
   test('are unknown, without a number, if the mean is declined', () => {
-    const estimates = exactly(quadratic);
+    const estimates = exactly(cubic);
     expect(csvLines(estimates)).toContainEqual(
       expect.stringMatching(/^100,all,wire_bytes_per_member_second,bytes\/s,0,,,,,computed,declined,/),
     );
