@@ -36,11 +36,11 @@ test('gives the cases of repeated runs distinct names that do not depend on the 
   expect(identities('a')[0]).toMatch(/^<testsuite name="hearsay seed a on /);
 });
 
-test('names the faults and the revision, and keeps the names of labelled runs', () => {
+test('names the faults and the revision, and keeps the released name of the suite', () => {
   const verdict = { ...syntheticRun({ operations: 4 }).input.verdict, seed: '1', cluster: 'sim' };
   const build = { digest: '', configuration: '', parts: [], revision: { commit: '0123456789', changes: 'a' } };
   const tested = testedOf('3 members, 5 s, sim; partition; loss 10 %', build);
-  expect(junit(verdict, 1, undefined, tested)).toContain('name="hearsay seed 1 on sim with partition; loss 10 %"');
+  expect(junit(verdict, 1, undefined, tested)).toContain('name="hearsay seed 1 on sim"');
   const labelled = junit(verdict, 1, 'run 2', tested);
   expect(labelled).toContain('name="hearsay run 2 on sim"');
   expect(labelled).toContain('name="faults" value="partition; loss 10 %"');
