@@ -28,7 +28,8 @@ export const expectationLabel = ({ property, form }: Omit<Expectation, 'reason'>
 
 /** `unit` is what was counted. */
 export function describeExpectation(result: ExpectationResult, unit: 'run' | 'trial' = 'run'): string {
-  const { occurred, checked, reason } = result;
+  const { occurred, checked } = result;
+  const reason = result.reason.replace(/\.$/, '');
   const name = `expected failure ${expectationLabel(result)}`;
   if (occurred > 0) return `${name} occurred in ${occurred} of ${plural(checked, unit)}: ${reason}`;
   if (checked === 0) return `${name} was not checked in any ${unit}: ${reason}`;
