@@ -1,5 +1,5 @@
 /** A build that ends in `docker build -t app`, on a real engine. No container runs. */
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { commit, enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import {
@@ -30,6 +30,7 @@ describe.skipIf(whyNot !== undefined && skipLoudly('test --against with an image
 
   it("is each revision's own, and no tag stays on the old one", async () => {
     vi.stubEnv('DOCKER_HOST', server.host);
+    onTestFinished(() => void vi.unstubAllEnvs());
     const engine = engineAt(server.host);
     const releaseOf = async (name = '') => (await engine.getImage(name).inspect()).Config.Labels.release;
     const tags = async () =>
