@@ -25,23 +25,23 @@ export interface Proposal {
 export function propose(measured: readonly RunVerdict[], plan: Plan): Proposal {
   const expect = expectationsFor(measured);
   const runs = measured.map((run) => verdictExpecting(run, expect));
-  const calm = runs.filter((run) => run.isOverloaded !== true);
-  const valid = calm.filter(({ verdict }) => verdict === 'valid');
-  const unknown = describe('unknown', calm);
-  const overloaded = `the machine was overloaded in ${runs.length - calm.length} of ${plural(runs.length, 'run')}`;
+  const counted = runs.filter((run) => run.isOverloaded !== true);
+  const valid = counted.filter(({ verdict }) => verdict === 'valid');
+  const unknown = describe('unknown', counted);
+  const overloaded = `the machine was overloaded in ${runs.length - counted.length} of ${plural(runs.length, 'run')}`;
   const invalid = describe('invalid', runs);
   if (valid.length < MIN_RUNS) return { slos: [], expect, notes: [], problem: invalid ?? unknown ?? overloaded };
 
   const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
   const slos: ProposedSlo[] = [];
-  const notes = calm.length < runs.length ? [`${overloaded}, which are left out`] : [];
+  const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
   for (const candidate of candidatesFor(plan)) {
     const slo = proposeSlo(candidate, valid, isSimulated);
     if (slo === undefined) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
     else if (evaluateProposed([slo], valid, plan).every(({ met }) => met)) slos.push(slo);
   }
-  const isUnknownRare = calm.length - valid.length <= calm.length / 5;
+  const isUnknownRare = counted.length - valid.length <= counted.length / 5;
   if (unknown !== undefined && isUnknownRare)
     slos.push({ name: UNKNOWN_RUNS.name, threshold: '<= 2', comment: `${REVIEW}: ${unknown}` });
   return { slos, expect, notes, problem: invalid ?? (isUnknownRare ? undefined : unknown) };
