@@ -17,7 +17,7 @@ import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { deadlineOf, makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest, Profile, SettingOverride } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
-import { withEndAfterDetection } from '../generate/after-detection.ts';
+import { type FinishContext, finishPlan } from '../generate/finish-plan.ts';
 import { withHostFailures, withKillsFor } from '../generate/host-failures.ts';
 import { withIsolation } from '../generate/isolation.ts';
 import { type DeploymentChoice, planDeployments, withoutLostFounder } from './generate-deployments.ts';
@@ -26,6 +26,8 @@ import { type SampledFault, sampleFaults, sampleReplacement } from './generate-f
 export interface SystemSpace extends DeploymentChoice {
   /** Inclusive range of the number of members. */
   readonly nodes: readonly [number, number];
+  /** In the simulator: the space from which this one is derived. */
+  readonly trials?: FinishContext['space'];
   readonly profile: Profile;
   readonly overrides: readonly SettingOverride[];
   /** Inclusive range for the length of the random fault phase. By default it is derived from the system's timeouts. */
@@ -137,7 +139,9 @@ export const hasSurvivors = ({ members, faults }: Plan): boolean => survivorsOf(
 export function generateSystemPlan(space: SystemSpace, seed: string, catalog: PlanCatalog): Plan {
   const plan = planWithKills({ ...space, kinds: withKillsFor(space.kinds) }, seed, catalog);
   const converted = withHostFailures(plan, space.kinds, space.excluded);
-  return converted.faults.filter(isCrash).every(space.supports) ? converted : plan;
+  const { system, isSimulated = false, trials = {} } = space;
+  const context = { subjects: [system], catalog, isSimulated, space: trials };
+  return finishPlan(converted.faults.filter(isCrash).every(space.supports) ? converted : plan, context);
 }
 
 function planWithKills(space: SystemSpace, seed: string, catalog: PlanCatalog): Plan {
@@ -212,7 +216,7 @@ function planWithKills(space: SystemSpace, seed: string, catalog: PlanCatalog): 
   const { perBound, minMs, maxMs } = SIMULATED_READS;
   const viewEveryMs = Math.min(maxMs, Math.max(minMs, Math.round(detectionMs / perBound)));
   const closing = { ...plan.closing, pollEveryMs: Math.round(READS_PER_POLL.closing * viewEveryMs) };
-  return withEndAfterDetection({ ...plan, viewEveryMs, loadPollEveryMs: READS_PER_POLL.load * viewEveryMs, closing });
+  return { ...plan, viewEveryMs, loadPollEveryMs: READS_PER_POLL.load * viewEveryMs, closing };
 }
 
 /** Faults up to this long, such as quick restarts, do not depend on the system's timeouts and are not stretched. */

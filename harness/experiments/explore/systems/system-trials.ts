@@ -71,7 +71,7 @@ export class SystemTrials {
 
   /** Generates a trial's plan. Undefined if it would leave no two views to compare, or lacks the requested upgrade. */
   generate(trials: SystemTrialSpace, seed: string): Plan | undefined {
-    const space = this.spaceOf(trials);
+    const space = { ...this.spaceOf(trials), trials };
     const plan = generateSystemPlan(space, seed, this.subject.registry.catalog);
     if (!hasSurvivors(plan) || (space.isUpgrade === true && !startsNewVersion(plan))) return undefined;
     return withUpgrade(plan, this.subject, space.profile);

@@ -1,0 +1,28 @@
+/** The last step of every generated plan, whatever its subject and strategy: what a search adds once the faults are chosen. */
+import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { isProgram, isSystem } from '../../model/declarations.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { PlanCatalog } from '../../plan/check-plan.ts';
+import { withEndAfterDetection } from './after-detection.ts';
+import type { TrialSpace } from './generate-trial.ts';
+
+export interface FinishContext {
+  /** The protocols or the system that the members run. */
+  readonly subjects: readonly AnyDeclaration[];
+  readonly catalog: PlanCatalog;
+  readonly isSimulated: boolean;
+  /** Empty in a search of real processes. */
+  readonly space: Partial<TrialSpace>;
+}
+
+/** Whether members run a library or a system in the simulator. */
+export const isService = ({ subjects, isSimulated, space }: FinishContext): boolean =>
+  isSimulated && space.program === undefined && subjects.some((one) => isProgram(one) || isSystem(one));
+
+/** Applied in order. Each draws from a random stream of its own. */
+const STEPS: readonly ((plan: Plan, context: FinishContext) => Plan)[] = [
+  (plan, context) => (isService(context) ? withEndAfterDetection(plan) : plan),
+];
+
+export const finishPlan = (plan: Plan, context: FinishContext): Plan =>
+  STEPS.reduce((current, step) => step(current, context), plan);
