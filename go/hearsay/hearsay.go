@@ -29,6 +29,9 @@ type Member struct {
 	// TracksRetention is set if the run checks for ghosts. Then report `entry` or `forget` observations, as Watch does.
 	TracksRetention bool
 	Settings        json.RawMessage
+	// Read these with Option and HasCalls.
+	Options  map[string]json.RawMessage
+	HasCalls bool
 }
 
 // Operation is a client's request. `hearsay list WORKLOAD` shows F and Value.
@@ -86,14 +89,19 @@ func listen() {
 	for requests := json.NewDecoder(control); ; {
 		var request struct{ Operation *Operation }
 		Check(requests.Decode(&request))
-		if request.Operation != nil {
-			go operate(*request.Operation)
-			continue
+		switch operation := request.Operation; {
+		case operation == nil:
+			go func() {
+				onLeave()
+				tell(map[string]any{"hasLeft": true})
+			}()
+		case operation.F == "describe-api":
+			go describe()
+		case operation.F == "call-api":
+			go runAction(operation.Value)
+		default:
+			go operate(*operation)
 		}
-		go func() {
-			onLeave()
-			tell(map[string]any{"hasLeft": true})
-		}()
 	}
 }
 
