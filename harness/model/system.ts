@@ -218,6 +218,8 @@ export type Patches = Readonly<Record<string, Readonly<Record<string, FilePatch>
 export interface GoSource {
   /** A main package: a directory, or `import/path@version`. It is built with its own module's go.mod and go.sum. */
   readonly package: string;
+  /** The dependency that is under test, if the main package only runs a library. By default it is the main package's own module. */
+  readonly module?: string | undefined;
   /** The path of a Go file that is compiled into the main package. */
   readonly glue?: string | undefined;
   /** The content of files to add to the main module, by their path within it. */

@@ -1,4 +1,5 @@
 import type { SearchedProgram } from './maelstrom/searched-program.ts';
+import type { ProtocolBuilds } from './services/other-builds.ts';
 
 /** The protocols to load in addition to the built-in ones, as plain data so that another thread can load the same set. */
 export interface ProtocolSources {
@@ -8,5 +9,6 @@ export interface ProtocolSources {
   readonly spellings?: readonly string[] | undefined;
   /** `files` for members that run the new version of an upgrade, if it is another module. */
   readonly newFiles?: readonly string[] | undefined;
+  readonly builds?: ProtocolBuilds | undefined;
   readonly program?: SearchedProgram | undefined;
 }

@@ -5,7 +5,7 @@ export default {
   name: 'ckit',
   role: 'membership',
   workloads: ['membership'],
-  go: '.',
+  go: { package: '.', module: 'github.com/grafana/ckit' },
   converges: true,
   assistance: () => 'the glue joins its seeds again every minute',
   claims: [

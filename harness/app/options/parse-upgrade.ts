@@ -20,7 +20,7 @@ const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.
 function isConfig(text: string): boolean {
   if (/\.(conf|json|ya?ml)(#.*)?$/.test(text)) return true;
   if (!existsSync(text) || /\.[cm]?[jt]s$/.test(text)) return false;
-  if (isDirectory(text)) return !readdirSync(text).some((name) => name.endsWith('.go'));
+  if (isDirectory(text)) return !readdirSync(text).some((name) => name.endsWith('.go') || name === 'go.mod');
   return findProgram(process.env, resolve(text)) === undefined;
 }
 

@@ -58,7 +58,7 @@ const ATTACH_KEYS = [
 
 /** Overlaps with other parts: a saved plan can name the system, and the backend decides how an image runs. */
 export function pickSubjectFlags(options: SubjectFlags): SubjectFlags {
-  return pick(options, [...SUBJECT_KEYS, ...ATTACH_KEYS, 'plan', 'cluster', 'dockerHost']);
+  return pick(options, [...SUBJECT_KEYS, ...ATTACH_KEYS, 'protocol', 'plan', 'cluster', 'dockerHost']);
 }
 
 function pick<T, Key extends keyof T>(options: T, keys: readonly Key[]): Pick<T, Key> {

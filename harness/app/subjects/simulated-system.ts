@@ -1,27 +1,20 @@
-/** The subject for a system in the simulator: members run its Go source, and the same adapter as for real processes reads them. */
-import { existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { basename } from 'node:path';
 import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
 import type { OpenCluster } from '../../model/cluster.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem, GoSource } from '../../model/system.ts';
 import { libraries } from '../../subjects/libraries/registry.ts';
 import { isPublished, resolveGoSource } from '../../subjects/services/build/go-source.ts';
+import { buildNameOf, otherSource } from '../../subjects/services/build/other-source.ts';
+import { buildFlags, type OtherBuilds } from '../../subjects/services/other-builds.ts';
 import type { SystemBuilds } from '../../subjects/services/system/open-sim-system.ts';
 import { systems } from '../../subjects/systems/registry.ts';
-import { isDirectory } from '../execution/files.ts';
 import { adapterInputs, commandInputs } from './identity/build-inputs.ts';
 import { sameBuildError } from './new-build.ts';
 import { settingsText } from './settings-text.ts';
 import type { SystemSubject } from './subject.ts';
 
-/** The values of `--binary` and `--upgrade-to`. */
-export interface OtherBuilds {
-  readonly binary?: string | undefined;
-  readonly upgradeTo?: string | undefined;
-}
-
-const VERSION = /^@?(v\d+\.\d+\.\d\S*)$/;
+const ANY_PROGRAM = { takesAnyProgram: true };
 
 /** Returns the simulated counterpart of a subject whose members are real processes. Throws a UserError. */
 export function simulatedSystem(
@@ -31,9 +24,10 @@ export function simulatedSystem(
 ): SystemSubject {
   const { only: system } = real;
   const declared = declaredSource(system, spec);
-  const go = binary === undefined ? declared : otherSource(declared, binary, '--binary');
-  const newGo = upgradeTo === undefined ? undefined : otherSource(go, upgradeTo, '--upgrade-to');
-  if (newGo?.package === go.package) throw sameBuildError(go.package);
+  const go = binary === undefined ? declared : otherSource(declared, binary, '--binary', ANY_PROGRAM);
+  const newGo = upgradeTo === undefined ? undefined : otherSource(go, upgradeTo, '--upgrade-to', ANY_PROGRAM);
+  const names = { binary: binary && buildNameOf(go), upgradeTo: newGo && buildNameOf(newGo) };
+  if (names.upgradeTo === buildNameOf(go)) throw sameBuildError(names.upgradeTo);
   const builds: SystemBuilds = { spec, go, newGo };
   const version = versionOf(system, builds);
   /** Loading a large program takes seconds, so runs share it. */
@@ -46,11 +40,7 @@ export function simulatedSystem(
     isSimulated: true,
     defaults: { ...real.defaults, cluster: 'sim' },
     startMs: undefined,
-    flags: [
-      ...real.flags,
-      ...(binary === undefined ? [] : ['--binary', go.package]),
-      ...(newGo === undefined ? [] : ['--upgrade-to', newGo.package]),
-    ],
+    flags: [...real.flags, ...buildFlags(names)],
     buildInputs: (plan) => [
       ...[go, newGo ?? []].flat().map((source) => ({ type: 'service' as const, source })),
       ...commandInputs(system, plan, { isIsolated: true }),
@@ -90,17 +80,6 @@ function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
   return resolveGoSource(go, spec);
 }
 
-/** Returns `source` with the directory, the published package or the version that a flag names. */
-function otherSource(source: GoSource, given: string, flag: string): GoSource {
-  if (existsSync(given) && isDirectory(given)) return { ...source, package: resolve(given) };
-  const [path] = partsOf(source.package);
-  const [, version] = VERSION.exec(given) ?? [];
-  if (path !== undefined && version !== undefined) return { ...source, package: `${path}@${version}` };
-  if (isPublished(given)) return { ...source, package: given };
-  const hint = `pass a directory, IMPORT/PATH@VERSION${path === undefined ? '' : ' or a version such as v1.2.3'}`;
-  throw new UserError(`in the simulator, ${flag} must name a Go package`, given, hint);
-}
-
 /** Returns the import path and the version, or nothing for a directory. */
 const partsOf = (name: string): string[] => (isPublished(name) ? name.split('@') : []);
 
@@ -108,6 +87,6 @@ function versionOf({ name }: AnySystem, { go, newGo }: SystemBuilds): string {
   const short = (path: string): string => partsOf(path)[1]?.replace(/^v/, '') ?? `${basename(path)}/`;
   if (newGo === undefined)
     return `${name} ${isPublished(go.package) ? short(go.package) : `(source: ${short(go.package)})`}`;
-  const paths = [go.package, newGo.package];
+  const paths = [go, newGo].map(buildNameOf);
   return (new Set(paths.map(short)).size === 2 ? paths.map(short) : paths).join(UPGRADE_ARROW);
 }

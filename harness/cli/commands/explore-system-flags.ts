@@ -63,12 +63,12 @@ export function addSystemSearchFlags(command: Command): void {
     .option(...setOption('override a setting; repeatable'));
 }
 
-const SYSTEM_ONLY_FLAGS = ['binary', 'image', 'strict', 'cluster', 'upgradeTo'];
+const SYSTEM_ONLY_FLAGS = ['image', 'strict', 'cluster'];
 const PROTOCOL_ONLY_FLAGS = ['protocol', 'program', 'workload', 'job'];
 const SIMULATOR_ONLY_FLAGS = ['runs', 'shard', 'upgradeTo'];
 const REAL_ONLY_FLAGS = ['image'];
 /** Flags that a Kubernetes Job determines itself. */
-const NON_JOB_FLAGS = ['program', 'parallel', 'shard', 'out', 'json'];
+const NON_JOB_FLAGS = ['program', 'binary', 'upgradeTo', 'parallel', 'shard', 'out', 'json'];
 
 /** Throws a UserError for any flag that this kind of search would ignore. */
 export function rejectIncompatibleFlags(options: object): void {

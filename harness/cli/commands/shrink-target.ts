@@ -1,13 +1,14 @@
 /** What `hearsay shrink` runs its plans on: protocols, a Maelstrom program, or a system in the simulator. */
+
 import { dirname, join } from 'node:path';
-import { formatCommand } from '../../app/execution/artifacts.ts';
+import { buildFlagsFor, formatCommand } from '../../app/execution/artifacts.ts';
 import { readText } from '../../app/execution/files.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
-import { flagOf } from '../../app/options/aliases.ts';
 import { checkUpgradeTarget, withUpgrade } from '../../app/options/plan-upgrade.ts';
 import { readPlanOrRun } from '../../app/options/read-plan-argument.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
+import { withGoBuilds } from '../../app/subjects/go-builds.ts';
 import { nodeProgram } from '../../app/subjects/program.ts';
 import { asProtocolPlan, withProgram } from '../../app/subjects/program-as-protocol.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
@@ -52,17 +53,19 @@ export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loade
   if (system !== undefined && program !== undefined)
     throw new UserError('--system and --program cannot be combined', program, 'leave one of them out');
   if (system !== undefined) return systemTarget(path, { system, ...systemFlags }, expect);
-  const protocols = withProgram(loaded, program);
-  const simulated = protocolSubject(protocols);
+  const declared = withProgram(loaded, program);
+  const simulated = protocolSubject(declared);
   const read = await readPlanOrRun(path, simulated.registry.catalog);
   const plan = program === undefined ? read.plan : asProtocolPlan(read.plan);
   const { only } = subjectOf(plan, simulated);
   if (only !== undefined && isProgram(only))
     return systemTarget(path, { system: only.name, ...systemFlags }, expect, read);
   if (only !== undefined) throw notSimulatedError(only.name, path);
-  const [unused] = Object.entries(systemFlags).find(([, value]) => value !== undefined) ?? [];
-  if (unused !== undefined) throw new UserError('this flag needs a plan of a system', flagOf(unused), 'leave it out');
-  const subject = program === undefined ? simulated : nodeProgram(program);
+  if (strict !== undefined) throw new UserError('this flag needs a plan of a system', '--strict', 'leave it out');
+  const names = plan.channels.map(({ protocol }) => protocol);
+  const protocols = withGoBuilds(declared, { protocols: names, binary, upgradeTo: upgradeTo?.join(',') });
+  const subject = program === undefined ? protocolSubject(protocols) : nodeProgram(program);
+  if (upgradeTo === undefined && needsNewBuild(plan)) checkUpgradeTarget(plan, subject);
   const { catalog, byName } = protocols;
   const analyzerDeps = { ...protocols.analyzerDeps, expect };
   return {
@@ -77,9 +80,12 @@ export async function shrinkTarget(path: string, flags: ShrinkTargetFlags, loade
       maxRegenerated: runsService(plan, analyzerDeps) ? FEW_REGENERATED : undefined,
     },
     violationsBy: (candidate, isFull) => violationsBy(candidate, analyzerDeps, catalog, isFull),
-    commands(_, planPath, property, cluster) {
+    commands(shrunk, planPath, property, cluster) {
       const replayWith = (flag: string): string =>
-        formatCommand(`replay ${shellQuote(planPath)} ${flag} --property ${property}`, protocols);
+        formatCommand(
+          `replay ${shellQuote(planPath)} ${flag} --property ${property}${buildFlagsFor(shrunk, protocols.sources.builds)}`,
+          protocols,
+        );
       return { replay: replayWith(`--cluster ${cluster}`), 'violating step': replayWith('--break') };
     },
   };

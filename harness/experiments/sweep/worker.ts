@@ -1,4 +1,5 @@
 /** Worker thread for a sweep in the simulator. */
+
 import { Tinypool } from 'tinypool';
 import { runOnce } from '../../app/execution/run-once.ts';
 import { BUILTIN_PROTOCOLS, createProtocolSet } from '../../app/protocol-registry.ts';
@@ -10,13 +11,14 @@ import { InvariantError, rethrowToParent } from '../../model/errors.ts';
 import { customLibrary } from '../../subjects/libraries/custom-library.ts';
 import { sendConsoleToStderr } from '../../subjects/protocols/console-to-stderr.ts';
 import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.ts';
+import { withBuilds } from '../../subjects/services/other-builds.ts';
 import { eventLines } from '../multi-run/output-files.ts';
 import type { SimulatedRun, SimulationTask, ThreadSetup } from './threads.ts';
 
 sendConsoleToStderr();
 const { sources, slo }: ThreadSetup = Tinypool.workerData;
 const loaded = await withCustomProtocols(BUILTIN_PROTOCOLS.byName, sources.files, customLibrary);
-const given = protocolSubject(createProtocolSet(loaded, sources));
+const given = protocolSubject(createProtocolSet(withBuilds(loaded, sources.builds), sources));
 
 /** Stores the plan and the history. A report would take several times as long as the run. The pool calls it by name. */
 export async function simulate({ plan, run, label, directory }: SimulationTask): Promise<SimulatedRun> {

@@ -36,3 +36,14 @@ export function planWithUpgrade(request: PlanRequest, catalog: PlanCatalog): Pla
     catalog.protocols,
   );
 }
+
+/** Plans a request whose rollout moves to the build of `--upgrade-to`. */
+export function planWithNewBuild(request: PlanRequest, catalog: PlanCatalog): Plan {
+  const plan = makePlan({ ...request, isUpgrade: true }, catalog);
+  const channels = plan.channels.map((channel) =>
+    'newVersion' in (declarationOf(channel, catalog.protocols) ?? {})
+      ? { ...channel, upgrade: { settings: {}, needsBuild: true as const } }
+      : channel,
+  );
+  return { ...plan, channels };
+}

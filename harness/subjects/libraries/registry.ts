@@ -4,6 +4,11 @@ import { dskit } from '../services/dskit/dskit.ts';
 import { createService } from '../services/service-protocol.ts';
 import { LIBRARIES } from './memberlist.ts';
 
-const hashicorp = LIBRARIES.map((library) => createService(library, () => ({ package: goPath('memberlist') })));
+const hashicorp = LIBRARIES.map((library) =>
+  createService(library, () => ({
+    package: goPath('memberlist'),
+    module: `github.com/hashicorp/${library.name.replace('-library', '')}`,
+  })),
+);
 
 export const libraries = new Map([...hashicorp, dskit].map((library) => [library.name, library]));

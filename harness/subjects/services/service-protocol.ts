@@ -31,6 +31,14 @@ export interface Service<Settings> extends Omit<Declaration<Settings>, 'byzantin
 type AnyService = Service<any>;
 type ServiceProtocol = AnyProtocol & AnyService & { prepare(): StartProgram };
 
+export interface GoProtocol extends ProgramProtocol {
+  programSource(): GoSource;
+  /** Returns the same declaration with another program. */
+  builtFrom(source: GoSource): GoProtocol;
+}
+
+export const isGoProtocol = (protocol: AnyProtocol): protocol is GoProtocol => 'builtFrom' in protocol;
+
 /**
  * The program is built when the first run starts. `source` is called only then. With `mustStart`, a run in which no member can start
  * throws a SetupError.
@@ -39,7 +47,18 @@ export function createService<Settings>(
   service: Service<Settings>,
   source: () => GoSource,
   { mustStart = false } = {},
-): ProgramProtocol {
+): GoProtocol {
+  const builds = new Map<string, GoProtocol>();
+  const builtFrom = (other: GoSource): GoProtocol => {
+    const key = JSON.stringify(other);
+    const built = builds.get(key) ?? { ...protocolOf(service, () => other, mustStart), builtFrom };
+    builds.set(key, built);
+    return built;
+  };
+  return { ...protocolOf(service, source, mustStart), builtFrom };
+}
+
+function protocolOf(service: AnyService, source: () => GoSource, mustStart: boolean): Omit<GoProtocol, 'builtFrom'> {
   let loaded: StartProgram | undefined;
   let resolved: GoSource | undefined;
   const programSource = (): GoSource => (resolved ??= source());

@@ -26,7 +26,8 @@ export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
   const { root, call } = located.toolchain;
   const overlay = serviceOverlay(root);
   const build = new BuildDirectory(directory);
-  const setup = setUpModule(located, build);
+  const { replacement } = source;
+  const setup = setUpModule(located, build, replacement && { ...replacement, ...locatePackage(replacement.from) });
   for (const [path, content] of overlay.files) build.overlay(path, content);
   for (const [name, content] of Object.entries(source.files ?? {})) build.overlay(join(setup.root, name), content);
   // Glue that lies in the module would otherwise also be part of the package in its directory.
@@ -58,6 +59,7 @@ export function compileService(source: GoSource, directory: string, output: stri
   const list = (): GoPackage[] => {
     const packages = listPackages(run, ['-deps', target], located.given);
     if (source.glue !== undefined) checkGlueIsUsed(source.glue, packages.at(-1));
+    checkReplacementIsUsed(source, packages);
     return packages;
   };
   const patched = applyPatches({ build, setup, list }, builtInPorts(), source.patches ?? {});
@@ -92,6 +94,18 @@ function checkGlueIsUsed(glue: string, main: GoPackage | undefined): void {
   if (!glue.endsWith('_test.go') && main?.IgnoredGoFiles?.includes(mountedName(glue)) !== true) return;
   const hint = 'use //go:build hearsay, no cgo, and a name without a suffix such as _linux or _test';
   throw new UserError('Go leaves go.glue out of the build', glue, hint);
+}
+
+/** Go ignores a replacement that nothing imports, and the declared version would be tested in its place. */
+function checkReplacementIsUsed({ replacement, module }: GoSource, packages: readonly GoPackage[]): void {
+  if (replacement === undefined) return;
+  const isFromIt = ({ ImportPath, Module }: GoPackage): boolean =>
+    Module === undefined
+      ? `${ImportPath}/`.startsWith(`${replacement.module}/`)
+      : Module.Path === replacement.module && Module.Main !== true;
+  if (packages.some(isFromIt)) return;
+  const hint = `pass the root of a checkout of ${module ?? packages.at(-1)?.Module?.Path}`;
+  throw new UserError(`the program does not depend on the module ${replacement.module}`, replacement.from, hint);
 }
 
 /** Returns the package that the source names, or undefined if there is none in that directory. */

@@ -1,9 +1,14 @@
 /** What a declaration says about its Go program. */
 import { dirname, isAbsolute, normalize, resolve } from 'node:path';
 import { UserError, unknownName } from '../../../model/errors.ts';
-import type { FilePatch, GoSource, Patches } from '../../../model/system.ts';
+import type { GoSource as DeclaredSource, FilePatch, Patches } from '../../../model/system.ts';
 
-export type { FilePatch, GoSource, Patches };
+export type { FilePatch, Patches };
+
+export interface GoSource extends DeclaredSource {
+  /** A dependency that is taken from a directory or from `import/path@version`, whichever version go.mod requires. */
+  readonly replacement?: { readonly module: string; readonly from: string } | undefined;
+}
 
 /** Whether a package is given as `import/path@version`, rather than as a directory. */
 export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);
@@ -21,8 +26,9 @@ const isFilePatch = (patch: unknown): boolean => typeof patch === 'string' || is
 
 type Field = readonly [isValid: (value: unknown) => boolean, expected: string, example: string];
 
-const FIELDS: Readonly<Record<keyof GoSource, Field>> = {
+const FIELDS: Readonly<Record<keyof DeclaredSource, Field>> = {
   package: [isText, 'a directory or import/path@version', "'./cmd/server'"],
+  module: [(value) => isText(value) && /^\w[\w.~/+-]*$/.test(value), 'a module path', "'example.com/library'"],
   glue: [(value) => isText(value) && value.endsWith('.go'), 'the path of a .go file', "'./glue.go'"],
   files: [
     (value) => isFiles(value, (content) => typeof content === 'string'),

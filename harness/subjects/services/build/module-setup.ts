@@ -1,5 +1,5 @@
 /** Sets up the main module, or its workspace, in a build directory. Go gets copies of go.mod, go.work and their sums, which it may change. */
-import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { runGo } from '../../sandbox/go-command.ts';
 import type { BuildDirectory } from './build-directory.ts';
@@ -40,10 +40,16 @@ type Kind = 'mod' | 'work';
 const withVersion = ({ Path, Version }: Module): string => (Version === undefined ? Path : `${Path}@${Version}`);
 const readIfPresent = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
-export function setUpModule(located: LocatedPackage, build: BuildDirectory): ModuleSetup {
+/** A dependency, and the sources that stand in for it. */
+export interface Replacement extends LocatedPackage {
+  readonly module: string;
+}
+
+export function setUpModule(located: LocatedPackage, build: BuildDirectory, replacement?: Replacement): ModuleSetup {
   const { goWork } = located.toolchain;
   const setup = new Setup(located, build);
-  return (goWork === undefined ? undefined : setup.workspace(goWork)) ?? setup.module();
+  const own = (goWork === undefined ? undefined : setup.workspace(goWork, replacement?.module)) ?? setup.module();
+  return replacement === undefined ? own : setup.withReplacement(own, replacement);
 }
 
 class Setup {
@@ -85,8 +91,8 @@ class Setup {
     };
   }
 
-  /** Returns undefined if the workspace does not use the module. */
-  workspace(original: string): ModuleSetup | undefined {
+  /** Returns undefined if the workspace does not use the module. The module `replaced` leaves the workspace. */
+  workspace(original: string, replaced: string | undefined): ModuleSetup | undefined {
     const [base, here] = [dirname(original), this.#build.path];
     const manifest = this.#read('work', original);
     const uses = (manifest.Use ?? []).map(({ DiskPath }) => DiskPath);
@@ -96,7 +102,9 @@ class Setup {
     if (!directories.includes(this.#located.moduleRoot)) return undefined;
     const goWork = this.#copy(original, 'main.work');
     this.#copy(`${original}.sum`, 'main.work.sum');
-    const members = directories.map((directory) => ({ directory, ...this.#read('mod', join(directory, 'go.mod')) }));
+    const members = directories
+      .map((directory) => ({ directory, ...this.#read('mod', join(directory, 'go.mod')) }))
+      .filter(({ Module }) => Module?.Path !== replaced);
     const memberPaths = members.map(({ Module }) => Module?.Path);
     // A replacement in go.work overrides those in go.mod, and a module of the workspace needs none.
     const overridden = [HEARSAY_MODULE, ...memberPaths, ...(manifest.Replace ?? []).map(({ Old }) => Old.Path)];
@@ -105,7 +113,7 @@ class Setup {
     const vendored = this.#vendored(base, here).filter(({ module }) => !memberPaths.includes(module.Path));
     this.#edit('work', goWork, [
       ...uses.map((path) => `-dropuse=${path}`),
-      ...directories.map((directory) => `-use=${directory}`),
+      ...members.map(({ directory }) => `-use=${directory}`),
       ...local.map(({ old, directory }) => replaceFlag(old, here, this.#build.link(old, directory))),
       ...vendored.map(({ flag }) => flag),
       ...(memberPaths.includes(HEARSAY_MODULE) ? [] : [`-use=${this.#linkHearsay()}`]),
@@ -116,6 +124,17 @@ class Setup {
       env: { GOWORK: goWork },
       replace: (module, directory) => this.#replace('work', goWork, here, module, directory),
     };
+  }
+
+  /** The replacement may require other modules and versions, and the modules beside it in its checkout. */
+  withReplacement(setup: ModuleSetup, { module, moduleRoot }: Replacement): ModuleSetup {
+    const siblings = localReplacements(this.#read('mod', join(moduleRoot, 'go.mod')), moduleRoot);
+    for (const { path, directory } of siblings)
+      if (path !== HEARSAY_MODULE && existsSync(join(directory, 'go.mod'))) setup.replace(path, directory);
+    setup.replace(module, moduleRoot);
+    if (setup.env.GOWORK !== 'off') return setup;
+    appendFileSync(join(this.#build.path, 'main.sum'), `\n${readIfPresent(join(moduleRoot, 'go.sum'))}`);
+    return { ...setup, flags: [...setup.flags, '-mod=mod'] };
   }
 
   /**

@@ -51,5 +51,6 @@ const declaration: Service<DskitSettings> = {
 
 export const dskit = createService(declaration, () => ({
   package: goPath('dskit'),
+  module: 'github.com/grafana/dskit',
   patches: FORK_NAMES,
 }));
