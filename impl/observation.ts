@@ -1,4 +1,5 @@
 /** What members report to the history. Part of the contract in protocol.ts. */
+import type { ApiObservation } from './api-observation.ts';
 
 /** Plain data, as allowed in messages, persisted records, timers and history lines. */
 export type Data = null | boolean | number | string | readonly Data[] | { readonly [key: string]: Data | undefined };
@@ -11,6 +12,9 @@ export type MemberStatus = 'alive' | 'suspect' | 'dead' | 'left';
 
 /** What a member saw or did, for the checkers. Written to the history before any datagram of the same step is sent. */
 export type Observation =
+  | ApiObservation
+  /** What the member declares, as `Api` in harness/model/api.ts. */
+  | { readonly kind: 'api'; readonly actions: Data; readonly options: Data }
   /**
    * The observer's view of `subject` changed. `by` is the member that suspected it or declared it dead, if known. Lives start at 1; a
    * `subjectLife` of 0 means that the observer reports neither lives nor incarnations.

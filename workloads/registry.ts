@@ -8,6 +8,7 @@ import { broadcast } from './broadcast.ts';
 import { createAccuracyChecker } from './checkers/accuracy.ts';
 import { createAggregateChecker } from './checkers/aggregate.ts';
 import { watchEpochs } from './checkers/aggregate-watch.ts';
+import { createApiChecker, watchApi } from './checkers/api/api.ts';
 import { createBroadcastSafetyChecker } from './checkers/broadcast-safety.ts';
 import { createClusterIsolationChecker } from './checkers/cluster-isolation.ts';
 import { createConsensusChecker } from './checkers/consensus.ts';
@@ -160,6 +161,14 @@ export const checkers: readonly RegisteredChecker[] = [
       'all members decide the same value for an instance, only once, and only a value that was proposed',
     'consensus-termination': 'every correct member decides every proposed instance within a bound after the heal',
   }),
+  {
+    ...checker('api', createApiChecker, {
+      'api-calls': 'every call of a declared action returns, and succeeds on a healthy cluster',
+      'api-data': 'what actions send or write is never altered, and reaches its members on a healthy cluster',
+      assertions: "the invariants that a subject's glue or adapter asserts hold",
+    }),
+    watch: watchApi,
+  },
   checker('no-crash', createNoCrashChecker, {
     'no-crash': 'no member crashes, apart from planned kills',
   }),

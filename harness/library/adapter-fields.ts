@@ -1,7 +1,7 @@
 import type { AnySystem } from '../model/system.ts';
 
-/** Fails to compile when the adapter contract gains a field that is not listed here. */
-const FIELDS: Record<keyof AnySystem, true> = {
+/** Fails to compile when the adapter contract gains a field that is not listed here. Only the simulator uses `api`, and it needs a file. */
+const FIELDS: Record<Exclude<keyof AnySystem, 'api'>, true> = {
   name: true,
   summary: true,
   source: true,

@@ -2,7 +2,9 @@
  * The adapter API: how to run an existing system, unmodified, as the cluster under test. hearsay starts each member's process in its own
  * network, injects faults, polls the members' views and checks them. An adapter supplies the system-specific parts. serf.ts is an example.
  */
+
 import type { AddedMember, Data, Declaration, MemberStatus, OperatorStep, Outcome } from '../../impl/protocol.ts';
+import type { SystemApi } from './system-api.ts';
 
 /** TLS settings for client connections. All values are PEM. */
 export interface ClientTls {
@@ -50,6 +52,8 @@ export interface Member<Settings = unknown> extends Access {
   /** In `command`, if the adapter has `discovery: 'name'` and the run a `discovery` fault: a DNS name to use instead of `seeds`. */
   readonly seedName?: string | undefined;
   readonly settings: Settings;
+  /** The options of the adapter's `api` that do not have their usual value. */
+  readonly options?: { readonly [name: string]: Data } | undefined;
   /** The `lines` that `readConfig` imported, for use in `command`. Undefined if the run has no configuration file. */
   readonly config?: readonly string[] | undefined;
   /** Set for the only member of a second cluster (`--foreign-member`). Give it another cluster name or key, if your clusters have them. */
@@ -333,6 +337,8 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
   /** Returns whether each member's data is replicated to other members. Defaults to true. */
   isReplicated?(settings: Settings): boolean;
   readonly skipDataChecks?: SkippedDataChecks | ((settings: Settings) => SkippedDataChecks) | undefined;
+  /** The actions and options from which a search in the simulator samples. */
+  readonly api?: SystemApi<Member<Settings>> | undefined;
   /** Set if a member answers reads from its own copy, so that they cause no traffic between members. */
   readonly hasLocalReads?: true | undefined;
   /** Set if members store no data that could be lost. */

@@ -181,6 +181,21 @@ const FORMS = {
     undecided: 'no member decided an instance',
     'partly-decided': 'only some members decided an instance',
   },
+  'api-calls': {
+    'fault-free': 'a call failed on a healthy cluster',
+    unresponsive: 'a call did not return',
+  },
+  'api-data': {
+    undelivered: 'a healthy cluster did not deliver a message in time',
+    unwritten: 'a member received what had not been sent',
+    misrouted: 'a member received what was meant for others',
+    duplicate: 'a process received a message twice',
+    unreplicated: 'a member of a healthy cluster did not get the last value of a key in time',
+    reverted: 'a member of a healthy cluster lost the last value of a key',
+  },
+  assertions: {
+    assertion: 'an assertion of the glue or adapter failed',
+  },
   'no-crash': {
     'fault-target': 'a member that had been restarted, paused or added crashed',
     bystander: 'a member that had run throughout crashed',

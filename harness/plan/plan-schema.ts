@@ -67,6 +67,7 @@ export function createPlanSchema(z: typeof Zod) {
     name: protocol,
     protocol,
     system: z.literal(true).optional(),
+    options: z.record(z.string(), data).optional(),
     settings: z.record(z.string(), data),
     config: config.optional(),
     upgrade: z

@@ -1,6 +1,8 @@
 /** Invokes the plan's operations on schedule and records each completion as `ok`, `fail` or `info`, as in Jepsen. */
+
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Outcome } from '../../impl/protocol.ts';
+import { isApiOperation } from '../model/api.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type HistorySink, MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
@@ -34,7 +36,9 @@ export class ClientPool {
     this.#cluster = cluster;
     this.#record = record;
     this.#isUp = isUp;
-    this.#operations = [...plan.operations].sort((a, b) => a.atMs - b.atMs || a.id - b.id);
+    this.#operations = plan.operations
+      .filter((operation) => !isApiOperation(operation))
+      .sort((a, b) => a.atMs - b.atMs || a.id - b.id);
   }
 
   get done(): number {

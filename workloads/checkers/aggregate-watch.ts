@@ -15,6 +15,7 @@ export const watchEpochs = ({ plan }: CheckContext): EvidenceWatch | undefined =
  */
 class CompleteEpochWatch implements EvidenceWatch {
   readonly #logs = new Map<string, AggregateLog>();
+  readonly reason = 'epoch';
   /** Cleared when a member ends an epoch. */
   #isPending: boolean | undefined;
 

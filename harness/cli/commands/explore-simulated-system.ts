@@ -1,15 +1,15 @@
 /** `hearsay explore --system --cluster sim`: prepares a simulated search of a system. */
+
 import { requestFor } from '../../app/options/plan-from-options.ts';
 import { SystemTrials } from '../../experiments/explore/systems/system-trials.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { checkLoadSize } from '../../plan/make-plan.ts';
+import { discoverApi } from '../../search/api/discover.ts';
 import { trialSeed } from '../../search/batch.ts';
 import type { TrialSpace } from '../../search/generate/generate-trial.ts';
-import { withHealAt } from '../../search/shrink/smaller-plan.ts';
 import { simulatedPhaseMs } from '../../search/systems/generate-plan.ts';
 import { withoutFaults } from '../../search/systems/triage.ts';
-import { runTrial } from '../../search/trial.ts';
 import { rejectFaultFreeSearch, SAMPLED_PLANS } from './explore-system.ts';
 import type { SystemSearchFlags } from './explore-system-flags.ts';
 
@@ -39,8 +39,8 @@ export async function simulatedSystemSpace(name: string, flags: SystemSearchFlag
   // Errors are reported from here, since those of a worker thread lose their type.
   const plan = firstPlan(simulated, space, seed);
   const faultIds = plan.faults.map(({ id }) => id);
-  runTrial(withHealAt(withoutFaults(plan, faultIds), 1), simulated.deps);
-  return space;
+  const api = discoverApi(withoutFaults(plan, faultIds), simulated.deps);
+  return api === undefined ? space : { ...space, api };
 }
 
 function firstPlan(simulated: SystemTrials, space: TrialSpace, seed: string): Plan {

@@ -15,11 +15,16 @@ const BOOTSTRAP_MS = 16_000;
 /** Delays the faults and the load, if a member would otherwise lose its state before the cluster has formed. */
 export function withLossesAfterBootstrap(plan: Plan, catalog: PlanCatalog): Plan {
   if (!plan.faults.some((fault) => losesState(fault) && fault.atMs < BOOTSTRAP_MS)) return plan;
+  return withLead(plan, BOOTSTRAP_MS, catalog);
+}
+
+/** Delays the faults and the load by `leadMs`. */
+export function withLead(plan: Plan, leadMs: number, catalog: PlanCatalog): Plan {
   const { healAtMs } = plan.closing;
   const delayed = {
-    ...withFaults(plan, shiftFaults(plan.faults, healAtMs, BOOTSTRAP_MS)),
-    operations: plan.operations.map((operation) => ({ ...operation, atMs: operation.atMs + BOOTSTRAP_MS })),
-    closing: { ...plan.closing, healAtMs: healAtMs + BOOTSTRAP_MS },
+    ...withFaults(plan, shiftFaults(plan.faults, healAtMs, leadMs)),
+    operations: plan.operations.map((operation) => ({ ...operation, atMs: operation.atMs + leadMs })),
+    closing: { ...plan.closing, healAtMs: healAtMs + leadMs },
   };
   return withDeadline(delayed, catalog.protocols);
 }

@@ -1,8 +1,10 @@
 /** The last step of every generated plan, whatever its subject and strategy: what a search adds once the faults are chosen. */
+
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { isProgram, isSystem } from '../../model/declarations.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
+import { withApiCalls } from '../api/sample-calls.ts';
 import { withEndAfterDetection } from './after-detection.ts';
 import type { TrialSpace } from './generate-trial.ts';
 
@@ -21,6 +23,7 @@ export const isService = ({ subjects, isSimulated, space }: FinishContext): bool
 
 /** Applied in order. Each draws from a random stream of its own. */
 const STEPS: readonly ((plan: Plan, context: FinishContext) => Plan)[] = [
+  (plan, { space, catalog }) => withApiCalls(plan, space.api, catalog),
   (plan, context) => (isService(context) ? withEndAfterDetection(plan) : plan),
 ];
 

@@ -1,6 +1,8 @@
 /** A member of a protocol that is a Go service. It relays between the simulator and the glue in the program (go/hearsay). */
+
 import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../../impl/protocol.ts';
 import { ProgramExit } from '../../clusters/sim/program-environment.ts';
+import { hasCalls } from '../../model/api.ts';
 import { foreignNamesOf } from '../../model/foreign-members.ts';
 import type { Member, MemberCommand } from '../../model/system.ts';
 import { withoutForeign } from '../libraries/foreign-entries.ts';
@@ -99,7 +101,8 @@ export class ServiceMember {
     const identity = { ...own, ...(this.#isForeign && { isForeign: true as const }) };
     const others = roster.filter((other) => other !== name && !env.discovery.absent.includes(other)).map(located);
     const command = commandOf(this.#build, { ...identity, others, seeds: seeds.map(located) }, 'protocol');
-    const forGlue = { ...identity, life, members: roster, seeds, tracksRetention: env.plan.tracksRetention };
+    const api = { options: env.plan.channels[0]?.options, ...(hasCalls(env.plan) && { hasCalls: true }) };
+    const forGlue = { ...identity, ...api, life, members: roster, seeds, tracksRetention: env.plan.tracksRetention };
     this.#ctx.emit({ kind: 'status', subject: name, subjectLife: life, status: 'alive', incarnation: 0 });
     addressBook.record(name);
     this.#process = new ServiceProcess(this.#run, this.#ctx, {

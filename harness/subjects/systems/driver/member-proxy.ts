@@ -4,6 +4,7 @@ import { probeArgument } from '../../../../impl/member/dry-run.ts';
 import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../../impl/protocol.ts';
 import type { ControllerCommand, MemberReport } from '../../../clusters/common/control.ts';
 import { type MemberTraffic, toHistoryCounts } from '../../../clusters/common/member-traffic.ts';
+import { CALL_API, DESCRIBE_API } from '../../../model/api.ts';
 import { digestOf } from '../../../model/canonical-json.ts';
 import { excerpt } from '../../../model/errors.ts';
 import type { TrafficLine } from '../../../model/history.ts';
@@ -11,6 +12,7 @@ import type { StepResult } from '../../../model/operator-steps.ts';
 import type { MemberClient, MemberView } from '../../../model/system.ts';
 import { names } from '../../../util/format.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
+import type { ApiCaller } from './api-caller.ts';
 import type { DeliveryReporter } from './delivery-reporter.ts';
 import { describeMemberError } from './describe-error.ts';
 import { areEntries, type EntryReporter } from './entry-reporter.ts';
@@ -73,6 +75,7 @@ export function keyPrefixOf(run: string, cluster: 'attached' | 'reused' | 'singl
 }
 
 export interface MemberProxyOptions {
+  readonly api?: ApiCaller | undefined;
   readonly member: string;
   readonly address: string;
   readonly life: number;
@@ -369,7 +372,9 @@ export class MemberProxy {
   }
 
   async #operate({ id, f, value }: Extract<ControllerCommand, { type: 'operation' }>): Promise<void> {
-    const { report, deliveries } = this.#options;
+    const { report, deliveries, api } = this.#options;
+    if (f === CALL_API || f === DESCRIBE_API)
+      return api?.handle(f, value, (observation) => this.#observe(this.#now(), observation));
     const outcome = await (f === 'broadcast' && deliveries !== undefined
       ? deliveries.publish(id, value, (payload) => runOperation(this.#options, f, payload))
       : this.#data.operate(id, f, value));

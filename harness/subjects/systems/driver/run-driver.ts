@@ -8,6 +8,7 @@ import type { StepScheduler } from '../../../model/operator-steps.ts';
 import type { AnySystem, Member, MemberClient } from '../../../model/system.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../adapters/names-by-address.ts';
+import { ApiCaller } from './api-caller.ts';
 import { DeliveryReporter } from './delivery-reporter.ts';
 import { EntryReporter } from './entry-reporter.ts';
 import { createDataChecks, type DataChecks, type DataPlan, type WrittenData } from './member-data.ts';
@@ -212,6 +213,7 @@ export class RunDriver {
       viewEveryMs,
       report: (report) => send({ boot, report }),
       onAdapterProblem,
+      api: new ApiCaller(this.#system.api, member, this.lists.members),
       deliveries: this.#deliveries.get(name),
       onView: () => this.#reportReady(),
       written: this.#written,

@@ -104,7 +104,7 @@ export class SystemMembers {
       const { host: address, remote } = this.#addresses.addressOf(member.name);
       return { name: member.name, address, ...remote };
     });
-    const { settings, config } = this.#channelOf(name) ?? {};
+    const { settings, config, options } = this.#channelOf(name) ?? {};
     if (foreignNamesOf(plan).includes(name)) {
       const alone = { members: [{ name, address: this.#addresses.addressOf(name).host }] };
       return {
@@ -120,6 +120,7 @@ export class SystemMembers {
       ...member,
       others: member.others.filter((other) => !this.#absent.has(other.name)),
       config: config?.lines,
+      ...(options && { options }),
       isBack: isRestart,
       ...(added && { isAdded: true, replaces: added.replaces }),
     };

@@ -1,0 +1,42 @@
+/** The API calls of a run, and what they sent and wrote. */
+import type { ApiObservation } from '../../impl/api-observation.ts';
+import { addTo } from '../../impl/primitives/entries.ts';
+import type { ObserveLine } from '../model/history.ts';
+
+export type ApiLine<Kind extends ApiObservation['kind'] = ApiObservation['kind']> = Extract<
+  ObserveLine,
+  { kind: Kind }
+>;
+
+export interface ApiCall {
+  readonly start: ApiLine<'call'>;
+  /** Its first outcome. */
+  end?: ApiLine<'return'>;
+}
+
+export const messageKey = (topic: string, payload: string): string => `${topic}\n${payload}`;
+
+export class ApiLog {
+  readonly calls = new Map<number, ApiCall>();
+  readonly sends: ApiLine<'send'>[] = [];
+  /** By `messageKey`. */
+  readonly receipts = new Map<string, ApiLine<'receive'>[]>();
+  /** Both by key, in order. */
+  readonly writes = new Map<string, ApiLine<'write'>[]>();
+  readonly holds = new Map<string, ApiLine<'hold'>[]>();
+  readonly assertions: ApiLine<'assert'>[] = [];
+
+  /** Ignores other observations. */
+  add(line: ObserveLine): void {
+    if (line.kind === 'call') this.calls.set(line.call, { start: line });
+    else if (line.kind === 'send') this.sends.push(line);
+    else if (line.kind === 'receive') addTo(this.receipts, messageKey(line.topic, line.payload), line);
+    else if (line.kind === 'write') addTo(this.writes, line.key, line);
+    else if (line.kind === 'hold') addTo(this.holds, line.key, line);
+    else if (line.kind === 'assert') this.assertions.push(line);
+    else if (line.kind === 'return') {
+      const call = this.calls.get(line.call);
+      if (call !== undefined) call.end ??= line;
+    }
+  }
+}
