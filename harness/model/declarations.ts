@@ -15,6 +15,11 @@ export function isProgram(declaration: AnyDeclaration): boolean {
   return 'inRun' in declaration || ('go' in declaration && declaration.go !== undefined);
 }
 
+/** Whether members run a Go program, which in the simulator has a kernel with sockets and files. */
+export function isGoService(declaration: AnyDeclaration): boolean {
+  return 'builtFrom' in declaration || ('go' in declaration && declaration.go !== undefined);
+}
+
 /** Whether members identify each other by address, as in real systems and some libraries, and not by name. */
 export function hasAddresses(declaration: AnyDeclaration): boolean {
   return 'connect' in declaration || ('inRun' in declaration && declaration.hasAddresses === true);

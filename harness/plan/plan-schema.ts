@@ -125,6 +125,7 @@ export function createPlanSchema(z: typeof Zod) {
     hasFormed: z.literal(true).optional(),
     tracksRetention: z.literal(true).optional(),
     tracksLimits: flag,
+    followsLinux: flag,
     systemData: z
       .strictObject({
         isCompared: z.boolean(),

@@ -61,6 +61,8 @@ export interface RunProtocol extends AnyProtocol {
   drive(next: () => boolean): void;
   /** Called when a member's process has exited or was killed. */
   onExit?(member: string): void;
+  /** Called when a member's host has failed, whether or not its process ran. */
+  onHostFailure?(member: string): void;
   /** The IPv4 address that stands for address 0. */
   readonly firstIp?: number;
   /** Sends SIGTERM, after which the process ends by itself. By default the simulator ends it. */

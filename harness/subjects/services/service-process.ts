@@ -17,6 +17,7 @@ import { socketCalls } from './socket-calls.ts';
 const NS_PER_MS = 1e6;
 const STDERR = 2;
 const WORKING_DIRECTORY = '/srv';
+const DIRECTORIES = [WORKING_DIRECTORY, '/run', '/var/lib', '/var/log', '/var/run', '/var/tmp'];
 /** Timer data. The timer of a sleeping program has its deadline instead. */
 const [START, WAKE] = ['start', 'wake'];
 
@@ -132,19 +133,28 @@ export class ServiceProcess {
 
   #start(): { program: SandboxedProgram; machine: MemberMachine } {
     const { self, life } = this.#ctx;
-    const disk = this.#run.diskOf(self, life);
+    const { disk, cache } = this.#run.storageOf(self, life);
+    const wallNs = (): number => this.#run.env.wallMs(self) * NS_PER_MS;
+    // No fault affects the installation.
+    disk.host = undefined;
     this.#writeFiles(disk);
+    if (this.#run.env.plan.followsLinux) disk.host = { cache, wallNs, errorOf: () => undefined };
     const machine: MemberMachine = createMachine(this.#run, this.#ctx, disk, (bytes) => machine.write(STDERR, bytes));
-    Object.assign(machine, { process: this.#interface(), wallNs: () => this.#run.env.wallMs(self) * NS_PER_MS });
+    Object.assign(machine, { process: this.#interface(), wallNs });
     return { program: this.#options.start(machine), machine };
   }
 
   #writeFiles(disk: MemoryDisk): void {
     const { self } = this.#ctx;
     const { files = {}, copies = {} } = this.#options.command;
-    const write = (path: string, content: string | Uint8Array): void =>
-      disk.write(disk.open(path, { creates: true, truncates: true }) as DiskFile, 0, Buffer.from(content));
-    if (disk.find(WORKING_DIRECTORY) === undefined) disk.makeDirectory(WORKING_DIRECTORY);
+    const write = (path: string, content: string | Uint8Array): void => {
+      const file = disk.open(path, { creates: true, truncates: true }) as DiskFile;
+      disk.write(file, 0, Buffer.from(content));
+      if (this.#run.env.plan.followsLinux) file.modifiedNs ||= this.#ctx.now() * NS_PER_MS;
+    };
+    for (const directory of DIRECTORIES) disk.makeDirectories(directory);
+    if (disk.find('/dev/null') === undefined) disk.makeFile('/dev/null', { type: 'null' });
+    write(`/usr/local/bin/${this.#options.name}`, '');
     write('/etc/hosts', `127.0.0.1 localhost\n${this.#run.network.addressOf(self)} ${self}\n`);
     // With the default timeout of 5 s, a late response would be a failed lookup.
     write('/etc/resolv.conf', `nameserver ${NAME_SERVER}\noptions timeout:30\n`);

@@ -91,6 +91,7 @@ function protocolOf(service: AnyService, source: () => GoSource, mustStart: bool
           return member;
         },
         drive: (step) => drive(run, step),
+        onHostFailure: (member) => run.losePower(member),
         onExit: (member) => members.get(member)?.dispose(),
         firstIp: FIRST_MEMBER_IP,
         terminate: (member, { isLeaving }) => members.get(member)?.terminate(isLeaving),

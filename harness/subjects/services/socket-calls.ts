@@ -1,4 +1,5 @@
 /** The system calls behind go/overlay/net.go.in, and WASI's calls on descriptors that are sockets or pipes. Each returns an errno. */
+
 import { ALL_RIGHTS, EBADF, OK } from '../sandbox/wasm/files.ts';
 import type { GuestMemory } from '../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../sandbox/wasm/web-assembly.ts';
@@ -7,6 +8,7 @@ import type { SimHost } from './network/sim-host.ts';
 import { type Endpoint, ERRNO, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
 import { UdpSocket } from './network/udp-socket.ts';
+import { createOsPipe } from './os-pipe.ts';
 
 type Calls = Readonly<Record<string, WasmFunction>>;
 
@@ -104,6 +106,8 @@ export function socketCalls(host: SimHost, descriptors: Descriptors, memory: Gue
       descriptors.close(fd);
       return OK;
     },
+    // The writing end has the next number.
+    pipe_open: () => createOsPipe().map((end) => descriptors.add(end))[0],
     host_address: () => host.ip(),
     socket_listen: (isStream: number, ip: number, port: number, at: number) =>
       opened(at, host.listen(isStream === 1 ? 'tcp' : 'udp', endpointOf(ip, port))),

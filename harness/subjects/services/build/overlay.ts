@@ -21,6 +21,7 @@ export const goPath = (...parts: readonly string[]): string =>
 /** Files of the standard library, and those in go/overlay that replace them. */
 const REPLACED = {
   'net/net_fake.go': 'net',
+  'os/pipe_wasm.go': 'pipe',
   'os/signal/signal_unix.go': 'signal',
   'syscall/hearsay_wasip1.go': 'syscall',
 };
@@ -33,13 +34,27 @@ const bodyOf = (name: string, statement: string): Edit => [
   (found) => found.replace(/\treturn .*/, `\t${statement}`),
 ];
 
+/** The errors that Go words differently for WebAssembly. */
+const LINUX_ERRORS = {
+  EADDRNOTAVAIL: 'cannot assign requested address',
+  EAGAIN: 'resource temporarily unavailable',
+  EBADF: 'bad file descriptor',
+  EHOSTUNREACH: 'no route to host',
+  EIO: 'input/output error',
+  ELOOP: 'too many levels of symbolic links',
+};
+
+/** The file that has `os.Executable` depends on the version of Go. */
+const EXECUTABLE_FILES = ['os/executable_wasm.go', 'os/executable_procfs.go'];
+const EXECUTABLE: Edit = [/^func executable\(.*\{$/m, (found) => `${found} return "/usr/local/bin/" + Args[0], nil`];
+
 const EDITS: Readonly<Record<string, readonly Edit[]>> = {
   'net/fd_fake.go': [
     [/^func \(fd \*netFD\) accept\(/m, (found) => found.replace('accept', 'acceptPreopened')],
     // Programs look for "write: broken pipe" in errors.
     [/(?<=SyscallName += )"fd_/g, () => '"'],
   ],
-  // These would fail before they reach StartProcess, which reports the attempt: for lack of the program, or of a pipe.
+  // These would fail before they reach StartProcess, which reports the attempt, for lack of the program.
   'os/exec/exec.go': [
     [/^func \(c \*Cmd\) (Start|Std\w+Pipe)\(.*\{$/gm, (found) => `${found} syscall.StartProcess(c.Path, nil, nil);`],
     [
@@ -49,6 +64,11 @@ const EDITS: Readonly<Record<string, readonly Edit[]>> = {
   ],
   // This call would wait for the runtime's own delivery of signals, which never runs.
   'os/signal/signal.go': [[/^\tsignalWaitUntilIdle\(\)$/m, () => '']],
+  'syscall/fs_wasip1.go': [
+    bodyOf('Pipe', 'fd[0] = int(simPipe()); fd[1] = fd[0] + 1; return nil'),
+    bodyOf('Chown', 'return Chmod(path, 0)'),
+    bodyOf('Fchown', 'return Fchmod(fd, 0)'),
+  ],
   'syscall/net_wasip1.go': [bodyOf('SetsockoptInt', 'return nil')],
   'syscall/syscall_wasip1.go': [
     [/return "wasip1", nil/, () => 'name, _ := Getenv("HOSTNAME"); return name, nil'],
@@ -64,6 +84,9 @@ const EDITS: Readonly<Record<string, readonly Edit[]>> = {
   // Programs look for "connection refused" in errors, as Linux spells it.
   'syscall/tables_wasip1.go': [
     [/^\tE\w+: +"[A-Z][a-z]/gm, (line) => line.replace(/"./, (start) => start.toLowerCase())],
+    ...Object.entries(LINUX_ERRORS).map(
+      ([name, text]): Edit => [new RegExp(`(?<=^\\t${name}: +)".*"`, 'm'), () => `"${text}"`],
+    ),
   ],
 };
 
@@ -98,6 +121,8 @@ export function serviceOverlay(goRoot: string): Overlay {
   }
   for (const [name, own] of Object.entries(REPLACED))
     files.set(pathOf(name), readFileSync(goPath('overlay', `${own}.go.in`), 'utf8'));
+  for (const name of EXECUTABLE_FILES)
+    if (existsSync(pathOf(name))) files.set(pathOf(name), edited(name, [EXECUTABLE]));
   for (const name of DELETED) files.set(pathOf(name), undefined);
   // With this tag, go-sockaddr uses its implementation for systems without a routing table.
   return { files, tags: ['nacl'] };

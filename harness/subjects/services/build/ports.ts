@@ -13,7 +13,7 @@ const read = (name: string): string => readFileSync(goPath('ports', `${name}.go.
 
 export function builtInPorts(): Patches {
   const bolt = read('bolt');
-  const withFileMode = bolt.replace('flock(*DB, ', '$&os.FileMode, ').replace('\t"io"\n', '$&\t"os"\n');
+  const withFileMode = bolt.replace('flock(db *DB, ', '$&_ os.FileMode, ').replace('\t"io"\n', '$&\t"os"\n');
   return {
     'go.etcd.io/bbolt': {
       'bolt_unix.go': bolt,

@@ -101,7 +101,7 @@ describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
     ];
     const simulated = simulate(['client', PEER_ADDRESS], { ...planOf(30_000), faults });
     const native = await runNatively();
-    expect(resultsIn(native.client)).toHaveLength(25);
+    expect(resultsIn(native.client)).toHaveLength(46);
     expect(resultsIn(simulated.n1)).toEqual(resultsIn(native.client));
     expect(resultsIn(native.peer).at(-1)).toBe('journal: start;start;terminated;start;');
     expect(resultsIn(simulated.n2)).toEqual(resultsIn(native.peer));

@@ -96,6 +96,7 @@ export class SystemProcesses {
         return slot.process;
       },
       drive: (step) => drive(run, step),
+      onHostFailure: (member) => run.losePower(member),
       onExit: (member) => this.#processOf(member)?.dispose(),
       terminate: (member) => this.#processOf(member)?.signal(stopSignal),
       stop: (member) => {

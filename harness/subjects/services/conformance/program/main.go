@@ -1,7 +1,7 @@
 // A program that reports how its network and its process behave. The tests run it natively and in the simulator, and compare the reports.
 //
 //	conformance peer ADDRESS      serves the requests of a client
-//	conformance client PEER       checks connections over loopback and to the peer, and then what a kill of the peer does to them
+//	conformance client PEER       checks files, connections over loopback and to the peer, and then what a kill of the peer does to them
 //	conformance nettest PEER      runs nettest.TestConn over loopback, and through the peer
 //	conformance names NAME...     looks up names
 //	conformance spawn OUTCOME     tries to run a child process; then `carries-on`, `gives-up` or `crashes-later`
@@ -23,6 +23,7 @@ func main() {
 		runPeer(args[0])
 		return
 	case "client":
+		checkFiles()
 		checkConnections("loopback", localPeer())
 		peer := awaitPeer(args[0])
 		checkConnections("remote", peer)
