@@ -24,6 +24,7 @@ import { mtu } from './mtu.ts';
 import { operator } from './operator.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
+import { preempt } from './preempt.ts';
 import { reorder } from './reorder.ts';
 import { replace } from './replace.ts';
 import { restart } from './restart.ts';
@@ -40,7 +41,14 @@ export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byza
 export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 
 /** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
-export const FAULT_KINDS = [...PROTOCOL_FAULT_KINDS, ...DEPLOYMENT_KINDS, hostFailure, replace, operator] as const;
+export const FAULT_KINDS = [
+  ...PROTOCOL_FAULT_KINDS,
+  ...DEPLOYMENT_KINDS,
+  hostFailure,
+  preempt,
+  replace,
+  operator,
+] as const;
 
 /** The nemeses from which simulator searches generate plans. */
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];
@@ -49,6 +57,7 @@ export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, chur
 export const CLI_NEMESES: readonly RequestedNemesis[] = [
   ...NEMESES,
   hostFailure,
+  preempt,
   replace,
   operator,
   rollout,

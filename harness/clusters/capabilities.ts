@@ -34,8 +34,8 @@ const BACKENDS = {
     protocols: PROCESSES,
     program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload'],
   },
-  // A system gets no more than on netns, so that real processes can repeat each simulated run.
-  sim: { protocols: SIMULATED, program: SIMULATED, system: SYSTEM },
+  // A system gets no more than on netns, so that real processes can repeat each simulated run. Linux preempts them anyway.
+  sim: { protocols: [...SIMULATED, 'preemption'], program: SIMULATED, system: [...SYSTEM, 'preemption'] },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
     image: [...MANAGED, 'host-failure'],

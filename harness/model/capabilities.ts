@@ -15,6 +15,7 @@ export const CAPABILITIES = {
   'blocked-io': 'blocked network I/O',
   cpu: 'CPU limits',
   disk: 'full disks',
+  preemption: 'preemption of goroutines',
   byzantine: 'Byzantine members',
   seeds: 'wrong seeds',
   'seed-lookups': 'slow or failing lookups of seeds',

@@ -1,7 +1,7 @@
 /** The capabilities that depend on what members run, whatever the backend. They follow from its declarations. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import type { Capability, Support } from './capabilities.ts';
-import { hasAddresses, MAELSTROM_PROTOCOL } from './declarations.ts';
+import { hasAddresses, isGoService, MAELSTROM_PROTOCOL } from './declarations.ts';
 import type { AnySystem } from './system.ts';
 
 /** Returns what the protocols, the program or the system of a run support. */
@@ -37,6 +37,8 @@ function whyNot(need: Capability, declarations: readonly AnyDeclaration[]): stri
     case 'foreign-member':
       if (declarations.some(({ role }) => role === 'membership')) break;
       return 'a foreign member needs a protocol that lists members, such as swim';
+    case 'preemption':
+      return declarations.some(isGoService) ? undefined : `${name} is not a Go service that the simulator runs`;
     case 'seeds':
       return system?.discovery === 'none' ? `${name} has no seeds` : undefined;
     case 'seed-lookups':

@@ -201,6 +201,7 @@ const FORMS = {
     bystander: 'a member that had run throughout crashed',
     'at-start': 'a process exited before it was up',
     'at-shutdown': 'a process crashed after it was told to leave or stop',
+    deadlock: "a process was ended because its goroutines waited for each other's locks",
     unresponsive: 'a process was ended because it did not respond',
   },
 };

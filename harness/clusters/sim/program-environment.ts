@@ -21,6 +21,7 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   readonly plan: Plan;
   readonly addresses: Pick<SimAddresses, 'of' | 'holderOf' | 'changes'>;
   readonly discovery: Discovery;
+  readonly activeFaults: Plan['faults'];
   readonly faultEffects: Effects;
   /** The members whose kernels are down too, and respond to no peer. */
   readonly failedHosts: ReadonlySet<string>;
@@ -81,3 +82,6 @@ export function isRunProtocol(protocol: AnyProtocol): protocol is RunProtocol {
 
 /** Thrown to terminate a member's program. The message is the reason. */
 export class ProgramExit extends Error {}
+
+/** An exit that is a failure even if the member was told to stop. */
+export class ProgramCrash extends ProgramExit {}

@@ -4,6 +4,7 @@ import { ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 
 /** The control pipe, which the pipe for signals follows. Files have lower numbers. go/hearsay and go/overlay/signal.go.in rely on both. */
 export const CONTROL_FD = 2 ** 20;
+const PIPES = 2;
 
 /** A two-way pipe between hearsay and the program. */
 export class Pipe implements Socket {
@@ -53,6 +54,11 @@ export class Descriptors {
     this.#onChange = onChange;
     this.add(this.control);
     this.add(this.signals);
+  }
+
+  /** Whether the process has ever opened a socket. */
+  get hasSockets(): boolean {
+    return this.#next > CONTROL_FD + PIPES;
   }
 
   add(socket: Socket): number {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { Context, Data } from '../../../impl/protocol.ts';
 import { errorLineOf } from '../../clusters/common/member-process.ts';
-import { ProgramExit } from '../../clusters/sim/program-environment.ts';
+import { ProgramCrash, ProgramExit } from '../../clusters/sim/program-environment.ts';
 import type { MemberCommand } from '../../model/system.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../maelstrom/drive.ts';
 import type { DiskFile, MemoryDisk } from '../sandbox/memory-disk.ts';
@@ -11,6 +11,7 @@ import { Descriptors } from './descriptors.ts';
 import { cgoStubRefusal, childProcessRefusal, type SpawnAttempt } from './exit-refusals.ts';
 import { heapEnvironment } from './heap-size.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
+import { Preemptor } from './preemption/preemptor.ts';
 import type { ServiceRun } from './service-run.ts';
 import { socketCalls } from './socket-calls.ts';
 
@@ -25,6 +26,10 @@ const SIGNALS = { SIGHUP: 1, SIGINT: 2, SIGQUIT: 3, SIGABRT: 6, SIGKILL: 9, SIGT
 export type SignalName = keyof typeof SIGNALS;
 /** The actions of `signal_action`. */
 const [DEFAULT_ACTION, HANDLED] = [0, 1];
+
+/** After a panic or a fatal error, Go prints stacks and exits with 2. */
+const isPanic = (reason: string, log: string): boolean =>
+  reason === 'exit code 2' && /^goroutine \d+ .*\]:$/m.test(log);
 
 export interface ProcessOptions {
   /** The program's own name, its first argument. */
@@ -42,6 +47,7 @@ export class ServiceProcess {
   readonly #ctx: Context<unknown>;
   readonly #options: ProcessOptions;
   readonly #descriptors = new Descriptors(() => this.#wake());
+  readonly #preemptor: Preemptor;
   readonly #signalActions = new Map<number, number>();
   /** Created after the start delay: in a restart storm most processes are killed before that. */
   #running: { readonly program: SandboxedProgram; readonly machine: MemberMachine } | undefined;
@@ -56,6 +62,7 @@ export class ServiceProcess {
     this.#run = run;
     this.#ctx = ctx;
     this.#options = options;
+    this.#preemptor = new Preemptor(run, ctx, () => this.#descriptors.hasSockets);
     run.names.seeds.launched(ctx.self);
     ctx.setTimer(options.delayMs, START);
   }
@@ -99,17 +106,25 @@ export class ServiceProcess {
       this.#throwIfSignalled();
     }
     if (program.exitReason !== undefined) throw this.#exitError(program.exitReason, machine.stderr);
+    this.#throwIfDeadlocked(machine);
     // An earlier timer that is still pending sets the next one.
     if (program.wakeAt >= this.#wakeAt) return;
     this.#wakeAt = program.wakeAt;
     this.#ctx.setTimer(Math.max(0, this.#wakeAt / NS_PER_MS - this.#ctx.monotonic()) + ROUNDING_MS, this.#wakeAt);
   }
 
+  #throwIfDeadlocked(machine: MemberMachine): void {
+    const deadlock = this.#preemptor.findDeadlock();
+    if (deadlock === undefined) return;
+    machine.write(STDERR, Buffer.from(deadlock.stacks));
+    throw new ProgramCrash(deadlock.reason);
+  }
+
   #exitError(reason: string, log: string): Error {
     // Go's errors name the platform, as in "not implemented on wasip1".
     const line = errorLineOf(log).replace(/\bwasip1(\/wasm)?\b/g, 'the simulator');
     const exit = new ProgramExit(`${reason}; its log says: ${line}`);
-    if (this.#isStopping) return exit;
+    if (this.#isStopping) return isPanic(reason, log) ? new ProgramCrash(exit.message) : exit;
     return cgoStubRefusal(line) ?? childProcessRefusal(this.#lastSpawn, this.#ctx.monotonic(), line) ?? exit;
   }
 
@@ -174,6 +189,7 @@ export class ServiceProcess {
       isReady: (fd, isWrite) => (isWrite ? descriptors.get(fd)?.isWritable : descriptors.get(fd)?.isReadable) ?? true,
       calls: (memory, wasi) => ({
         ...socketCalls(host, descriptors, memory, wasi),
+        ...this.#preemptor.calls(memory),
         signal_action: (signal: number, action: number) => void this.#signalActions.set(signal, action),
         signal_raise: (signal: number) => void this.#raise(signal),
         process_spawn: (at: number, length: number, stackAt: number, stackLength: number) => {

@@ -8,6 +8,7 @@ import { PageCache } from '../sandbox/page-cache.ts';
 import { AddressBook } from './address-book.ts';
 import { MemberNames } from './member-names.ts';
 import { type NetworkOptions, SimNetwork } from './network/sim-network.ts';
+import { PreemptedRun } from './preemption/preempted-run.ts';
 
 interface Storage {
   readonly life: number;
@@ -19,12 +20,14 @@ export class ServiceRun implements DrivenRun {
   readonly env: ProgramRunContext;
   running: string | undefined;
   readonly network: SimNetwork;
+  readonly preemption: PreemptedRun;
   readonly names: MemberNames;
   readonly addressBook: AddressBook;
   readonly #disks = new Map<string, Storage>();
 
   constructor(env: ProgramRunContext, kindOf?: NetworkOptions['kindOf']) {
     this.env = env;
+    this.preemption = new PreemptedRun(env);
     this.addressBook = new AddressBook(env.addresses);
     const resolve = (name: string, member: string) => this.names.resolve(name, member, env.discovery);
     this.network = new SimNetwork(env, { resolve, kindOf });

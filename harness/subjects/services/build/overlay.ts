@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { programPath } from '../../../clusters/common/program-path.ts';
 import { UnavailableError } from '../../../model/errors.ts';
+import { type Edit, PREEMPTION_POINTS } from './preemption-points.ts';
 
 export interface Overlay {
   /** New contents by absolute path. Undefined deletes the file. */
@@ -20,14 +21,13 @@ export const goPath = (...parts: readonly string[]): string =>
 
 /** Files of the standard library, and those in go/overlay that replace them. */
 const REPLACED = {
+  'runtime/hearsay_preempt.go': 'preempt',
   'net/net_fake.go': 'net',
   'os/pipe_wasm.go': 'pipe',
   'os/signal/signal_unix.go': 'signal',
   'syscall/hearsay_wasip1.go': 'syscall',
 };
 const DELETED = ['net/interface_stub.go', 'net/sockopt_fake.go', 'net/tcpsockopt_stub.go'];
-
-type Edit = readonly [pattern: RegExp, replace: (found: string) => string];
 
 const bodyOf = (name: string, statement: string): Edit => [
   new RegExp(`^func ${name}\\(.*\\{\\n\\treturn .*$`, 'm'),
@@ -49,6 +49,7 @@ const EXECUTABLE_FILES = ['os/executable_wasm.go', 'os/executable_procfs.go'];
 const EXECUTABLE: Edit = [/^func executable\(.*\{$/m, (found) => `${found} return "/usr/local/bin/" + Args[0], nil`];
 
 const EDITS: Readonly<Record<string, readonly Edit[]>> = {
+  ...PREEMPTION_POINTS,
   'net/fd_fake.go': [
     [/^func \(fd \*netFD\) accept\(/m, (found) => found.replace('accept', 'acceptPreopened')],
     // Programs look for "write: broken pipe" in errors.

@@ -1,0 +1,100 @@
+/**
+ * Decides at which points one fault deschedules the goroutines of one process, and for how long. Code takes no virtual time, so only a
+ * long delay lets a packet or a timer into a race's window. Those are scarce, and go to rarely executed sites and to lock cycles.
+ */
+import type { PreemptFault } from '../../../../nemesis/preempt.ts';
+import { randomAt, streamKeyOf } from '../../../util/rng.ts';
+import type { CallSite } from './call-sites.ts';
+
+export interface Point {
+  readonly site: CallSite;
+  readonly nowMs: number;
+  readonly holdsLock: boolean;
+  /** Until the process has a socket, a long delay would only postpone its start. */
+  readonly isReachable: boolean;
+}
+
+/** A brief delay lets all other goroutines run until they block. */
+const BRIEF_MS = 0.2;
+/** The probability of a brief delay falls with a site's executions, down to this. */
+const MIN_BRIEF_P = 0.02;
+/** A site is rare for this many executions in a process. */
+const RARE_EXECUTIONS = 2;
+/** Other sites leave this part of the budget to rare ones. */
+const RESERVE = 0.75;
+/** The budget grows by this fraction of the time without delays. */
+const REFILL_RATE = 0.5;
+/** The probability that a goroutine waits for the end of another's long delay, and for how much longer. */
+const [JOIN_P, JOIN_MS] = [0.25, 4];
+
+export class DelayPolicy {
+  readonly #fault: PreemptFault;
+  readonly #sitesKey: number;
+  readonly #processKey: number;
+  readonly #executions = new Map<CallSite, number>();
+  readonly #cycleDelays = new Map<CallSite, number>();
+  /** A token bucket of `stallMs`, which overlapping delays spend only once. */
+  #budgetMs: number;
+  /** The time up to which the budget is accounted for. No delay ends later. */
+  #paidUntilMs = Number.NEGATIVE_INFINITY;
+  #longDelay = { number: 0, untilMs: Number.NEGATIVE_INFINITY };
+
+  /** `process` names the member and its boot. */
+  constructor(fault: PreemptFault, process: string) {
+    this.#fault = fault;
+    this.#sitesKey = streamKeyOf(String(fault.seed));
+    this.#processKey = streamKeyOf(String(fault.seed), process);
+    this.#budgetMs = fault.stallMs;
+  }
+
+  /** Returns 0 for a yield, and undefined if the goroutine continues. */
+  delayMs(point: Point): number | undefined {
+    const { site, nowMs, holdsLock } = point;
+    const { fraction, stallMs } = this.#fault;
+    const isSelected = randomAt(this.#sitesKey, site.key) < (holdsLock ? 2 : 1) * fraction;
+    if (!isSelected && !(site.isInLockCycle && holdsLock)) return undefined;
+    if (nowMs > this.#paidUntilMs) {
+      this.#budgetMs = Math.min(stallMs, this.#budgetMs + REFILL_RATE * (nowMs - this.#paidUntilMs));
+      this.#paidUntilMs = nowMs;
+    }
+    const wantedMs = this.#wantedMs(point);
+    if (wantedMs === undefined) return undefined;
+    const costMs = Math.min(this.#budgetMs, Math.max(0, nowMs + wantedMs - this.#paidUntilMs));
+    this.#budgetMs -= costMs;
+    this.#paidUntilMs += costMs;
+    return Math.min(wantedMs, this.#paidUntilMs - nowMs);
+  }
+
+  #wantedMs({ site, nowMs, holdsLock, isReachable }: Point): number | undefined {
+    const count = (this.#executions.get(site) ?? 0) + 1;
+    this.#executions.set(site, count);
+    const key = this.#processKey ^ site.key;
+    const [roll, length] = [randomAt(key, 2 * count), randomAt(key, 2 * count + 1)];
+    const { stallMs } = this.#fault;
+    const isInCycle = site.isInLockCycle && holdsLock;
+    if (nowMs < this.#longDelay.untilMs) {
+      // The delayed goroutine then continues while this one is inside a window of its own.
+      if (randomAt(key, -this.#longDelay.number) < JOIN_P) return this.#longDelay.untilMs - nowMs + length * JOIN_MS;
+    } else if (isReachable && this.#budgetMs > stallMs / 8) {
+      const spareMs = this.#budgetMs - RESERVE * stallMs;
+      if (isInCycle && this.#triesCycle(site, roll)) return this.#beginLong(nowMs, 0.9 * this.#budgetMs);
+      if (count <= RARE_EXECUTIONS && roll < (site.isIndirect && site.operation !== 'io' ? 0.1 : 0.5) / count)
+        return this.#beginLong(nowMs, 0.9 * length * this.#budgetMs);
+      if (spareMs > 0 && roll < 0.5 / count) return this.#beginLong(nowMs, length * spareMs);
+    }
+    return isInCycle || 1 - roll < Math.max(MIN_BRIEF_P, 4 / (count + 7)) ? length * BRIEF_MS : undefined;
+  }
+
+  /** A cycle that has withstood many delays is probably harmless. */
+  #triesCycle(site: CallSite, roll: number): boolean {
+    const tries = this.#cycleDelays.get(site) ?? 0;
+    if (this.#budgetMs < this.#fault.stallMs / 2 || roll >= 0.8 ** tries) return false;
+    this.#cycleDelays.set(site, tries + 1);
+    return true;
+  }
+
+  #beginLong(nowMs: number, delayMs: number): number {
+    this.#longDelay = { number: this.#longDelay.number + 1, untilMs: nowMs + delayMs };
+    return delayMs;
+  }
+}

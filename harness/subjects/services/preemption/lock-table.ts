@@ -1,0 +1,77 @@
+/** Which goroutines of a process hold and await which locks. */
+import type { CallSite } from './call-sites.ts';
+import { LockOrder } from './lock-order.ts';
+
+export interface LockUse {
+  readonly goroutine: number;
+  /** The lock's address. */
+  readonly lock: number;
+  readonly site: CallSite;
+}
+
+/** An edge of the wait-for graph. A blocked reader waits for other readers too, because a writer is queued between them. */
+export interface LockWait {
+  readonly request: LockUse;
+  readonly holder: LockUse;
+}
+
+export class LockTable {
+  readonly #order = new LockOrder();
+  readonly #requests = new Map<number, LockUse>();
+  /** Few locks are held at a time. */
+  #held: LockUse[] = [];
+
+  record(goroutine: number, lock: number, site: CallSite): void {
+    const { operation } = site;
+    if (operation === 'lock' || operation === 'read-lock') {
+      this.#requests.set(goroutine, { goroutine, lock, site });
+      if (site.isIndirect) return;
+      for (const held of this.#held) if (held.goroutine === goroutine) this.#order.add(held.lock, lock, site);
+    } else if (operation === 'locked' || operation === 'read-locked') {
+      this.#requests.delete(goroutine);
+      // A lock that was never released may have been collected, and its address reused.
+      const isStale = (held: LockUse) => held.lock === lock && [operation, held.site.operation].includes('locked');
+      if (this.#held.some(isStale)) this.#held = this.#held.filter((held) => !isStale(held));
+      this.#held.push({ goroutine, lock, site });
+    } else if (operation === 'unlocked' || operation === 'read-unlocked') this.#release(goroutine, lock);
+  }
+
+  holdsAny(goroutine: number): boolean {
+    return this.#held.some((held) => held.goroutine === goroutine && !held.site.isIndirect);
+  }
+
+  isCurrent({ request, holder }: LockWait): boolean {
+    return this.#requests.get(request.goroutine) === request && this.#held.includes(holder);
+  }
+
+  /** Returns a cycle of waits. Call it only while no goroutine is runnable or descheduled, so that every request is blocked. */
+  findCycle(): readonly LockWait[] | undefined {
+    if (this.#requests.size === 0) return undefined;
+    const visited = new Set<number>();
+    const search = (goroutine: number, path: readonly LockWait[]): readonly LockWait[] | undefined => {
+      const start = path.findIndex(({ request }) => request.goroutine === goroutine);
+      if (start >= 0) return path.slice(start);
+      const request = this.#requests.get(goroutine);
+      if (request === undefined || visited.has(goroutine)) return undefined;
+      visited.add(goroutine);
+      for (const holder of this.#held) {
+        if (holder.lock !== request.lock || holder.site.releasedBy === 'other') continue;
+        const cycle = search(holder.goroutine, [...path, { request, holder }]);
+        if (cycle !== undefined) return cycle;
+      }
+      return undefined;
+    };
+    return this.#held.map(({ goroutine }) => search(goroutine, [])).find((cycle) => cycle !== undefined);
+  }
+
+  #release(goroutine: number, lock: number): void {
+    const index = this.#held.findLastIndex((held) => held.lock === lock && held.goroutine === goroutine);
+    if (index >= 0) {
+      for (const { site } of this.#held.splice(index, 1)) site.releasedBy ??= 'holder';
+      return;
+    }
+    // Go lets any goroutine unlock. It is unknown for which reader it did, so none counts as a holder any longer.
+    for (const held of this.#held) if (held.lock === lock) held.site.releasedBy = 'other';
+    this.#held = this.#held.filter((held) => held.lock !== lock);
+  }
+}

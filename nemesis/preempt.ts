@@ -1,0 +1,79 @@
+/** Preempts the goroutines of simulated Go services. harness/subjects/services/preemption/ decides where and for how long. */
+import { UserError } from '../harness/model/errors.ts';
+import type { MemberFault } from '../harness/model/fault.ts';
+import type { FaultDefinition } from '../harness/model/nemesis.ts';
+import { parseDuration, parseFraction } from '../harness/model/units.ts';
+import { formatDuration, percent } from '../harness/util/format.ts';
+import { halved, perWindow, splitArgument } from './arguments.ts';
+
+interface PreemptArgument {
+  /** The fraction of call sites at which goroutines are preempted. A smaller one selects a subset of the same sites. */
+  readonly fraction: number;
+  /** The longest time for which a process has descheduled goroutines without a break. With 0 they only yield. */
+  readonly stallMs: number;
+}
+
+export interface PreemptFault extends MemberFault, PreemptArgument {
+  readonly type: 'preempt';
+  /** Selects the sites. It is apart from the plan's seed, so that a race can recur under other network timings. */
+  readonly seed: number;
+}
+
+const DEFAULT: PreemptArgument = { fraction: 0.25, stallMs: 1000 };
+/** Calls of glue must return within their timeouts whatever the faults, so glue relies on this limit. */
+const MAX_STALL_MS = 2000;
+const FRACTIONS = [0.1, 0.25, 0.5];
+const STALLS_MS = [0, 200, 1000, MAX_STALL_MS, MAX_STALL_MS];
+const USAGE = '--preempt 25%,1s';
+
+export const preempt: FaultDefinition<PreemptFault, PreemptArgument> = {
+  type: 'preempt',
+  summary: 'preempt goroutines at locks and channels: 25%,1s',
+  flag: '--preempt [p,time]',
+  doc:
+    'preempts the goroutines of a simulated Go service at this fraction of its lock, channel and I/O calls, ' +
+    `for up to this time (default: 25%,1s; at most ${formatDuration(MAX_STALL_MS)}). With 0ms they only yield`,
+  colour: '#6d4c7d',
+  family: 'process',
+  defaultWindow: [0, 1],
+  heal: 'goroutines run until they block',
+  counts: 'preemption points',
+  fields: ({ z, targets, probability }) => ({
+    targets,
+    fraction: probability,
+    stallMs: z.number().min(0).max(MAX_STALL_MS),
+    seed: z.number().int(),
+  }),
+  strength: ({ fraction, stallMs }) =>
+    `${percent(fraction)} of sites${stallMs === 0 ? '' : `, up to ${formatDuration(stallMs)}`}`,
+  needs: ['preemption'],
+  effect: ({ stallMs }) => (stallMs === 0 ? {} : { stallMs }),
+  weaker: (fault) => [
+    ...(fault.stallMs === 0 ? [] : [{ ...fault, stallMs: 0 }]),
+    ...halved(fault, 'fraction', 0.02),
+    ...halved(fault, 'stallMs', 10),
+  ],
+  stall: { catchUpMs: ({ stallMs }) => stallMs },
+  parse(text) {
+    if (text === true) return DEFAULT;
+    const [sites, time] = splitArgument(text, '--preempt', USAGE);
+    const stallMs = time === undefined ? DEFAULT.stallMs : parseDuration(time, '--preempt');
+    if (stallMs > MAX_STALL_MS)
+      throw new UserError(`--preempt is longer than ${formatDuration(MAX_STALL_MS)}`, text, `write ${USAGE}`);
+    return { fraction: parseFraction(sites, '--preempt'), stallMs };
+  },
+  plan: (argument, context) =>
+    perWindow(context, () => ({
+      type: 'preempt',
+      targets: context.takenNames ?? context.members,
+      ...argument,
+      seed: context.random.int(1e6),
+    })),
+  sample: (random) => ({
+    fraction: FRACTIONS[random.int(FRACTIONS.length)] as number,
+    stallMs: STALLS_MS[random.int(STALLS_MS.length)] as number,
+  }),
+};
+
+export const preempts = (fault: { readonly type: string }, member: string): fault is PreemptFault =>
+  fault.type === preempt.type && (fault as PreemptFault).targets.includes(member);
