@@ -19,8 +19,10 @@ import type {
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { formatDuration } from '../../../util/format.ts';
+import { alertmanagerActions } from './alertmanager-actions.ts';
 import { argumentOf, readAlertmanagerFlags } from './alertmanager-config.ts';
 import { losableSilences, SILENCE_DURATION_MS } from './alertmanager-durability.ts';
+import { alertmanagerOptions, optionFlags, routingConfig, WEB_PORT } from './alertmanager-options.ts';
 import { clusterNameOf } from './cluster-identity.ts';
 import { flagValue, parseEndpoint } from './command-line.ts';
 import { disruptive } from './disruptions.ts';
@@ -220,7 +222,6 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
   }),
 ];
 
-const WEB_PORT = 9093;
 const CLUSTER_PORT = 9094;
 
 /** Parses the peer list. Peers get a random name at each start, so they are identified by address; an unknown address keeps its name. */
@@ -429,11 +430,13 @@ export const alertmanager: System<AlertmanagerSettings> = {
         `--cluster.reconnect-timeout=${chosen.reconnectTimeoutMs}ms`,
         `--data.retention=${chosen.retentionMs}ms`,
         `--data.maintenance-interval=${chosen.maintenanceIntervalMs}ms`,
+        ...optionFlags(member, `${address}:${CLUSTER_PORT}`),
         ...(chosen.label === true ? withLabel(config, member) : config).map(argumentOf),
       ],
-      files: { 'alertmanager.yml': 'route: { receiver: none }\nreceivers: [{ name: none }]\n' },
+      files: { 'alertmanager.yml': routingConfig(member) },
     };
   },
+  api: { actions: alertmanagerActions, options: alertmanagerOptions },
   connect: (member) => new AlertmanagerClient(member),
   readCommand: (text) => ({
     ...parseEndpoint(flagValue(text, 'web.listen-address')),
