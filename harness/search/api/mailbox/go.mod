@@ -1,0 +1,3 @@
+module example.test/mailbox
+
+go 1.22
