@@ -6,6 +6,19 @@ export interface BuildPart {
   readonly name: string;
   /** Covers the part and what it imports. For an image it is the id. Undefined if the part cannot be identified. */
   readonly digest?: string | undefined;
+  /** Of a Go program in the simulator. */
+  readonly module?: BuiltModule | undefined;
+}
+
+/** The Go module under test, as it was built: a published version, or a directory. */
+export interface BuiltModule {
+  readonly path: string;
+  readonly version?: string | undefined;
+  readonly directory?: string | undefined;
+  /** Of the git repository that has the directory. */
+  readonly revision?: Revision | undefined;
+  /** The optional files of the glue that do not compile with it. */
+  readonly leftOut?: readonly string[] | undefined;
 }
 
 export interface Revision {

@@ -224,6 +224,8 @@ export interface GoSource {
   readonly package: string;
   /** The dependency that is under test, if the main package only runs a library. By default it is the main package's own module. */
   readonly module?: string | undefined;
+  /** The packages whose statement coverage a search reports, as `import/path` or `import/path/...`. By default, those of `module`. */
+  readonly cover?: readonly string[] | undefined;
   /** The path of a Go file that is compiled into the main package. */
   readonly glue?: string | undefined;
   /** The content of files to add to the main module, by their path within it. */

@@ -1,5 +1,5 @@
 /** Names the build that was tested. */
-import { type Build, type BuildPart, isSameBuild, type Revision } from '../../harness/model/build.ts';
+import { type Build, type BuildPart, type BuiltModule, isSameBuild, type Revision } from '../../harness/model/build.ts';
 import { plural } from '../../harness/util/format.ts';
 import type { Tested } from './model.ts';
 
@@ -7,8 +7,16 @@ const MAX_PARTS_SHOWN = 3;
 
 const short = (digest: string): string => digest.slice(0, 8);
 
-const partText = ({ kind, name, digest }: BuildPart): string =>
-  `${kind} ${name} (${digest === undefined ? 'not identified' : short(digest)})`;
+export function partText({ kind, name, digest, module }: BuildPart): string {
+  const what = module === undefined ? `${kind} ${name}` : moduleText(module);
+  const leftOut = module?.leftOut === undefined ? '' : `; without ${module.leftOut.join(', ')}, which did not compile`;
+  return `${what} (${digest === undefined ? 'not identified' : short(digest)}${leftOut})`;
+}
+
+function moduleText({ path, version, directory, revision }: BuiltModule): string {
+  if (version !== undefined) return `${path}@${version}`;
+  return `${path} from ${directory}${revision === undefined ? '' : ` at git ${revisionText(revision)}`}`;
+}
 
 const revisionText = ({ commit, changes }: Revision): string => short(commit) + (changes === undefined ? '' : '-dirty');
 
@@ -28,7 +36,9 @@ export function describeBuild({ parts, configuration, revision }: Build): string
     ...parts.slice(0, MAX_PARTS_SHOWN).map(partText),
     ...(hidden > 0 ? [plural(hidden, 'more part')] : []),
     `config ${short(configuration)}`,
-    ...(revision === undefined ? [] : [`git ${revisionText(revision)}`]),
+    ...(revision === undefined || parts[0]?.module?.revision?.commit === revision.commit
+      ? []
+      : [`git ${revisionText(revision)}`]),
   ].join(', ');
 }
 

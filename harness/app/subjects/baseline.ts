@@ -1,10 +1,14 @@
 /** `--against`: the old side of a comparison is the new side with the parts replaced that the flag names. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
 import { UserError } from '../../model/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { languageOf } from '../../subjects/sandbox/languages.ts';
+import type { GoSource } from '../../subjects/services/build/go-source.ts';
+import { buildNameOf, otherSource } from '../../subjects/services/build/other-source.ts';
+import { goProtocolsAmong } from '../../subjects/services/other-builds.ts';
 import { isDirectory } from '../execution/files.ts';
 import { loadProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
@@ -16,7 +20,7 @@ import { customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 import { chooseSubject, type SubjectFlags, subjectOf } from './choose-subject.ts';
 import { inCheckout, isCheckout, type Side } from './other-checkout.ts';
 import { checkNode } from './program.ts';
-import type { Subject } from './subject.ts';
+import type { Subject, SystemSubject } from './subject.ts';
 
 const FLAG = '--against';
 
@@ -44,7 +48,7 @@ export async function resolveBaseline(
         ...(flags.system !== undefined &&
           modules.length > 0 && { system: resolve(atMostOne(modules, 'adapters') ?? '') }),
         ...(program !== undefined && { program }),
-        ...(build !== undefined && buildFlags(build, flags)),
+        ...(build !== undefined && buildFlags(build, current)),
       },
     },
   };
@@ -54,17 +58,25 @@ export async function resolveBaseline(
   return { subject, request: { ...side.request, planning: { ...side.request.planning, set } } };
 }
 
+interface CurrentSide extends Side {
+  /** The Go program that members run in the simulator, if any. */
+  readonly go: GoSource | undefined;
+}
+
 /** Spells out what the command leaves to a plan or an adapter, so that it can be replaced. */
-async function currentSide(request: RunRequest, protocols: ProtocolSet): Promise<Side> {
+async function currentSide(request: RunRequest, protocols: ProtocolSet): Promise<CurrentSide> {
   const { subject: flags, planning } = request;
   if (flags.attach !== undefined) {
     const hint = 'store the runs of each release with --runs and --out, and use hearsay compare';
     throw new UserError(`${FLAG} cannot be combined with --attach`, flags.attach, hint);
   }
   const given = await chooseSubject(flags, protocols);
-  const { only } = planning.plan === undefined ? given : subjectOf((await planRuns(given, planning)).first, given);
+  const plan = planning.plan === undefined ? undefined : (await planRuns(given, planning)).first;
+  const { only, builds }: Subject & Pick<SystemSubject, 'builds'> = plan === undefined ? given : subjectOf(plan, given);
+  const names = plan?.channels.map(({ protocol }) => protocol) ?? flags.protocol ?? [];
+  const go = builds?.go ?? goProtocolsAmong(names, (given.protocols ?? protocols).byName)[0]?.programSource();
   const modules = protocols.sources.spellings ?? protocols.sources.files;
-  if (only === undefined || !('program' in only)) return { request, modules };
+  if (only === undefined || !('program' in only)) return { request, modules, go };
   const program = String(only.program);
   const isRelative = program.includes('/') && !isAbsolute(program) && flags.cluster !== 'sim';
   const subject = {
@@ -72,7 +84,7 @@ async function currentSide(request: RunRequest, protocols: ProtocolSet): Promise
     system: flags.system ?? only.name,
     binary: flags.binary ?? (isRelative ? program : undefined),
   };
-  return { request: { ...request, subject }, modules };
+  return { request: { ...request, subject }, modules, go };
 }
 
 interface Replacements extends UpgradeRequest {
@@ -82,7 +94,7 @@ interface Replacements extends UpgradeRequest {
   readonly program?: string | undefined;
 }
 
-function parseAgainst(values: readonly string[], side: Side): Replacements {
+function parseAgainst(values: readonly string[], side: CurrentSide): Replacements {
   const isProgram = side.request.subject.program !== undefined;
   // A shell command may have commas, and may start with NAME=VALUE.
   const isCommand = (text: string): boolean =>
@@ -98,7 +110,7 @@ function parseAgainst(values: readonly string[], side: Side): Replacements {
     take((text) => isDir(text) && isCheckout(text, side)),
     'checkouts',
   );
-  const useless = rest.find((text) => isDir(text) && !canReplacePart(text, side.request.subject));
+  const useless = rest.find((text) => isDir(text) && !canReplacePart(text, side));
   if (useless !== undefined) {
     const hint = 'build it there and give the command relative paths, or name the old binary, image or module';
     throw new UserError(`the directory of ${FLAG} has none of the command's relative paths`, useless, hint);
@@ -114,7 +126,10 @@ function parseAgainst(values: readonly string[], side: Side): Replacements {
 }
 
 /** Whether a directory can be a program's source, or a system's configuration. */
-function canReplacePart(directory: string, { system, program, cluster }: SubjectFlags): boolean {
+function canReplacePart(directory: string, { request, go }: CurrentSide): boolean {
+  const { system, program, cluster } = request.subject;
+  if (go !== undefined && (languageOf(directory) !== undefined || existsSync(resolve(directory, 'go.mod'))))
+    return true;
   if (languageOf(directory) !== undefined) return program !== undefined || (system !== undefined && cluster === 'sim');
   return system !== undefined && !existsSync(resolve(directory, '.git'));
 }
@@ -132,7 +147,10 @@ function configPath(config: string, { subject, planning }: RunRequest): string {
   return resolve(config);
 }
 
-function buildFlags(build: string, { system, image, cluster }: SubjectFlags): SubjectFlags {
+function buildFlags(build: string, { request, go }: CurrentSide): SubjectFlags {
+  const { system, image, cluster } = request.subject;
+  if (go !== undefined && (system === undefined || go.replacement !== undefined))
+    return { binary: buildNameOf(otherSource(go, build, FLAG, { takesAnyProgram: system !== undefined })) };
   if (image !== undefined) {
     if (!/^\.{0,2}\//.test(build)) return { image: build };
     throw new UserError(`with --image, ${FLAG} needs an image too`, build, 'pass a name such as redis:7');

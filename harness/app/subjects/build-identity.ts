@@ -1,4 +1,5 @@
 /** Identifies what a subject runs, by content: stored runs are reused only for the same build. */
+
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
 import type { Data } from '../../../impl/protocol.ts';
@@ -9,12 +10,14 @@ import type { Plan, PlannedChannel } from '../../model/plan.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { buildAhead } from '../../subjects/services/build/build-service.ts';
 import { isPublished } from '../../subjects/services/build/go-source.ts';
+import { buildNameOf } from '../../subjects/services/build/other-source.ts';
 import { subjectOf } from './choose-subject.ts';
 import type { BuildInput } from './identity/build-inputs.ts';
 import { dependenciesOf, formatOf } from './identity/dependencies.ts';
 import { digestOfFiles, sha256 } from './identity/digest.ts';
 import { sourcesOf } from './identity/package-sources.ts';
 import { revisionAt } from './identity/revision.ts';
+import { servicePart } from './identity/service-part.ts';
 import type { Subject } from './subject.ts';
 
 export interface LocatedPart extends BuildPart {
@@ -29,7 +32,15 @@ export interface LocatedPart extends BuildPart {
 /** Rejects only with the UserError of a Go service that does not compile. What is missing or unreadable is left unidentified. */
 export async function identifyBuild(subject: Subject, plan: Plan): Promise<Build> {
   const build = await locateBuild(subject, plan);
-  return { ...build, parts: build.parts.map(({ kind, name, digest }) => ({ kind, name, ...(digest && { digest }) })) };
+  return {
+    ...build,
+    parts: build.parts.map(({ kind, name, digest, module }) => ({
+      kind,
+      name,
+      ...(digest && { digest }),
+      ...(module && { module }),
+    })),
+  };
 }
 
 export interface LocatedBuild extends Build {
@@ -81,9 +92,9 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
         digest: await imageId(input.name, input.host).catch(() => undefined),
       };
     case 'service': {
-      const { package: name } = input.source;
-      const path = isPublished(name) ? undefined : name;
-      return { kind: 'package', name: basename(name), digest: sha256(buildAhead(input.source)), path };
+      buildAhead(input.source);
+      const path = [buildNameOf(input.source), input.source.package].find((name) => !isPublished(name));
+      return { ...(await servicePart(input.source)), path };
     }
     case 'path': {
       const { kind, path } = input;

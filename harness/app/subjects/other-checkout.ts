@@ -44,7 +44,7 @@ function mapRelativePaths({ request, modules }: Side, move: (path: string) => st
   const withSelector = (text: string): string => (existsSync(text) ? path(text) : text.replace(/^.+(?=#)/, path));
   // `serf` is the program on the PATH, even beside a directory of that name.
   const executable = (text: string): string =>
-    cluster !== 'sim' && existsSync(text) && isDirectory(text) ? text : path(text);
+    system !== undefined && cluster !== 'sim' && existsSync(text) && isDirectory(text) ? text : path(text);
   const plan = planning.plan && path(planning.plan);
   return {
     modules: modules.map(path),

@@ -3,7 +3,9 @@ import { type OutputDirectory, writeOutputFiles } from '../../app/execution/file
 import { createRunDirectory } from '../../app/execution/run-directory.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { declaredCaveats } from '../../experiments/caveat-lines.ts';
+import { codeCoverageFiles } from '../../experiments/explore/code-coverage.ts';
 import { openSearchPool, openSystemPool, type SearchPool } from '../../experiments/explore/pool.ts';
+import { searchedBuilds } from '../../experiments/explore/searched-builds.ts';
 import { formatTrialProgress, searchSummary } from '../../experiments/explore/summary.ts';
 import type { ShrunkFailure } from '../../experiments/explore/systems/shrunk-failures.ts';
 import { failureName, shrinkFailures } from '../../experiments/explore/systems/shrunk-failures.ts';
@@ -35,6 +37,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
   io.stderr.write(`seed ${seed}: ${count} of ${space.protocols.join(', ')}${time} on ${plural(threads, 'thread')}\n`);
   // Collecting metrics takes 20% longer, and only `compare` reads them. A system's trials would wait out every bound.
   const collectsMetrics = all && outDir !== undefined && space.system === undefined;
+  const builds = await searchedBuilds(space, protocols);
   const controller = new AbortController();
   const interrupt = (): void => controller.abort();
   for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, interrupt);
@@ -65,6 +68,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
       seed,
       all,
       space,
+      builds,
       shards: [shard],
       elapsedMs,
       ...(caveats.length > 0 && { caveats }),
@@ -131,7 +135,11 @@ function storeExploration(file: ExploreFile, outDir: OutputDirectory | undefined
       paths.set(group, join(outDir.path, name));
       return [name, `${JSON.stringify(group.plan, null, 1)}\n`];
     });
-    writeOutputFiles(outDir, { ...Object.fromEntries(plans), [EXPLORE_FILE]: `${JSON.stringify(file)}\n` });
+    writeOutputFiles(outDir, {
+      ...Object.fromEntries(plans),
+      ...codeCoverageFiles(file.tally.code),
+      [EXPLORE_FILE]: `${JSON.stringify(file)}\n`,
+    });
   }
   return paths;
 }

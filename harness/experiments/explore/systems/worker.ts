@@ -7,6 +7,7 @@ import { isSameForm } from '../../../search/expected-failures.ts';
 import { FEW_REGENERATED, type ShrinkResult, shrink as shrinkPlan } from '../../../search/shrink/shrink.ts';
 import type { SearchTally } from '../../../search/tally.ts';
 import { sendConsoleToStderr } from '../../../subjects/protocols/console-to-stderr.ts';
+import { takeCodeCoverage } from '../../../subjects/services/build/build-service.ts';
 import type { ShrinkTask } from '../pool.ts';
 import { SystemTrials } from './system-trials.ts';
 
@@ -14,7 +15,8 @@ sendConsoleToStderr();
 const system = await SystemTrials.load(Tinypool.workerData);
 
 export function search(task: BatchTask): SearchTally {
-  return keepingUserError(() => runTrials(task, (seed) => system.generate(task.space, seed), system.deps));
+  const tally = keepingUserError(() => runTrials(task, (seed) => system.generate(task.space, seed), system.deps));
+  return { ...tally, code: takeCodeCoverage(system.subject.builds?.go) };
 }
 
 export function shrink({ plan, property, expect, timeoutMs }: ShrinkTask): ShrinkResult {

@@ -25,8 +25,10 @@ export class Guest implements SandboxedProgram {
   /** True inside `run`, and permanently after the watchdog has terminated `run`. */
   #isOnStack = false;
   readonly #release: (() => void) | undefined;
+  #onEnd: ((memory: Buffer) => void) | undefined;
 
-  constructor({ isGo, acquire }: PreparedModule, machine: Machine) {
+  constructor({ isGo, acquire }: PreparedModule, machine: Machine, onEnd?: (memory: Buffer) => void) {
+    this.#onEnd = onEnd;
     this.#machine = machine;
     const exported = (): WasmExports => this.#exports;
     const memory = new GuestMemory(() => this.#exports.memory.buffer);
@@ -57,6 +59,8 @@ export class Guest implements SandboxedProgram {
 
   dispose(): void {
     this.exitReason ??= 'disposed';
+    this.#onEnd?.(Buffer.from(this.#exports.memory.buffer));
+    this.#onEnd = undefined;
     // An instance with live frames would write to its next owner's memory. It is left to the garbage collector.
     if (!this.#isOnStack) this.#release?.();
   }

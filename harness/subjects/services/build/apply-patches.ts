@@ -10,6 +10,8 @@ import type { ModuleSetup } from './module-setup.ts';
 export interface PatchTarget {
   readonly build: BuildDirectory;
   readonly setup: ModuleSetup;
+  /** The program's packages before any change. */
+  readonly original: readonly GoPackage[];
   /** Lists the program's packages as they are now. */
   list(): readonly GoPackage[];
 }
@@ -17,11 +19,15 @@ export interface PatchTarget {
 const GO_IMPORT = /^\s*(?:import\s+)?(?:[\w.]+\s+)?"(\w[\w-]*\.[^"\s]+)"/gm;
 
 /** Returns the paths of the modules that `patches` changed. */
-export function applyPatches({ build, setup, list }: PatchTarget, ports: Patches, patches: Patches): readonly string[] {
+export function applyPatches(
+  { build, setup, original, list }: PatchTarget,
+  ports: Patches,
+  patches: Patches,
+): readonly string[] {
   const seen = new Set<string>();
   for (let mayHaveMore = true; mayHaveMore; ) {
     mayHaveMore = false;
-    const packages = list();
+    const packages = seen.size === 0 ? original : list();
     const listed = new Set(packages.map(({ ImportPath }) => ImportPath));
     for (const { Module: module } of packages) {
       if (module === undefined || seen.has(module.Path)) continue;
@@ -44,7 +50,7 @@ export function applyPatches({ build, setup, list }: PatchTarget, ports: Patches
 }
 
 /** A module with a version, its own or its replacement's, is in Go's module cache. */
-function changeableDirectory(module: GoModule, setup: ModuleSetup): string {
+export function changeableDirectory(module: GoModule, setup: ModuleSetup): string {
   const { Path, Version } = module.Replace ?? module;
   return Version === undefined ? module.Dir : setup.replace(module.Path, copyModule({ Path, Version }, module.Dir));
 }

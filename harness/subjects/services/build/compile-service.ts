@@ -1,20 +1,27 @@
 /** Compiles a Go main package for the simulator. Go's own cache decides what must be compiled or linked again. */
+
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, join, posix, relative, resolve } from 'node:path';
+import type { BuiltModule } from '../../../model/build.ts';
+import type { CoveredFile } from '../../../model/code-coverage.ts';
 import { UserError } from '../../../model/errors.ts';
 import { runGo, SIMULATOR_TARGET } from '../../sandbox/go-command.ts';
 import { applyPatches } from './apply-patches.ts';
 import { BuildDirectory } from './build-directory.ts';
 import type { GoSource } from './go-source.ts';
+import { instrument, packagesToCover } from './instrument.ts';
 import { type GoPackage, listPackages, type RunInBuild } from './list-packages.ts';
 import { type LocatedPackage, locatePackage } from './locate-package.ts';
-import { HEARSAY_MODULE, type ModuleSetup, setUpModule } from './module-setup.ts';
+import { HEARSAY_MODULE, type ModuleSetup, type Replacement, setUpModule } from './module-setup.ts';
+import { leaveOutOptional } from './optional-glue.ts';
 import { goPath, serviceOverlay } from './overlay.ts';
 import { compileRefusal, loadRefusal, notMainRefusal } from './package-refusals.ts';
 import { builtInPorts } from './ports.ts';
+import { testedModule } from './tested-module.ts';
 
 export interface ServiceBuild {
   readonly located: LocatedPackage;
+  readonly replacement: Replacement | undefined;
   readonly build: BuildDirectory;
   readonly setup: ModuleSetup;
   readonly run: RunInBuild;
@@ -26,8 +33,8 @@ export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
   const { root, call } = located.toolchain;
   const overlay = serviceOverlay(root);
   const build = new BuildDirectory(directory);
-  const { replacement } = source;
-  const setup = setUpModule(located, build, replacement && { ...replacement, ...locatePackage(replacement.from) });
+  const replacement = source.replacement && { ...source.replacement, ...locatePackage(source.replacement.from) };
+  const setup = setUpModule(located, build, replacement);
   for (const [path, content] of overlay.files) build.overlay(path, content);
   for (const [name, content] of Object.entries(source.files ?? {})) build.overlay(join(setup.root, name), content);
   // Glue that lies in the module would otherwise also be part of the package in its directory.
@@ -43,7 +50,7 @@ export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
   const env = { ...call.env, ...setup.env, ...SIMULATOR_TARGET, CGO_ENABLED: '0', GOWASM: '' };
   const run: RunInBuild = (subcommand, args) =>
     runGo([subcommand, ...flags, build.overlayFlag(), ...args], { ...call, cwd: setup.root, env });
-  return { located, build, setup, run };
+  return { located, replacement, build, setup, run };
 }
 
 /** The language version of hearsay's Go package, which the build does not take from its go.mod. */
@@ -51,26 +58,41 @@ function hearsayLanguage(): string | undefined {
   return /^go (\d+\.\d+)/m.exec(readFileSync(goPath('hearsay', 'go.mod'), 'utf8'))?.[1];
 }
 
+export interface BuildInfo {
+  readonly module: BuiltModule | undefined;
+  /** The files that have coverage counters. */
+  readonly covered: readonly CoveredFile[];
+}
+
 /** Writes the program to `output`, unless that is up to date. Throws a UserError if it cannot be built. */
-export function compileService(source: GoSource, directory: string, output: string): void {
+export function compileService(source: GoSource, directory: string, output: string): BuildInfo {
   const service = setUpBuild(source, directory);
-  const { located, build, setup, run } = service;
+  const { located, replacement, build, setup, run } = service;
   const target = `./${setUpMainPackage(source.glue, service)}`;
   const list = (): GoPackage[] => {
     const packages = listPackages(run, ['-deps', target], located.given);
     if (source.glue !== undefined) checkGlueIsUsed(source.glue, packages.at(-1));
-    checkReplacementIsUsed(source, packages);
     return packages;
   };
-  const patched = applyPatches({ build, setup, list }, builtInPorts(), source.patches ?? {});
-  const { isOk, stderr } = run('build', ['-o', output, target]);
-  if (isOk) return;
-  throw compileRefusal(stderr, {
-    given: located.given,
-    goVersion: located.toolchain.version,
-    packages: list(),
-    patched,
-  });
+  const { given, toolchain } = located;
+  const original = list();
+  const module = testedModule(source, original, [located, replacement]);
+  const patched = applyPatches({ build, setup, original, list }, builtInPorts(), source.patches ?? {});
+  const covered = instrument(packagesToCover(source, original), service, toolchain);
+  const leftOut: string[] = [];
+  for (;;) {
+    const { isOk, stderr } = run('build', ['-o', output, target]);
+    if (isOk)
+      return { module: module && { ...module, ...(leftOut.length > 0 && { leftOut: leftOut.sort() }) }, covered };
+    // Counters shift the columns of errors, and can make a function too large.
+    if (covered.some((file) => stderr.includes(`# ${file.package}\n`)))
+      return compileService({ ...source, cover: [] }, directory, output);
+    const packages = list();
+    const more = replacement === undefined ? [] : leaveOutOptional(stderr, packages, build);
+    if (more.length === 0)
+      throw compileRefusal(stderr, { given, goVersion: toolchain.version, packages, patched, replacement });
+    leftOut.push(...more);
+  }
 }
 
 /** Adds the glue, and returns the main package's directory in the module. For a library, the glue is the main package. */
@@ -94,18 +116,6 @@ function checkGlueIsUsed(glue: string, main: GoPackage | undefined): void {
   if (!glue.endsWith('_test.go') && main?.IgnoredGoFiles?.includes(mountedName(glue)) !== true) return;
   const hint = 'use //go:build hearsay, no cgo, and a name without a suffix such as _linux or _test';
   throw new UserError('Go leaves go.glue out of the build', glue, hint);
-}
-
-/** Go ignores a replacement that nothing imports, and the declared version would be tested in its place. */
-function checkReplacementIsUsed({ replacement, module }: GoSource, packages: readonly GoPackage[]): void {
-  if (replacement === undefined) return;
-  const isFromIt = ({ ImportPath, Module }: GoPackage): boolean =>
-    Module === undefined
-      ? `${ImportPath}/`.startsWith(`${replacement.module}/`)
-      : Module.Path === replacement.module && Module.Main !== true;
-  if (packages.some(isFromIt)) return;
-  const hint = `pass the root of a checkout of ${module ?? packages.at(-1)?.Module?.Path}`;
-  throw new UserError(`the program does not depend on the module ${replacement.module}`, replacement.from, hint);
 }
 
 /** Returns the package that the source names, or undefined if there is none in that directory. */

@@ -14,6 +14,7 @@ export interface GoSource extends DeclaredSource {
 export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);
 
 const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
+const isImportPath = (value: unknown): boolean => isText(value) && /^\w[\w.~/+-]*$/.test(value);
 const isInside = (path: string): boolean => !isAbsolute(path) && !/^\.\.?(\/|$)/.test(normalize(path));
 const isListOf = (value: unknown, isItem: (item: unknown) => boolean) => Array.isArray(value) && value.every(isItem);
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -28,7 +29,8 @@ type Field = readonly [isValid: (value: unknown) => boolean, expected: string, e
 
 const FIELDS: Readonly<Record<keyof DeclaredSource, Field>> = {
   package: [isText, 'a directory or import/path@version', "'./cmd/server'"],
-  module: [(value) => isText(value) && /^\w[\w.~/+-]*$/.test(value), 'a module path', "'example.com/library'"],
+  module: [isImportPath, 'a module path', "'example.com/library'"],
+  cover: [(value) => isListOf(value, isImportPath), 'a list of import paths', "['example.com/server/cluster/...']"],
   glue: [(value) => isText(value) && value.endsWith('.go'), 'the path of a .go file', "'./glue.go'"],
   files: [
     (value) => isFiles(value, (content) => typeof content === 'string'),

@@ -17,6 +17,7 @@ export interface GoPackage {
   readonly Standard?: boolean;
   readonly Module?: GoModule;
   readonly Imports?: readonly string[];
+  readonly GoFiles?: readonly string[];
   /** Files that build constraints exclude, and those that import "C". */
   readonly IgnoredGoFiles?: readonly string[];
   readonly InvalidGoFiles?: readonly string[];
@@ -27,7 +28,7 @@ export interface GoPackage {
 export type RunInBuild = (subcommand: string, args: readonly string[]) => GoResult;
 
 /** Go reports a missing embedded file only if EmbedFiles is requested. */
-const FIELDS = 'ImportPath,Name,Dir,Standard,Module,Imports,IgnoredGoFiles,InvalidGoFiles,EmbedFiles,Error';
+const FIELDS = 'ImportPath,Name,Dir,Standard,Module,Imports,GoFiles,IgnoredGoFiles,InvalidGoFiles,EmbedFiles,Error';
 
 /** With `-deps`, each package comes after those that it imports. `given` names the program in errors. */
 export function listPackages(run: RunInBuild, args: readonly string[], given: string): GoPackage[] {

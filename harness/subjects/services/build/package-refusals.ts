@@ -1,10 +1,12 @@
 /** Explains in one line why a package does not build: cgo, no implementation for the simulator, or an ordinary compile error. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { UnavailableError, UserError } from '../../../model/errors.ts';
 import { errorLines, INSTALL_GO } from '../../sandbox/go-command.ts';
 import type { GoPackage } from './list-packages.ts';
 import { moduleRefusal, quoteGo } from './module-refusals.ts';
+import type { Replacement } from './module-setup.ts';
 
 export interface FailedBuild {
   readonly given: string;
@@ -13,6 +15,7 @@ export interface FailedBuild {
   readonly packages: readonly GoPackage[];
   /** The modules that the declaration patches. */
   readonly patched: readonly string[];
+  readonly replacement?: Replacement | undefined;
 }
 
 const MAX_LISTED = 4;
@@ -43,6 +46,12 @@ export function loadRefusal(build: FailedBuild): UserError | undefined {
     const hint = 'generate the files, or add them with go.files';
     return new UserError(`package ${failed.ImportPath} embeds ${pattern}, which is missing`, undefined, hint);
   }
+  if (
+    failed.Dir === undefined &&
+    build.replacement !== undefined &&
+    /does not contain|cannot find module|ambiguous import/.test(message)
+  )
+    return mismatchError(build.replacement, quoteGo(message));
   if (failed.Dir === undefined) return moduleRefusal(message, build.given);
   return compileError(failed, `${position === '' ? '' : `${position}: `}${message}`);
 }
@@ -65,6 +74,9 @@ export function compileRefusal(stderr: string, build: FailedBuild): UserError {
   const isSystemCall = owner.Standard === true || owner.ImportPath.startsWith('golang.org/x/sys/');
   if (!isSystemCall && sources.some(importsC)) return cgoError(describe(owner, build));
   if (sources.length > 0) return platformRefusal(isSystemCall ? failed : owner, build, error);
+  const { replacement } = build;
+  if (replacement !== undefined && (replacement.published !== undefined || failed.Module?.Path !== replacement.module))
+    return mismatchError(replacement, `${path}/${located(error)}`);
   const { Version, Path = '' } = failed.Module?.Replace ?? failed.Module ?? {};
   // A released version compiles on Linux.
   const isReleased = Version !== undefined && !build.patched.includes(Path);
@@ -89,6 +101,11 @@ function located(error: string): string {
 function compileError({ ImportPath }: GoPackage, error: string): UserError {
   const what = `compile error in package ${ImportPath}: ${located(error)}`;
   return new UserError(what, undefined, 'fix the source; the simulator is not the cause');
+}
+
+function mismatchError({ given }: Replacement, error: string): UserError {
+  const hint = 'use a version that is closer to the declared one, or adapt the glue';
+  return new UserError(`the program does not compile with this version: ${error}`, given, hint);
 }
 
 /** Names the package, and for one that the user may not know, a package of another module that imports it. */

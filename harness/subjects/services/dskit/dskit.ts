@@ -52,5 +52,6 @@ const declaration: Service<DskitSettings> = {
 export const dskit = createService(declaration, () => ({
   package: goPath('dskit'),
   module: 'github.com/grafana/dskit',
+  cover: ['kv/memberlist', 'ring'].map((name) => `github.com/grafana/dskit/${name}`),
   patches: FORK_NAMES,
 }));

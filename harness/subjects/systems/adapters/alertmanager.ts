@@ -393,6 +393,9 @@ export const alertmanager: System<AlertmanagerSettings> = {
   program: 'prometheus-alertmanager',
   go: {
     package: 'github.com/prometheus/alertmanager/cmd/alertmanager@v0.35.0',
+    cover: ['cluster', 'silence', 'nflog', 'notify', 'dispatch'].map(
+      (name) => `github.com/prometheus/alertmanager/${name}`,
+    ),
     // The module embeds its web UI, which only a release build generates.
     files: { 'ui/app/dist/index.html': '<!doctype html>\n' },
   },

@@ -1,0 +1,35 @@
+/** Names the Go programs that a search runs. */
+import { partText } from '../../../reports/summary/build.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
+import { servicePart } from '../../app/subjects/identity/service-part.ts';
+import type { SearchedBuilds } from '../../search/explore-file.ts';
+import type { TrialSpace } from '../../search/generate/generate-trial.ts';
+import { goProtocolsAmong } from '../../subjects/services/other-builds.ts';
+import { wrapped } from '../terminal-text.ts';
+import { SystemTrials } from './systems/system-trials.ts';
+
+const LABELS = { tested: 'build', upgradeTo: 'upgrade to', against: 'against' } as const;
+const ROLES = Object.keys(LABELS) as (keyof SearchedBuilds)[];
+
+/** Resolves to undefined if the subject is no Go program. */
+export async function searchedBuilds(space: TrialSpace, protocols: ProtocolSet): Promise<SearchedBuilds | undefined> {
+  const sources = Object.entries(await sourcesOf(space, protocols));
+  const parts = [];
+  for (const [role, source] of sources) if (source !== undefined) parts.push([role, await servicePart(source)]);
+  return parts.length === 0 ? undefined : Object.fromEntries(parts);
+}
+
+async function sourcesOf({ system, protocols }: TrialSpace, { byName }: ProtocolSet) {
+  if (system !== undefined) {
+    const { builds } = (await SystemTrials.load(system)).subject;
+    return { tested: builds?.go, upgradeTo: builds?.newGo };
+  }
+  const [protocol] = goProtocolsAmong(protocols, byName);
+  return { tested: protocol?.programSource(), upgradeTo: protocol?.newVersion?.programSource() };
+}
+
+export function searchedBuildLines(builds: SearchedBuilds = {}): string[] {
+  return ROLES.flatMap((role) =>
+    builds[role] === undefined ? [] : wrapped(`${LABELS[role]}: `, partText(builds[role])),
+  );
+}
