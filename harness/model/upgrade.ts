@@ -11,13 +11,13 @@ export function versionSetBy(fault: PlannedFault): Version | undefined {
   return effect?.action === 'pause' ? undefined : effect?.version;
 }
 
-export const startsNewVersion = ({ faults }: Pick<Plan, 'faults'>): boolean =>
-  faults.some((fault) => versionSetBy(fault) === 'new');
+export const startsNewVersion = ({ faults, members }: Pick<Plan, 'faults' | 'members'>): boolean =>
+  members.some(({ version }) => version === 'new') || faults.some((fault) => versionSetBy(fault) === 'new');
 
 /** Returns the version of a member's first process. */
-export function firstVersionOf({ faults }: Pick<Plan, 'faults'>, member: string): Version {
+export function firstVersionOf({ faults, members }: Pick<Plan, 'faults' | 'members'>, member: string): Version {
   const addition = faults.find((fault) => processOf(fault)?.action === 'add' && targetsOf(fault).includes(member));
-  return (addition && versionSetBy(addition)) ?? 'old';
+  return (addition && versionSetBy(addition)) ?? members.find(({ name }) => name === member)?.version ?? 'old';
 }
 
 /** Returns the channel as members of this version run it. */

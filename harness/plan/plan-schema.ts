@@ -105,7 +105,14 @@ export function createPlanSchema(z: typeof Zod) {
     format: z.literal(PLAN_FORMAT),
     version: z.literal(PLAN_VERSION),
     seed: z.string().regex(PLAN_SEED_PATTERN, { error: '1 to 128 printable characters' }),
-    members: perMember(z.strictObject({ name, startAtMs: timeMs, publicKey: publicKey.optional() })),
+    members: perMember(
+      z.strictObject({
+        name,
+        startAtMs: timeMs,
+        version: z.literal('new').optional(),
+        publicKey: publicKey.optional(),
+      }),
+    ),
     channels: z.array(channel).min(1).max(PLAN_LIMITS.channels),
     workloads: z.array(workload).max(PLAN_LIMITS.workloads),
     operations: z.array(operation).max(PLAN_LIMITS.operations),

@@ -171,7 +171,7 @@ function buildFlags(build: string, { request, go }: CurrentSide): SubjectFlags {
 const namesIn = ({ byName }: ProtocolSet): string[] => customProtocolsIn(byName).map(({ name }) => name);
 
 /** Each of `old` replaces the module that defines the protocol of the same name. */
-async function replaceModules(
+export async function replaceModules(
   current: readonly string[],
   old: readonly string[],
   protocols: ProtocolSet,

@@ -83,6 +83,9 @@ test('comparing two searches reports what changed in their verdicts', async () =
   expect(await compare({}, { ...failing([7]), figures: [] })).toMatch(/^3 /);
   expect(await compare(failing([7]), {})).toMatch(/^0 .*swim\/accuracy.* 7/s);
   expect(await compare(failing([7]), failing([7]))).toMatch(/^0 /);
+  const known = { ...failing([7]), invalid: 1 };
+  expect(await compare(known, known)).toMatch(/^0 /);
+  expect((await callCli('compare', before, after, '--gate')).code).toBe(1);
   expect(await compare(failing([7]), failing([7, 9]))).toMatch(/^3 /);
   expect(await compare(failing([7]), failing([9]))).toMatch(/^0 .*swim\/accuracy.* 9/s);
   expect(await compare(failing([7]), failing([9], 'other'))).toMatch(/^3 /);

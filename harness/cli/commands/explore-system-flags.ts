@@ -65,15 +65,30 @@ export function addSystemSearchFlags(command: Command): void {
 
 const SYSTEM_ONLY_FLAGS = ['image', 'strict', 'cluster'];
 const PROTOCOL_ONLY_FLAGS = ['protocol', 'program', 'workload', 'job'];
-const SIMULATOR_ONLY_FLAGS = ['runs', 'shard', 'upgradeTo'];
+const SIMULATOR_ONLY_FLAGS = ['runs', 'shard', 'upgradeTo', 'against'];
 const REAL_ONLY_FLAGS = ['image'];
 /** Flags that a Kubernetes Job determines itself. */
 const NON_JOB_FLAGS = ['program', 'binary', 'upgradeTo', 'parallel', 'shard', 'out', 'json'];
+
+const OWN_SEEDS = 'run a search with another --seed on each machine';
+/** The flags that `--against` refuses, with what to do instead. */
+const NOT_DIFFERENTIAL = {
+  shard: OWN_SEEDS,
+  job: OWN_SEEDS,
+  upgradeTo: 'name the new build with --binary: some plans then upgrade to it',
+  program: 'use nemesis --against',
+};
 
 /** Throws a UserError for any flag that this kind of search would ignore. */
 export function rejectIncompatibleFlags(options: object): void {
   const given: Readonly<Record<string, unknown>> = { ...options };
   const isSystem = given.system !== undefined;
+  for (const [flag, hint] of Object.entries(NOT_DIFFERENTIAL)) {
+    if (given.against !== undefined && given[flag] !== undefined)
+      throw new UserError('--against cannot be combined with this flag', flagOf(flag), hint);
+  }
+  if (given.minChange !== undefined && given.against === undefined)
+    throw new UserError('--min-change needs --against', undefined, 'add --against BUILD, or leave it out');
   if (given.program !== undefined && given.protocol !== undefined) {
     throw new UserError('--program cannot be combined with this flag', '--protocol', 'leave one of them out');
   }

@@ -23,18 +23,23 @@ import { createSearchLine } from '../common/search-progress.ts';
 /** The search's result file in the `--out` directory. */
 export const EXPLORE_FILE = 'explore.json';
 
-interface Search extends Pick<ExploreOptions, 'space' | 'seed' | 'seeds' | 'budgetMs' | 'shard' | 'all' | 'threads'> {
+export interface Search
+  extends Pick<ExploreOptions, 'space' | 'seed' | 'seeds' | 'budgetMs' | 'shard' | 'all' | 'threads'> {
   readonly protocols: ProtocolSet;
   readonly json: boolean;
   readonly outDir: OutputDirectory | undefined;
 }
 
+export function startLine({ space, seed, seeds, budgetMs, threads }: Search): string {
+  const count = seeds === undefined ? 'trials' : plural(seeds, 'trial');
+  const time = budgetMs === undefined ? '' : ` for ${seeds === undefined ? '' : 'at most '}${formatDuration(budgetMs)}`;
+  return `seed ${seed}: ${count} of ${space.protocols.join(', ')}${time} on ${plural(threads, 'thread')}\n`;
+}
+
 /** Returns the exit code. */
 export async function exploreAndShow(search: Search, io: CliIo): Promise<number> {
   const { protocols, space, seed, seeds, budgetMs, shard, all, threads, outDir } = search;
-  const count = seeds === undefined ? 'trials' : plural(seeds, 'trial');
-  const time = budgetMs === undefined ? '' : ` for ${seeds === undefined ? '' : 'at most '}${formatDuration(budgetMs)}`;
-  io.stderr.write(`seed ${seed}: ${count} of ${space.protocols.join(', ')}${time} on ${plural(threads, 'thread')}\n`);
+  io.stderr.write(startLine(search));
   // Collecting metrics takes 20% longer, and only `compare` reads them. A system's trials would wait out every bound.
   const collectsMetrics = all && outDir !== undefined && space.system === undefined;
   const builds = await searchedBuilds(space, protocols);

@@ -19,6 +19,7 @@ type DistProgram =
   | 'library-worker.js'
   | 'sweep-worker.js'
   | 'system-worker.js'
+  | 'pair-worker.js'
   | 'part.js'
   | 'play.js'
   | 'action.js'

@@ -19,6 +19,8 @@ export class SystemTrials {
   readonly subject: SystemSubject;
   readonly system: AnySystem;
   readonly deps: SystemTrialDependencies;
+  /** Builds and loads the programs, unless a trial has done so. */
+  readonly prepare: () => unknown;
   readonly #supports: SystemSpace['supports'];
 
   /** Rejects with a UserError if the simulator cannot run the system. */
@@ -35,12 +37,13 @@ export class SystemTrials {
     this.system = system;
     this.#supports = supportedBy(system, 'sim');
     let open: SystemTrialDependencies['open'] | undefined;
+    const prepare = () => (open ??= createOpenSimSystem(system, builds, { traffic: false }));
+    this.prepare = prepare;
     this.deps = {
       ...subject.registry.analyzerDeps,
-      open(options) {
+      open(options, simOptions) {
         checkSupport(options.plan, subject, { backend: { cluster: 'sim' } });
-        open ??= createOpenSimSystem(system, builds, { traffic: false });
-        return open(options);
+        return prepare()(options, simOptions);
       },
     };
   }

@@ -24,12 +24,12 @@ export function createOpenSimSystem(
   system: AnySystem,
   { spec, go, newGo }: SystemBuilds,
   simOptions: Pick<SimOptions, 'traffic' | 'createLogger'> = {},
-): (options: ClusterOptions) => SystemCluster {
+): (options: ClusterOptions, ofRun?: typeof simOptions) => SystemCluster {
   const scripts = compileAdapter(spec);
   const old = loadService(go);
   const programs = { old, new: newGo === undefined ? old : loadService(newGo) };
-  return (options) => {
+  return (options, ofRun) => {
     checkSystemPlan(options.plan, system, 'sim');
-    return new SystemCluster({ system, scripts, programs }, options, simOptions);
+    return new SystemCluster({ system, scripts, programs }, options, { ...simOptions, ...ofRun });
   };
 }

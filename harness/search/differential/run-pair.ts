@@ -1,0 +1,93 @@
+/** Runs one plan and schedule with both builds. */
+import { createHash } from 'node:crypto';
+import { type Data, settingsOf } from '../../../impl/protocol.ts';
+import { declarationOf } from '../../model/declarations.ts';
+import type { HistoryLine } from '../../model/history.ts';
+import type { Plan } from '../../model/plan.ts';
+import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
+import { sampledKindOf } from '../generate/fault-kinds.ts';
+import type { TrialSpace } from '../generate/generate-trial.ts';
+import { withSeed } from '../shrink/regenerate-plan.ts';
+import { addTrial, emptyTally, type SearchTally } from '../tally.ts';
+import { claimCountsOf } from '../tested-claims.ts';
+import { type AnyTrialDependencies, attemptTrialOrUnknown, type TrialResult } from '../trial.ts';
+import { MemberLogs } from './member-logs.ts';
+import { withMixedVersions } from './mixed-versions.ts';
+import type { Pair, PairTask, RunOutcome, Sides } from './pair.ts';
+import { RunFailures } from './run-failures.ts';
+import { RunMeasures } from './run-measures.ts';
+
+export interface PairDependencies extends Sides<AnyTrialDependencies> {
+  /** The old build, with the new one as the target of an upgrade. */
+  readonly mixed: AnyTrialDependencies;
+  /** The protocols whose builds differ. */
+  readonly changed: readonly string[];
+}
+
+export interface TalliedPair extends Pair {
+  /** What the new side tested and covered. */
+  readonly tally: SearchTally;
+}
+
+export function runPair(
+  plan: Plan,
+  { trial, schedule }: PairTask,
+  space: TrialSpace,
+  deps: PairDependencies,
+): TalliedPair {
+  const mixed = withMixedVersions(plan, trial, deps.changed);
+  const isMixed = mixed !== undefined;
+  const scheduled = (each: Plan): Plan => (schedule === 0 ? each : withSeed(each, `${each.seed}~${schedule}`));
+  const plans = { old: scheduled(plan), new: scheduled(mixed ?? withOwnSettings(plan, space, deps)) };
+  const { expect } = space;
+  const before = observe(plans.old, { ...deps.old, expect });
+  const after = observe(plans.new, { ...(isMixed ? deps.mixed : deps.new), expect });
+  const tally = emptyTally();
+  const claims = claimCountsOf(space, plans.new, deps.new.protocols, after.result.properties);
+  addTrial(tally, trial, plans.new, { ...after.result, metrics: {} }, claims);
+  const strata = [...strataOf(plan), ...(isMixed ? ['mixed versions'] : [])];
+  return { trial, schedule, old: before.outcome, new: after.outcome, plans, isMixed, strata, tally };
+}
+
+function strataOf({ faults, channels }: Plan): string[] {
+  const options = channels.flatMap((channel) => Object.entries(channel.options ?? {}));
+  return [
+    ...(faults.length === 0 ? ['no fault'] : new Set(faults.map(sampledKindOf))),
+    ...options.map(([name, value]) => `${name}=${JSON.stringify(value)}`),
+  ];
+}
+
+/** A protocol's new module may have other settings and defaults. Only the values that the plan chose carry over. */
+function withOwnSettings(plan: Plan, space: TrialSpace, deps: PairDependencies): Plan {
+  const profile = space.settings === 'production' ? 'default' : 'quick';
+  const channels = plan.channels.map((channel) => {
+    const [before = {}, after = {}] = [deps.old, deps.new].map(({ protocols }) =>
+      settingsOf<Record<string, Data>>(declarationOf(channel, protocols.values())?.settings ?? {}, profile),
+    );
+    if (JSON.stringify(before) === JSON.stringify(after)) return channel;
+    const isSet = (key: string): boolean => space.overrides?.some((each) => each.key === key) === true;
+    const chosen = Object.entries(channel.settings).filter(
+      ([key, value]) => key in after && (value !== before[key] || isSet(key)),
+    );
+    return { ...channel, settings: { ...after, ...Object.fromEntries(chosen) } };
+  });
+  return { ...plan, channels };
+}
+
+function observe(plan: Plan, deps: AnyTrialDependencies): { result: TrialResult; outcome: RunOutcome } {
+  return rerunIfStalled(() => {
+    const [hash, logs] = [createHash('sha1'), new MemberLogs()];
+    const [failures, measures] = [new RunFailures(logs), new RunMeasures(logs)];
+    const record = (line: HistoryLine): void => {
+      hash.update(JSON.stringify(line.type === 'member' ? { ...line, version: undefined } : line));
+      failures.line(line);
+      measures.line(line);
+    };
+    const result = attemptTrialOrUnknown(plan, deps, { measures: true, record, log: logs.write.bind(logs) });
+    const historyHash = hash.digest('hex');
+    return {
+      result,
+      outcome: { historyHash, failures: failures.end(result.properties), measures: measures.end(result) },
+    };
+  });
+}
