@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import { protocols } from '../../impl/registry.ts';
+import { workloads } from '../../workloads/registry.ts';
 import type { Plan } from '../model/plan.ts';
 import { emptyCoverage } from './coverage.ts';
+import { checkSpace } from './generate/generate-trial.ts';
 import { addTally, addTrial, emptyTally } from './tally.ts';
 
 test('adds the metrics of a large search without overflowing the stack', () => {
@@ -26,4 +29,16 @@ test('keeps the reasons only of trials that count as unknown', () => {
     });
   }
   expect([tally.unknown, tally.unclear]).toEqual([1, [{ trial: 1, text: 'unknown: why' }]]);
+});
+
+test('discards an unknown trial only if its plan left fewer than two members', () => {
+  const tally = emptyTally();
+  const space = { protocols: ['swim'], nodes: [3, 3], timeMs: [5000, 5000], settings: 'quick' } as const;
+  const plan = checkSpace(space, { protocols: [...protocols.values()], workloads: [...workloads.values()] });
+  const properties = [{ name: 'convergence', verdict: 'unknown', reason: '', judged: 0, violations: 0 }] as const;
+  for (const targets of [['n1', 'n2'], ['n1']]) {
+    const faults = [{ id: 'kill-1', type: 'kill', atMs: 1000, untilMs: 5000, targets, restart: 'never' }] as const;
+    addTrial(tally, 0, { ...plan, faults }, { properties, metrics: {}, coverage: emptyCoverage() });
+    expect(tally).toMatchObject({ undecidable: 1, unknown: 2 - targets.length });
+  }
 });

@@ -12,6 +12,13 @@ import type { Measure } from './pair.ts';
 
 type Scale = Omit<Measure, 'value'>;
 
+interface Send {
+  readonly topic: string;
+  readonly member: string;
+  readonly time: number;
+  arrivedAt?: number;
+}
+
 const count = (least: number, margin: number, unit = 'count'): Scale => ({ type: 'count', unit, least, margin });
 /** A delay of a millisecond can make an event miss a round of gossip, or a poll. */
 const TIME: Scale = { type: 'sample', unit: 'ms', least: 100, margin: 1 };
@@ -54,6 +61,8 @@ export class RunMeasures {
   readonly #startedAt = new Map<string, number>();
   readonly #endingAt = new Map<string, number>();
   readonly #calls = new Map<number, { readonly action: string; readonly time: number }>();
+  /** By topic and payload. */
+  readonly #sends = new Map<string, Send>();
   #errorsBeforeFaults: number | undefined;
   #logsAtHeal: LogCounts | undefined;
 
@@ -86,6 +95,10 @@ export class RunMeasures {
       if (reading !== undefined)
         this.#add(title, { ...TIME, unit, least, margin: unit === 'ms' ? 1 : 2 }, reading.value);
     }
+    for (const { topic, time, arrivedAt } of new Set(this.#sends.values())) {
+      if (arrivedAt === undefined) this.#add(`sends of ${topic} that reached nobody`, EVENTS, 1);
+      else this.#addTime(`first arrival of ${topic}`, CALL_TIME, time, arrivedAt);
+    }
     for (const property of result.properties) {
       const excused = excusedViolations([property]);
       if (excused > 0) this.#add(`excused violations of ${property.name}`, EVENTS, excused);
@@ -115,7 +128,13 @@ export class RunMeasures {
     if (line.kind === 'status' && (line.status === 'left' || line.status === 'dead'))
       this.#addTime('leave propagation', TIME, this.#endingAt.get(line.subject), line.time);
     else if (line.kind === 'call') this.#calls.set(line.call, line);
-    else if (line.kind === 'return') {
+    else if (line.kind === 'send') {
+      const send = { topic: line.topic, member: line.member, time: line.time };
+      for (const payload of line.payloads) this.#sends.set(`${line.topic} ${payload}`, send);
+    } else if (line.kind === 'receive') {
+      const send = this.#sends.get(`${line.topic} ${line.payload}`);
+      if (send !== undefined && send.member !== line.member) send.arrivedAt ??= line.time;
+    } else if (line.kind === 'return') {
       const { action, time } = this.#calls.get(line.call) ?? {};
       if (line.outcome === 'ok') this.#addTime(`duration of ${action}`, CALL_TIME, time, line.time);
       else this.#add(`failed or rejected calls of ${action}`, EVENTS, 1);

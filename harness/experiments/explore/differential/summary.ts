@@ -38,7 +38,7 @@ export function differentialSummary(report: DifferentialReport): string {
     expectationLines(tally.expectations),
     listed('Failures of both builds', report.shared),
     listed('Failures seen only with the old build', report.oldOnly),
-    listed('Failures seen only with the new build, but too rarely to rule out chance', report.unconfirmed),
+    listed('Failures seen only with the new build, but not often enough to rule out chance', report.unconfirmed),
     listed('Improvements', report.improvements),
     ...regressionSections(report),
     [
