@@ -27,6 +27,7 @@ export async function exploreAgainst(search: Search & ComparisonTask, minChange:
   try {
     const api = await pool.prepare({ builds, seed, space: search.space });
     const comparison = { builds, seed, space: { ...search.space, api } };
+    const identities = await pool.identify(comparison);
     io.stderr.write(startLine(search));
     for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, interrupt);
     const tally = emptyTally();
@@ -39,7 +40,7 @@ export async function exploreAgainst(search: Search & ComparisonTask, minChange:
       signal: controller.signal,
       async run(task) {
         const pair = await pool.run({ ...comparison, ...task });
-        if (pair?.schedule === 0) addTally(tally, pair.tally);
+        if (pair) addTally(tally, pair.schedule === 0 ? pair.tally : { ...emptyTally(), code: pair.tally.code });
         return pair;
       },
       onProgress: (...state) => progress.update(() => formatPairProgress(...state, budgetMs && budgetMs - elapsedMs())),
@@ -52,6 +53,7 @@ export async function exploreAgainst(search: Search & ComparisonTask, minChange:
       hearsay: HEARSAY_VERSION,
       exitCode: differentialExitCode(result, controller.signal.aborted),
       ...comparison,
+      identities,
       all,
       minChange,
       falsePositiveRate: FALSE_POSITIVE_RATE,

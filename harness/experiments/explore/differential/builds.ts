@@ -1,4 +1,5 @@
 /** The two builds of a differential search: how flags name them, and how a thread loads them. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
@@ -10,6 +11,7 @@ import { replaceModules } from '../../../app/subjects/baseline.ts';
 import { withGoBuilds } from '../../../app/subjects/go-builds.ts';
 import { invariant, UserError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
+import type { GoSource } from '../../../model/system.ts';
 import type { Upgradable } from '../../../model/upgrade.ts';
 import type { Sides } from '../../../search/differential/pair.ts';
 import type { PairDependencies } from '../../../search/differential/run-pair.ts';
@@ -74,6 +76,7 @@ export async function protocolsOf({ files, binary }: Build, names: readonly stri
 }
 
 export interface LoadedBuilds extends PairDependencies {
+  readonly sources: Sides<GoSource | undefined>;
   /** Generates a plan for the old build. */
   generate(space: TrialSpace, seed: string): Plan | undefined;
 }
@@ -89,9 +92,10 @@ export async function loadBuilds(
       SystemTrials.load({ ...system, binary, upgradeTo });
     const [old, next] = [await load(builds.old), await load(builds.new)];
     const mixed = changed.length === 0 ? next : await load(builds.old, [builds.new.name]);
-    for (const each of [next, mixed]) each.prepare();
+    for (const each of [mixed, next]) each.prepare();
+    const sources = { old: old.subject.builds?.go, new: next.subject.builds?.go };
     // Without versions in its plan, the mixed side runs the old build, which need not be loaded again.
-    return { old: mixed.deps, new: next.deps, mixed: mixed.deps, changed, generate: old.generate.bind(old) };
+    return { old: mixed.deps, new: next.deps, mixed: mixed.deps, changed, sources, generate: old.generate.bind(old) };
   }
   const [old, next] = [await protocolsOf(builds.old, names), await protocolsOf(builds.new, names)];
   for (const { catalog } of [old, next]) prepareLibraries(names, catalog.protocols);
@@ -101,7 +105,9 @@ export async function loadBuilds(
       : goProtocolsAmong(names, old.byName);
   const protocols = new Map<string, Upgradable<AnyProtocol>>(old.byName);
   for (const each of replaced) protocols.set(each.name, { ...each, newVersion: next.byName.get(each.name) });
+  const sourceOf = ({ byName }: ProtocolSet) => goProtocolsAmong(names, byName)[0]?.programSource();
   return {
+    sources: { old: sourceOf(old), new: sourceOf(next) },
     old: old.analyzerDeps,
     new: next.analyzerDeps,
     mixed: { ...old.analyzerDeps, protocols },

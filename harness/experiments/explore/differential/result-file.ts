@@ -1,4 +1,5 @@
 /** differential.json, and the plans and commands that reproduce its findings. */
+
 import { join } from 'node:path';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
@@ -6,8 +7,10 @@ import { BUILTIN_PROTOCOLS } from '../../../app/protocol-registry.ts';
 import { planText } from '../../../model/plan.ts';
 import type { DifferentialResult } from '../../../search/differential/differential-search.ts';
 import type { Example, Sides } from '../../../search/differential/pair.ts';
+import type { SearchedBuilds } from '../../../search/explore-file.ts';
 import type { SearchTally } from '../../../search/tally.ts';
 import { buildFlags } from '../../../subjects/services/other-builds.ts';
+import { codeCoverageFiles } from '../code-coverage.ts';
 import { systemFlagsFor } from '../systems/shrunk-failures.ts';
 import type { ComparisonTask } from './builds.ts';
 
@@ -16,6 +19,7 @@ const DIFFERENTIAL_FILE = 'differential.json';
 export interface DifferentialReport extends ComparisonTask, DifferentialResult {
   readonly hearsay: string;
   readonly exitCode: number;
+  readonly identities: SearchedBuilds | undefined;
   readonly all: boolean;
   readonly minChange: number;
   readonly falsePositiveRate: number;
@@ -83,5 +87,9 @@ export function reportFiles(report: DifferentialReport): Record<string, string> 
     .flatMap(({ example }) =>
       (['old', 'new'] as const).map((side) => [planFiles(example)[side], planText(example.plans[side])]),
     );
-  return { ...Object.fromEntries(plans), [DIFFERENTIAL_FILE]: reportJson(report) };
+  return {
+    ...Object.fromEntries(plans),
+    ...codeCoverageFiles(report.tally.code),
+    [DIFFERENTIAL_FILE]: reportJson(report),
+  };
 }

@@ -1,4 +1,5 @@
 /** Formats the progress and the result of a differential search. */
+
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
 import type { PairCounts } from '../../../search/differential/differential-search.ts';
@@ -6,6 +7,8 @@ import type { Finding } from '../../../search/differential/pair.ts';
 import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../util/format.ts';
 import { expectationLines, PLAIN_TERMINAL, resultLine, timeLeft, wrapped } from '../../terminal-text.ts';
 import { claimsTable } from '../claims-table.ts';
+import { codeCoverageTable } from '../code-coverage.ts';
+import { searchedBuildLines } from '../searched-builds.ts';
 import { commandsOf, type DifferentialReport } from './result-file.ts';
 
 export function formatPairProgress(
@@ -32,9 +35,12 @@ export function differentialSummary(report: DifferentialReport): string {
           ...findings.flatMap((each) => wrapped('  ', `${describe(each)}; see trial ${each.example.trial}`, 4)),
         ];
   return joinSections([
-    [`old: ${builds.old.name}`, `new: ${builds.new.name}`],
+    report.identities
+      ? searchedBuildLines(report.identities)
+      : [`build: ${builds.new.name}`, `against: ${builds.old.name}`],
     countsTable(report.counts),
     claimsTable(tally.claims),
+    codeCoverageTable(tally.code),
     expectationLines(tally.expectations),
     listed('Failures of both builds', report.shared),
     listed('Failures seen only with the old build', report.oldOnly),

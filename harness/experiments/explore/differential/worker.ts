@@ -1,13 +1,16 @@
 /** Worker thread for a differential search. The pool calls these functions by name. */
 
+import { servicePart } from '../../../app/subjects/identity/service-part.ts';
 import { type Api, commonApi } from '../../../model/api.ts';
 import { rethrowToParent, UserError } from '../../../model/errors.ts';
 import { discoverApi } from '../../../search/api/discover.ts';
 import { trialSeed } from '../../../search/batch.ts';
 import type { PairTask } from '../../../search/differential/pair.ts';
 import { runPair, type TalliedPair } from '../../../search/differential/run-pair.ts';
+import type { SearchedBuilds } from '../../../search/explore-file.ts';
 import { withoutFaults } from '../../../search/systems/triage.ts';
 import { sendConsoleToStderr } from '../../../subjects/protocols/console-to-stderr.ts';
+import { takeCodeCoverage } from '../../../subjects/services/build/build-service.ts';
 import { type ComparisonTask, type LoadedBuilds, loadBuilds } from './builds.ts';
 
 const MAX_PLAN_ATTEMPTS = 100;
@@ -17,7 +20,7 @@ sendConsoleToStderr();
 /** A thread serves one search. */
 let loading: Promise<LoadedBuilds> | undefined;
 
-function withLoaded<T>({ builds, space }: ComparisonTask, use: (loaded: LoadedBuilds) => T): Promise<T> {
+function withLoaded<T>({ builds, space }: ComparisonTask, use: (loaded: LoadedBuilds) => T | Promise<T>): Promise<T> {
   loading ??= loadBuilds(builds, space);
   return loading.then(use).catch(rethrowToParent);
 }
@@ -45,9 +48,18 @@ export function prepareBuilds(task: ComparisonTask): Promise<Api | undefined> {
   });
 }
 
+export function identifyBuilds(task: ComparisonTask): Promise<SearchedBuilds | undefined> {
+  return withLoaded(
+    task,
+    async ({ sources }) =>
+      sources.old && sources.new && { tested: await servicePart(sources.new), against: await servicePart(sources.old) },
+  );
+}
+
 export function pair(task: ComparisonTask & PairTask): Promise<TalliedPair | undefined> {
   return withLoaded(task, (loaded) => {
     const plan = loaded.generate(task.space, trialSeed(task.seed, task.trial));
-    return plan && runPair(plan, task, task.space, loaded);
+    const result = plan && runPair(plan, task, task.space, loaded);
+    return result && { ...result, tally: { ...result.tally, code: takeCodeCoverage(loaded.sources.new) } };
   });
 }
