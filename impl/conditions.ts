@@ -25,6 +25,10 @@ export interface FaultEffect {
   readonly operatorStep?: string | undefined;
   /** The targets deviate from the protocol. */
   readonly isByzantine?: true | undefined;
+  /** System calls fail: only on `sockets`, or also on `files`. Its loss or stall occurs only if members make these calls. */
+  readonly failsCalls?: 'sockets' | 'files' | undefined;
+  /** It changes only how members notice other faults, and impairs nobody. */
+  readonly isPassive?: true | undefined;
   /** The fault caps a resource. Its loss or stall occurs only if members reach the cap. */
   readonly limit?: { readonly resource: 'datagram-bytes' | 'queue-ms' | 'cpu' | 'disk'; readonly max: number };
 }
@@ -62,6 +66,8 @@ export interface Absence {
   readonly graceMs?: number | undefined;
   /** It began only when the members of the step before were ready. */
   readonly isGated?: true | undefined;
+  /** The members' hosts fail too, and may lose what was not synced. */
+  readonly isSilent?: true | undefined;
   /** The members return at new addresses. */
   readonly moves?: true | undefined;
   /** The role that the fault targeted, if any. */

@@ -29,7 +29,7 @@ export interface DiscoveryArgument {
 }
 
 /** The default timeout of a resolver (resolv.conf), which is what one lost query costs. */
-const DEFAULT_DELAY_MS = 5000;
+export const DEFAULT_DELAY_MS = 5000;
 const MAX_MS = 3_600_000;
 /** With `restarts`: how long the fault outlasts the last planned start, as a fraction of the load. */
 const AFTER_RESTARTS = 0.1;

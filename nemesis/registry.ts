@@ -25,12 +25,14 @@ import { operator } from './operator.ts';
 import { partition } from './partition.ts';
 import { pause } from './pause.ts';
 import { preempt } from './preempt.ts';
+import { rejectRoutes } from './reject-routes.ts';
 import { reorder } from './reorder.ts';
 import { replace } from './replace.ts';
 import { restart } from './restart.ts';
 import { rollout } from './rollout.ts';
 import { add, remove, scale } from './scale.ts';
 import { slow } from './slow.ts';
+import { syscallError } from './syscall-error.ts';
 
 const LINK_KINDS = [partition, loss, delay, duplicate, reorder, corrupt, bandwidth, mtu] as const;
 const MEMBER_KINDS = [clockSkew, clockDrift, clockStrobe, timerDrift, pause, slow, cpu, diskFull, kill] as const;
@@ -40,22 +42,29 @@ export const PROTOCOL_FAULT_KINDS = [...LINK_KINDS, ...MEMBER_KINDS, leave, byza
 /** Fault kinds that deployments consist of. */
 export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 
+/** Fault kinds of the kernel on which Go services run in the simulator. */
+export const SYSTEM_CALL_KINDS = [syscallError, rejectRoutes] as const;
+
 /** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
 export const FAULT_KINDS = [
   ...PROTOCOL_FAULT_KINDS,
   ...DEPLOYMENT_KINDS,
+  ...SYSTEM_CALL_KINDS,
   hostFailure,
   preempt,
   replace,
   operator,
 ] as const;
 
-/** The nemeses from which simulator searches generate plans. */
+/** The nemeses that can be sampled for any protocol. */
 export const NEMESES: readonly Nemesis[] = [...LINK_KINDS, ...MEMBER_KINDS, churn, byzantine];
+
+/** The nemeses from which searches generate plans, each where its needs are met. */
+export const SEARCHED_NEMESES: readonly Nemesis[] = [...NEMESES, ...SYSTEM_CALL_KINDS];
 
 /** All nemeses that have a flag, in the order of `--help` and of the plan. */
 export const CLI_NEMESES: readonly RequestedNemesis[] = [
-  ...NEMESES,
+  ...SEARCHED_NEMESES,
   hostFailure,
   preempt,
   replace,
@@ -133,6 +142,11 @@ export function cpuFractionOf(fault: FaultBase): number | undefined {
 /** Returns whether the fault leaves its targets no disk space for their state. */
 export function fillsDisk(fault: FaultBase): boolean {
   return kindOf(fault).effect(fault).limit?.resource === 'disk';
+}
+
+/** Returns whether the fault can make its targets' file operations fail. */
+export function failsFiles(fault: FaultBase): boolean {
+  return fillsDisk(fault) || kindOf(fault).effect(fault).failsCalls === 'files';
 }
 
 /** Returns the fault's effect on its targets' processes, or undefined if it has none. */

@@ -21,6 +21,8 @@ const PROCESSES = [...MANAGED, ...IN_PROCESS, 'cpu', 'new-build'] as const;
 const SIMULATED = [...PROCESSES, 'host-failure', ...ADDRESSES] as const;
 const SYSTEM_IN_DOCKER = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', 'new-address'] as const;
 const SYSTEM = [...MANAGED, 'host-failure', 'wall-clock', 'new-build', ...ADDRESSES, ...SEEDS] as const;
+/** What the simulator adds for Go services. */
+const GO_MACHINE = ['preemption', 'system-calls'] as const;
 
 const BACKENDS = {
   docker: {
@@ -34,8 +36,7 @@ const BACKENDS = {
     protocols: PROCESSES,
     program: ['packets', 'kill', 'pause', 'remove', 'blocked-io', 'byzantine', 'preload'],
   },
-  // A system gets no more than on netns, so that real processes can repeat each simulated run. Linux preempts them anyway.
-  sim: { protocols: [...SIMULATED, 'preemption'], program: SIMULATED, system: [...SYSTEM, 'preemption'] },
+  sim: { protocols: [...SIMULATED, ...GO_MACHINE], program: SIMULATED, system: [...SYSTEM, ...GO_MACHINE, 'disk'] },
   kubernetes: {
     protocols: [...MANAGED, ...IN_PROCESS],
     image: [...MANAGED, 'host-failure'],

@@ -15,6 +15,7 @@ export const CAPABILITIES = {
   'blocked-io': 'blocked network I/O',
   cpu: 'CPU limits',
   disk: 'full disks',
+  'system-calls': 'failing system calls',
   preemption: 'preemption of goroutines',
   byzantine: 'Byzantine members',
   seeds: 'wrong seeds',

@@ -4,17 +4,24 @@ export interface ExitReason {
   /** The cluster had not told the process to end. */
   readonly isUnexpected?: boolean;
   /**
-   * `timeout`: hearsay ended it for missing a deadline; `deadlock`: for a cycle of lock waits. `downed`: its own system ended it, as a
-   * split brain resolver does.
+   * `timeout`: hearsay ended it for missing a deadline; `deadlock`: for a cycle of lock waits; `busy-loop`: for retrying a failing system
+   * call without back-off. `downed`: its own system ended it, as a split brain resolver does. `disk`: it exited on purpose after a fault
+   * had made a file operation fail.
    */
-  readonly cause?: 'timeout' | 'deadlock' | 'downed' | undefined;
+  readonly cause?: 'timeout' | 'deadlock' | 'busy-loop' | 'downed' | 'disk' | undefined;
   /** For `timeout`, the request that timed out; for `downed`, the line of the member's log. */
   readonly detail: string;
 }
 
 // Part of the history format: rewording these changes the verdicts of stored runs.
 const UNEXPECTED = 'unexpected: ';
-const PREFIXES = { timeout: 'it did not answer ', deadlock: 'deadlock: ', downed: 'ended by its own cluster: ' };
+const PREFIXES = {
+  timeout: 'it did not answer ',
+  deadlock: 'deadlock: ',
+  downed: 'ended by its own cluster: ',
+  'busy-loop': 'busy loop: ',
+  disk: 'exited after a disk error: ',
+};
 
 export function formatExitReason({ isUnexpected, cause, detail }: ExitReason): string {
   return `${isUnexpected ? UNEXPECTED : ''}${cause === undefined ? '' : PREFIXES[cause]}${detail}`;
@@ -23,7 +30,9 @@ export function formatExitReason({ isUnexpected, cause, detail }: ExitReason): s
 export function parseExitReason(text = ''): ExitReason {
   const isUnexpected = text.startsWith(UNEXPECTED);
   const rest = isUnexpected ? text.slice(UNEXPECTED.length) : text;
-  const cause = (['timeout', 'deadlock', 'downed'] as const).find((each) => rest.startsWith(PREFIXES[each]));
+  const cause = (['timeout', 'deadlock', 'busy-loop', 'downed', 'disk'] as const).find((each) =>
+    rest.startsWith(PREFIXES[each]),
+  );
   return { isUnexpected, cause, detail: cause === undefined ? rest : rest.slice(PREFIXES[cause].length) };
 }
 
@@ -47,6 +56,7 @@ export function describeExitReason(text: string): string {
   if (cause === 'timeout') return `${prefix}it did not respond to ${detail}`;
   if (cause === 'deadlock') return `deadlock: ${detail}`;
   if (cause === 'downed') return `${prefix}shut down by its cluster: ${detail}`;
+  if (cause === 'disk' || cause === 'busy-loop') return `${PREFIXES[cause]}${describeExitReason(detail)}`;
   const form = DISPLAY_FORMS.find(([stored]) => stored.test(detail));
   return `${prefix}${form === undefined ? detail : detail.replace(...form)}`;
 }

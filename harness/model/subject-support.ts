@@ -37,6 +37,7 @@ function whyNot(need: Capability, declarations: readonly AnyDeclaration[]): stri
     case 'foreign-member':
       if (declarations.some(({ role }) => role === 'membership')) break;
       return 'a foreign member needs a protocol that lists members, such as swim';
+    case 'system-calls':
     case 'preemption':
       return declarations.some(isGoService) ? undefined : `${name} is not a Go service that the simulator runs`;
     case 'seeds':

@@ -202,6 +202,7 @@ const FORMS = {
     'at-start': 'a process exited before it was up',
     'at-shutdown': 'a process crashed after it was told to leave or stop',
     deadlock: "a process was ended because its goroutines waited for each other's locks",
+    'busy-loop': 'a process was ended because it retried a failing system call without back-off',
     unresponsive: 'a process was ended because it did not respond',
   },
 };

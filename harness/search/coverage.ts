@@ -2,13 +2,16 @@
  * Search coverage: fault kinds, pairs of kinds that overlapped in time, and the protocols' `sometimes` conditions (states that some run
  * should reach).
  */
+
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import {
   DEPLOYMENT_KINDS,
   isByzantineBehaviour,
   type PlannedFault,
   PROTOCOL_FAULT_KINDS,
+  SYSTEM_CALL_KINDS,
 } from '../../nemesis/registry.ts';
+import { isGoService } from '../model/declarations.ts';
 import type { Plan } from '../model/plan.ts';
 
 /** The number of trials that covered each key. Keys are in order of first occurrence. */
@@ -84,7 +87,11 @@ type Coverable = Readonly<Record<keyof Coverage, readonly string[]>>;
 /** Returns everything that a search over these protocols could cover. */
 export function coverable(protocols: readonly AnyProtocol[], deploys = false): Coverable {
   const canBeByzantine = protocols.some((protocol) => protocol.byzantineBehaviours !== undefined);
-  const kinds = [...PROTOCOL_FAULT_KINDS, ...(deploys ? DEPLOYMENT_KINDS : [])]
+  const kinds = [
+    ...PROTOCOL_FAULT_KINDS,
+    ...(protocols.some(isGoService) ? SYSTEM_CALL_KINDS : []),
+    ...(deploys ? DEPLOYMENT_KINDS : []),
+  ]
     .map(({ type }) => type)
     .filter((kind) => canBeByzantine || !isByzantineBehaviour(kind));
   return coverableBy(kinds, protocols);

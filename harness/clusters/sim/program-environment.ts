@@ -2,7 +2,9 @@
  * What the simulator offers to users' programs in addition to the protocol contract, because their runs also have clients and services that
  * are not members.
  */
+
 import type { AnyProtocol } from '../../../impl/protocol.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Cluster, Termination } from '../../model/cluster.ts';
 import type { Effects } from '../../model/effects.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -64,6 +66,8 @@ export interface RunProtocol extends AnyProtocol {
   onExit?(member: string): void;
   /** Called when a member's host has failed, whether or not its process ran. */
   onHostFailure?(member: string): void;
+  /** Called when the active faults change. */
+  onFaults?(active: readonly PlannedFault[]): void;
   /** The IPv4 address that stands for address 0. */
   readonly firstIp?: number;
   /** Sends SIGTERM, after which the process ends by itself. By default the simulator ends it. */

@@ -5,7 +5,7 @@ import { foreignMember } from '../../../nemesis/foreign-member.ts';
 import { operator } from '../../../nemesis/operator.ts';
 import { rollout } from '../../../nemesis/rollout.ts';
 import { scale } from '../../../nemesis/scale.ts';
-import { hasAddresses, isSystem, usesSeeds } from '../../model/declarations.ts';
+import { hasAddresses, isGoService, isSystem, usesSeeds } from '../../model/declarations.ts';
 import type { RequestedNemesis } from '../../model/nemesis.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
@@ -103,7 +103,9 @@ const SAMPLERS: readonly DeploymentSampler[] = [
     appliesTo: usesSeeds,
     sample(random, { subjects }, hasRestarts) {
       if (subjects.some(hasFixedSeeds)) return 'founder';
-      const mode = pickOne(random, ['empty', 'late=2s', 'stale', 'failing', 'founder']);
+      // This outlasts a resolver's timeout, so the lookup hangs and then fails.
+      const hanging = subjects.some(isGoService) ? ['late=8s'] : [];
+      const mode = pickOne(random, ['empty', 'late=2s', 'stale', 'failing', 'founder', ...hanging]);
       return flagValue([mode, hasRestarts && mode !== 'founder' ? pickOne(random, ['', 'restarts']) : '']);
     },
   },

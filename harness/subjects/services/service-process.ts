@@ -1,14 +1,18 @@
 /** One process of a Go service in the simulator: its command, files, descriptors and signals. It runs only in its member's timer events. */
+
 import { readFileSync } from 'node:fs';
 import type { Context, Data } from '../../../impl/protocol.ts';
 import { errorLineOf } from '../../clusters/common/member-process.ts';
 import { ProgramCrash, ProgramExit } from '../../clusters/sim/program-environment.ts';
+import { formatExitReason, parseExitReason } from '../../model/exit-reason.ts';
+import { resolvConf } from '../../model/resolv-conf.ts';
 import type { MemberCommand } from '../../model/system.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../maelstrom/drive.ts';
-import type { DiskFile, MemoryDisk } from '../sandbox/memory-disk.ts';
+import type { DiskFile, DiskHost, MemoryDisk } from '../sandbox/memory-disk.ts';
 import type { ProcessInterface, SandboxedProgram, StartProgram } from '../sandbox/program.ts';
 import { Descriptors } from './descriptors.ts';
 import { cgoStubRefusal, childProcessRefusal, type SpawnAttempt } from './exit-refusals.ts';
+import { FailedCalls } from './failed-calls.ts';
 import { heapEnvironment } from './heap-size.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
 import { Preemptor } from './preemption/preemptor.ts';
@@ -31,6 +35,9 @@ const [DEFAULT_ACTION, HANDLED] = [0, 1];
 const isPanic = (reason: string, log: string): boolean =>
   reason === 'exit code 2' && /^goroutine \d+ .*\]:$/m.test(log);
 
+/** The panic with which glue gives up on an error that the library has returned. */
+const GLUE_GAVE_UP = /\[running\]:\nhearsay\.example\/hearsay\.Check\(/;
+
 export interface ProcessOptions {
   /** The program's own name, its first argument. */
   readonly name: string;
@@ -48,6 +55,7 @@ export class ServiceProcess {
   readonly #options: ProcessOptions;
   readonly #descriptors = new Descriptors(() => this.#wake());
   readonly #preemptor: Preemptor;
+  readonly #failedCalls = new FailedCalls(() => this.#ctx.monotonic());
   readonly #signalActions = new Map<number, number>();
   /** Created after the start delay: in a restart storm most processes are killed before that. */
   #running: { readonly program: SandboxedProgram; readonly machine: MemberMachine } | undefined;
@@ -124,6 +132,10 @@ export class ServiceProcess {
     // Go's errors name the platform, as in "not implemented on wasip1".
     const line = errorLineOf(log).replace(/\bwasip1(\/wasm)?\b/g, 'the simulator');
     const exit = new ProgramExit(`${reason}; its log says: ${line}`);
+    if (parseExitReason(reason).cause === 'busy-loop') return new ProgramCrash(exit.message);
+    const isDeliberate = reason.startsWith('exit code ') && (!isPanic(reason, log) || GLUE_GAVE_UP.test(log));
+    if (isDeliberate && this.#failedCalls.hasRecentDiskError)
+      return new ProgramExit(formatExitReason({ cause: 'disk', detail: exit.message }));
     if (this.#isStopping) return isPanic(reason, log) ? new ProgramCrash(exit.message) : exit;
     return cgoStubRefusal(line) ?? childProcessRefusal(this.#lastSpawn, this.#ctx.monotonic(), line) ?? exit;
   }
@@ -153,11 +165,17 @@ export class ServiceProcess {
     // No fault affects the installation.
     disk.host = undefined;
     this.#writeFiles(disk);
-    if (this.#run.env.plan.followsLinux) disk.host = { cache, wallNs, errorOf: () => undefined };
+    if (this.#run.env.plan.followsLinux) disk.host = { cache, wallNs, errorOf: this.#diskError };
     const machine: MemberMachine = createMachine(this.#run, this.#ctx, disk, (bytes) => machine.write(STDERR, bytes));
     Object.assign(machine, { process: this.#interface(), wallNs });
     return { program: this.#options.start(machine), machine };
   }
+
+  readonly #diskError: DiskHost['errorOf'] = (call, needsSpace) => {
+    const error = this.#run.callFaults.diskError(this.#ctx.self, call, needsSpace);
+    if (error !== undefined) this.#failedCalls.addDiskError(call, error);
+    return error;
+  };
 
   #writeFiles(disk: MemoryDisk): void {
     const { self } = this.#ctx;
@@ -171,8 +189,7 @@ export class ServiceProcess {
     if (disk.find('/dev/null') === undefined) disk.makeFile('/dev/null', { type: 'null' });
     write(`/usr/local/bin/${this.#options.name}`, '');
     write('/etc/hosts', `127.0.0.1 localhost\n${this.#run.network.addressOf(self)} ${self}\n`);
-    // With the default timeout of 5 s, a late response would be a failed lookup.
-    write('/etc/resolv.conf', `nameserver ${NAME_SERVER}\noptions timeout:30\n`);
+    write('/etc/resolv.conf', resolvConf(NAME_SERVER, this.#run.env.plan));
     for (const [name, content] of Object.entries(files)) write(`${WORKING_DIRECTORY}/${name}`, content);
     for (const [name, path] of Object.entries(copies)) write(`${WORKING_DIRECTORY}/${name}`, readFileSync(path));
   }
@@ -188,8 +205,11 @@ export class ServiceProcess {
       environment: Object.entries(environment).map(([key, value]) => `${key}=${value}`),
       isReady: (fd, isWrite) => (isWrite ? descriptors.get(fd)?.isWritable : descriptors.get(fd)?.isReadable) ?? true,
       calls: (memory, wasi) => ({
-        ...socketCalls(host, descriptors, memory, wasi),
         ...this.#preemptor.calls(memory),
+        ...socketCalls(host, descriptors, memory, wasi, {
+          errorOf: (call, peerIp) => this.#run.callFaults.socketError(this.#ctx.self, call, peerIp),
+          failed: this.#failedCalls,
+        }),
         signal_action: (signal: number, action: number) => void this.#signalActions.set(signal, action),
         signal_raise: (signal: number) => void this.#raise(signal),
         process_spawn: (at: number, length: number, stackAt: number, stackLength: number) => {

@@ -92,6 +92,7 @@ function protocolOf(service: AnyService, source: () => GoSource, mustStart: bool
         },
         drive: (step) => drive(run, step),
         onHostFailure: (member) => run.losePower(member),
+        onFaults: (active) => run.callFaults.setFaults(active),
         onExit: (member) => members.get(member)?.dispose(),
         firstIp: FIRST_MEMBER_IP,
         terminate: (member, { isLeaving }) => members.get(member)?.terminate(isLeaving),

@@ -6,6 +6,7 @@ import type { DrivenRun } from '../maelstrom/drive.ts';
 import { MemoryDisk } from '../sandbox/memory-disk.ts';
 import { PageCache } from '../sandbox/page-cache.ts';
 import { AddressBook } from './address-book.ts';
+import { CallFaults } from './call-faults.ts';
 import { MemberNames } from './member-names.ts';
 import { type NetworkOptions, SimNetwork } from './network/sim-network.ts';
 import { PreemptedRun } from './preemption/preempted-run.ts';
@@ -21,6 +22,7 @@ export class ServiceRun implements DrivenRun {
   running: string | undefined;
   readonly network: SimNetwork;
   readonly preemption: PreemptedRun;
+  readonly callFaults: CallFaults;
   readonly names: MemberNames;
   readonly addressBook: AddressBook;
   readonly #disks = new Map<string, Storage>();
@@ -30,7 +32,8 @@ export class ServiceRun implements DrivenRun {
     this.preemption = new PreemptedRun(env);
     this.addressBook = new AddressBook(env.addresses);
     const resolve = (name: string, member: string) => this.names.resolve(name, member, env.discovery);
-    this.network = new SimNetwork(env, { resolve, kindOf });
+    this.network = new SimNetwork(env, { resolve, kindOf, followsLinux: env.plan.followsLinux });
+    this.callFaults = new CallFaults(env, this.network);
     this.names = new MemberNames(env.plan, (member) => this.network.addressOf(member));
   }
 

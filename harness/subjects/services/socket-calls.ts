@@ -1,9 +1,11 @@
 /** The system calls behind go/overlay/net.go.in, and WASI's calls on descriptors that are sockets or pipes. Each returns an errno. */
 
+import type { SocketCall } from '../../../nemesis/syscall-error.ts';
 import { ALL_RIGHTS, EBADF, OK } from '../sandbox/wasm/files.ts';
 import type { GuestMemory } from '../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../sandbox/wasm/web-assembly.ts';
 import { CONTROL_FD, type Descriptors } from './descriptors.ts';
+import type { FailedCalls } from './failed-calls.ts';
 import type { SimHost } from './network/sim-host.ts';
 import { type Endpoint, ERRNO, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
@@ -22,8 +24,52 @@ const NOWHERE: Endpoint = { ip: 0, port: 0 };
 /** WebAssembly passes an address as a signed number. */
 const endpointOf = (ip: number, port: number): Endpoint => ({ ip: ip >>> 0, port });
 
+const ERRNO_NAMES = new Map<number, string>(Object.entries(ERRNO).map(([name, errno]) => [errno, name]));
+
+interface SocketFaults {
+  /** Returns the errno that a fault gives this call, or 0. */
+  errorOf(call: SocketCall, peerIp: number): number;
+  readonly failed: FailedCalls;
+}
+
 /** `wasi` has the calls that serve other descriptors. */
-export function socketCalls(host: SimHost, descriptors: Descriptors, memory: GuestMemory, wasi: Calls): Calls {
+export function socketCalls(
+  host: SimHost,
+  descriptors: Descriptors,
+  memory: GuestMemory,
+  wasi: Calls,
+  faults: SocketFaults,
+): Calls {
+  const injected = (call: SocketCall, { ip }: Endpoint): number => {
+    const errno = faults.errorOf(call, ip);
+    if (errno !== OK) faults.failed.add(call, ERRNO_NAMES.get(errno) ?? '', ip);
+    return errno;
+  };
+  /** A connection fails in mid-stream: its call transfers a part of the bytes, and the next reports the error. */
+  const stream = (socket: TcpSocket, call: 'read' | 'write', bytes: Uint8Array): number => {
+    const [name, isReady] =
+      call === 'read' ? (['recv', socket.isReadable] as const) : (['send', socket.isWritable] as const);
+    const errno = socket.isOpen && isReady ? injected(name, socket.peer) : OK;
+    const size = call === 'read' ? Math.min(bytes.length, socket.unreadBytes) : bytes.length;
+    const count = socket[call](errno === OK ? bytes : bytes.subarray(0, Math.ceil(size / 2)));
+    if (errno !== OK) socket.fail(errno);
+    else if (count <= 0 && count !== -ERRNO.EAGAIN && bytes.length > 0)
+      faults.failed.add(name, ERRNO_NAMES.get(-count) ?? 'EOF', socket.peer.ip);
+    return count;
+  };
+  const accept = (listener: TcpListener): TcpSocket | number => {
+    let result: number = ERRNO.EAGAIN;
+    for (const pending of listener.pending) {
+      // After a failure, only connections that faults spare are left to accept.
+      if (result !== ERRNO.EAGAIN && host.isLossy(pending.peer.ip)) continue;
+      const errno = injected('accept', pending.peer);
+      if (errno === OK) return listener.accept(pending) ?? result;
+      // Go retries after ECONNABORTED. After any other error, the connection stays in the backlog.
+      if (errno === ERRNO.ECONNABORTED) listener.accept(pending)?.abort();
+      else result = errno;
+    }
+    return result;
+  };
   /** Fills in a `simSocket`. */
   const result = (at: number, value: number, local: Endpoint, peer = NOWHERE): number => {
     const { view } = memory;
@@ -43,7 +89,11 @@ export function socketCalls(host: SimHost, descriptors: Descriptors, memory: Gue
     (call: 'read' | 'write') =>
     (socket: Socket, list: number, _count: number, countAt: number): number => {
       const { view } = memory;
-      const count = socket[call](memory.bytes(view.getUint32(list, true), view.getUint32(list + 4, true)));
+      const bytes = memory.bytes(view.getUint32(list, true), view.getUint32(list + 4, true));
+      const errno =
+        call === 'write' && socket instanceof UdpSocket && socket.peer ? injected('sendto', socket.peer) : OK;
+      if (errno !== OK) return errno;
+      const count = socket instanceof TcpSocket ? stream(socket, call, bytes) : socket[call](bytes);
       if (count < 0) return -count;
       memory.setU32(countAt, count);
       return OK;
@@ -66,8 +116,7 @@ export function socketCalls(host: SimHost, descriptors: Descriptors, memory: Gue
       return OK;
     },
     socket_connected: (socket) => (socket instanceof TcpSocket ? -socket.connectResult() : ERRNO.EINVAL),
-    socket_accept: (socket, at) =>
-      opened(at, socket instanceof TcpListener ? (socket.accept() ?? ERRNO.EAGAIN) : ERRNO.EINVAL),
+    socket_accept: (socket, at) => opened(at, socket instanceof TcpListener ? accept(socket) : ERRNO.EINVAL),
     socket_receive(socket, to, length, at) {
       if (!(socket instanceof UdpSocket)) return ERRNO.EINVAL;
       const errno = socket.takeError();
@@ -114,12 +163,16 @@ export function socketCalls(host: SimHost, descriptors: Descriptors, memory: Gue
     socket_dial(isStream: number, port: number, ip: number, peerPort: number, at: number) {
       if (peerPort === 0) return ERRNO.ECONNREFUSED;
       const peer = endpointOf(ip, peerPort);
-      return opened(at, isStream === 1 ? host.connect(peer, port) : host.associate(peer, port));
+      return opened(
+        at,
+        isStream === 1 ? injected('connect', peer) || host.connect(peer, port) : host.associate(peer, port),
+      );
     },
     socket_send(fd: number, from: number, length: number, ip: number, port: number) {
       const socket = descriptors.get(fd);
       if (!(socket instanceof UdpSocket)) return EBADF;
-      return Math.max(OK, -socket.send(memory.bytes(from, length), endpointOf(ip, port)));
+      const peer = endpointOf(ip, port);
+      return injected('sendto', peer) || Math.max(OK, -socket.send(memory.bytes(from, length), peer));
     },
   };
 }

@@ -12,11 +12,11 @@ import { hasGo } from './go-modules.testkit.ts';
 const service = bareService('ported', fileURLToPath(new URL('ported', import.meta.url)));
 const protocols = new Map([[service.name, service]]);
 
-it.skipIf(!hasGo)(
-  'the ports work, and databases keep their data across a kill (needs go)',
+it.skipIf(!hasGo).each(['a', 'b', 'c'])(
+  'the ports work, and databases keep their data across a host failure (seed %s, needs go)',
   { timeout: 600_000 },
-  () => {
-    const request = requestOf('a', { kill: 'n1' }, { protocols: [service.name], nodes: 2, timeMs: 20_000 });
+  (seed) => {
+    const request = requestOf(seed, { 'host-failure': 'n1' }, { protocols: [service.name], nodes: 2, timeMs: 10_000 });
     const plan = makePlan(request, { protocols: [service], workloads: [...workloads.values()] });
     const lines = rerunIfStalled(() => {
       let text = '';

@@ -1,4 +1,5 @@
 /** Go services meet the same network and process in the simulator as on Linux. program/ reports what it sees in both. */
+
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -7,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { syscallError } from '../../../../nemesis/syscall-error.ts';
 import { checkers, workloads } from '../../../../workloads/registry.ts';
 import { createOpenSim } from '../../../clusters/sim/sim.ts';
 import type { Plan } from '../../../model/plan.ts';
@@ -20,10 +22,12 @@ import { hasGo } from '../build/go-modules.testkit.ts';
 const PROGRAM = fileURLToPath(new URL('program', import.meta.url));
 const [PEER, PEER_ADDRESS] = [['peer', ':7000'], 'n2:7000'];
 
-/** The arguments of n1 in the current run. All other members are peers. */
+/** The arguments of n1 in the current run. All other members are its peers. */
 let firstArgs: readonly string[] = [];
 const service = bareService('conformance', PROGRAM, {
-  command: ({ place }) => ({ args: place === 0 ? firstArgs : PEER }),
+  command: ({ place }) => ({
+    args: place === 0 ? firstArgs : firstArgs[0] === 'calls' ? ['calls', 'n1:7000', 'backs-off'] : PEER,
+  }),
 });
 const protocols = new Map([[service.name, service]]);
 
@@ -44,7 +48,12 @@ function simulate(args: readonly string[], plan: Plan) {
     const open = createOpenSim(protocols, { createLogger: () => log });
     const record = (line: object): void => void hash.update(JSON.stringify(line));
     const { properties } = runPlanSync({ plan, cluster: 'sim', open, deps: { protocols, checkers }, record });
-    return { ...logs, noCrash: propertyOf(properties, 'no-crash'), hash: hash.digest('hex') };
+    return {
+      ...logs,
+      noCrash: propertyOf(properties, 'no-crash'),
+      effect: propertyOf(properties, 'fault-effect'),
+      hash: hash.digest('hex'),
+    };
   });
 }
 
@@ -111,6 +120,91 @@ describe.skipIf(!hasGo)('a Go service in the simulator (needs go)', () => {
     const kill = { id: 'f1', type: 'kill', atMs: 2000, untilMs: 3000, ...onPeer, restart: 'without-state' } as const;
     const { n2 } = simulate(PEER, { ...planOf(6000), faults: [kill] });
     expect(resultsIn(n2)).toEqual(['journal: start;', 'journal: start;']);
+  });
+
+  const onFirst = { id: 'f1', targets: ['n1'], atMs: 2000, untilMs: 4000 } as const;
+  const failing = (calls: string) => ({ ...syscallError.parse(calls), ...onFirst, type: 'syscall-error' }) as const;
+  const fullDisk = { ...onFirst, type: 'disk-full' } as const;
+  const calling = (reaction: string, ...faults: Plan['faults']) =>
+    simulate(['calls', PEER_ADDRESS, reaction], { ...planOf(6000), faults });
+
+  it.each([
+    ['sendto', 'sendto: no buffer space available'],
+    ['sendto=EPERM,50%', 'sendto: operation not permitted'],
+    ['connect', 'connect: network is unreachable'],
+    ['accept', 'accept4: too many open files'],
+    ['recv', 'read: connection reset by peer'],
+    ['send', 'write: broken pipe'],
+    ['open', 'open new: no space left on device'],
+    ['write', 'write new: input/output error'],
+    ['fsync', 'sync new: input/output error'],
+    ['rename', 'rename new state: no space left on device'],
+  ])('gets an error from %s, and passes if it backs off', (calls, error) => {
+    const { n1, noCrash, effect } = calling('backs-off', failing(calls));
+    const errors = new Set(resultsIn(n1).filter((result) => result.startsWith('error')));
+    expect([...errors]).toEqual([expect.stringContaining(error)]);
+    expect([noCrash.verdict, effect.verdict]).toEqual(['valid', 'valid']);
+  });
+
+  it('does not notice an aborted connection, but its peer does', () => {
+    const { n1, n2 } = calling('backs-off', failing('accept=ECONNABORTED'));
+    expect(n1).not.toContain('error');
+    expect(n2).toContain('connection reset by peer');
+  });
+
+  it.each(['accept', 'sendto', 'open'])('violates no-crash with a busy loop on %s', (call) => {
+    const { noCrash } = calling('spins', failing(call));
+    expect(noCrash.verdict).toBe('invalid');
+    expect(JSON.stringify(noCrash.witness)).toContain(`busy loop: ${call}`);
+  });
+
+  it('may exit on a disk error and is then restarted, but may not panic, or exit on a network error', () => {
+    for (const fault of [fullDisk, failing('fsync')]) {
+      expect(calling('exits', fault).noCrash).toMatchObject({ verdict: 'valid', judged: 3 });
+      expect(calling('panics', fault).noCrash.verdict).toBe('invalid');
+    }
+    expect(calling('exits', failing('accept')).noCrash.verdict).toBe('invalid');
+  });
+
+  it('has no route to a member that is down, also after the window of reject routes', () => {
+    const routes = { ...onFirst, type: 'reject-routes' } as const;
+    const { n1 } = calling('backs-off', routes, { id: 'f2', type: 'kill', atMs: 4500, untilMs: 5500, ...onPeer });
+    for (const call of ['sendto', 'connect']) expect(n1).toContain(`${call}: no route to host`);
+    expect(calling('backs-off', routes).effect.verdict).toBe('unknown');
+  });
+
+  it('may lose what it has not synced in a host failure, and only then', () => {
+    const outcomes = (type: 'kill' | 'host-failure', atMs: number, more: Partial<Plan> = {}) => {
+      const faults = [{ ...onPeer, ...onFirst, type, atMs, untilMs: atMs + 100 }];
+      const logs = [...'abcdef'].map(
+        (seed) => simulate(['durability'], { ...planOf(atMs + 2000, seed), faults, ...more }).n1,
+      );
+      return new Set(logs.flatMap(resultsIn));
+    };
+    const intact = ['done: yes', 'synced: true true', 'unsynced-data: true true', 'unsynced-name: true true'];
+    const losses = ['unsynced-data: true false', 'unsynced-name: false false'];
+    expect(outcomes('host-failure', 2000)).toEqual(new Set([...intact, ...losses]));
+    expect(outcomes('kill', 2000)).toEqual(new Set(intact));
+    expect(outcomes('host-failure', 32_000)).toEqual(new Set(intact));
+    expect(outcomes('host-failure', 2000, { followsLinux: undefined })).toEqual(new Set(intact));
+  });
+
+  it.each([
+    [5000, '[10.0.0.2]'],
+    [8000, '[]'],
+  ])('resolves a name that is %i ms late to %s', (delayMs, addresses) => {
+    const late = { ...onFirst, type: 'discovery', mode: 'late', delayMs, atMs: 0, untilMs: 25_000 } as const;
+    const { n1 } = simulate(['names', 'n2'], { ...planOf(25_000), faults: [late] });
+    expect(resultsIn(n1)).toContain(`lookup of n2: ${addresses} false`);
+  });
+
+  it('gets all addresses of a name that has too many for a datagram', () => {
+    const members = Array.from({ length: 80 }, (_, index) => ({
+      name: `n${index + 1}`,
+      startAtMs: index < 2 ? 0 : 1e6,
+    }));
+    const { n1 } = simulate(['names', 'members'], { ...planOf(2000), members });
+    expect(n1.match(/10\.0\.0\.\d+/g)).toHaveLength(80);
   });
 
   it('resolves the names of members, and no others', () => {

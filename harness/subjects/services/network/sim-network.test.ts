@@ -21,6 +21,7 @@ class Pair {
   readonly faultEffects = new Effects();
   readonly failedHosts = new Set<string>();
   readonly network = new SimNetwork(this, {
+    followsLinux: true,
     resolve: (name) => (name === 'late' ? { addresses: ['10.0.0.2'], delayMs: 500, fault: 'f' } : { addresses: [] }),
   });
   readonly a = this.network.hostOf('a');
@@ -121,16 +122,38 @@ describe('TCP', () => {
     expect(client.connectResult()).toBe(-ERRNO.ECONNREFUSED);
   });
 
-  it('times out connecting after 127 s, and the server accepts nothing if only its responses are lost', () => {
+  it('times out connecting after 131 s, and the server accepts nothing if only its responses are lost', () => {
     const pair = new Pair();
     pair.delays = (from) => (from === 'a' ? [1] : []);
     const listener = pair.listen();
     const client = pair.dial();
-    pair.wait(126_000);
+    pair.wait(130_000);
     expect(client.connectResult()).toBe(-ERRNO.EAGAIN);
     pair.wait(2000);
     expect(client.connectResult()).toBe(-ERRNO.ETIMEDOUT);
     expect(listener.accept()).toBeUndefined();
+  });
+
+  it('repeats a SYN after 1, 2, 3, 4, 5 and 7 s', () => {
+    const pair = new Pair();
+    const seconds: number[] = [];
+    pair.delays = () => {
+      seconds.push(pair.now() / 1e9);
+      return [];
+    };
+    pair.dial();
+    pair.wait(10_000);
+    expect(seconds).toEqual([0, 1, 2, 3, 4, 5, 7]);
+  });
+
+  it('takes 3 to 6 s for a megabyte at 2% loss and a round trip of 40 ms, where Linux takes about 5', () => {
+    const random = split('loss', 'tcp');
+    const pair = new Pair();
+    const [client, server] = pair.connected();
+    pair.delays = () => (random.next() < 0.02 ? [] : [20]);
+    transfer(pair, client, server, Buffer.alloc(5e6), () => 64 * KIB);
+    expect(pair.now() / 5e9).toBeGreaterThan(3);
+    expect(pair.now() / 5e9).toBeLessThan(6);
   });
 
   it('blocks a writer whose peer does not read, for as long as it takes, even if the window update is lost', () => {

@@ -1,10 +1,12 @@
 /** The network between the hosts of a run. Packets between members pass the simulator's links; no fault affects the client or DNS. */
+
 import { KernelPacket } from '../../../clusters/sim/opaque-message.ts';
 import { NO_HOLDER, type ProgramRunContext } from '../../../clusters/sim/program-environment.ts';
 import { formatIp, parseIp } from '../../../clusters/sim/sim-addresses.ts';
-import { answerQuery, type DnsRecord } from '../../dns-response.ts';
+import { answerQuery, type DnsRecord, streamResponder } from '../../dns-response.ts';
 import { SimHost } from './sim-host.ts';
 import { isLoopback, type PacketPort } from './socket.ts';
+import type { TcpListener, TcpSocket } from './tcp-socket.ts';
 import type { UdpSocket } from './udp-socket.ts';
 
 /** The first member's address. It is private, because many services refuse to advertise any other. */
@@ -21,6 +23,7 @@ export type NetworkContext = Pick<
 >;
 
 export interface NetworkOptions {
+  readonly followsLinux?: boolean | undefined;
   /** Returns what a name resolves to, for this member. */
   resolve(name: string, member: string): DnsRecord;
   /** Returns a datagram's kind, for traffic accounting. Defaults to `udp`. */
@@ -40,8 +43,11 @@ export class SimNetwork {
     this.#env = env;
     this.#options = options;
     this.client = this.#otherHost(CLIENT_IP);
-    const socket = this.#otherHost(parseIp(NAME_SERVER)).listen('udp', { ip: 0, port: DNS_PORT }) as UdpSocket;
+    const nameServer = this.#otherHost(parseIp(NAME_SERVER));
+    const socket = nameServer.listen('udp', { ip: 0, port: DNS_PORT }) as UdpSocket;
     socket.onChange = () => this.#serveName(socket);
+    const listener = nameServer.listen('tcp', { ip: 0, port: DNS_PORT }) as TcpListener;
+    listener.onChange = () => this.#serveNames(listener.accept() as TcpSocket);
   }
 
   /** Returns a member's current address. */
@@ -59,7 +65,7 @@ export class SimNetwork {
     return FIRST_MEMBER_IP + this.#env.addresses.of(member);
   }
 
-  #holderOf(ip: number): string | undefined {
+  holderOf(ip: number): string | undefined {
     return this.#env.addresses.holderOf(ip - FIRST_MEMBER_IP);
   }
 
@@ -77,24 +83,44 @@ export class SimNetwork {
     const isDown = (): boolean => member !== undefined && env.failedHosts.has(member);
     const send: PacketPort['send'] = (from, to, protocol, payload, arrive) => {
       // A member that has moved no longer sends from its old address.
-      if (member !== undefined && !isLoopback(from) && this.#holderOf(from) !== member) return;
-      const holder = this.#holderOf(to);
+      if (member !== undefined && !isLoopback(from) && this.holderOf(from) !== member) return;
+      const holder = this.holderOf(to);
       const receiver = isLoopback(to) ? host : holder === undefined ? this.#others.get(to) : this.hostOf(holder);
       const deliver = (): void => {
-        if (receiver !== undefined && this.#holderOf(to) === holder) arrive(receiver);
+        if (receiver !== undefined && this.holderOf(to) === holder) arrive(receiver);
       };
       if (member === undefined || !isLossy(to)) return after(LOCAL_LATENCY_NS, deliver);
       if (isDown()) return;
       const kind = protocol === 'udp' ? (this.#options.kindOf?.(payload) ?? protocol) : protocol;
       env.transmit(member, holder ?? NO_HOLDER, new KernelPacket(kind, payload, protocol === 'tcp', deliver));
     };
-    const host = new SimHost({ ip, now: () => env.now(), after, isLossy, isDown, send });
+    const host = new SimHost({
+      ip,
+      now: () => env.now(),
+      after,
+      isLossy,
+      isDown,
+      send,
+      followsLinux: this.#options.followsLinux === true,
+    });
     return host;
+  }
+
+  #serveNames(connection: TcpSocket): void {
+    const member = this.holderOf(connection.peer.ip) ?? NO_HOLDER;
+    const respond = streamResponder(
+      (name) => this.#options.resolve(name, member),
+      (bytes) => connection.write(bytes),
+    );
+    connection.onChange = () => {
+      const bytes = new Uint8Array(connection.unreadBytes);
+      if (connection.read(bytes) > 0) respond(bytes);
+    };
   }
 
   #serveName(socket: UdpSocket): void {
     const query = socket.receive();
-    const member = query && this.#holderOf(query.from.ip);
+    const member = query && this.holderOf(query.from.ip);
     if (query === undefined || member === undefined) return;
     const answer = answerQuery(Buffer.from(query.bytes), (name) => this.#options.resolve(name, member));
     if (answer === undefined) return;

@@ -45,6 +45,8 @@ export const ignoreChange = (): void => undefined;
 
 /** What a socket needs from its host. */
 export interface PacketPort {
+  /** See `Plan.followsLinux`. */
+  readonly followsLinux: boolean;
   now(): number;
   after(delayNs: number, callback: () => void): void;
   /** Whether faults can affect packets to this address. */

@@ -1,10 +1,13 @@
 /** The sending half of a TCP connection: its buffer, flow and congestion control, and what to retransmit. Segments are numbered, not bytes. */
+
 import { ByteQueue } from './byte-queue.ts';
+import type { CongestionControl } from './congestion-control.ts';
 
 /** Linux tunes its buffers. These are typical sizes for a peer that does not read. */
 const SEND_BUFFER_BYTES = 256 * 1024;
 export const RECEIVE_BUFFER_BYTES = 128 * 1024;
-const INITIAL_WINDOW_SEGMENTS = 10;
+/** A segment is lost if one that was sent this much later, plus a quarter of a round trip, has arrived (RFC 8985). */
+const MIN_REORDER_NS = 1e6;
 const NO_BYTES = new Uint8Array();
 
 export interface DataSegment {
@@ -17,6 +20,7 @@ interface Unacknowledged extends DataSegment {
   state: 'sent' | 'lost' | 'received';
   /** Undefined once it was retransmitted, because its round trip is then ambiguous. */
   sentAt: number | undefined;
+  lastSentAt: number;
 }
 
 export interface Acknowledgement {
@@ -36,13 +40,14 @@ export class TcpSender {
   #sentBytes = 0;
   #nextIndex = 0;
   #limit = RECEIVE_BUFFER_BYTES;
-  #windowSegments = INITIAL_WINDOW_SEGMENTS;
+  readonly #congestion: CongestionControl;
   #inFlight = 0;
   #fin: 'none' | 'queued' | 'sent' = 'none';
   /** The smoothed round-trip time. */
   roundTripNs = 0;
 
-  constructor(maxSegmentBytes: number) {
+  constructor(maxSegmentBytes: number, congestion: CongestionControl) {
+    this.#congestion = congestion;
     this.#maxSegmentBytes = maxSegmentBytes;
   }
 
@@ -82,10 +87,11 @@ export class TcpSender {
 
   /** Returns the next segment that the windows allow, lost ones first. */
   next(now: number): DataSegment | undefined {
-    if (this.#inFlight >= this.#windowSegments) return undefined;
+    if (this.#inFlight >= Math.floor(this.#congestion.window)) return undefined;
     const segment = this.#unacknowledged.find(({ state }) => state === 'lost') ?? this.#cut(now);
     if (segment === undefined) return undefined;
     segment.state = 'sent';
+    segment.lastSentAt = now;
     this.#inFlight++;
     return segment;
   }
@@ -98,7 +104,7 @@ export class TcpSender {
     }
     this.#sentBytes += count;
     const bytes = count === 0 ? NO_BYTES : this.#unsent.shift(count);
-    const segment: Unacknowledged = { index: this.#nextIndex++, bytes, state: 'sent', sentAt: now };
+    const segment: Unacknowledged = { index: this.#nextIndex++, bytes, state: 'sent', sentAt: now, lastSentAt: now };
     this.#unacknowledged.push(segment);
     return segment;
   }
@@ -107,16 +113,24 @@ export class TcpSender {
   acknowledge({ next, latest, limit }: Acknowledgement, now: number): boolean {
     this.#limit = Math.max(this.#limit, limit);
     let isNew = false;
+    let overtakenBefore = Number.NEGATIVE_INFINITY;
     for (const segment of this.#unacknowledged) {
       if (segment.state === 'received' || (segment.index >= next && segment.index !== latest)) continue;
       if (segment.state === 'sent') this.#inFlight--;
-      if (segment.index === latest && segment.sentAt !== undefined) this.sample(now - segment.sentAt);
+      if (segment.index === latest && segment.sentAt !== undefined) {
+        this.sample(now - segment.sentAt);
+        overtakenBefore = segment.sentAt - MIN_REORDER_NS - this.roundTripNs / 4;
+      }
       segment.state = 'received';
-      this.#windowSegments++;
+      this.#congestion.acknowledged(now, segment.lastSentAt, this.#inFlight + 1);
       isNew = true;
     }
     while (this.#unacknowledged[0]?.state === 'received')
       this.#bufferedBytes -= (this.#unacknowledged.shift() as Unacknowledged).bytes.length;
+    if (this.#congestion.retransmitsFast && latest > next) {
+      const overtaken = this.#unacknowledged.filter(({ lastSentAt }) => lastSentAt < overtakenBefore);
+      this.#lose(overtaken, false, now);
+    }
     return isNew;
   }
 
@@ -125,13 +139,18 @@ export class TcpSender {
   }
 
   /** Marks the segments in gaps as lost or, after a retransmission timeout, all of them. */
-  markLost(isTimeout: boolean): void {
+  markLost(isTimeout: boolean, now: number): void {
     const end = isTimeout
       ? Number.POSITIVE_INFINITY
       : this.#unacknowledged.findLastIndex(({ state }) => state === 'received');
-    this.#windowSegments = isTimeout ? 1 : Math.max(2, this.#inFlight);
-    for (const [position, segment] of this.#unacknowledged.entries()) {
-      if (position >= end || segment.state !== 'sent') continue;
+    this.#lose(this.#unacknowledged.slice(0, Math.max(0, end)), isTimeout, now);
+  }
+
+  #lose(segments: readonly Unacknowledged[], isTimeout: boolean, now: number): void {
+    const lost = segments.filter(({ state }) => state === 'sent');
+    const sentAt = lost.reduce((newest, { lastSentAt }) => Math.max(newest, lastSentAt), Number.NEGATIVE_INFINITY);
+    this.#congestion.lost(now, { isTimeout, sentAt, inFlight: this.#inFlight });
+    for (const segment of lost) {
       segment.state = 'lost';
       segment.sentAt = undefined;
       this.#inFlight--;

@@ -1,5 +1,7 @@
 /** One end of a simulated TCP connection, with Linux's default timers (tcp(7)). It outlives its process, as in a kernel. */
+
 import { ByteQueue } from './byte-queue.ts';
+import { Cubic, SlowStart } from './congestion-control.ts';
 import { type Endpoint, ERRNO, ignoreChange, type PacketPort, type Socket } from './socket.ts';
 import { type Acknowledgement, type DataSegment, RECEIVE_BUFFER_BYTES, TcpSender } from './tcp-sender.ts';
 
@@ -10,6 +12,8 @@ const [ETHERNET_SEGMENT_BYTES, LOCAL_SEGMENT_BYTES] = [1448, 65_483];
 const [MIN_RTO_NS, MAX_RTO_NS] = [200 * MS, 120 * SECOND];
 /** tcp_syn_retries, tcp_synack_retries and tcp_retries2. */
 const RETRIES = { connecting: 6, accepting: 5, open: 15, dead: 0 };
+/** tcp_syn_linear_timeouts: these retransmissions of a SYN come before the backoff, and are additional. */
+const LINEAR_SYN_RETRIES = 4;
 /** A gap counts as a loss after two round trips and this time, so that mere reordering causes no retransmission. */
 const REORDER_NS = 2 * MS;
 const NO_BYTES = new Uint8Array();
@@ -40,8 +44,14 @@ export class TcpListener implements Socket {
   read = (): number => -ERRNO.EINVAL;
   write = this.read;
 
-  accept(): TcpSocket | undefined {
-    return this.#backlog?.shift();
+  get pending(): readonly TcpSocket[] {
+    return [...(this.#backlog ?? [])];
+  }
+
+  /** Takes one of the pending connections, by default the oldest. */
+  accept(socket = this.#backlog?.[0]): TcpSocket | undefined {
+    if (socket !== undefined) this.#backlog?.splice(this.#backlog.indexOf(socket), 1);
+    return socket;
   }
 
   enqueue(socket: TcpSocket): void {
@@ -103,7 +113,10 @@ export class TcpSocket implements Socket {
     this.local = local;
     this.peer = peer;
     this.#isLossy = host.isLossy(peer.ip);
-    this.#sender = new TcpSender(this.#isLossy ? ETHERNET_SEGMENT_BYTES : LOCAL_SEGMENT_BYTES);
+    this.#sender = new TcpSender(
+      this.#isLossy ? ETHERNET_SEGMENT_BYTES : LOCAL_SEGMENT_BYTES,
+      host.followsLinux ? new Cubic() : new SlowStart(),
+    );
     this.#state = incoming === undefined ? 'connecting' : 'accepting';
     this.#listener = incoming?.listener;
     this.#other = incoming?.from;
@@ -117,6 +130,14 @@ export class TcpSocket implements Socket {
 
   get isWritable(): boolean {
     return this.#state === 'dead' || (this.#state === 'open' && (this.#sender.room > 0 || this.#sender.isShut));
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  get unreadBytes(): number {
+    return this.#received.length;
   }
 
   /** Returns 0 once the connection is established, and otherwise a negated errno. */
@@ -175,6 +196,14 @@ export class TcpSocket implements Socket {
     this.#die(ERRNO.ECONNRESET);
   }
 
+  /** Breaks the connection as if the unread data had never arrived. */
+  fail(errno: number): void {
+    this.#received.take(new Uint8Array(this.#received.length));
+    this.#hasFin = false;
+    this.abort();
+    this.#error = errno;
+  }
+
   #die(errno: number): void {
     if (this.#state === 'dead') return;
     this.#state = 'dead';
@@ -187,7 +216,11 @@ export class TcpSocket implements Socket {
   #handshake(): void {
     if (this.#state === 'accepting') this.#send('syn-ack');
     else this.#host.send(this.local.ip, this.peer.ip, 'tcp', NO_BYTES, (host) => this.#synArrives(host));
-    this.#setTimer(SECOND * 2 ** this.#retries, false);
+    this.#setTimer(SECOND * 2 ** Math.max(0, this.#retries - this.#linearRetries), false);
+  }
+
+  get #linearRetries(): number {
+    return this.#state === 'connecting' && this.#host.followsLinux ? LINEAR_SYN_RETRIES : 0;
   }
 
   #synArrives(host: PacketPort): void {
@@ -303,11 +336,11 @@ export class TcpSocket implements Socket {
 
   #onTimer(isForGap: boolean): void {
     this.#isTimerSet = false;
-    if (!isForGap && this.#retries++ === RETRIES[this.#state]) this.#die(ERRNO.ETIMEDOUT);
+    if (!isForGap && this.#retries++ === RETRIES[this.#state] + this.#linearRetries) this.#die(ERRNO.ETIMEDOUT);
     else if (this.#state !== 'open') this.#handshake();
     else {
       if (this.#sender.isBlocked) this.#send('probe');
-      else this.#sender.markLost(!isForGap);
+      else this.#sender.markLost(!isForGap, this.#host.now());
       this.#flush();
     }
   }

@@ -97,6 +97,7 @@ export class SystemProcesses {
       },
       drive: (step) => drive(run, step),
       onHostFailure: (member) => run.losePower(member),
+      onFaults: (active) => run.callFaults.setFaults(active),
       onExit: (member) => this.#processOf(member)?.dispose(),
       terminate: (member) => this.#processOf(member)?.signal(stopSignal),
       stop: (member) => {

@@ -1,9 +1,11 @@
 /** The changes of silences that Alertmanager may lose by design (silence/silence.go, cluster/cluster.go). */
+
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { combinedDelayMs } from '../../../../impl/primitives/effects.ts';
 import type { Conditions, Exemption, ObservedProcess, ObservedWrite, RunEvidence } from '../../../../impl/protocol.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import { formatDuration } from '../../../util/format.ts';
+import { JOURNAL_COMMIT_MS } from '../../sandbox/page-cache.ts';
 import { hasShutDown } from './deployments.ts';
 import { activeIn, disconnecting, successorOf, undisturbedAt } from './disruptions.ts';
 import { clockErrorMs, exemptWrites, latestTimestampMs, mayBeReordered } from './exempt-writes.ts';
@@ -96,7 +98,18 @@ class SilenceCopies {
     if (last?.life !== writer.life || last.untilMs < Infinity) return false;
     const stalls = this.#cuts.filter(({ stallMs, targets }) => stallMs && targets.includes(writer.member));
     const savedAt = undisturbedAt(stalls, write.untilMs, this.#timers.maintenanceIntervalMs + MARGIN_MS);
-    return savedAt < writer.untilMs || hasShutDown(writer, this.#conditions, SHUTDOWN_MS);
+    const diskFaults = stalls.filter(({ failsCalls, limit }) => failsCalls === 'files' || limit?.resource === 'disk');
+    const hasSavedAtExit =
+      hasShutDown(writer, this.#conditions, SHUTDOWN_MS) &&
+      activeIn(diskFaults, writer.leftAtMs ?? writer.untilMs, writer.untilMs).length === 0;
+    // A snapshot is synced, but its directory is not, so a host failure may undo the rename.
+    const { absences = [], roster = [] } = this.#conditions;
+    const committedAt = Math.min(savedAt, writer.untilMs) + JOURNAL_COMMIT_MS;
+    const losesPower = absences.some(
+      ({ isSilent, places, atMs }) =>
+        isSilent && places.includes(roster.indexOf(writer.member)) && write.fromMs <= atMs && atMs < committedAt,
+    );
+    return (savedAt < writer.untilMs || hasSavedAtExit) && !losesPower;
   }
 
   #gossipedAt(writer: ObservedProcess, { fromMs, untilMs }: ObservedWrite): number {

@@ -1,6 +1,8 @@
-/** The DNS server that members ask for their seeds (RFC 1035, over UDP). It knows only those names, and forwards nothing. */
+/** The DNS server that members ask for their seeds (RFC 1035). It knows only those names, and forwards nothing. */
+
 import { createSocket, type Socket } from 'node:dgram';
-import { answerQuery, type DnsRecord } from '../../dns-response.ts';
+import { createServer } from 'node:net';
+import { answerQuery, type DnsRecord, streamResponder } from '../../dns-response.ts';
 
 export type SeedRecords = { readonly [name: string]: DnsRecord };
 
@@ -29,12 +31,24 @@ export class NameServer {
       this.#respond(query, (response) => socket.send(response, from.port, from.address, () => undefined));
     });
     await new Promise<void>((resolve) => socket.bind(port, address, resolve));
-    return socket;
+    const server = createServer((connection) => {
+      const respond = streamResponder(this.#recordOf, (bytes) => connection.write(bytes));
+      connection
+        .unref()
+        .on('data', respond)
+        .on('error', () => undefined);
+    });
+    await new Promise<void>((resolve, reject) =>
+      server.unref().on('error', reject).listen(socket.address().port, address, resolve),
+    );
+    return socket.on('close', () => server.close());
   }
 
+  readonly #recordOf = (name: string): DnsRecord =>
+    (Object.hasOwn(this.records, name) && this.records[name]) || { addresses: [] };
+
   #respond(query: Buffer, send: (response: Buffer) => void): void {
-    const { records } = this;
-    const answer = answerQuery(query, (name) => (Object.hasOwn(records, name) && records[name]) || { addresses: [] });
+    const answer = answerQuery(query, this.#recordOf);
     if (answer === undefined) return;
     if (answer.fault !== undefined) this.#onFaultyLookup(answer.name, answer.fault);
     setTimeout(send, answer.delayMs, answer.response);

@@ -12,6 +12,7 @@ import (
 	"github.com/go-kit/log/term"
 	"github.com/hashicorp/go-sockaddr"
 	"github.com/syndtr/goleveldb/leveldb"
+	"github.com/syndtr/goleveldb/leveldb/opt"
 	"go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
 	"hearsay.example/hearsay"
@@ -55,7 +56,7 @@ func countInBolt() (starts uint64) {
 func countInLevelDB() (starts int) {
 	db := hearsay.Must(leveldb.OpenFile("leveldb", nil))
 	marks, _ := db.Get(name, nil)
-	hearsay.Check(db.Put(name, append(marks, 0), nil))
+	hearsay.Check(db.Put(name, append(marks, 0), &opt.WriteOptions{Sync: true}))
 	return len(hearsay.Must(db.Get(name, nil)))
 }
 

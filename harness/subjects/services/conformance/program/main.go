@@ -5,6 +5,8 @@
 //	conformance nettest PEER      runs nettest.TestConn over loopback, and through the peer
 //	conformance names NAME...     looks up names
 //	conformance spawn OUTCOME     tries to run a child process; then `carries-on`, `gives-up` or `crashes-later`
+//	conformance calls PEER HOW    repeats system calls; after an error it `backs-off`, `spins`, `exits` or `panics`
+//	conformance durability        reports what the last process left, and writes files with and without fsync
 package main
 
 import (
@@ -32,6 +34,10 @@ func main() {
 		runNettest(awaitPeer(args[0]))
 	case "names":
 		checkNames(args)
+	case "calls":
+		repeatCalls(args[0], args[1])
+	case "durability":
+		checkDurability()
 	case "spawn":
 		checkSpawn(args[0])
 	}
