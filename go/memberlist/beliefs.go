@@ -1,16 +1,10 @@
 package main
 
 import (
-	"os"
 	"reflect"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
-	"time"
 	"unsafe"
 
-	"github.com/hashicorp/go-metrics"
 	"github.com/hashicorp/memberlist"
 
 	"hearsay.example/hearsay"
@@ -26,129 +20,71 @@ type belief struct {
 	address     string
 }
 
-// nodeState mirrors memberlist's type of that name. The public API exposes neither suspicions nor incarnations.
-type nodeState struct {
-	memberlist.Node
-	Incarnation uint32
-	State       memberlist.NodeStateType
-	StateChange time.Time
+// layout has the indexes of memberlist's private fields, because its API exposes neither suspected nor dead members.
+type layout struct{ lock, entries, node, state int }
+
+// findLayout goes by types and order, so that the fields may be renamed.
+var findLayout = sync.OnceValue(func() layout {
+	list, lock := reflect.TypeFor[memberlist.Memberlist](), -1
+	for index := range list.NumField() {
+		field := list.Field(index).Type
+		if field == reflect.TypeFor[sync.RWMutex]() {
+			lock = index
+		}
+		if field.Kind() != reflect.Slice || field.Elem().Kind() != reflect.Pointer {
+			continue
+		}
+		entry := field.Elem().Elem()
+		node := indexOfField(entry, func(t reflect.Type) bool { return t == reflect.TypeFor[memberlist.Node]() })
+		state := indexOfField(entry, func(t reflect.Type) bool { return t.Kind() == reflect.Int && t.PkgPath() == list.PkgPath() })
+		if named, exists := list.FieldByName("nodeLock"); exists && named.Type == reflect.TypeFor[sync.RWMutex]() {
+			lock = named.Index[0]
+		}
+		if lock >= 0 && node >= 0 {
+			return layout{lock, index, node, state}
+		}
+	}
+	panic("hearsay cannot read this memberlist's view: Memberlist needs a sync.RWMutex, then a slice of pointers to structs that hold a Node")
+})
+
+func indexOfField(of reflect.Type, matches func(reflect.Type) bool) int {
+	for index := 0; of.Kind() == reflect.Struct && index < of.NumField(); index++ {
+		if matches(of.Field(index).Type) {
+			return index
+		}
+	}
+	return -1
 }
 
-func field[T any](list *memberlist.Memberlist, name string) *T {
-	return (*T)(unsafe.Pointer(reflect.ValueOf(list).Elem().FieldByName(name).UnsafeAddr()))
-}
+var statuses = []string{hearsay.Alive, hearsay.Suspect, hearsay.Dead, hearsay.Left}
 
-var statuses = []string{"alive", "suspect", "dead", "left"}
-
-func beliefsOf(list *memberlist.Memberlist) []belief {
-	lock := field[sync.RWMutex](list, "nodeLock")
+func beliefsOf(list *memberlist.Memberlist) (beliefs []belief) {
+	at, fields := findLayout(), reflect.ValueOf(list).Elem()
+	lock := (*sync.RWMutex)(unsafe.Pointer(fields.Field(at.lock).UnsafeAddr()))
 	lock.RLock()
 	defer lock.RUnlock()
-	var beliefs []belief
-	for _, node := range *field[[]*nodeState](list, "nodes") {
-		life, _ := strconv.Atoi(string(node.Meta))
-		beliefs = append(beliefs, belief{"status", node.Name, life, statuses[node.State], 0, node.Address()})
+	entries := fields.Field(at.entries)
+	for index := range entries.Len() {
+		entry := entries.Index(index).Elem()
+		node := (*memberlist.Node)(unsafe.Pointer(entry.Field(at.node).UnsafeAddr()))
+		var state int64
+		if at.state >= 0 {
+			state = entry.Field(at.state).Int()
+		} else {
+			state = entry.Field(at.node).FieldByName("State").Int()
+		}
+		life, _ := splitMeta(node.Meta)
+		beliefs = append(beliefs, belief{"status", node.Name, life, statuses[state], 0, node.Address()})
 	}
 	return beliefs
 }
 
-// watch reports each change of the member's view. The library's metrics and log lines signal when to check for one.
-type watch struct {
-	metrics.BlackholeSink
-	self  string
-	dirty chan struct{}
-	lock  sync.Mutex
-	known map[string]belief
-	state userState
-	// entries is nil unless the run tracks retention.
-	entries *entryReporter
-}
-
-func newWatch(self string) *watch {
-	return &watch{self: self, dirty: make(chan struct{}, 1), known: map[string]belief{}}
-}
-
-func (w *watch) look() {
-	select {
-	case w.dirty <- struct{}{}:
-	default:
-	}
-}
-
-func (w *watch) IncrCounterWithLabels(key []string, _ float32, _ []metrics.Label) {
-	if len(key) == 3 && key[0] == "memberlist" && key[1] == "msg" {
-		w.look()
-	}
-}
-
-// Write receives the library's log lines.
-func (w *watch) Write(line []byte) (int, error) {
-	w.look()
-	return os.Stderr.Write(line)
-}
-
-// failed returns the addresses of the dead members.
-func (w *watch) failed() []string {
-	w.lock.Lock()
-	defer w.lock.Unlock()
-	var names []string
-	for name, held := range w.known {
-		if held.Status == "dead" {
-			names = append(names, name)
+// statusOf returns "" for a member that is not listed.
+func statusOf(list *memberlist.Memberlist, name string) string {
+	for _, held := range beliefsOf(list) {
+		if held.Subject == name {
+			return held.Status
 		}
 	}
-	// Map iteration order is random.
-	slices.Sort(names)
-	for index, name := range names {
-		names[index] = w.known[name].address
-	}
-	return names
-}
-
-func (w *watch) run(node *node) {
-	for ; ; <-w.dirty {
-		beliefs := node.beliefs()
-		if w.learn(beliefs) {
-			hearsay.View(w.view())
-		}
-		if w.entries != nil {
-			w.entries.report(beliefs)
-		}
-	}
-}
-
-func (w *watch) learn(beliefs []belief) bool {
-	w.lock.Lock()
-	defer w.lock.Unlock()
-	hasChanged := false
-	for _, now := range beliefs {
-		before := w.known[now.Subject]
-		if now == before {
-			continue
-		}
-		w.known[now.Subject] = now
-		hasChanged = true
-		if now.Subject != w.self {
-			hearsay.Observe(now)
-		}
-	}
-	return hasChanged
-}
-
-func (w *watch) view() map[string][]string {
-	w.lock.Lock()
-	defer w.lock.Unlock()
-	view := map[string][]string{"alive": {}, "suspect": {}}
-	for name, held := range w.known {
-		if named, isShown := view[held.Status]; isShown {
-			view[held.Status] = append(named, name+"/"+strconv.Itoa(held.Life))
-		}
-	}
-	for _, names := range view {
-		slices.SortFunc(names, strings.Compare)
-	}
-	if size := len(w.state.LocalState(false)); size > 0 {
-		view["state"] = []string{strconv.Itoa(size) + " bytes"}
-	}
-	return view
+	return ""
 }

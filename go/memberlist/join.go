@@ -1,13 +1,28 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"math/rand"
 	"net"
 	"slices"
 	"strings"
 	"time"
+
+	"hearsay.example/hearsay"
 )
+
+func (n *node) join(address string) error {
+	return errorOf(n.joinAll([]string{n.named(cmp.Or(hearsay.NameOf(address), "unknown"), address)}))
+}
+
+// named returns an address in the form that the configuration requires.
+func (n *node) named(name, address string) string {
+	if get[bool](n.config, "RequireNodeNames") {
+		return name + "/" + address
+	}
+	return address
+}
 
 // lookUpSeeds returns the seeds' addresses, or none if the lookup fails.
 func lookUpSeeds() (addresses []string) {

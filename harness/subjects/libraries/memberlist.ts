@@ -155,6 +155,32 @@ function effectiveSettings(given: LibrarySettings): LibrarySettings {
   return Object.fromEntries(entries) as LibrarySettings;
 }
 
+/** The fields of memberlist's Config that the settings determine. Durations are in ms. */
+const configOf = (resolved: LibrarySettings): Readonly<Record<string, number | boolean>> => ({
+  ProbeInterval: resolved.probeIntervalMs,
+  ProbeTimeout: resolved.probeTimeoutMs,
+  IndirectChecks: resolved.indirectProbes,
+  DisableTcpPings: !resolved.fallbackProbe,
+  SuspicionMult: resolved.suspicionMultiplier,
+  SuspicionMaxTimeoutMult: resolved.suspicionMaxMultiplier,
+  RetransmitMult: resolved.retransmitMultiplier,
+  GossipInterval: resolved.gossipIntervalMs,
+  GossipNodes: resolved.gossipNodes,
+  GossipToTheDeadTime: resolved.gossipToTheDeadMs,
+  PushPullInterval: resolved.pushPullIntervalMs,
+  AwarenessMaxMultiplier: resolved.awarenessMax,
+  TCPTimeout: resolved.tcpTimeoutMs,
+  DeadNodeReclaimTime: resolved.deadNodeReclaimMs ?? 0,
+});
+
+/** Leaves out the fields that are at their preset value, so that a checkout runs with its own defaults. */
+function overridesOf(given: LibrarySettings): { field: string; value: number | boolean }[] {
+  const preset = configOf({ ...LAN, ...CONFIGURATIONS[given.configuration] });
+  return Object.entries(configOf(effectiveSettings(given)))
+    .filter(([field, value]) => value !== preset[field])
+    .map(([field, value]) => ({ field, value }));
+}
+
 function ignoredSettings(given: LibrarySettings): IgnoredSettings {
   const effective = effectiveSettings(given);
   const replaced = Object.entries(effective)
@@ -241,9 +267,15 @@ const claims: readonly Claim<LibrarySettings>[] = [
   }),
 ];
 
+/** An encrypted packet starts with version 0 or 1, which are also types. Those are followed by a MessagePack map, and not by a nonce. */
+function isEncrypted([first = 0, map = 0, key = 0, initial = 0]: Uint8Array): boolean {
+  return first <= 1 && !(map >> 4 === 0x8 && key >> 4 === 0xa && /[A-Z]/.test(String.fromCharCode(initial)));
+}
+
 function kindOf(datagram: Uint8Array): string {
   const [first = 0, labelBytes = 0] = datagram;
   if (first === LABEL_TYPE) return kindOf(datagram.subarray(2 + labelBytes));
+  if (isEncrypted(datagram)) return 'encrypted';
   return MESSAGE_TYPES[first === CHECKSUM_TYPE ? (datagram[CHECKSUM_BYTES] ?? first) : first] ?? 'other';
 }
 
@@ -275,7 +307,12 @@ function libraryOf(library: 'memberlist' | 'serf', version: string): Service<Lib
     retentionMs: library === 'serf' ? serfRetentionMs : memberlistRetentionMs,
     assistance: (given, { effects }) => (rejoins(given) && effects.length > 0 ? ASSISTANCE[library] : undefined),
     ...(library === 'serf' ? { operatorSteps: SERF_STEPS, bindsNameToAddress: true } : { sharedState: {} }),
-    settingsFor: (given) => ({ ...effectiveSettings(given), rejoin: rejoins(given), library }),
+    settingsFor: (given) => ({
+      ...effectiveSettings(given),
+      rejoin: rejoins(given),
+      library,
+      overrides: overridesOf(given),
+    }),
     kindOfDatagram: kindOf,
     kindOfSegments: 'stream',
   };

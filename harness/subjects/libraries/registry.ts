@@ -7,6 +7,8 @@ import { LIBRARIES } from './memberlist.ts';
 const hashicorp = LIBRARIES.map((library) =>
   createService(library, () => ({
     package: goPath('memberlist'),
+    // The pinned Serf does not compile against old versions of memberlist.
+    tags: library.name === 'memberlist' ? ['noserf'] : [],
     module: `github.com/hashicorp/${library.name.replace('-library', '')}`,
   })),
 );
