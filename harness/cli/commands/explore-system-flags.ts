@@ -46,7 +46,7 @@ export function addSystemSearchFlags(command: Command): void {
     .option(...STRICT_OPTION)
     .option(
       UPGRADE_OPTION[0],
-      'with --cluster sim: every plan has a rollout to this Go source, configuration file or NAME=VALUE',
+      'in sim, every plan has a rollout to this Go build, or to the configuration file or NAME=VALUE of a system',
       UPGRADE_OPTION[2],
     )
     .option(

@@ -13,7 +13,7 @@ export const imageOption = (help = 'run members in this container image') =>
 
 export const BINARY_OPTION = [
   '--binary <file>',
-  'run this build of the system; in sim, a Go package or version',
+  'run this build; in sim, a Go checkout or version, also for a Go --protocol',
   textFlag('--binary'),
 ] as const;
 

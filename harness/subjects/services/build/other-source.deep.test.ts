@@ -95,6 +95,17 @@ describe.skipIf(!hasGo)('another build of a Go program (needs go)', () => {
       });
   });
 
+  it('compiles the declared glue, and not its copy in another checkout of the main module', () => {
+    const checkout = (name: string): string =>
+      go.write(name, {
+        'go.mod': goMod('example.test/app'),
+        'main.go': mainPrinting(`"<<${name}>>"`),
+        'glue.go': `package main\n\nfunc init() { println("<<glue${name}>>") }\n`,
+      });
+    const own = checkout('own');
+    expect(build(checkout('other'), { package: own, glue: join(own, 'glue.go') }).texts).toEqual(['glueown', 'other']);
+  });
+
   it('takes a bare version as one of the module that is already replaced', () => {
     const replaced = otherSource(declared, go.write('dep', library('dep', '')), '--binary');
     expect(buildNameOf(otherSource(replaced, 'v1.0.0', '--against'))).toBe('example.test/dep@v1.0.0');

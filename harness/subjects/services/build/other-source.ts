@@ -19,9 +19,10 @@ export const buildNameOf = (source: GoSource): string => source.replacement?.fro
  */
 export function otherSource(source: GoSource, given: string, flag: string, { takesAnyProgram = false } = {}): GoSource {
   const { replacement: _, ...declared } = source;
+  const withPackage = (name: string): GoSource => ({ ...declared, ...hidingGlue(source), package: name });
   const own = isPublished(source.package) ? withoutVersion(source.package) : moduleAround(source.package)?.importPath;
   const name = fullName(given, flag, source.replacement?.module ?? source.module ?? own);
-  if (isPublished(name) && withoutVersion(name) === own) return { ...declared, package: name };
+  if (isPublished(name) && withoutVersion(name) === own) return withPackage(name);
   const located = isPublished(name) ? locatePackage(name) : undefined;
   const directory = located === undefined ? name : join(located.moduleRoot, located.subdirectory);
   // A query such as @master is resolved once.
@@ -29,15 +30,22 @@ export function otherSource(source: GoSource, given: string, flag: string, { tak
     located === undefined
       ? join(name, path)
       : `${posix.join(withoutVersion(name), path)}@${located.published?.Version}`;
-  if (takesAnyProgram && isMainPackage(directory)) return { ...declared, package: nameOf('') };
+  if (takesAnyProgram && isMainPackage(directory)) return withPackage(nameOf(''));
   const below = own === undefined ? undefined : findPackage(own, directory);
-  if (below !== undefined) return { ...declared, package: nameOf(below) };
+  if (below !== undefined) return withPackage(nameOf(below));
   if (!isDirectory(directory))
     throw new UserError(`${flag} names a package that its module lacks`, given, 'pass MODULE@VERSION');
   const module = moduleAround(directory)?.module;
   if (module === undefined)
     throw new UserError(`${flag} names a directory without go.mod`, given, 'pass a checkout, or run go mod init in it');
   return { ...declared, replacement: { module, from: nameOf('') } };
+}
+
+/** If the glue lies in the module, another checkout has a copy of it, which must not be compiled too. */
+function hidingGlue({ package: directory, glue = '', files }: GoSource): Pick<GoSource, 'files'> {
+  const root = moduleAround(directory)?.root;
+  const path = root !== undefined && existsSync(glue) ? relative(root, realpathSync(glue)) : '../';
+  return path.startsWith('../') ? {} : { files: { ...files, [path]: '//go:build ignore\n\npackage main\n' } };
 }
 
 /** Returns an absolute path, or `import/path@version`. */
@@ -51,13 +59,13 @@ function fullName(given: string, flag: string, usualPath: string | undefined): s
 }
 
 /** Reads the nearest go.mod, whose module path a fork shares with its origin. */
-function moduleAround(given: string): { readonly module: string; readonly importPath: string } | undefined {
+function moduleAround(given: string): Readonly<Record<'root' | 'module' | 'importPath', string>> | undefined {
   if (!isDirectory(given)) return undefined;
   const directory = realpathSync(given);
   let root = directory;
   for (; !existsSync(join(root, 'go.mod')); root = dirname(root)) if (root === dirname(root)) return undefined;
   const [, module] = /^\s*module[\s("]+([^\s")]+)/m.exec(readFileSync(join(root, 'go.mod'), 'utf8')) ?? [];
-  return module === undefined ? undefined : { module, importPath: posix.join(module, relative(root, directory)) };
+  return module === undefined ? undefined : { root, module, importPath: posix.join(module, relative(root, directory)) };
 }
 
 /** Returns the package's path within a checkout, which may have several modules, or another major version. */

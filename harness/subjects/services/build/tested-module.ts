@@ -18,9 +18,12 @@ export function testedModule(
   const usual = declared ?? packages.at(-1)?.Module?.Path;
   const path = replacement?.module ?? usual;
   const module = packages.find(({ Module }) => Module !== undefined && Module.Path === path)?.Module;
-  if (module === undefined || (replacement !== undefined && module.Main === true)) {
-    if (module === undefined && packages.some(({ Dir }) => Dir === undefined)) return undefined;
-    if (path === undefined) return undefined;
+  if (replacement !== undefined && module?.Main === true) {
+    const what = `this build lacks the package ${packages.at(-1)?.ImportPath}`;
+    throw new UserError(what, replacement.from, 'pass the root of a checkout that has it');
+  }
+  if (module === undefined) {
+    if (path === undefined || packages.some(({ Dir }) => Dir === undefined)) return undefined;
     const hint = replacement === undefined ? 'correct go.module' : `pass the root of a checkout of ${usual}`;
     throw new UserError(`the program does not depend on the module ${path}`, replacement?.from, hint);
   }
