@@ -11,7 +11,7 @@ import type { TrialSpace } from '../../search/generate/generate-trial.ts';
 import { simulatedPhaseMs } from '../../search/systems/generate-plan.ts';
 import { withoutFaults } from '../../search/systems/triage.ts';
 import { rejectFaultFreeSearch, SAMPLED_PLANS } from './explore-system.ts';
-import type { SystemSearchFlags } from './explore-system-flags.ts';
+import { omittedFlags, type SystemSearchFlags } from './explore-system-flags.ts';
 
 /** Starting a process is a large part of a trial's cost, and few failures need more members. */
 const DEFAULT_MEMBERS = [3, 4] as const;
@@ -27,6 +27,7 @@ export async function simulatedSystemSpace(name: string, flags: SystemSearchFlag
     protocols: [system.name],
     nodes: flags.members ?? (usualMembers === undefined ? DEFAULT_MEMBERS : ([usualMembers, usualMembers] as const)),
     settings: flags.profile === 'production' ? ('production' as const) : ('quick' as const),
+    omitted: omittedFlags(flags),
     overrides: flags.set,
     faults: flags.faults?.kinds,
     excludedFaults: flags.faults?.excluded,

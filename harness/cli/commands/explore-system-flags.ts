@@ -13,7 +13,7 @@ import {
 } from '../../experiments/explore/parse-options.ts';
 import { UserError } from '../../model/errors.ts';
 import type { ScopedExpectation } from '../../model/expectation.ts';
-import { SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
+import { SAMPLED_KINDS, SIMULATED_SYSTEM_KINDS } from '../../search/generate/weighted-faults.ts';
 import { once } from '../common/flags.ts';
 import { setOption } from '../common/load-flags.ts';
 import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../common/system-flags.ts';
@@ -106,7 +106,8 @@ export function rejectIncompatibleFlags(options: object): void {
   const { kinds, excluded } = (given.faults ?? {}) as FaultSelection;
   if (given.upgradeTo !== undefined && excluded?.includes('rollout'))
     throw new UserError('--upgrade-to needs rollouts', '--faults -rollout', 'leave one of them out');
-  if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? SAMPLED_KINDS : SIMULATED_KINDS);
+  const ofSystem = given.cluster === 'sim' ? SIMULATED_SYSTEM_KINDS : SAMPLED_KINDS;
+  if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? ofSystem : SIMULATED_KINDS);
   const isSimulated = given.cluster === 'sim';
   const misplaced = (isSimulated ? REAL_ONLY_FLAGS : SIMULATOR_ONLY_FLAGS).find((flag) => given[flag] !== undefined);
   if (isSystem && misplaced !== undefined) {
@@ -128,3 +129,7 @@ export function rejectIncompatibleFlags(options: object): void {
     throw new UserError('this flag needs --system', flagOf(conflict), 'add --system NAME, or leave it out');
   throw new UserError('--system cannot be combined with this flag', `--${conflict}`, 'leave one of them out');
 }
+
+/** Returns the flags whose values a search of a service may choose for each trial. */
+export const omittedFlags = (flags: SystemSearchFlags) =>
+  (['members', 'time', 'profile'] as const).filter((flag) => flags[flag] === undefined);

@@ -8,7 +8,7 @@ import { SYSTEMS_CLUSTER } from '../../app/subjects/real-system.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import { parseDuration, parseInteger } from '../../model/units.ts';
 import { DEPLOYMENT_FLAGS } from '../../search/generate/deployment.ts';
-import { type FaultChoice, SAMPLED_KINDS } from '../../search/systems/generate-faults.ts';
+import { type FaultChoice, SAMPLED_KINDS } from '../../search/generate/weighted-faults.ts';
 import { nodes } from '../../subjects/maelstrom/declaration.ts';
 
 /** The value of `--faults`. With neither field, all kinds are sampled. */

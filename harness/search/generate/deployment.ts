@@ -10,6 +10,7 @@ import type { RequestedNemesis } from '../../model/nemesis.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { split } from '../../util/rng.ts';
 import { isolationOf } from './isolation.ts';
+import { pickOne } from './pick.ts';
 
 export interface DeploymentContext {
   readonly members: readonly string[];
@@ -29,7 +30,6 @@ interface DeploymentSampler {
   sample(random: Random, context: DeploymentContext, hasRestarts: boolean): string | true;
 }
 
-const pickOne = <T>(random: Random, items: readonly T[]): T => items[random.int(items.length)] as T;
 const flagValue = (parts: readonly string[]): string | true => parts.filter((part) => part !== '').join(',') || true;
 
 /** Quorums count all members of the plan, so they tolerate only a few that are not added yet, or removed. */

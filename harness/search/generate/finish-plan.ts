@@ -6,7 +6,7 @@ import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { withApiCalls } from '../api/sample-calls.ts';
 import { withEndAfterDetection } from './after-detection.ts';
-import type { TrialSpace } from './generate-trial.ts';
+import type { TrialSpace } from './trial-space.ts';
 
 export interface FinishContext {
   /** The protocols or the system that the members run. */

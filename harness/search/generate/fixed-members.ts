@@ -4,11 +4,10 @@ import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 
-/** Restarts every member with its state. Undefined if the plan adds or removes a member. */
-export function withFixedMembers(plan: Plan, catalog: PlanCatalog): Plan | undefined {
+/** Restarts every member with its state. */
+export function withFixedMembers(plan: Plan, catalog: PlanCatalog): Plan {
   const names = plan.channels.map(({ protocol }) => protocol);
   if (!catalog.protocols.some(({ name, hasFixedMembers }) => hasFixedMembers && names.includes(name))) return plan;
-  if (plan.faults.some(({ type }) => type === 'add' || type === 'remove')) return undefined;
   return withDeadline({ ...plan, faults: plan.faults.map(keepingState) }, catalog.protocols);
 }
 

@@ -2,13 +2,16 @@
 import { describe, expect, it } from 'vitest';
 import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { createProtocolSet } from '../../app/protocol-registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
 import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
-import { DEFAULT_SPACE, generateTrial } from '../../search/generate/generate-trial.ts';
-import { targetedPlan } from '../../search/generate/targeted-plans.ts';
-import { runTrial } from '../../search/trial.ts';
+import { DEFAULT_SPACE, targetOf } from '../../search/generate/generate-trial.ts';
+import { drawOf, planBy } from '../../search/generate/generator.ts';
+import { undisturbedLeave } from '../../search/generate/strategies/claims.ts';
+import { clockStep } from '../../search/generate/strategies/clock-step.ts';
+import { changeDuringOutage } from '../../search/generate/strategies/outages.ts';
+import type { Strategy } from '../../search/generate/target.ts';
+import { runTrial, violatedProperties } from '../../search/trial.ts';
 import { heartbeatRing, type RingBug } from './heartbeat-ring.testkit.ts';
 import { failuresOf, propertyOf, requestOf } from './scenario.testkit.ts';
 
@@ -17,7 +20,7 @@ const { catalog, analyzerDeps } = setOf();
 const run = (plan: Plan, bug?: RingBug) => runTrial(plan, setOf(bug).analyzerDeps).properties;
 const planWith = (...plannedFaults: PlannedFault[]): Plan =>
   makePlan(requestOf('ring', {}, { protocols: ['ring'], nodes: 3, timeMs: 12_000, plannedFaults }), catalog);
-const SEEDS = Array.from({ length: 150 }, (_, index) => `ring-${index}`);
+const SEEDS = Array.from({ length: 20 }, (_, index) => `ring-${index}`);
 
 describe('detection without lives', () => {
   const kill = { type: 'kill', targets: ['n3'] } as const;
@@ -74,34 +77,24 @@ it('ghosts does not require the removal of a member whose leave nobody heard', (
 });
 
 describe('a search', () => {
-  const space = { ...DEFAULT_SPACE, protocols: ['ring'] };
-  const plans = SEEDS.flatMap((seed) => generateTrial(space, seed, catalog, NEMESES) ?? []);
+  const target = targetOf({ ...DEFAULT_SPACE, protocols: ['ring'], nodes: [3, 3] }, catalog, NEMESES);
+  const plansBy = (strategy: Strategy) => SEEDS.flatMap((seed) => planBy(strategy, target, drawOf(seed)) ?? []);
 
   it.each([
-    ['long-absence', 'forgets', 'ghosts', /as dead, .* although it had left/],
-    ['clock-ahead', 'wall-clock', 'detection', /after its wall clock had been 3,600 s ahead/],
-  ] as const)('has plans with %s, which find the bug %s', (id, bug, property, witness) => {
-    const targeted = plans.filter(({ faults }) => faults[0]?.id === id);
-    expect(targeted.length).toBeGreaterThan(1);
-    for (const plan of targeted) expect(propertyOf(run(plan), property).verdict).toBe('valid');
-    const results = targeted.map((plan) => propertyOf(run(plan, bug), property));
-    expect(results.find(({ verdict }) => verdict === 'invalid')?.witness?.summary).toMatch(witness);
+    ['forgets', changeDuringOutage, 'ghosts', /as dead, .* although it had left/],
+    ['wall-clock', clockStep, 'detection', /after its wall clock had been [\d,]+ s ahead/],
+  ] as const)('finds the bug %s with a general strategy', (bug, strategy, property, witness) => {
+    const plans = plansBy(strategy);
+    for (const plan of plans) expect(violatedProperties(run(plan)).map(({ name }) => name)).not.toContain(property);
+    const failures = plans
+      .flatMap((plan) => violatedProperties(run(plan, bug)))
+      .filter(({ name }) => name === property);
+    expect(failures.map((failure) => failure.witness?.summary)).toContainEqual(expect.stringMatching(witness));
   });
 
   it('has plans with a leave alone, which test graceful-leave', () => {
-    const targeted = plans.filter(({ faults }) => faults[0]?.id === 'lone-leave');
-    expect(new Set(targeted.map((plan) => propertyOf(run(plan), 'graceful-leave').verdict))).toEqual(
-      new Set(['valid']),
-    );
-  });
-
-  it.each([
-    ...['swim', 'consul', 'cassandra', 'akka'].map((name) => [name, []] as const),
-    ['memberlist', ['steady-loss']] as const,
-    ['dskit', ['clock-ahead', 'lone-leave', 'long-absence', 'steady-loss']] as const,
-  ])('of %s has only the kinds that its declaration calls for', (name, kinds) => {
-    const targeted = SEEDS.flatMap((seed) => targetedPlan({ ...space, protocols: [name] }, seed, PLAN_CATALOG) ?? []);
-    expect([...new Set(targeted.map(({ faults }) => faults[0]?.id))].sort()).toEqual(kinds);
+    const verdicts = plansBy(undisturbedLeave).map((plan) => propertyOf(run(plan), 'graceful-leave').verdict);
+    expect(new Set(verdicts)).toEqual(new Set(['valid']));
   });
 });
 

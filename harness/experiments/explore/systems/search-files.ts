@@ -12,6 +12,7 @@ import { planText } from '../../../model/plan.ts';
 import { HEARSAY_VERSION } from '../../../model/version.ts';
 import type { Profile } from '../../../plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../run/store/store.ts';
+import { GENERATOR_REVISION } from '../../../search/generate/generator.ts';
 import { emptyRecord, type SearchFinding, type SearchRecord } from '../../../search/systems/search-record.ts';
 
 const SEARCH_FILE = 'search.json';
@@ -33,6 +34,8 @@ interface SearchFile extends SearchSubject {
   readonly format: typeof FORMAT;
   readonly version: typeof VERSION;
   readonly hearsay: string;
+  /** The revision that generated the latest plans; undefined in older files. Any can resume a search, since findings hold their plans. */
+  readonly generator?: number | undefined;
   readonly record: SearchRecord;
 }
 
@@ -75,7 +78,14 @@ export function openSearchDirectory(out: string | undefined, seed: string, subje
       return run;
     },
     save() {
-      const content: SearchFile = { format: FORMAT, version: VERSION, hearsay: HEARSAY_VERSION, ...subject, record };
+      const content: SearchFile = {
+        format: FORMAT,
+        version: VERSION,
+        hearsay: HEARSAY_VERSION,
+        generator: GENERATOR_REVISION,
+        ...subject,
+        record,
+      };
       writeAtomically(join(path, SEARCH_FILE), `${JSON.stringify(content)}\n`);
     },
     abandon: () => created?.discard(),

@@ -10,7 +10,7 @@ import { missingEvidence } from '../../../model/evidence.ts';
 import { exitCodeFor } from '../../../model/exit-code.ts';
 import { noViolationText } from '../../../model/expectation.ts';
 import type { Profile } from '../../../plan/plan-request.ts';
-import { SAMPLED_KINDS } from '../../../search/systems/generate-faults.ts';
+import { SAMPLED_KINDS } from '../../../search/generate/weighted-faults.ts';
 import type { Rate } from '../../../search/systems/rates.ts';
 import type { SearchFinding, SearchRecord } from '../../../search/systems/search-record.ts';
 import { formatDuration, plural } from '../../../util/format.ts';

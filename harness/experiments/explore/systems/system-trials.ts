@@ -10,8 +10,9 @@ import type { AnySystem } from '../../../model/system.ts';
 import { startsNewVersion } from '../../../model/upgrade.ts';
 import type { PropertyResult } from '../../../model/verdict.ts';
 import type { SearchedSystem, TrialSpace } from '../../../search/generate/generate-trial.ts';
+import { hasSurvivors } from '../../../search/generate/survivors.ts';
 import { violationsBy } from '../../../search/shrink/oracle.ts';
-import { generateSystemPlan, hasSurvivors, type SystemSpace } from '../../../search/systems/generate-plan.ts';
+import { generateSystemPlan, type SystemSpace } from '../../../search/systems/generate-plan.ts';
 import type { SystemTrialDependencies } from '../../../search/trial.ts';
 import { createOpenSimSystem } from '../../../subjects/services/system/open-sim-system.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Generates the faults for a search of a real system. Weights and intensities favour what has broken real systems before: wall-clock jumps,
+ * Samples faults by weight. Weights and intensities favour what has broken real systems before: wall-clock jumps,
  * partial partitions, sub-second restarts, leave and rejoin, and partitions that heal just as a member is marked dead.
  */
 
@@ -14,11 +14,14 @@ import { pause } from '../../../nemesis/pause.ts';
 import { DEPLOYMENT_KINDS, NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { replace } from '../../../nemesis/replace.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
-import { isOffered } from '../../clusters/capabilities.ts';
+import { backendSupport, isOffered } from '../../clusters/capabilities.ts';
+import { UserError } from '../../model/errors.ts';
 import type { FaultBase } from '../../model/fault.ts';
 import type { FaultWithoutId, Nemesis, RequestedNemesis } from '../../model/nemesis.ts';
 import type { PlannedWindow } from '../../plan/fault-windows.ts';
-import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
+import { split } from '../../util/rng.ts';
+import { DEPLOYMENT_FLAGS } from './deployment.ts';
+import { pickOne } from './pick.ts';
 
 export interface FaultSamplingContext {
   readonly members: readonly string[];
@@ -89,15 +92,19 @@ function randomWindow(random: Random, durationMs: number, fromMs: number, untilM
   return { atMs, untilMs: atMs + length };
 }
 
-const pickOne = <T>(random: Random, items: readonly T[]): T => items[random.int(items.length)] as T;
-
 /** Plans a fault in the given window, the same way its CLI flag would. */
 function planFault<Fault extends FaultBase, Argument>(
   nemesis: RequestedNemesis<Fault, Argument>,
   argument: Argument,
   window: PlannedWindow,
   random: Random,
-  { members, planned = members, roles, steps, endMs }: FaultSamplingContext,
+  {
+    members,
+    planned = members,
+    roles,
+    steps,
+    endMs,
+  }: Pick<FaultSamplingContext, 'members' | 'planned' | 'roles' | 'steps' | 'endMs'>,
 ): readonly SampledFault[] {
   return nemesis.plan(argument, {
     members: nemesis.family === 'partition' || nemesis.family === 'link' ? planned : members,
@@ -158,9 +165,40 @@ function removal(
   return [{ type: 'kill', targets, restart: restart ?? 'with-state', ...downtime }, removed];
 }
 
-/** Whether some backend can inject the fault into a real system, and it has an effect there in a short window and under a light load. */
-const suitsSystems = (nemesis: Nemesis): boolean =>
-  nemesis !== churn && nemesis.needsLoad !== true && nemesis.needs.every((need) => isOffered('system', need));
+/** Whether the nemesis can be planned in a window of any length, and without regard to the protocols. */
+export const fitsAnyWindow = (nemesis: Nemesis): boolean => nemesis !== churn && nemesis.family !== 'behaviour';
+
+/** Samples a nemesis' faults in one window. Empty if the cluster is too small for the sample. */
+export function sampleNemesis(
+  nemesis: Nemesis,
+  window: PlannedWindow,
+  random: Random,
+  members: readonly string[],
+): readonly SampledFault[] {
+  const context = { members, roles: [], steps: {}, endMs: window.untilMs };
+  try {
+    return planFault(nemesis, nemesis.sample(random, members), window, random, context);
+  } catch (error) {
+    if (error instanceof UserError) return [];
+    throw error;
+  }
+}
+
+/** Support is known for faults and not for nemeses, so this tries a sample. */
+export const supportsNemesis = ({ supports }: FaultChoice, nemesis: Nemesis): boolean =>
+  sampleNemesis(nemesis, { atMs: 0, untilMs: REACTION_MS }, split('support'), ['n1', 'n2', 'n3', 'n4', 'n5']).some(
+    supports,
+  );
+
+/** The nemeses that some backend can inject into a system. */
+const OF_SYSTEMS = NEMESES.filter(
+  (nemesis) => fitsAnyWindow(nemesis) && nemesis.needs.every((need) => isOffered('system', need)),
+);
+
+/** Real processes run too few plans for faults that rarely have an effect under their light load. */
+export const OF_REAL_PROCESSES = OF_SYSTEMS.filter(
+  ({ needs, needsLoad }) => needsLoad !== true && !needs.some(backendSupport('netns', 'system')),
+);
 
 const CLOCK_JUMPS = ['+5s', '-5s', '+1m', '-1m', '+1h', '-1h'].flatMap((step) => [step, `${step},one`]);
 
@@ -212,14 +250,15 @@ const GENERATORS: readonly FaultGenerator[] = [
       return [{ type: 'loss', links, probability: pickOne(random, [0.3, 0.6, 0.9]), ...anyWindow(random, context) }];
     },
   },
-  // All other fault kinds at a low weight, sampled as in simulator searches.
-  ...NEMESES.filter(suitsSystems).map((nemesis) => ({
-    type: nemesis.type,
-    weight: 0.2,
-    sample: (random: Random, context: FaultSamplingContext) =>
-      planFault(nemesis, nemesis.sample(random, context.members), anyWindow(random, context), random, context),
-  })),
 ];
+
+/** Every supported nemesis also has a low weight, with its own samples. */
+const fromNemesis = (nemesis: Nemesis): FaultGenerator => ({
+  type: nemesis.type,
+  weight: 0.2,
+  sample: (random, context) =>
+    planFault(nemesis, nemesis.sample(random, context.members), anyWindow(random, context), random, context),
+});
 
 export interface FaultChoice {
   /** Fault kinds to generate. Defaults to all. */
@@ -235,10 +274,14 @@ export function sampleFaults(
   random: Random,
   context: FaultSamplingContext,
   count: number,
-  { kinds, excluded = [], supports }: FaultChoice,
+  choice: FaultChoice & { readonly nemeses: readonly Nemesis[] },
 ): SampledFault[][] {
+  const { kinds, excluded = [], supports } = choice;
+  const others = choice.nemeses.filter((nemesis) => fitsAnyWindow(nemesis) && supportsNemesis(choice, nemesis));
   const sampled: SampledFault[][] = [];
-  let generators = GENERATORS.filter(({ type }) => kinds === undefined || kinds.includes(type));
+  let generators = [...GENERATORS, ...others.map(fromNemesis)].filter(
+    ({ type }) => kinds === undefined || kinds.includes(type),
+  );
   while (sampled.length < count && generators.length > 0) {
     const generator = pickWeighted(random, generators);
     const faults = generator.sample(random, context);
@@ -282,10 +325,14 @@ export function sampleReplacement(
 
 /** The types that faults have in a system's plans. */
 export const PLANNED_TYPES: readonly string[] = [
-  ...new Set([...GENERATORS, hostFailure, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type)),
+  ...new Set([...GENERATORS, ...OF_SYSTEMS, hostFailure, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type)),
 ];
 
-/** All fault kinds that a search can generate. */
-export const SAMPLED_KINDS: readonly string[] = [
-  ...new Set([...GENERATORS.map(({ type }) => type), hostFailure.type, replace.type, ...DEPLOYMENT_FLAGS]),
+const kindsWith = (nemeses: readonly Nemesis[]): readonly string[] => [
+  ...new Set([...GENERATORS, ...nemeses, hostFailure, replace].map(({ type }) => type).concat(DEPLOYMENT_FLAGS)),
 ];
+
+/** The fault kinds that a search of a system can generate in the simulator. */
+export const SIMULATED_SYSTEM_KINDS = kindsWith(OF_SYSTEMS);
+/** Those that it can generate on real processes. */
+export const SAMPLED_KINDS = kindsWith(OF_REAL_PROCESSES);

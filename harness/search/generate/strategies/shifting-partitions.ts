@@ -2,17 +2,18 @@
  * Plans for consensus protocols: the cluster is repartitioned into two random groups about once per gossip round. Proposers then reach
  * different voters, and several ballots stay incomplete. In other plans a ballot finishes before the next fault begins.
  */
-import type { Random, Setting } from '../../../impl/protocol.ts';
-import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { LinkBlock } from '../../model/fault.ts';
-import type { Plan } from '../../model/plan.ts';
-import { PLAN_LIMITS } from '../../model/plan-limits.ts';
-import type { PlanCatalog } from '../../plan/check-plan.ts';
-import { makePlan, withDeadline } from '../../plan/make-plan.ts';
-import type { SettingOverride } from '../../plan/plan-request.ts';
-import { split } from '../../util/rng.ts';
-import { bothDirections } from './link-subsets.ts';
-import type { PartitionSpace } from './long-partition.ts';
+import type { Random, Setting } from '../../../../impl/protocol.ts';
+import type { PlannedFault } from '../../../../nemesis/registry.ts';
+import { isSystem } from '../../../model/declarations.ts';
+import type { LinkBlock } from '../../../model/fault.ts';
+import type { Plan } from '../../../model/plan.ts';
+import { PLAN_LIMITS } from '../../../model/plan-limits.ts';
+import type { PlanCatalog } from '../../../plan/check-plan.ts';
+import { makePlan, withDeadline } from '../../../plan/make-plan.ts';
+import type { SettingOverride } from '../../../plan/plan-request.ts';
+import { split } from '../../../util/rng.ts';
+import { bothDirections } from '../link-subsets.ts';
+import { DEFAULT_TIME_MS, type Draw, hasRole, type Strategy, type Target } from '../target.ts';
 
 /** Three members expose a vote-counting bug in the fewest steps, although that is below the default minimum of a search. */
 const NODES = [3, 3, 3, 5] as const;
@@ -25,11 +26,16 @@ const PERIODS_MS = [25, 30, 35] as const;
 /** A high rate: each consensus instance is another opportunity for a bug, and is cheaper than another plan. */
 const RATE_PER_SECOND = 60;
 
-export function shiftingPartitionsPlan(
-  { protocols, nodes: [min, max], timeMs: [shortest, longest], ratePerSecond = RATE_PER_SECOND }: PartitionSpace,
-  seed: string,
-  catalog: PlanCatalog,
-): Plan {
+export const shiftingPartitions: Strategy = {
+  name: 'shifting-partitions',
+  weight: (target) => (hasRole(target, 'consensus') && !target.subjects.some(isSystem) ? 0.25 : 0),
+  stream: 'shifts',
+  plan: shiftingPartitionsPlan,
+};
+
+function shiftingPartitionsPlan(target: Target, { seed }: Draw): Plan {
+  const { protocols, catalog, ratePerSecond = RATE_PER_SECOND } = target;
+  const [[min, max], [shortest, longest]] = [target.nodes, target.timeMs ?? DEFAULT_TIME_MS];
   const random = split(seed, 'shifting groups');
   const preferred = NODES[random.int(NODES.length)] ?? 3;
   const timeMs = Math.max(shortest, Math.min(longest, TIME_MS));

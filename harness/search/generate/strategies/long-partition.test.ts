@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { NEMESES } from '../../../nemesis/registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
-import { DEFAULT_SPACE, generateTrial } from './generate-trial.ts';
+import { NEMESES } from '../../../../nemesis/registry.ts';
+import { PLAN_CATALOG } from '../../../app/registry.ts';
+import { DEFAULT_SPACE, generateTrial } from '../generate-trial.ts';
 
 /** Counts how many of 100 generated plans have one long partition and no other fault. */
 function countLongPartitions(protocol: string): number {

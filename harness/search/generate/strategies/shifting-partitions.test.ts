@@ -1,15 +1,18 @@
 import { expect, it } from 'vitest';
-import { protocols } from '../../../impl/registry.ts';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.ts';
-import { checkPlan } from '../../plan/check-plan.ts';
-import { runTrial } from '../trial.ts';
-import { DEFAULT_SPACE } from './generate-trial.ts';
-import { shiftingPartitionsPlan } from './shifting-partitions.ts';
+import { protocols } from '../../../../impl/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../app/registry.ts';
+import { checkPlan } from '../../../plan/check-plan.ts';
+import { runTrial } from '../../trial.ts';
+import { DEFAULT_SPACE, targetOf } from '../generate-trial.ts';
+import { drawOf } from '../generator.ts';
+import { shiftingPartitions } from './shifting-partitions.ts';
 
 it('leaves ballots incomplete, so that a proposer sees several accepted values and must pick the highest', () => {
-  const plans = Array.from({ length: 12 }, (_, i) =>
-    shiftingPartitionsPlan({ ...DEFAULT_SPACE, protocols: ['consensus'] }, `groups-${i}`, PLAN_CATALOG),
-  );
+  const target = targetOf({ ...DEFAULT_SPACE, protocols: ['consensus'] }, PLAN_CATALOG, []);
+  const plans = Array.from(
+    { length: 12 },
+    (_, i) => shiftingPartitions.plan(target, drawOf(`groups-${i}`)) ?? [],
+  ).flat();
   for (const plan of plans) checkPlan(plan, PLAN_CATALOG, 'the plan');
   const reaching = plans.filter((plan) => {
     const { coverage, properties } = runTrial(plan, { ...ANALYZER_DEPENDENCIES, protocols });

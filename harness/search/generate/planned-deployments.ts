@@ -8,8 +8,8 @@ import { targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
 import { deploymentTimeMs } from '../../plan/deployment-time.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
-import { sampleDeployments } from '../generate/deployment.ts';
-import type { FaultChoice } from './generate-faults.ts';
+import { sampleDeployments } from './deployment.ts';
+import type { FaultChoice } from './weighted-faults.ts';
 
 /** How often deployments are sampled again if they do not fit the system, its backend or each other. */
 const MAX_ATTEMPTS = 20;
