@@ -32,6 +32,7 @@ import { createReadinessChecker } from './checkers/readiness.ts';
 import { createRefutationChecker } from './checkers/refutation.ts';
 import { createRegisterChecker } from './checkers/register.ts';
 import { createReinstatementChecker } from './checkers/reinstatement.ts';
+import { createReturnToIdleChecker } from './checkers/return-to-idle.ts';
 import { createServiceChecker } from './checkers/service.ts';
 import { createSurvivalChecker } from './checkers/survival.ts';
 import { createTransactionsChecker } from './checkers/transactions.ts';
@@ -171,6 +172,10 @@ export const checkers: readonly RegisteredChecker[] = [
   },
   checker('no-crash', createNoCrashChecker, {
     'no-crash': 'no member crashes, apart from planned kills',
+  }),
+  checker('return-to-idle', createReturnToIdleChecker, {
+    'return-to-idle':
+      "after the heal, traffic and a Go program's resources return to their idle level, without a deadlock",
   }),
   checker('preload', createPreloadChecker, {
     preload: 'the shared state was filled before the first fault',

@@ -6,8 +6,10 @@
  * The first line is the environment header, the only line excluded from the history's hash. The last line is `end`; a history
  * without it is truncated.
  */
+
 import type { Data, Observation } from '../../impl/protocol.ts';
 import type { EffectCounts } from './effects.ts';
+import type { Resources } from './idle.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 export const HISTORY_VERSION = 2;
@@ -221,6 +223,13 @@ export interface ProbesLine {
   readonly gap: number;
 }
 
+/** What a Go process in the simulator holds: before the first fault and operation, or after the final read. */
+export interface ResourcesLine extends Resources {
+  readonly type: 'resources';
+  readonly time: number;
+  readonly member: string;
+}
+
 export interface EndLine {
   readonly type: 'end';
   readonly time: number;
@@ -242,6 +251,7 @@ export type HistoryLine =
   | ClocksLine
   | ViewLine
   | ProbesLine
+  | ResourcesLine
   | EndLine;
 
 export type LineType = HistoryLine['type'];

@@ -196,6 +196,13 @@ const FORMS = {
   assertions: {
     assertion: 'an assertion of the glue or adapter failed',
   },
+  'return-to-idle': {
+    traffic: 'a protocol kept sending more messages than when idle',
+    goroutines: 'a Go process kept more goroutines than when idle',
+    descriptors: 'a Go process kept more sockets or files open than when idle',
+    heap: 'a Go process kept a larger live heap than when idle',
+    deadlock: 'a goroutine waited for a lock until the end',
+  },
   'no-crash': {
     'fault-target': 'a member that had been restarted, paused or added crashed',
     bystander: 'a member that had run throughout crashed',

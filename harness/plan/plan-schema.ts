@@ -129,6 +129,20 @@ export function createPlanSchema(z: typeof Zod) {
       awaitsCompleteEpoch: z.literal(true).optional(),
     }),
     network: z.strictObject({ latencyMs: linkMs, jitterMs: linkMs, links: perMember(baseLink).optional() }),
+    idle: z
+      .strictObject({
+        timeoutMs: timeMs,
+        baseline: z
+          .strictObject({
+            fromMs: timeMs,
+            untilMs: timeMs,
+            isQuiet: flag,
+            retentionMs: timeMs,
+            dataBytes: z.number().min(0).optional(),
+          })
+          .optional(),
+      })
+      .optional(),
     hasFormed: z.literal(true).optional(),
     tracksRetention: z.literal(true).optional(),
     tracksLimits: flag,

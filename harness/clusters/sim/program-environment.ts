@@ -7,6 +7,7 @@ import type { AnyProtocol } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Cluster, Termination } from '../../model/cluster.ts';
 import type { Effects } from '../../model/effects.ts';
+import type { Inspection } from '../../model/idle.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Discovery } from '../../model/seeds.ts';
 import type { GoSource } from '../../model/system.ts';
@@ -68,6 +69,8 @@ export interface RunProtocol extends AnyProtocol {
   onHostFailure?(member: string): void;
   /** Called when the active faults change. */
   onFaults?(active: readonly PlannedFault[]): void;
+  /** Has a running process report its resources. */
+  inspect?(member: string, inspection: Inspection): void;
   /** The IPv4 address that stands for address 0. */
   readonly firstIp?: number;
   /** Sends SIGTERM, after which the process ends by itself. By default the simulator ends it. */

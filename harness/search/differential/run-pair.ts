@@ -11,10 +11,11 @@ import { withSeed } from '../shrink/regenerate-plan.ts';
 import { addTrial, emptyTally, type SearchTally } from '../tally.ts';
 import { claimCountsOf } from '../tested-claims.ts';
 import { type AnyTrialDependencies, attemptTrialOrUnknown, type TrialResult } from '../trial.ts';
+import { leaksAgainst } from './leaks.ts';
 import { MemberLogs } from './member-logs.ts';
 import { withMixedVersions } from './mixed-versions.ts';
 import type { Pair, PairTask, RunOutcome, Sides } from './pair.ts';
-import { RunFailures } from './run-failures.ts';
+import { RunFailures, violationsOf } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
 
 export interface PairDependencies extends Sides<AnyTrialDependencies> {
@@ -46,7 +47,27 @@ export function runPair(
   const claims = claimCountsOf(space, plans.new, deps.new.protocols, after.result.properties);
   addTrial(tally, trial, plans.new, { ...after.result, metrics: {} }, claims);
   const strata = [...strataOf(plan), ...(isMixed ? ['mixed versions'] : [])];
-  return { trial, schedule, old: before.outcome, new: after.outcome, plans, isMixed, strata, tally };
+  return {
+    trial,
+    schedule,
+    old: withLeaks(before, after),
+    new: withLeaks(after, before),
+    plans,
+    isMixed,
+    strata,
+    tally,
+  };
+}
+
+interface ObservedRun {
+  readonly result: TrialResult;
+  readonly outcome: RunOutcome;
+}
+
+/** Each side is compared with the other, so that chance differences cancel out. */
+function withLeaks({ result, outcome }: ObservedRun, other: ObservedRun): RunOutcome {
+  const leaks = leaksAgainst(result.properties, other.result.properties).flatMap(violationsOf);
+  return { ...outcome, failures: new Map([...leaks, ...outcome.failures]) };
 }
 
 function strataOf({ faults, channels }: Plan): string[] {
@@ -74,7 +95,7 @@ function withOwnSettings(plan: Plan, space: TrialSpace, deps: PairDependencies):
   return { ...plan, channels };
 }
 
-function observe(plan: Plan, deps: AnyTrialDependencies): { result: TrialResult; outcome: RunOutcome } {
+function observe(plan: Plan, deps: AnyTrialDependencies): ObservedRun {
   return rerunIfStalled(() => {
     const [hash, logs] = [createHash('sha1'), new MemberLogs()];
     const [failures, measures] = [new RunFailures(logs), new RunMeasures(logs)];

@@ -6,6 +6,7 @@ import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { withApiCalls } from '../api/sample-calls.ts';
 import { withEndAfterDetection } from './after-detection.ts';
+import { withIdleCheck } from './idle-check.ts';
 import type { TrialSpace } from './trial-space.ts';
 
 export interface FinishContext {
@@ -25,6 +26,7 @@ export const isService = ({ subjects, isSimulated, space }: FinishContext): bool
 const STEPS: readonly ((plan: Plan, context: FinishContext) => Plan)[] = [
   (plan, { space, catalog }) => withApiCalls(plan, space.api, catalog),
   (plan, context) => (isService(context) ? withEndAfterDetection(plan) : plan),
+  (plan, context) => withIdleCheck(plan, context, isService(context)),
 ];
 
 export const finishPlan = (plan: Plan, context: FinishContext): Plan =>

@@ -1,6 +1,8 @@
 /** A process's descriptors other than files: its sockets, and the pipes for signals and for its glue. */
+import type { ResourceUsage } from '../../model/idle.ts';
 import { ByteQueue } from './network/byte-queue.ts';
 import { ERRNO, ignoreChange, type Socket } from './network/socket.ts';
+import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
 
 /** The control pipe, which the pipe for signals follows. Files have lower numbers. go/hearsay and go/overlay/signal.go.in rely on both. */
 export const CONTROL_FD = 2 ** 20;
@@ -77,6 +79,20 @@ export class Descriptors {
     this.#open.delete(fd);
     socket.onChange = ignoreChange;
     socket.close();
+  }
+
+  /** Counts the open sockets. */
+  count(clientIp: number): Pick<ResourceUsage, 'descriptors' | 'clients'> {
+    const descriptors = { 'TCP connections': 0, 'TCP listeners': 0, 'UDP sockets': 0 };
+    let clients = 0;
+    for (const socket of this.#open.values()) {
+      // A connection that its client has closed stays readable.
+      if (socket instanceof TcpSocket && socket.peer.ip === clientIp && !socket.isReadable) clients++;
+      else if (socket instanceof TcpSocket) descriptors['TCP connections']++;
+      else if (socket instanceof TcpListener) descriptors['TCP listeners']++;
+      else if (!(socket instanceof Pipe)) descriptors['UDP sockets']++;
+    }
+    return { descriptors, clients };
   }
 
   /** Closes everything, as the kernel does when a process ends. */

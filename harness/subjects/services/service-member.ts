@@ -4,6 +4,7 @@ import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../.
 import { ProgramExit } from '../../clusters/sim/program-environment.ts';
 import { hasCalls } from '../../model/api.ts';
 import { foreignNamesOf } from '../../model/foreign-members.ts';
+import type { Inspection } from '../../model/idle.ts';
 import type { Member, MemberCommand } from '../../model/system.ts';
 import { withoutForeign } from '../libraries/foreign-entries.ts';
 import { MAX_START_DELAY_MS } from '../libraries/library-member.ts';
@@ -68,6 +69,10 @@ export class ServiceMember {
     this.isLeaving = false;
     if (leaves) this.#beginLeave();
     if (this.#leave !== 'running') this.#process?.signal('SIGTERM');
+  }
+
+  inspect(inspection: Inspection): void {
+    this.#process?.inspect(inspection);
   }
 
   dispose(): void {

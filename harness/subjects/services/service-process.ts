@@ -5,6 +5,7 @@ import type { Context, Data } from '../../../impl/protocol.ts';
 import { errorLineOf } from '../../clusters/common/member-process.ts';
 import { ProgramCrash, ProgramExit } from '../../clusters/sim/program-environment.ts';
 import { formatExitReason, parseExitReason } from '../../model/exit-reason.ts';
+import type { Inspection } from '../../model/idle.ts';
 import { resolvConf } from '../../model/resolv-conf.ts';
 import type { MemberCommand } from '../../model/system.ts';
 import { createMachine, type MemberMachine, ROUNDING_MS } from '../maelstrom/drive.ts';
@@ -14,6 +15,7 @@ import { Descriptors } from './descriptors.ts';
 import { cgoStubRefusal, childProcessRefusal, type SpawnAttempt } from './exit-refusals.ts';
 import { FailedCalls } from './failed-calls.ts';
 import { heapEnvironment } from './heap-size.ts';
+import { Inspector } from './inspector.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
 import { Preemptor } from './preemption/preemptor.ts';
 import type { ServiceRun } from './service-run.ts';
@@ -56,6 +58,7 @@ export class ServiceProcess {
   readonly #descriptors = new Descriptors(() => this.#wake());
   readonly #preemptor: Preemptor;
   readonly #failedCalls = new FailedCalls(() => this.#ctx.monotonic());
+  readonly #inspector = new Inspector(() => this.#descriptors.count(this.#run.network.client.ip()));
   readonly #signalActions = new Map<number, number>();
   /** Created after the start delay: in a restart storm most processes are killed before that. */
   #running: { readonly program: SandboxedProgram; readonly machine: MemberMachine } | undefined;
@@ -85,6 +88,11 @@ export class ServiceProcess {
     this.#descriptors.control.push(Buffer.from(`${JSON.stringify(message)}\n`));
   }
 
+  inspect(inspection: Inspection): void {
+    this.#inspector.request(inspection);
+    this.#wake();
+  }
+
   /** A paused process gets the signal when it resumes. */
   signal(name: SignalName): void {
     this.#isStopping ||= name !== 'SIGHUP';
@@ -106,10 +114,11 @@ export class ServiceProcess {
     if (timer === START) this.#running = this.#start();
     if (this.#running === undefined) return;
     const { program, machine } = this.#running;
-    while (program.isDue) {
+    while (program.isDue || this.#inspector.takeWake()) {
       this.#run.running = this.#ctx.self;
       program.run();
       this.#run.running = undefined;
+      this.#inspector.deliver();
       for (const line of this.#descriptors.control.takeLines()) this.#options.onMessage?.(JSON.parse(line));
       this.#throwIfSignalled();
     }
@@ -210,6 +219,7 @@ export class ServiceProcess {
           errorOf: (call, peerIp) => this.#run.callFaults.socketError(this.#ctx.self, call, peerIp),
           failed: this.#failedCalls,
         }),
+        ...this.#inspector.calls(memory, wasi),
         signal_action: (signal: number, action: number) => void this.#signalActions.set(signal, action),
         signal_raise: (signal: number) => void this.#raise(signal),
         process_spawn: (at: number, length: number, stackAt: number, stackLength: number) => {

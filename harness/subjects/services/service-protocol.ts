@@ -94,6 +94,7 @@ function protocolOf(service: AnyService, source: () => GoSource, mustStart: bool
         onHostFailure: (member) => run.losePower(member),
         onFaults: (active) => run.callFaults.setFaults(active),
         onExit: (member) => members.get(member)?.dispose(),
+        inspect: (member, inspection) => members.get(member)?.inspect(inspection),
         firstIp: FIRST_MEMBER_IP,
         terminate: (member, { isLeaving }) => members.get(member)?.terminate(isLeaving),
         stop(stopped) {

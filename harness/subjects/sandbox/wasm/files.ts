@@ -118,6 +118,8 @@ export function fileFunctions(disk: MemoryDisk, memory: GuestMemory): Readonly<R
     return OK;
   };
   const calls: Readonly<Record<string, (...args: never[]) => number>> = {
+    /** Not a call of WASI: the number of files that the program has open. */
+    open_files: () => open.size - 1,
     fd_prestat_get(fd: number, at: number) {
       if (fd !== ROOT_FD) return EBADF;
       memory.setU32(at, 0);

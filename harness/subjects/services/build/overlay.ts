@@ -25,6 +25,7 @@ const REPLACED = {
   'net/net_fake.go': 'net',
   'os/pipe_wasm.go': 'pipe',
   'os/signal/signal_unix.go': 'signal',
+  'runtime/hearsay_inspect_wasip1.go': 'inspect',
   'syscall/hearsay_wasip1.go': 'syscall',
 };
 const DELETED = ['net/interface_stub.go', 'net/sockopt_fake.go', 'net/tcpsockopt_stub.go'];
@@ -70,6 +71,7 @@ const EDITS: Readonly<Record<string, readonly Edit[]>> = {
     bodyOf('Chown', 'return Chmod(path, 0)'),
     bodyOf('Fchown', 'return Fchmod(fd, 0)'),
   ],
+  'runtime/lock_wasip1.go': [bodyOf('beforeIdle', 'return nil, simBeforeIdle()')],
   'syscall/net_wasip1.go': [bodyOf('SetsockoptInt', 'return nil')],
   'syscall/syscall_wasip1.go': [
     [/return "wasip1", nil/, () => 'name, _ := Getenv("HOSTNAME"); return name, nil'],

@@ -2,6 +2,7 @@
  * A system in the simulator. As on a real backend, processes run below and the driver reports on them from outside: a member is up when it
  * first responds, and time zero is when all list each other. The simulator's own clock is ahead of the run's by that warm-up.
  */
+
 import type { Data, Probe } from '../../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import { addedBy, type PlannedFault } from '../../../../nemesis/registry.ts';
@@ -13,6 +14,7 @@ import type { Cluster, ClusterEvents, ClusterOptions, StartOptions, Termination 
 import type { EffectCounts } from '../../../model/effects.ts';
 import { describeExitReason } from '../../../model/exit-reason.ts';
 import type { TrafficLine } from '../../../model/history.ts';
+import type { Inspection } from '../../../model/idle.ts';
 import type { Discovery } from '../../../model/seeds.ts';
 import type { AnySystem } from '../../../model/system.ts';
 import { firstVersionOf } from '../../../model/upgrade.ts';
@@ -159,6 +161,7 @@ export class SystemCluster implements Cluster {
   pause = (member: string): void => this.#sim.pause(member);
   resume = (member: string): void => this.#sim.resume(member);
   addressOf = (member: string): string => this.#sim.addressOf(member);
+  inspect = (member: string, inspection: Inspection): boolean => this.#sim.inspect(member, inspection);
   finish = (): void => this.#sim.finish();
   effects = (): EffectCounts => this.#sim.effects();
 

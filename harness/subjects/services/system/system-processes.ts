@@ -99,6 +99,7 @@ export class SystemProcesses {
       onHostFailure: (member) => run.losePower(member),
       onFaults: (active) => run.callFaults.setFaults(active),
       onExit: (member) => this.#processOf(member)?.dispose(),
+      inspect: (member, inspection) => this.#processOf(member)?.inspect(inspection),
       terminate: (member) => this.#processOf(member)?.signal(stopSignal),
       stop: (member) => {
         if (this.#slots.get(member)?.isLeaving !== true) return undefined;

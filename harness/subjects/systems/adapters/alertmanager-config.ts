@@ -29,6 +29,7 @@ const SETTINGS: Readonly<Record<string, string>> = {
   'cluster.tcp-timeout': 'tcpTimeoutMs',
   'cluster.reconnect-interval': 'reconnectIntervalMs',
   'cluster.reconnect-timeout': 'reconnectTimeoutMs',
+  'alerts.gc-interval': 'alertGcIntervalMs',
   'data.retention': 'retentionMs',
   'data.maintenance-interval': 'maintenanceIntervalMs',
 };

@@ -2,6 +2,7 @@
  * Prometheus Alertmanager: members discover each other with memberlist and replicate silences and the notification log. The `register`
  * workload maps each key to a silence: a write creates or updates it, a delete expires it.
  */
+
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { probeTimeoutProblem } from '../../../../impl/primitives/probe-assumptions.ts';
@@ -16,6 +17,7 @@ import type {
   RunEvidence,
   SettingsSpec,
 } from '../../../../impl/protocol.ts';
+import { MAX_RETENTION_MS } from '../../../model/channel-claims.ts';
 import { SEEDS } from '../../../model/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../model/system.ts';
 import { formatDuration } from '../../../util/format.ts';
@@ -44,11 +46,13 @@ export type AlertmanagerSettings = {
   readonly reconnectTimeoutMs: number;
   readonly retentionMs: number;
   readonly maintenanceIntervalMs: number;
+  readonly alertGcIntervalMs?: number;
   readonly label?: boolean;
 };
 
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
+const ALERT_GC_INTERVAL_MS = HOUR_MS / 2;
 const TCP_TIMEOUT_MS = 10_000;
 /** How often a member resolves its peers' names again (`DefaultRefreshInterval` in cluster.go). No flag sets it. */
 const REFRESH_INTERVAL_MS = 15_000;
@@ -125,6 +129,7 @@ const settings: SettingsSpec<AlertmanagerSettings> = {
   },
   retentionMs: {
     default: 120 * HOUR_MS,
+    shortRetention: 10_000,
     unit: 'ms',
     doc: 'How long expired silences are retained.',
     source: 'alertmanager --data.retention',
@@ -133,11 +138,22 @@ const settings: SettingsSpec<AlertmanagerSettings> = {
   },
   maintenanceIntervalMs: {
     default: HOUR_MS / 4,
+    shortRetention: 15_000,
     unit: 'ms',
     doc: 'Interval between snapshots of silences to disk, and between garbage collections.',
     source: 'alertmanager --data.maintenance-interval',
     min: 1000,
     max: 24 * HOUR_MS,
+  },
+  alertGcIntervalMs: {
+    default: ALERT_GC_INTERVAL_MS,
+    shortRetention: 5000,
+    unit: 'ms',
+    doc: 'Interval between garbage collections of resolved alerts.',
+    source: 'alertmanager --alerts.gc-interval',
+    min: 1000,
+    max: 24 * HOUR_MS,
+    isLater: true,
   },
 };
 
@@ -152,7 +168,11 @@ function bounds(settings: AlertmanagerSettings, conditions: Conditions): Bounds 
   const needsRefresh = mayForget || faults.some(({ disturbsSeeds }) => disturbsSeeds);
   const refreshMs = needsRefresh ? REFRESH_INTERVAL_MS + SEEDS * tcpTimeoutMs : 0;
   const reconnectMs = (downCount: number): number => refreshMs + reconnectIntervalMs + downCount * tcpTimeoutMs;
-  return memberlistBounds(memberlist, reconnectMs, conditions);
+  const base = memberlistBounds(memberlist, reconnectMs, conditions);
+  // An ended silence past its retention is no longer merged, and keeps out an older copy until it is collected.
+  const collectionMs = settings.retentionMs + settings.maintenanceIntervalMs;
+  if (collectionMs > MAX_RETENTION_MS || base.convergenceMs === undefined) return base;
+  return { ...base, convergenceMs: base.convergenceMs + collectionMs };
 }
 
 const DOCUMENTATION = "Alertmanager's README, High Availability";
@@ -381,7 +401,7 @@ export const alertmanager: System<AlertmanagerSettings> = {
   tuning: { probeIntervalMs: [0.6], reconnectIntervalMs: [1 / 10] },
   checkSettings: probeTimeoutProblem,
   ignoredSettings: ({ probeIntervalMs }, _, context) => ({
-    ...unlessStarted(['gossipIntervalMs', 'maintenanceIntervalMs'], context),
+    ...unlessStarted(['gossipIntervalMs', 'maintenanceIntervalMs', 'alertGcIntervalMs'], context),
     ...unlessProbesAreFast(probeIntervalMs, settings.probeTimeoutMs.default, context),
   }),
   converges: true,
@@ -417,6 +437,7 @@ export const alertmanager: System<AlertmanagerSettings> = {
   discovery: 'name',
   command(member) {
     const { address, settings: chosen, config = [] } = member;
+    const { alertGcIntervalMs = ALERT_GC_INTERVAL_MS } = chosen;
     return {
       args: [
         '--config.file=alertmanager.yml',
@@ -434,6 +455,8 @@ export const alertmanager: System<AlertmanagerSettings> = {
         `--data.retention=${chosen.retentionMs}ms`,
         `--data.maintenance-interval=${chosen.maintenanceIntervalMs}ms`,
         ...optionFlags(member, `${address}:${CLUSTER_PORT}`),
+        // A stored plan may have this flag in its configuration, and no flag may be repeated.
+        ...(alertGcIntervalMs === ALERT_GC_INTERVAL_MS ? [] : [`--alerts.gc-interval=${alertGcIntervalMs}ms`]),
         ...(chosen.label === true ? withLabel(config, member) : config).map(argumentOf),
       ],
       files: { 'alertmanager.yml': routingConfig(member) },

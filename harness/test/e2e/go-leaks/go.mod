@@ -1,0 +1,3 @@
+module hearsay.example/leaks
+
+go 1.22
