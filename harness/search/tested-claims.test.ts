@@ -5,7 +5,8 @@ import type { PlanRequest } from '../plan/plan-request.ts';
 import { type FaultFlags, planOf } from '../test/e2e/scenario.testkit.ts';
 import { runTrials } from './batch.ts';
 import { exploreExitCode } from './explore-file.ts';
-import { DEFAULT_SPACE, type TrialSpace } from './generate/generate-trial.ts';
+import { DEFAULT_SPACE } from './generate/generate-trial.ts';
+import type { TrialSpace } from './generate/trial-space.ts';
 import { addTally, emptyTally, type SearchTally } from './tally.ts';
 import { type ClaimCounts, untestedClaims } from './tested-claims.ts';
 

@@ -7,8 +7,8 @@ import { conditionsOf } from '../model/conditions.ts';
 import { declarationOf } from '../model/declarations.ts';
 import type { Plan } from '../model/plan.ts';
 import type { PropertyResult } from '../model/verdict.ts';
-import type { TrialSpace } from './generate/generate-trial.ts';
 import { withKillsFor } from './generate/host-failures.ts';
+import type { TrialSpace } from './generate/trial-space.ts';
 
 export interface ClaimCount {
   /** Trials in which the property was valid or invalid. */

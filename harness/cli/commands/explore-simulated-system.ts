@@ -7,7 +7,7 @@ import type { Plan } from '../../model/plan.ts';
 import { checkLoadSize } from '../../plan/make-plan.ts';
 import { discoverApi } from '../../search/api/discover.ts';
 import { trialSeed } from '../../search/batch.ts';
-import type { TrialSpace } from '../../search/generate/generate-trial.ts';
+import type { TrialSpace } from '../../search/generate/trial-space.ts';
 import { simulatedPhaseMs } from '../../search/systems/generate-plan.ts';
 import { withoutFaults } from '../../search/systems/triage.ts';
 import { rejectFaultFreeSearch, SAMPLED_PLANS } from './explore-system.ts';

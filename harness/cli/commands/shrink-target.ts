@@ -22,7 +22,7 @@ import type { ScopedExpectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PropertyResult } from '../../model/verdict.ts';
 import { parseExploreFile } from '../../search/explore-file.ts';
-import type { SearchedSystem } from '../../search/generate/generate-trial.ts';
+import type { SearchedSystem } from '../../search/generate/trial-space.ts';
 import { behaviourLookup, quickSettings, violationsBy } from '../../search/shrink/oracle.ts';
 import { FEW_REGENERATED, type ShrinkOptions } from '../../search/shrink/shrink.ts';
 import { runsService, runTrial, violatedProperties } from '../../search/trial.ts';

@@ -3,7 +3,7 @@ import { partText } from '../../../reports/summary/build.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { servicePart } from '../../app/subjects/identity/service-part.ts';
 import type { SearchedBuilds } from '../../search/explore-file.ts';
-import type { TrialSpace } from '../../search/generate/generate-trial.ts';
+import type { TrialSpace } from '../../search/generate/trial-space.ts';
 import { goProtocolsAmong } from '../../subjects/services/other-builds.ts';
 import { wrapped } from '../terminal-text.ts';
 import { SystemTrials } from './systems/system-trials.ts';

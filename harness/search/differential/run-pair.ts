@@ -6,7 +6,7 @@ import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
 import { sampledKindOf } from '../generate/fault-kinds.ts';
-import type { TrialSpace } from '../generate/generate-trial.ts';
+import type { TrialSpace } from '../generate/trial-space.ts';
 import { withSeed } from '../shrink/regenerate-plan.ts';
 import { addTrial, emptyTally, type SearchTally } from '../tally.ts';
 import { claimCountsOf } from '../tested-claims.ts';

@@ -6,7 +6,8 @@ import type { Plan } from '../../model/plan.ts';
 import { serf } from '../../subjects/systems/adapters/serf.ts';
 import { generateSystemPlan } from '../systems/generate-plan.ts';
 import { sampledKindOf } from './fault-kinds.ts';
-import { generateTrial, type TrialSpace } from './generate-trial.ts';
+import { generateTrial } from './generate-trial.ts';
+import type { TrialSpace } from './trial-space.ts';
 
 const SEEDS = Array.from({ length: 100 }, (_, i) => `s${i}`);
 const SPACE: TrialSpace = {

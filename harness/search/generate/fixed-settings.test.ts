@@ -3,7 +3,8 @@ import { settingsOf } from '../../../impl/protocol.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.ts';
 import { userErrorMessage } from '../../model/user-error.testkit.ts';
-import { checkSpace, generateTrial, type TrialSpace } from './generate-trial.ts';
+import { checkSpace, generateTrial } from './generate-trial.ts';
+import type { TrialSpace } from './trial-space.ts';
 
 const SPACE: TrialSpace = {
   protocols: ['swim'],

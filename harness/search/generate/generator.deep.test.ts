@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { protocols } from '../../../impl/registry.ts';
-import { endsProcesses, NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
+import { endsProcesses, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.ts';
 import { SystemTrials } from '../../experiments/explore/systems/system-trials.ts';
 import { initialSize } from '../../model/added-members.ts';
@@ -10,10 +10,11 @@ import { decideTrial } from '../decide-trial.ts';
 import { systemTarget } from '../systems/generate-plan.ts';
 import { undecidedProperties } from '../tally.ts';
 import { violatedProperties } from '../trial.ts';
-import { DEFAULT_SPACE, generateTrial, type TrialSpace, targetOf } from './generate-trial.ts';
+import { DEFAULT_SPACE, generateTrial, targetOf } from './generate-trial.ts';
 import { drawOf, planBy } from './generator.ts';
 import { isStormFault } from './restart-storm.ts';
 import { STRATEGIES } from './strategies/registry.ts';
+import type { TrialSpace } from './trial-space.ts';
 import { fitsAnyWindow, supportsNemesis } from './weighted-faults.ts';
 
 const SEEDS = Array.from({ length: 500 }, (_, trial) => `a-${trial}`);
@@ -32,6 +33,7 @@ const FEATURES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   ),
   'a restart storm': has(isStormFault),
   'only a core healed': ({ closing }) => closing.core !== undefined,
+  'a full disk': has(({ type }) => type === 'disk-full'),
   'production timeouts': hasDefaults,
   'one or two members': ({ members }) => members.length <= 2,
   'ten or more members': (plan) => initialSize(plan) >= 10,
@@ -40,9 +42,9 @@ const FEATURES: Readonly<Record<string, (plan: Plan) => boolean>> = {
 describe.each([
   {
     name: 'memberlist',
-    target: targetOf(MEMBERLIST, PLAN_CATALOG, NEMESES),
+    target: targetOf(MEMBERLIST, PLAN_CATALOG, SEARCHED_NEMESES),
     generate: (seed: string, more?: Partial<TrialSpace>) =>
-      generateTrial({ ...MEMBERLIST, ...more }, seed, PLAN_CATALOG, NEMESES),
+      generateTrial({ ...MEMBERLIST, ...more }, seed, PLAN_CATALOG, SEARCHED_NEMESES),
   },
   {
     name: 'alertmanager',
@@ -65,7 +67,7 @@ describe.each([
     const types = new Set<string>(
       plans.filter(has(endsProcesses)).flatMap(({ faults }) => faults.map(({ type }) => type)),
     );
-    const supported = NEMESES.filter((nemesis) => fitsAnyWindow(nemesis) && supportsNemesis(target, nemesis));
+    const supported = SEARCHED_NEMESES.filter((nemesis) => fitsAnyWindow(nemesis) && supportsNemesis(target, nemesis));
     expect(supported.length).toBeGreaterThan(10);
     expect(supported.map(({ type }) => type).filter((type) => !types.has(type))).toEqual([]);
   });
@@ -84,16 +86,11 @@ describe.each([
     expect(new Set(given.map(initialSize))).toEqual(new Set([5]));
     expect(given.filter(hasDefaults)).toEqual([]);
   });
-
-  it('leave room for every strategy', () => {
-    const inTurn = STRATEGIES.filter(({ stream }) => stream === undefined);
-    expect(inTurn.reduce((sum, { weight }) => sum + weight(target), 0)).toBeLessThan(0.9);
-  });
 });
 
 it('discards a plan that leaves one of several members', () => {
   const space: TrialSpace = { ...DEFAULT_SPACE, protocols: ['swim'], nodes: [3, 3], faults: ['scale'] };
-  const plans = SEEDS.slice(0, 60).flatMap((seed) => generateTrial(space, seed, PLAN_CATALOG, NEMESES) ?? []);
+  const plans = SEEDS.slice(0, 60).flatMap((seed) => generateTrial(space, seed, PLAN_CATALOG, SEARCHED_NEMESES) ?? []);
   const left = plans.map(
     ({ members, faults }) =>
       members.length - faults.flatMap((fault) => (fault.type === 'remove' ? fault.targets : [])).length,
@@ -104,7 +101,7 @@ it('discards a plan that leaves one of several members', () => {
 const CORRECT = [...protocols.keys()].filter((name) => !name.startsWith('textbook/'));
 
 it.each(CORRECT)('%s is valid under each strategy', (name) => {
-  const target = targetOf({ ...DEFAULT_SPACE, protocols: [name] }, PLAN_CATALOG, NEMESES);
+  const target = targetOf({ ...DEFAULT_SPACE, protocols: [name] }, PLAN_CATALOG, SEARCHED_NEMESES);
   const plans = STRATEGIES.filter(({ weight, stream }) => stream === undefined && weight(target) > 0).flatMap(
     (strategy) =>
       SEEDS.slice(0, Number(process.env.HEARSAY_SEEDS ?? 4)).flatMap(

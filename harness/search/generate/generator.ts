@@ -18,6 +18,8 @@ import { type Draw, hasRole, isUnrestricted, type Strategy, systemOf, type Targe
 /** Stored with a search. Increase it whenever a seed yields other plans than in the last release. */
 export const GENERATOR_REVISION = 2;
 
+/** Weights are scaled down if they add up to more, so that the default strategy keeps some trials. */
+const MAX_IN_TURN = 0.8;
 /** About a minute of a service's search. */
 const EARLY_TRIALS = 50;
 
@@ -34,9 +36,10 @@ export function drawOf(seed: string): Draw {
 /** Yields the strategies that are chosen for a trial, in the order in which they are tried. */
 function* chosenStrategies(target: Target, draw: Draw): Generator<readonly [Strategy, Draw]> {
   if (!isUnrestricted(target, draw.seed)) return;
-  let rest = draw.position;
-  for (const strategy of STRATEGIES) {
-    const weight = strategy.weight(target);
+  const weighted = STRATEGIES.map((strategy) => ({ strategy, weight: strategy.weight(target) }));
+  const inTurn = weighted.reduce((sum, { strategy, weight }) => sum + (strategy.stream === undefined ? weight : 0), 0);
+  let rest = draw.position * Math.max(1, inTurn / MAX_IN_TURN);
+  for (const { strategy, weight } of weighted) {
     const roll = strategy.stream === undefined ? rest : split(draw.seed, strategy.stream).next();
     if (roll >= 0 && roll < weight) yield [strategy, { ...draw, position: roll / weight }];
     if (strategy.stream === undefined) rest -= weight;

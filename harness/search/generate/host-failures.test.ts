@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { createRegistry } from '../../app/registry.ts';
-import { DEFAULT_SPACE, generateTrial, type TrialSpace } from './generate-trial.ts';
+import { DEFAULT_SPACE, generateTrial } from './generate-trial.ts';
+import type { TrialSpace } from './trial-space.ts';
 
 const { catalog } = createRegistry();
 

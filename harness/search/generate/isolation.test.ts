@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { createRegistry } from '../../app/registry.ts';
 import { startsForeignMember } from '../../model/foreign-members.ts';
-import { DEFAULT_SPACE, generateTrial, type TrialSpace } from './generate-trial.ts';
+import { DEFAULT_SPACE, generateTrial } from './generate-trial.ts';
+import type { TrialSpace } from './trial-space.ts';
 
 const { catalog } = createRegistry();
 

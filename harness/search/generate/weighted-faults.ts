@@ -11,7 +11,7 @@ import { type KillFault, kill } from '../../../nemesis/kill.ts';
 import { loss } from '../../../nemesis/loss.ts';
 import { type PartitionShape, partition, supportsShape } from '../../../nemesis/partition.ts';
 import { pause } from '../../../nemesis/pause.ts';
-import { DEPLOYMENT_KINDS, NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
+import { DEPLOYMENT_KINDS, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { replace } from '../../../nemesis/replace.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
 import { backendSupport, isOffered } from '../../clusters/capabilities.ts';
@@ -191,7 +191,7 @@ export const supportsNemesis = ({ supports }: FaultChoice, nemesis: Nemesis): bo
   );
 
 /** The nemeses that some backend can inject into a system. */
-const OF_SYSTEMS = NEMESES.filter(
+const OF_SYSTEMS = SEARCHED_NEMESES.filter(
   (nemesis) => fitsAnyWindow(nemesis) && nemesis.needs.every((need) => isOffered('system', need)),
 );
 

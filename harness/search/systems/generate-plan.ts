@@ -1,6 +1,6 @@
 /** The generator's entry for systems, and the adaptation of a finding's plan to other settings. */
 
-import { addedBy, isCrash, NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
+import { addedBy, isCrash, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
@@ -31,7 +31,7 @@ export function systemTarget(
   { system, trials = {}, isSimulated = false, ...choices }: SystemSpace,
   catalog: PlanCatalog,
 ): Target {
-  const nemeses = (isSimulated ? NEMESES : OF_REAL_PROCESSES).filter(
+  const nemeses = (isSimulated ? SEARCHED_NEMESES : OF_REAL_PROCESSES).filter(
     ({ type }) => choices.excluded?.includes(type) !== true,
   );
   return {

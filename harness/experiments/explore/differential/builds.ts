@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
-import { NEMESES } from '../../../../nemesis/registry.ts';
+import { SEARCHED_NEMESES } from '../../../../nemesis/registry.ts';
 import { loadProtocolFiles } from '../../../app/load-custom-protocols.ts';
 import { isModule } from '../../../app/options/parse-options.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../../app/protocol-registry.ts';
@@ -15,7 +15,8 @@ import type { GoSource } from '../../../model/system.ts';
 import type { Upgradable } from '../../../model/upgrade.ts';
 import type { Sides } from '../../../search/differential/pair.ts';
 import type { PairDependencies } from '../../../search/differential/run-pair.ts';
-import { generateTrial, type SearchedSystem, type TrialSpace } from '../../../search/generate/generate-trial.ts';
+import { generateTrial } from '../../../search/generate/generate-trial.ts';
+import type { SearchedSystem, TrialSpace } from '../../../search/generate/trial-space.ts';
 import { buildNameOf, otherSource } from '../../../subjects/services/build/other-source.ts';
 import { goProtocolsAmong, withBuild } from '../../../subjects/services/other-builds.ts';
 import { prepareLibraries } from '../pool.ts';
@@ -112,6 +113,6 @@ export async function loadBuilds(
     new: next.analyzerDeps,
     mixed: { ...old.analyzerDeps, protocols },
     changed: changed.filter((name) => replaced.some((each) => each.name === name)),
-    generate: (space, seed) => generateTrial(space, seed, old.catalog, NEMESES),
+    generate: (space, seed) => generateTrial(space, seed, old.catalog, SEARCHED_NEMESES),
   };
 }

@@ -9,7 +9,7 @@ import type { ScopedExpectation } from '../../../model/expectation.ts';
 import { type Plan, planText } from '../../../model/plan.ts';
 import { startsNewVersion } from '../../../model/upgrade.ts';
 import { writeAtomically } from '../../../run/store/store.ts';
-import type { SearchedSystem } from '../../../search/generate/generate-trial.ts';
+import type { SearchedSystem } from '../../../search/generate/trial-space.ts';
 import type { FailureGroup } from '../../../search/tally.ts';
 import { plural } from '../../../util/format.ts';
 import { knownFailuresOf, similarFailureLines } from '../../reproduce/match-known-failure.ts';

@@ -5,7 +5,7 @@ import { supportedBy } from '../../../app/support/sampled-faults.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { startsNewVersion } from '../../../model/upgrade.ts';
 import { checkPlan } from '../../../plan/check-plan.ts';
-import type { SearchedSystem, TrialSpace } from '../../../search/generate/generate-trial.ts';
+import type { SearchedSystem, TrialSpace } from '../../../search/generate/trial-space.ts';
 import { generateSystemPlan } from '../../../search/systems/generate-plan.ts';
 import { systemFlagsFor } from './shrunk-failures.ts';
 import { SystemTrials } from './system-trials.ts';
@@ -26,13 +26,18 @@ describe('plans of a system in the simulator', async () => {
     expect(await plansOf()).toEqual(plans);
   });
 
-  it.runIf(process.arch === 'x64')('are accepted for real processes', async () => {
-    const { only, registry } = await resolveSystem('alertmanager');
-    for (const plan of plans) {
-      checkPlan(plan, registry.catalog, plan.seed);
-      expect(plan.faults.every(supportedBy(only, 'netns')), plan.seed).toBe(true);
-    }
-  });
+  it.runIf(process.arch === 'x64')(
+    'are accepted for real processes, but for faults of the simulated machine',
+    async () => {
+      const { only, registry } = await resolveSystem('alertmanager');
+      for (const plan of plans) {
+        checkPlan(plan, registry.catalog, plan.seed);
+        const refused = plan.faults.filter((fault) => !supportedBy(only, 'netns')(fault));
+        for (const { type } of refused)
+          expect(['disk-full', 'syscall-error', 'reject-routes', 'preempt']).toContain(type);
+      }
+    },
+  );
 
   it('read views less often than a single run, but in time for each poll', () => {
     for (const { viewEveryMs = 100, closing } of plans) {
