@@ -24,3 +24,6 @@ require (
 )
 
 replace hearsay.example/hearsay => ../hearsay
+
+// Old versions of Serf have no go.mod and would get the latest version, which has another module path.
+replace github.com/armon/go-metrics => github.com/armon/go-metrics v0.4.1

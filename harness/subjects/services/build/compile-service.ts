@@ -8,10 +8,12 @@ import { UserError } from '../../../model/errors.ts';
 import { runGo, SIMULATOR_TARGET } from '../../sandbox/go-command.ts';
 import { applyPatches } from './apply-patches.ts';
 import { BuildDirectory } from './build-directory.ts';
+import { suspectRequirements } from './downgrades.ts';
 import type { GoSource } from './go-source.ts';
 import { instrument, packagesToCover } from './instrument.ts';
 import { type GoPackage, listPackages, type RunInBuild } from './list-packages.ts';
 import { type LocatedPackage, locatePackage } from './locate-package.ts';
+import type { ModuleVersion } from './module-copies.ts';
 import { HEARSAY_MODULE, type ModuleSetup, type Replacement, setUpModule } from './module-setup.ts';
 import { leaveOutOptional } from './optional-glue.ts';
 import { goPath, serviceOverlay } from './overlay.ts';
@@ -64,13 +66,44 @@ export interface BuildInfo {
   readonly covered: readonly CoveredFile[];
 }
 
+interface BuildFailure {
+  readonly error: UserError;
+  /** Further versions with which the build may succeed. */
+  readonly downgrades: readonly ModuleVersion[];
+  /** A package that failed has coverage counters. */
+  readonly isCovered: boolean;
+}
+
 /** Writes the program to `output`, unless that is up to date. Throws a UserError if it cannot be built. */
 export function compileService(source: GoSource, directory: string, output: string): BuildInfo {
+  const first = attempt(source, [], directory, output);
+  if (!('error' in first)) return first;
+  const pinned: ModuleVersion[] = [];
+  for (let { downgrades } = first; downgrades.length > 0; ) {
+    pinned.push(...downgrades);
+    const next = attempt(source, pinned, directory, output);
+    if (!('error' in next)) return next;
+    ({ downgrades } = next);
+  }
+  // Counters shift the columns of errors, and can make a function too large.
+  const last = first.isCovered ? attempt({ ...source, cover: [] }, [], directory, output) : first;
+  if ('error' in last) throw last.error;
+  return last;
+}
+
+function attempt(
+  source: GoSource,
+  pinned: readonly ModuleVersion[],
+  directory: string,
+  output: string,
+): BuildInfo | BuildFailure {
   const service = setUpBuild(source, directory);
   const { located, replacement, build, setup, run } = service;
+  for (const module of pinned) setup.pin(module);
+  const unpinned = setup.requiredByReplacement?.filter(({ Path }) => pinned.every((one) => one.Path !== Path)) ?? [];
   const target = `./${setUpMainPackage(source.glue, service)}`;
   const list = (): GoPackage[] => {
-    const packages = listPackages(run, ['-deps', target], located.given);
+    const packages = listPackages(run, ['-deps', target], replacement?.given ?? located.given);
     if (source.glue !== undefined) checkGlueIsUsed(source.glue, packages.at(-1));
     return packages;
   };
@@ -84,14 +117,14 @@ export function compileService(source: GoSource, directory: string, output: stri
     const { isOk, stderr } = run('build', ['-o', output, target]);
     if (isOk)
       return { module: module && { ...module, ...(leftOut.length > 0 && { leftOut: leftOut.sort() }) }, covered };
-    // Counters shift the columns of errors, and can make a function too large.
-    if (covered.some((file) => stderr.includes(`# ${file.package}\n`)))
-      return compileService({ ...source, cover: [] }, directory, output);
     const packages = list();
-    const more = replacement === undefined ? [] : leaveOutOptional(stderr, packages, build);
-    if (more.length === 0)
-      throw compileRefusal(stderr, { given, goVersion: toolchain.version, packages, patched, replacement });
+    const downgrades = suspectRequirements(replacement?.module ?? '', unpinned, stderr, packages);
+    const isCovered = covered.some((file) => stderr.includes(`# ${file.package}\n`));
+    const more = replacement === undefined || downgrades.length > 0 ? [] : leaveOutOptional(stderr, packages, build);
     leftOut.push(...more);
+    if (more.length > 0) continue;
+    const error = compileRefusal(stderr, { given, goVersion: toolchain.version, packages, patched, replacement });
+    return { error, downgrades, isCovered };
   }
 }
 

@@ -1,9 +1,11 @@
 /** Sets up the main module, or its workspace, in a build directory. Go gets copies of go.mod, go.work and their sums, which it may change. */
+
 import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { runGo } from '../../sandbox/go-command.ts';
 import type { BuildDirectory } from './build-directory.ts';
 import type { LocatedPackage } from './locate-package.ts';
+import type { ModuleVersion } from './module-copies.ts';
 import { moduleRefusal } from './module-refusals.ts';
 import { goPath } from './overlay.ts';
 import { minorOf } from './toolchain.ts';
@@ -20,6 +22,10 @@ export interface ModuleSetup {
   readonly env: Readonly<Record<string, string>>;
   /** Makes Go take all versions of a module from `directory`. Returns the directory as Go sees it. */
   replace(module: string, directory: string): string;
+  /** Makes Go use exactly this version. */
+  pin(module: ModuleVersion): void;
+  /** What the go.mod of a replaced dependency requires. */
+  readonly requiredByReplacement?: readonly ModuleVersion[];
 }
 
 interface Module {
@@ -30,7 +36,7 @@ interface Module {
 /** What `go mod edit -json` and `go work edit -json` print. */
 interface Manifest {
   readonly Module?: Module;
-  readonly Require?: readonly Module[] | null;
+  readonly Require?: readonly ModuleVersion[] | null;
   readonly Replace?: readonly { readonly Old: Module; readonly New: Module }[] | null;
   readonly Use?: readonly { readonly DiskPath: string }[] | null;
 }
@@ -38,6 +44,7 @@ interface Manifest {
 type Kind = 'mod' | 'work';
 
 const withVersion = ({ Path, Version }: Module): string => (Version === undefined ? Path : `${Path}@${Version}`);
+const pinFlag = (module: ModuleVersion): string => `-replace=${module.Path}=${withVersion(module)}`;
 const readIfPresent = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
 /** A dependency, and the sources that stand in for it. */
@@ -88,6 +95,7 @@ class Setup {
       flags: [`-modfile=${modFile}`, `-mod=${published !== undefined && isIncomplete ? 'mod' : 'readonly'}`],
       env: { GOWORK: 'off' },
       replace: (module, directory) => this.#replace('mod', goMod, root, module, directory),
+      pin: (module) => this.#edit('mod', goMod, [pinFlag(module)]),
     };
   }
 
@@ -123,13 +131,15 @@ class Setup {
       flags: ['-mod=readonly'],
       env: { GOWORK: goWork },
       replace: (module, directory) => this.#replace('work', goWork, here, module, directory),
+      pin: (module) => this.#edit('work', goWork, [pinFlag(module)]),
     };
   }
 
   /** The replacement may require other modules and versions, and the modules beside it in its checkout. */
-  withReplacement(setup: ModuleSetup, { module, moduleRoot }: Replacement): ModuleSetup {
-    const siblings = localReplacements(this.#read('mod', join(moduleRoot, 'go.mod')), moduleRoot);
-    for (const { path, directory } of siblings)
+  withReplacement(own: ModuleSetup, { module, moduleRoot }: Replacement): ModuleSetup {
+    const manifest = this.#read('mod', join(moduleRoot, 'go.mod'));
+    const setup = { ...own, requiredByReplacement: manifest.Require ?? [] };
+    for (const { path, directory } of localReplacements(manifest, moduleRoot))
       if (path !== HEARSAY_MODULE && existsSync(join(directory, 'go.mod'))) setup.replace(path, directory);
     setup.replace(module, moduleRoot);
     if (setup.env.GOWORK !== 'off') return setup;

@@ -38,7 +38,10 @@ describe.skipIf(!hasGo)('another build of a Go program (needs go)', () => {
     go.publish(LIB, 'v1.0.0', libReturning('"<<old>>"'));
     go.publish(LIB, 'v1.1.0', PINNED);
     go.publish('example.test/fork', 'v1.5.0', { ...PINNED, ...libReturning('"<<fork>>"') });
-    go.publish('example.test/dep', 'v1.0.0', library('dep', '<<dep>>'));
+    go.publish('example.test/dep', 'v1.0.0', {
+      ...library('dep', '<<dep>>'),
+      'gone/gone.go': 'package gone\n\nconst Text = "<<dep>>"\n',
+    });
     const directory = go.write('glue', {
       'go.mod': goMod('example.test/glue', `require ${LIB} v1.1.0`),
       'main.go': mainPrinting('lib.Text()', LIB),
@@ -59,6 +62,25 @@ describe.skipIf(!hasGo)('another build of a Go program (needs go)', () => {
     expect(build('v1.0.0')).toMatchObject({
       texts: ['kept', 'old'],
       module: { path: LIB, version: 'v1.0.0', leftOut: ['optional_new.go', 'optional_sub.go'] },
+    });
+  });
+
+  it.each([
+    ['a name', 'dep.Text', 'example.test/dep'],
+    ['a package', 'gone.Text', 'example.test/dep/gone'],
+  ])('downgrades a dependency whose selected version lacks %s', (name, expression, path) => {
+    go.publish('example.test/dep', 'v1.1.0', { 'go.mod': goMod('example.test/dep'), 'dep.go': 'package dep\n' });
+    const glue = go.write('newer', {
+      'go.mod': goMod('example.test/glue', `require ${LIB} v1.1.0`, 'require example.test/dep v1.1.0'),
+      'main.go': mainPrinting('lib.Text()', LIB),
+    });
+    const files = {
+      ...libReturning(expression, `import "${path}"`),
+      'go.mod': goMod(LIB, 'require example.test/dep v1.0.0'),
+    };
+    expect(build(go.write(name, files), { package: glue })).toMatchObject({
+      texts: ['dep'],
+      covered: expect.arrayContaining([expect.objectContaining({ package: LIB })]),
     });
   });
 
