@@ -38,6 +38,7 @@ const VALUES: Readonly<Record<string, readonly (string | true)[]>> = {
   operator: ['sigterm'],
   rollout: [true, 'same-address', 'new-names,reuse-addresses'],
   scale: ['+1', '-1'],
+  'syscall-error': ['accept'],
   discovery: ['late', 'stale'],
 };
 const FAULTS: readonly Options[] = CLI_NEMESES.flatMap(({ type, flag }) =>

@@ -14,7 +14,7 @@ import { asProtocolPlan, withProgram } from '../../app/subjects/program-as-proto
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { resolveSystem } from '../../app/subjects/real-system.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
-import { needsNewBuild, runCommand } from '../../experiments/explore/systems/shrunk-failures.ts';
+import { isConfirmable, needsNewBuild, runCommand } from '../../experiments/explore/systems/shrunk-failures.ts';
 import { SystemTrials } from '../../experiments/explore/systems/system-trials.ts';
 import { isProgram } from '../../model/declarations.ts';
 import { UserError } from '../../model/errors.ts';
@@ -120,7 +120,7 @@ async function systemTarget(
     violationsBy: (candidate, isFull) => simulated.violationsBy(candidate, isFull, expect),
     commands: (shrunk, planPath) => ({
       replay: runCommand(shrunk, planPath, flags, 'sim'),
-      'confirm on real processes': runCommand(shrunk, planPath, flags),
+      ...(isConfirmable(shrunk) && { 'confirm on real processes': runCommand(shrunk, planPath, flags) }),
     }),
   };
 }

@@ -92,6 +92,9 @@ test.each<[string, RunOptions, object]>([
     { kind: 'preload', stored: 50 },
   ],
   ['a rollout of a setting', { rollout: true, upgradeTo: 'intervalMs=100' }, { address: '10.0.0.6', version: 'new' }],
+  ['a full disk', { diskFull: 'all' }, { type: 'info', f: 'write' }],
+  ['failing system calls', { syscallError: 'accept,send,fsync' }, { type: 'fault', kind: 'syscall-error' }],
+  ['a failure of all hosts', { hostFailure: 'all', strict: true }, { event: 'up', boot: 2 }],
   ['churn', { churn: '1/s' }, { kind: 'status', status: 'left' }],
   ['late lookups in a cold start', { discovery: 'late=300ms' }, { type: 'fault', kind: 'discovery' }],
 ])('the service passes %s', async (_, options, evidence) => {

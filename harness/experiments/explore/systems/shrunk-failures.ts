@@ -5,7 +5,9 @@ import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
 import { parseUpgrade } from '../../../app/options/parse-upgrade.ts';
 import { SYSTEMS_CLUSTER } from '../../../app/subjects/real-system.ts';
+import { backendSupport } from '../../../clusters/capabilities.ts';
 import type { ScopedExpectation } from '../../../model/expectation.ts';
+import { obstaclesOf } from '../../../model/obstacles.ts';
 import { type Plan, planText } from '../../../model/plan.ts';
 import { startsNewVersion } from '../../../model/upgrade.ts';
 import { writeAtomically } from '../../../run/store/store.ts';
@@ -89,3 +91,6 @@ export const needsNewBuild = (plan: Plan): boolean =>
 export function runCommand(plan: Plan, path: string, system: SearchedSystem, cluster = SYSTEMS_CLUSTER): string {
   return formatCommand(`nemesis --plan ${shellQuote(path)} ${systemFlagsFor(plan, system, cluster)}`);
 }
+
+/** Whether real processes can run the plan. Some faults exist only in the simulator. */
+export const isConfirmable = (plan: Plan): boolean => obstaclesOf(plan, backendSupport('netns', 'system')).length === 0;
