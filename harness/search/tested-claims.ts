@@ -22,6 +22,9 @@ export type ClaimCounts = Readonly<Record<string, ClaimCount>>;
 
 const keyOf = (channel: string, property: string): string => `${channel}/${property}`;
 
+/** These need no claim, and only some trials test them. Their keys have no protocol. */
+const UNCLAIMED = ['api-calls', 'api-data', 'assertions', 'return-to-idle'];
+
 /** The properties that only certain faults test, with those kinds as `--faults` names them. */
 const TESTED_BY: Readonly<Record<string, readonly string[]>> = {
   detection: ['kill', 'churn'],
@@ -76,6 +79,10 @@ export function claimCountsOf(
         !isTested && allowsFaultsFor(property, space) && !isVoid(property, subject, channel.settings, plan);
       counts[keyOf(channel.name, property)] = { tested: Number(isTested), missed: Number(isMissed) };
     }
+  }
+  for (const { name, verdict } of results) {
+    if (UNCLAIMED.includes(name) && (verdict === 'valid' || verdict === 'invalid'))
+      counts[name] = { tested: 1, missed: 0 };
   }
   return counts;
 }
