@@ -4,6 +4,7 @@ import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';
 import { parseDuration, parseFraction } from '../harness/model/units.ts';
 import { formatDuration, percent } from '../harness/util/format.ts';
+import type { Random } from '../impl/protocol.ts';
 import { halved, perWindow, splitArgument } from './arguments.ts';
 
 interface PreemptArgument {
@@ -21,10 +22,13 @@ export interface PreemptFault extends MemberFault, PreemptArgument {
 
 const DEFAULT: PreemptArgument = { fraction: 0.25, stallMs: 1000 };
 /** Calls of glue must return within their timeouts whatever the faults, so glue relies on this limit. */
-const MAX_STALL_MS = 2000;
-const FRACTIONS = [0.1, 0.25, 0.5];
+export const MAX_STALL_MS = 2000;
+const FRACTIONS = [0.1, 0.25, 0.25, 0.5, 0.5];
 const STALLS_MS = [0, 200, 1000, MAX_STALL_MS, MAX_STALL_MS];
 const USAGE = '--preempt 25%,1s';
+
+export const preemptionOf = (targets: readonly string[], argument: PreemptArgument, random: Random) =>
+  ({ type: 'preempt', targets, ...argument, seed: random.int(1e6) }) as const;
 
 export const preempt: FaultDefinition<PreemptFault, PreemptArgument> = {
   type: 'preempt',
@@ -63,12 +67,7 @@ export const preempt: FaultDefinition<PreemptFault, PreemptArgument> = {
     return { fraction: parseFraction(sites, '--preempt'), stallMs };
   },
   plan: (argument, context) =>
-    perWindow(context, () => ({
-      type: 'preempt',
-      targets: context.takenNames ?? context.members,
-      ...argument,
-      seed: context.random.int(1e6),
-    })),
+    perWindow(context, () => preemptionOf(context.takenNames ?? context.members, argument, context.random)),
   sample: (random) => ({
     fraction: FRACTIONS[random.int(FRACTIONS.length)] as number,
     stallMs: STALLS_MS[random.int(STALLS_MS.length)] as number,

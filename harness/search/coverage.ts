@@ -4,6 +4,7 @@
  */
 
 import type { AnyProtocol } from '../../impl/protocol.ts';
+import { preempt } from '../../nemesis/preempt.ts';
 import {
   DEPLOYMENT_KINDS,
   isByzantineBehaviour,
@@ -89,7 +90,7 @@ export function coverable(protocols: readonly AnyProtocol[], deploys = false): C
   const canBeByzantine = protocols.some((protocol) => protocol.byzantineBehaviours !== undefined);
   const kinds = [
     ...PROTOCOL_FAULT_KINDS,
-    ...(protocols.some(isGoService) ? SYSTEM_CALL_KINDS : []),
+    ...(protocols.some(isGoService) ? [...SYSTEM_CALL_KINDS, preempt] : []),
     ...(deploys ? DEPLOYMENT_KINDS : []),
   ]
     .map(({ type }) => type)

@@ -1,5 +1,6 @@
 /** Parsers for the options that `explore` does not share with a run. Invalid input throws a UserError. */
 import { hostFailure } from '../../../nemesis/host-failure.ts';
+import { preempt } from '../../../nemesis/preempt.ts';
 import { SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { clustersFor } from '../../app/cluster-registry.ts';
 import { leadingValue } from '../../app/options/aliases.ts';
@@ -16,7 +17,12 @@ export type FaultSelection = Pick<FaultChoice, 'kinds' | 'excluded'>;
 
 const MAX_TRIALS = 10_000_000;
 const MAX_THREADS = 256;
-export const SIMULATED_KINDS = [...SEARCHED_NEMESES.map(({ type }) => type), hostFailure.type, ...DEPLOYMENT_FLAGS];
+export const SIMULATED_KINDS = [
+  ...SEARCHED_NEMESES.map(({ type }) => type),
+  hostFailure.type,
+  preempt.type,
+  ...DEPLOYMENT_FLAGS,
+];
 
 export const EXPLORE_PARSERS = {
   workload: oneOf('--workload', nodes.workloads),

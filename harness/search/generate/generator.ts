@@ -11,6 +11,7 @@ import { withFewerReads } from './fewer-reads.ts';
 import { finishPlan, isService } from './finish-plan.ts';
 import { withFixedMembers } from './fixed-members.ts';
 import { samplesHostFailures, withHostFailures, withKillsFor } from './host-failures.ts';
+import { withPreemption } from './preemption.ts';
 import { defaultStrategy, STRATEGIES } from './strategies/registry.ts';
 import { hasSurvivors } from './survivors.ts';
 import { type Draw, hasRole, isUnrestricted, type Strategy, systemOf, type Target } from './target.ts';
@@ -89,7 +90,7 @@ function complete(sampled: Plan, target: Target): Plan {
   if (isSimulated && system !== undefined) plan = withFewerReads(plan, system);
   if (space.settings === 'production' && hasRole(target, 'membership') && !isService(target))
     plan = withLossesAfterBootstrap(plan, catalog);
-  return finishPlan(plan, target);
+  return finishPlan(withPreemption(plan, target), target);
 }
 
 function withCrashedHosts(plan: Plan, target: Target): Plan {

@@ -11,6 +11,7 @@ import { type KillFault, kill } from '../../../nemesis/kill.ts';
 import { loss } from '../../../nemesis/loss.ts';
 import { type PartitionShape, partition, supportsShape } from '../../../nemesis/partition.ts';
 import { pause } from '../../../nemesis/pause.ts';
+import { preempt } from '../../../nemesis/preempt.ts';
 import { DEPLOYMENT_KINDS, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { replace } from '../../../nemesis/replace.ts';
 import { resolveTargets } from '../../../nemesis/targets.ts';
@@ -325,7 +326,9 @@ export function sampleReplacement(
 
 /** The types that faults have in a system's plans. */
 export const PLANNED_TYPES: readonly string[] = [
-  ...new Set([...GENERATORS, ...OF_SYSTEMS, hostFailure, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type)),
+  ...new Set(
+    [...GENERATORS, ...OF_SYSTEMS, hostFailure, preempt, replace, ...DEPLOYMENT_KINDS].map(({ type }) => type),
+  ),
 ];
 
 const kindsWith = (nemeses: readonly Nemesis[]): readonly string[] => [
@@ -333,6 +336,6 @@ const kindsWith = (nemeses: readonly Nemesis[]): readonly string[] => [
 ];
 
 /** The fault kinds that a search of a system can generate in the simulator. */
-export const SIMULATED_SYSTEM_KINDS = kindsWith(OF_SYSTEMS);
+export const SIMULATED_SYSTEM_KINDS = kindsWith([...OF_SYSTEMS, preempt]);
 /** Those that it can generate on real processes. */
 export const SAMPLED_KINDS = kindsWith(OF_REAL_PROCESSES);

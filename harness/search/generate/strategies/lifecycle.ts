@@ -1,10 +1,12 @@
 /** Faults while a member starts or stops. That code runs once in a process, and independent faults rarely meet it. */
+import { MAX_STALL_MS, preempt, preemptionOf } from '../../../../nemesis/preempt.ts';
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import { targetsOf } from '../../../model/fault.ts';
 import type { Nemesis, TimeWindow } from '../../../model/nemesis.ts';
 import { subjectSupport } from '../../../model/subject-support.ts';
 import { isService } from '../finish-plan.ts';
 import { pickOne } from '../pick.ts';
+import { samplesPreemption } from '../preemption.ts';
 import { serviceWeight, type Target } from '../target.ts';
 import { fitsAnyWindow, type SampledFault, sampleNemesis, supportsNemesis } from '../weighted-faults.ts';
 import { CHANGES, crash, crashAndRecover, join, RESTARTS, restart, stop } from './member-faults.ts';
@@ -80,21 +82,25 @@ export const interruptedChange = sequenceStrategy({
 });
 
 const RESTART_COUNTS = [4, 8, 12];
+const PREEMPTED_P = 0.85;
 
 /** Members restart with their state in quick succession. Each start and stop is another chance for a race with the peers' messages. */
 export const repeatedRestarts = sequenceStrategy({
   name: 'repeated-restarts',
-  weight: serviceWeight(0.05),
+  weight: (target) => serviceWeight(samplesPreemption(target) ? 0.08 : 0.05)(target),
   minMembers: 2,
   faults(context) {
     const { members, random, stepMs } = context;
     const kinds = context.variant([[restart], [restart, crashAndRecover], [crashAndRecover]]);
     let untilMs = 0;
-    return Array.from({ length: pickOne(random, RESTART_COUNTS) }, (_, index) => {
+    const restarts = Array.from({ length: pickOne(random, RESTART_COUNTS) }, (_, index) => {
       const atMs = stepAfter(untilMs, context);
       untilMs = atMs + MIN_DOWN_MS + anyDelayMs(stepMs, random);
       return pickOne(random, kinds)(members.slice(index % members.length), { atMs, untilMs });
     });
+    if (!samplesPreemption(context.target) || random.next() >= PREEMPTED_P) return restarts;
+    const preemption = preemptionOf(members, { ...preempt.sample(random, members), stallMs: MAX_STALL_MS }, random);
+    return [{ ...preemption, atMs: 0, untilMs: untilMs + MAX_STALL_MS }, ...restarts];
   },
 });
 

@@ -20,12 +20,18 @@ const BRIEF_MS = 0.2;
 const MIN_BRIEF_P = 0.02;
 /** A site is rare for this many executions in a process. */
 const RARE_EXECUTIONS = 2;
-/** Other sites leave this part of the budget to rare ones. */
+/** The probability of a long delay at a site's first execution. A call of the standard library has many points, which are all alike. */
+const [LONG_P, INDIRECT_LONG_P] = [0.5, 0.1];
+/** A long delay leaves the rest of the budget to the brief ones after it. */
+const MAX_SPENT = 0.9;
+/** Frequent sites leave this part of the budget to rare ones. */
 const RESERVE = 0.75;
 /** The budget grows by this fraction of the time without delays. */
 const REFILL_RATE = 0.5;
-/** The probability that a goroutine waits for the end of another's long delay, and for how much longer. */
-const [JOIN_P, JOIN_MS] = [0.25, 4];
+/** By long delay, the probability that another goroutine waits for its end. Without that, a message gets all the way through. */
+const JOIN_PS = [0, 0, 0.2, 0.7];
+/** How much longer such a goroutine waits at most. */
+const JOIN_MS = 4;
 
 export class DelayPolicy {
   readonly #fault: PreemptFault;
@@ -37,7 +43,8 @@ export class DelayPolicy {
   #budgetMs: number;
   /** The time up to which the budget is accounted for. No delay ends later. */
   #paidUntilMs = Number.NEGATIVE_INFINITY;
-  #longDelay = { number: 0, untilMs: Number.NEGATIVE_INFINITY };
+  /** `cause` is a hash of the execution that began it. */
+  #longDelay = { cause: 0, untilMs: Number.NEGATIVE_INFINITY };
 
   /** `process` names the member and its boot. */
   constructor(fault: PreemptFault, process: string) {
@@ -74,13 +81,19 @@ export class DelayPolicy {
     const isInCycle = site.isInLockCycle && holdsLock;
     if (nowMs < this.#longDelay.untilMs) {
       // The delayed goroutine then continues while this one is inside a window of its own.
-      if (randomAt(key, -this.#longDelay.number) < JOIN_P) return this.#longDelay.untilMs - nowMs + length * JOIN_MS;
+      const { cause, untilMs } = this.#longDelay;
+      const joinP = JOIN_PS[Math.floor(randomAt(cause, 0) * JOIN_PS.length)] ?? 0;
+      if (randomAt(cause, site.key) < joinP) return untilMs - nowMs + length * JOIN_MS;
     } else if (isReachable && this.#budgetMs > stallMs / 8) {
+      const beginLong = (delayMs: number): number => {
+        this.#longDelay = { cause: key ^ count, untilMs: nowMs + delayMs };
+        return delayMs;
+      };
+      const longP = (site.isIndirect && site.operation !== 'io' ? INDIRECT_LONG_P : LONG_P) / count;
       const spareMs = this.#budgetMs - RESERVE * stallMs;
-      if (isInCycle && this.#triesCycle(site, roll)) return this.#beginLong(nowMs, 0.9 * this.#budgetMs);
-      if (count <= RARE_EXECUTIONS && roll < (site.isIndirect && site.operation !== 'io' ? 0.1 : 0.5) / count)
-        return this.#beginLong(nowMs, 0.9 * length * this.#budgetMs);
-      if (spareMs > 0 && roll < 0.5 / count) return this.#beginLong(nowMs, length * spareMs);
+      if (isInCycle && this.#triesCycle(site, roll)) return beginLong(MAX_SPENT * this.#budgetMs);
+      if (count <= RARE_EXECUTIONS && roll < longP) return beginLong(MAX_SPENT * Math.sqrt(length) * this.#budgetMs);
+      if (spareMs > 0 && roll < longP) return beginLong(length * spareMs);
     }
     return isInCycle || 1 - roll < Math.max(MIN_BRIEF_P, 4 / (count + 7)) ? length * BRIEF_MS : undefined;
   }
@@ -91,10 +104,5 @@ export class DelayPolicy {
     if (this.#budgetMs < this.#fault.stallMs / 2 || roll >= 0.8 ** tries) return false;
     this.#cycleDelays.set(site, tries + 1);
     return true;
-  }
-
-  #beginLong(nowMs: number, delayMs: number): number {
-    this.#longDelay = { number: this.#longDelay.number + 1, untilMs: nowMs + delayMs };
-    return delayMs;
   }
 }

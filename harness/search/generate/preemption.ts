@@ -1,0 +1,33 @@
+/** A search preempts goroutines throughout some plans, so that this meets all their starts, stops, calls and other faults. */
+import { faultId } from '../../../nemesis/arguments.ts';
+import { preempt, preemptionOf } from '../../../nemesis/preempt.ts';
+import { isGoService } from '../../model/declarations.ts';
+import type { Plan } from '../../model/plan.ts';
+import { withDeadline } from '../../plan/make-plan.ts';
+import { split } from '../../util/rng.ts';
+import { withFaults } from '../shrink/smaller-plan.ts';
+import type { Target } from './target.ts';
+
+/** Time bounds are not checked while members may stall, so most plans do without. */
+const PREEMPTED_FRACTION = 0.2;
+
+export const samplesPreemption = ({ isSimulated, subjects, kinds, excluded }: Target): boolean =>
+  isSimulated &&
+  subjects.some(isGoService) &&
+  kinds?.includes(preempt.type) !== false &&
+  excluded?.includes(preempt.type) !== true;
+
+/** If the user has listed this kind, every plan gets it. */
+export function withPreemption(plan: Plan, target: Target): Plan {
+  if (!samplesPreemption(target) || plan.faults.some(({ type }) => type === preempt.type)) return plan;
+  const random = split(plan.seed, preempt.type);
+  if (random.next() >= PREEMPTED_FRACTION && target.kinds === undefined) return plan;
+  const members = plan.members.map(({ name }) => name);
+  const fault = {
+    id: faultId(preempt.type, 0),
+    ...preemptionOf(members, preempt.sample(random, members), random),
+    atMs: 0,
+    untilMs: plan.closing.healAtMs,
+  };
+  return withDeadline(withFaults(plan, [fault, ...plan.faults]), target.subjects);
+}
