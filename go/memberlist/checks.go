@@ -58,27 +58,15 @@ func expectEqual(what string, got, want any) {
 // slack is the part of a timeout that allows for preempted goroutines.
 const slack = 15 * time.Second
 
-const pollInterval = 10 * time.Millisecond
-
-// poll counts attempts and not time, so that a pause of the process does not use up the timeout.
-func poll(timeout time.Duration, holds func() bool) bool {
-	for attempts := timeout / pollInterval; !holds(); attempts-- {
-		if attempts <= 0 {
-			return false
-		}
-		time.Sleep(pollInterval)
-	}
-	return true
-}
-
 // assertAgreement asserts that two readings are equal. They are not taken atomically, so they may differ for a moment.
 func assertAgreement(name string, read func() (any, any)) {
-	var a, b any
-	agree := poll(slack/2, func() bool {
+	a, b := read()
+	// A pause of the process must not use up the attempts.
+	for attempts := slack / 2 / pollInterval; attempts > 0 && !reflect.DeepEqual(a, b); attempts-- {
+		time.Sleep(pollInterval)
 		a, b = read()
-		return reflect.DeepEqual(a, b) || isStopping.Load()
-	})
-	hearsay.Assert(agree, name, a, b)
+	}
+	hearsay.Assert(reflect.DeepEqual(a, b) || isShuttingDown.Load(), name, a, b)
 }
 
 func pick[T any](random *rand.Rand, values ...T) T { return values[random.Intn(len(values))] }

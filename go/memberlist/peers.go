@@ -62,7 +62,9 @@ func (n *node) peerActions(join func([]string) (int, error)) []hearsay.Action {
 		ip := n.peer(call).Addr.String()
 		n.joinPeer(call, join, ip, "[::ffff:"+ip+"]")
 	}
-	joinByName := func(call hearsay.Call) { n.joinPeer(call, n.joinOrGiveUp, call.Peer, call.Peer+".") }
+	joinByName := func(call hearsay.Call) {
+		n.joinPeer(call, func(addresses []string) (int, error) { return joinOrGiveUp(n.list, addresses) }, call.Peer, call.Peer+".")
+	}
 	return []hearsay.Action{
 		{Name: "ping", MaxCount: 4, Timeout: 4*n.config.ProbeTimeout + slack, Run: checked(n.ping)},
 		{Name: "join", MaxCount: 3, Timeout: 10*n.config.TCPTimeout + slack, Run: exclusive(joinByAddress)},
@@ -71,11 +73,11 @@ func (n *node) peerActions(join func([]string) (int, error)) []hearsay.Action {
 }
 
 // joinOrGiveUp does not wait for a lookup that hangs, for which memberlist has no timeout.
-func (n *node) joinOrGiveUp(addresses []string) (int, error) {
+func joinOrGiveUp(list *memberlist.Memberlist, addresses []string) (int, error) {
 	var joined int
 	done := make(chan error, 1)
 	go func() {
-		count, err := n.list.Join(addresses)
+		count, err := list.Join(addresses)
 		joined = count
 		done <- err
 	}()
