@@ -6,6 +6,8 @@ export type ApiObservation =
       readonly action: string;
       readonly peer: string;
       readonly isDisruptive: boolean;
+      /** It involves no other member. */
+      readonly isLocal?: boolean;
     }
   /** `rejected`: the subject refused the arguments, as documented. After `timeout`, another outcome may follow. */
   | {

@@ -18,6 +18,8 @@ type Action struct {
 	Needs []string
 	// IsDisruptive means that other calls may fail, and their messages be lost, during this one.
 	IsDisruptive bool
+	// IsLocal means that a call involves no other member. It must then succeed unless a fault affects processes or their machines.
+	IsLocal bool
 	// Run must succeed on a healthy cluster, or return Rejected.
 	Run func(Call) error
 }
@@ -98,7 +100,7 @@ func runAction(arguments json.RawMessage) {
 		}
 	}
 	call.Random = rand.New(rand.NewSource(planned.Seed))
-	Observe(map[string]any{"kind": "call", "call": call.Id, "action": action.Name, "peer": call.Peer, "isDisruptive": action.IsDisruptive})
+	Observe(map[string]any{"kind": "call", "call": call.Id, "action": action.Name, "peer": call.Peer, "isDisruptive": action.IsDisruptive, "isLocal": action.IsLocal})
 	end := func(outcome, reason string) {
 		Observe(map[string]any{"kind": "return", "call": call.Id, "outcome": outcome, "error": truncate(reason)})
 	}

@@ -15,10 +15,10 @@ import (
 
 func init() {
 	memberlistActions = append(memberlistActions,
-		hearsay.Action{Name: "loopback-admission", MaxSize: 1000, Timeout: loopbackTimeout, Run: func(call hearsay.Call) error {
+		hearsay.Action{Name: "loopback-admission", MaxSize: 1000, IsLocal: true, Timeout: loopbackTimeout, Run: func(call hearsay.Call) error {
 			return onLoopback(admissions()...)(call)
 		}},
-		hearsay.Action{Name: "loopback-keys", MaxSize: 1000, Timeout: loopbackTimeout, Run: onLoopback(rotateKey)},
+		hearsay.Action{Name: "loopback-keys", MaxSize: 1000, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(rotateKey)},
 	)
 }
 

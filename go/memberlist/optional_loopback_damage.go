@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	memberlistActions = append(memberlistActions, hearsay.Action{Name: "loopback-damage", MaxSize: 1000, Timeout: loopbackTimeout, Run: onLoopback(
+	memberlistActions = append(memberlistActions, hearsay.Action{Name: "loopback-damage", MaxSize: 1000, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 		damagePackets, truncateStreams, sendStubs,
 	)})
 }

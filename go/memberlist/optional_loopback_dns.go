@@ -12,7 +12,7 @@ import (
 )
 
 func init() {
-	memberlistActions = append(memberlistActions, hearsay.Action{Name: "loopback-dns", MaxCount: 3, Timeout: loopbackTimeout, Run: onLoopback(joinByDNS)})
+	memberlistActions = append(memberlistActions, hearsay.Action{Name: "loopback-dns", MaxCount: 3, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(joinByDNS)})
 }
 
 // joinByDNS joins all addresses of a name, which only the server in DNSConfigPath knows.

@@ -14,10 +14,10 @@ import (
 
 func init() {
 	memberlistActions = append(memberlistActions,
-		hearsay.Action{Name: "loopback-broadcast", MaxCount: 600, MaxSize: 1400, Timeout: loopbackTimeout, Run: onLoopback(
+		hearsay.Action{Name: "loopback-broadcast", MaxCount: 600, MaxSize: 1400, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 			broadcastAll(1400, false), broadcastAll(maxPacketBytes, false), broadcastAll(1400, true), broadcastAll(maxPacketBytes, true),
 		)},
-		hearsay.Action{Name: "loopback-spread", MaxCount: 32, MaxSize: memberlist.MetaMaxSize, Timeout: loopbackTimeout, Run: onLoopback(
+		hearsay.Action{Name: "loopback-spread", MaxCount: 32, MaxSize: memberlist.MetaMaxSize, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 			spreadByGossip, spreadByPushPull, overflowHandoff,
 		)},
 	)

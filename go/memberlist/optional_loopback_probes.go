@@ -12,8 +12,8 @@ import (
 
 func init() {
 	memberlistActions = append(memberlistActions,
-		hearsay.Action{Name: "loopback-crash", Timeout: loopbackTimeout, Run: onLoopback(crash(2), crash(4))},
-		hearsay.Action{Name: "loopback-cut-link", Timeout: loopbackTimeout, Run: onLoopback(
+		hearsay.Action{Name: "loopback-crash", IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(crash(2), crash(4))},
+		hearsay.Action{Name: "loopback-cut-link", IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 			cutLink(fields{"DisableTcpPings": true}, true),
 			cutLink(fields{"IndirectChecks": 0}, true),
 			cutLink(fields{"IndirectChecks": 0, "DisableTcpPings": true}, false),
@@ -37,6 +37,8 @@ func crash(minSize int) func(*loopback) {
 	return func(l *loopback) {
 		const retention = 500 * time.Millisecond
 		l.usesTCP, l.common["GossipToTheDeadTime"] = pick(l.Random, false, true), retention
+		// Those that do not probe depend on gossip.
+		l.common["RetransmitMult"] = 16
 		size := minSize + l.Random.Intn(2)
 		probers := l.grow(nil, 1+l.Random.Intn(size-1))
 		members := l.grow(probers, size-len(probers), withoutProbes())

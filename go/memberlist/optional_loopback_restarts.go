@@ -14,8 +14,8 @@ import (
 
 func init() {
 	memberlistActions = append(memberlistActions,
-		hearsay.Action{Name: "loopback-restart", Timeout: loopbackTimeout, Run: onLoopback(restartAfterLeave, restartAfterCrash, restartUnnoticed)},
-		hearsay.Action{Name: "loopback-shutdown", MaxCount: 32, Timeout: loopbackTimeout, Run: onLoopback(shutDownUnderLoad, mergeAfterPartition)},
+		hearsay.Action{Name: "loopback-restart", IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(restartAfterLeave, restartAfterCrash, restartUnnoticed)},
+		hearsay.Action{Name: "loopback-shutdown", MaxCount: 32, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(shutDownUnderLoad, mergeAfterPartition)},
 	)
 }
 

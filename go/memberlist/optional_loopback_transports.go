@@ -15,7 +15,7 @@ import (
 )
 
 func init() {
-	memberlistActions = append(memberlistActions, hearsay.Action{Name: "loopback-transports", MaxCount: 255, MaxSize: 1000, Timeout: loopbackTimeout, Run: onLoopback(
+	memberlistActions = append(memberlistActions, hearsay.Action{Name: "loopback-transports", MaxCount: 255, MaxSize: 1000, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 		useMockNetwork, useGateway, parseNetworks,
 	)})
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func init() {
-	memberlistActions = append(memberlistActions, hearsay.Action{Name: "model-keyring", Timeout: loopbackTimeout, Run: checked(compareKeyring)})
+	memberlistActions = append(memberlistActions, hearsay.Action{Name: "model-keyring", IsLocal: true, Timeout: loopbackTimeout, Run: checked(compareKeyring)})
 }
 
 func compareKeyring(call hearsay.Call) {

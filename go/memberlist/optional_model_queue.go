@@ -10,7 +10,7 @@ import (
 )
 
 func init() {
-	memberlistActions = append(memberlistActions, hearsay.Action{Name: "model-queue", MaxSize: 64, Timeout: loopbackTimeout, Run: checked(compareQueue)})
+	memberlistActions = append(memberlistActions, hearsay.Action{Name: "model-queue", MaxSize: 64, IsLocal: true, Timeout: loopbackTimeout, Run: checked(compareQueue)})
 }
 
 type queued struct {

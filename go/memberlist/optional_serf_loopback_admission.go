@@ -17,8 +17,8 @@ import (
 
 func init() {
 	serfActions = append(serfActions,
-		hearsay.Action{Name: "loopback-admission", Timeout: loopbackTimeout, Run: onLoopback(mixVersions, vetoMerge, resolveConflict)},
-		hearsay.Action{Name: "loopback-limits", MaxSize: 512, Timeout: loopbackTimeout, Run: onLoopback(enforceSizes, ignoreStubs, refuseConfigs)},
+		hearsay.Action{Name: "loopback-admission", IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(mixVersions, vetoMerge, resolveConflict)},
+		hearsay.Action{Name: "loopback-limits", MaxSize: 512, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(enforceSizes, ignoreStubs, refuseConfigs)},
 	)
 }
 

@@ -15,8 +15,8 @@ import (
 
 func init() {
 	serfActions = append(serfActions,
-		hearsay.Action{Name: "loopback-events", MaxCount: 16, Timeout: loopbackTimeout, Run: onLoopback(gossipEvents, replayEvents, dropOldMessages, limitQueue)},
-		hearsay.Action{Name: "loopback-coalesce", MaxCount: 16, Timeout: loopbackTimeout, Run: onLoopback(coalesceUserEvents, coalesceMemberEvents)},
+		hearsay.Action{Name: "loopback-events", MaxCount: 16, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(gossipEvents, replayEvents, dropOldMessages, limitQueue)},
+		hearsay.Action{Name: "loopback-coalesce", MaxCount: 16, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(coalesceUserEvents, coalesceMemberEvents)},
 	)
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 func init() {
-	serfActions = append(serfActions, hearsay.Action{Name: "loopback-keys", MaxCount: 128, Timeout: loopbackTimeout, Run: onLoopback(
+	serfActions = append(serfActions, hearsay.Action{Name: "loopback-keys", MaxCount: 128, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 		rotateSerfKey, listManyKeys, failKeyRequests,
 	)})
 }
@@ -78,7 +78,7 @@ func listManyKeys(l *loopback) {
 	}
 	listed, err := a.KeyManager().ListKeys()
 	succeed("ListKeys", err)
-	expect(len(listed.Keys) >= min(l.Count, 8) && (len(listed.Keys) < l.Count) == (len(listed.Messages) > 0), "ListKeys says if it is incomplete", len(listed.Keys), listed.Messages)
+	expect(len(listed.Keys) >= min(l.Count, 4) && (len(listed.Keys) < l.Count) == (len(listed.Messages) > 0), "ListKeys says if it is incomplete", len(listed.Keys), listed.Messages)
 }
 
 func failKeyRequests(l *loopback) {

@@ -14,8 +14,8 @@ import (
 
 func init() {
 	serfActions = append(serfActions,
-		hearsay.Action{Name: "loopback-leave", Timeout: loopbackTimeout, Run: onLoopback(leaveAndExpire, leaveAndReturn, refuteRemoval, earlyIntent)},
-		hearsay.Action{Name: "loopback-crash", Timeout: loopbackTimeout, Run: onLoopback(failAndExpire, failAndReconnect, failAndRemove)},
+		hearsay.Action{Name: "loopback-leave", IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(leaveAndExpire, leaveAndReturn, refuteRemoval, earlyIntent)},
+		hearsay.Action{Name: "loopback-crash", IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(failAndExpire, failAndReconnect, failAndRemove)},
 	)
 }
 

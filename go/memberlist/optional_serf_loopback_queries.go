@@ -11,7 +11,7 @@ import (
 )
 
 func init() {
-	serfActions = append(serfActions, hearsay.Action{Name: "loopback-queries", MaxSize: 1024 - maxEncodingBytes, Timeout: loopbackTimeout, Run: onLoopback(
+	serfActions = append(serfActions, hearsay.Action{Name: "loopback-queries", MaxSize: 1024 - maxEncodingBytes, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 		filterQueries, relayResponses, endQueries,
 	)})
 }

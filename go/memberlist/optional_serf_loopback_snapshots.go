@@ -11,7 +11,7 @@ import (
 )
 
 func init() {
-	serfActions = append(serfActions, hearsay.Action{Name: "loopback-snapshot", MaxCount: 8, Timeout: loopbackTimeout, Run: onLoopback(
+	serfActions = append(serfActions, hearsay.Action{Name: "loopback-snapshot", MaxCount: 8, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(
 		restartFromSnapshot, restartFromSnapshotAfterLeave,
 	)})
 }

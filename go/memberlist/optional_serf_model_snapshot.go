@@ -17,7 +17,7 @@ import (
 )
 
 func init() {
-	serfActions = append(serfActions, hearsay.Action{Name: "model-snapshot", MaxSize: 2048, Timeout: loopbackTimeout, Run: onLoopback(compareSnapshots)})
+	serfActions = append(serfActions, hearsay.Action{Name: "model-snapshot", MaxSize: 2048, IsLocal: true, Timeout: loopbackTimeout, Run: onLoopback(compareSnapshots)})
 }
 
 // snapshotModel is what a Snapshotter must recover.

@@ -29,12 +29,15 @@ func udpAddress(node *memberlist.Node) net.Addr {
 	return &net.UDPAddr{IP: node.Addr, Port: int(node.Port)}
 }
 
-// broadcastTime is how long a queue takes to drain, with a backlog of some dozen packets.
-func (n *node) broadcastTime() time.Duration {
-	transmissions := 48 * n.config.RetransmitMult * logScale(len(self.Members))
+// gossipTime is how long it takes to transmit that many full packets often enough.
+func (n *node) gossipTime(packets int) time.Duration {
+	transmissions := packets * n.config.RetransmitMult * logScale(len(self.Members))
 	perRound := max(1, min(n.config.GossipNodes, len(self.Members)-1))
-	return time.Second + time.Duration(transmissions/perRound)*n.config.GossipInterval
+	return time.Duration(1+transmissions/perRound) * n.config.GossipInterval
 }
+
+// broadcastTime allows for the backlog of concurrent calls.
+func (n *node) broadcastTime() time.Duration { return time.Second + n.gossipTime(48) }
 
 // syncTime is how long two given members may go without a push-pull.
 func (n *node) syncTime() time.Duration {

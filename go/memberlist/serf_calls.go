@@ -62,7 +62,11 @@ func (a *agent) setTags(call hearsay.Call) {
 		}
 		tags := ownTags()
 		tags["meta"] = value
-		return a.serf.SetTags(tags)
+		err := a.serf.SetTags(tags)
+		if err != nil && a.gossipTime(2) > a.serfConfig.BroadcastTimeout {
+			return hearsay.Rejected("gossip is too slow for BroadcastTimeout")
+		}
+		return err
 	})
 }
 

@@ -45,7 +45,9 @@ function checkCalls({ facts }: CheckContext, health: Health): PropertyResult {
   for (const [id, { start, end }] of facts.api.calls) {
     if (end === undefined) continue;
     const members = health.during(id, start.time, end.time)?.members ?? [];
-    const isHealthy = members.includes(start.member) && members.includes(start.peer);
+    const isHealthy = start.isLocal
+      ? health.isLocallyHealthy(start.time, end.time)
+      : members.includes(start.member) && members.includes(start.peer);
     if (isHealthy) counts.healthy++;
     if (end.outcome === 'rejected') counts.rejected++;
     if (end.outcome === 'error') counts.failed++;
@@ -53,7 +55,13 @@ function checkCalls({ facts }: CheckContext, health: Health): PropertyResult {
     if (end.outcome === 'timeout')
       findings.violate('unresponsive', start.action, `${call} hung: ${end.error}`, start, end);
     else if (end.outcome === 'error' && isHealthy)
-      findings.violate('fault-free', start.action, `${call} failed on a healthy cluster: ${end.error}`, start, end);
+      findings.violate(
+        'fault-free',
+        start.action,
+        `${call} failed on a healthy ${start.isLocal ? 'machine' : 'cluster'}: ${end.error}`,
+        start,
+        end,
+      );
     else findings.passed++;
   }
   const held =

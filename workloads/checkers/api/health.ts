@@ -2,7 +2,7 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { endOf, type Intervals, mergeIntervals, type Timeline, uptimeAt } from '../../../harness/facts/timeline.ts';
 import type { ViewHistory } from '../../../harness/facts/views.ts';
-import { impairments, timingMarginMs } from '../fault-free-intervals.ts';
+import { type Impairment, impairments, timingMarginMs } from '../fault-free-intervals.ts';
 
 /** What is in flight after a change has arrived by then. */
 const SETTLE_NS = 2e9;
@@ -19,6 +19,7 @@ export interface HealthyPeriod {
 export class Health {
   readonly #context: CheckContext;
   readonly #disturbed: Intervals;
+  readonly #locallyDisturbed: Intervals;
   /** By disruptive call. */
   readonly #disruptions = new Map<number, Interval>();
   readonly #periods = new Map<number | undefined, HealthyPeriod[]>();
@@ -26,8 +27,10 @@ export class Health {
   constructor(context: CheckContext) {
     const { plan, timeline, facts } = context;
     this.#context = context;
+    const impaired = impairments(plan, timeline, timingMarginMs(context));
+    this.#locallyDisturbed = impaired.filter(affectsLocalCalls).map(({ from, until }) => [from, until + SETTLE_NS]);
     // With exponential back-off, the next retransmission may come as long after a fault as that lasted.
-    const faults = impairments(plan, timeline, timingMarginMs(context)).map(
+    const faults = impaired.map(
       ({ from, until, effect }): Interval => [from, effect.lossRate === undefined ? until : 2 * until - from],
     );
     const wrongViews = [...facts.views.values()].flatMap((views) => inaccurateViews(views, timeline));
@@ -56,11 +59,19 @@ export class Health {
     return periods;
   }
 
+  /** Whether a call that involves no other member was undisturbed. */
+  isLocallyHealthy(from: number, until: number): boolean {
+    return this.#locallyDisturbed.every(([start, end]) => until < start || end < from);
+  }
+
   /** Returns the period that contains all of [from, until], if there is one. */
   during(call: number, from: number, until: number): HealthyPeriod | undefined {
     return this.periodsFor(call).find((period) => period.from <= from && until < period.until);
   }
 }
+
+const affectsLocalCalls = ({ effect }: Impairment): boolean =>
+  (effect.stallMs ?? effect.timerDrift ?? effect.failsCalls) !== undefined;
 
 /** Returns when the process that reported a line ended, or Infinity. */
 export function processEndOf(timeline: Timeline, { member, time }: { member: string; time: number }): number {
