@@ -27,7 +27,7 @@ function outcomeOf({ fails = {}, slowdown = 1, noise = 0.2, logs }: Behaviour, s
   if (logs !== undefined) measures.set('message', { ...scale, value: logs, type: 'log' });
   const failureOf = (property: string) =>
     ({ verdict: property === 'run' ? 'unknown' : 'invalid', property, summary: '' }) as const;
-  return { historyHash: seed, measures, failures: new Map(failed.map(([name]) => [name, failureOf(name)])) };
+  return { historyHash: seed, cost: 1, measures, failures: new Map(failed.map(([name]) => [name, failureOf(name)])) };
 }
 
 /** A pair takes a second. Unless the builds are one function, their schedules are independent. */
@@ -105,6 +105,8 @@ describe('a differential search', () => {
 
   it('finishes a confirmation after its time is over', async () => {
     const limits = { seeds: undefined, budgetMs: 500 };
+    const overdue = { ...limits, elapsedMs: () => 3_600_000 };
+    expect((await search(always(), always({ fails: { a: 1 } }), overdue)).code).toBe(1);
     expect(await search(always(), always({ fails: { a: 1 } }), limits)).toMatchObject({
       code: 1,
       counts: { trials: 1 },

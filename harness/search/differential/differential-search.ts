@@ -2,19 +2,19 @@
 import { exitCodeFor } from '../../model/exit-code.ts';
 import type { ExploreOptions } from '../explore.ts';
 import { type Differences, PairComparer } from './differences.ts';
-import { FailureRates } from './failure-rates.ts';
+import { FailureRates, type Phase } from './failure-rates.ts';
 import { MetricTrends } from './metric-trends.ts';
-import type { Finding, Pair, PairTask, RunOutcome } from './pair.ts';
+import { costOf, type Finding, type Pair, type PairTask, type RunOutcome } from './pair.ts';
 import type { PlanConfirmation } from './plan-confirmation.ts';
 import { SuspectPlans } from './suspect-plans.ts';
 
 export const DEFAULT_MIN_CHANGE = 0.1;
-/** No further suspect plan is taken up while those before have had more pairs than this for each trial. */
-const CONFIRMATION_PAIRS_PER_TRIAL = 0.5;
+/** No further suspect plan is taken up while those before have cost more than this fraction of the trials' cost. */
+const CONFIRMATION_FRACTION = 0.5;
 /** Ranking suspects needs an estimate of the noise. */
 const TRIALS_BEFORE_CONFIRMATION = 4;
-/** Confirmations that are under way may exceed the budget by half of it, or by this if it is more. */
-const MIN_OVERTIME_MS = 60_000;
+/** After the budget, open suspicions are followed for half of it, or for this long if it is more. */
+const MIN_OVERTIME_MS = 30_000;
 
 export interface DifferentialOptions
   extends Pick<ExploreOptions, 'seeds' | 'budgetMs' | 'elapsedMs' | 'all' | 'threads' | 'signal'> {
@@ -71,6 +71,8 @@ export async function differentialSearch(options: DifferentialOptions): Promise<
   return search.result();
 }
 
+type Purpose = 'trials' | 'failures' | 'suspects';
+
 class Search {
   readonly #options: DifferentialOptions;
   readonly #comparer: PairComparer;
@@ -81,7 +83,7 @@ class Search {
   readonly #counts: PairCounts = { trials: 0, equal: 0, mixed: 0, unknown: 0, impossible: 0, repeats: 0 };
   /** The last schedule of each trial that has started. */
   readonly #schedules: number[] = [];
-  #confirmationPairs = 0;
+  readonly #costs: Record<Purpose, number> = { trials: 0, failures: 0, suspects: 0 };
 
   constructor(options: DifferentialOptions) {
     this.#options = options;
@@ -90,23 +92,22 @@ class Search {
 
   /** Keeps one thread busy until nothing is left to do. */
   async work(): Promise<void> {
-    const { seeds = Infinity, budgetMs = Infinity, elapsedMs } = this.#options;
     const isDecided = (name: string): boolean => this.#regressions.has(name);
     while (!this.#mustStop()) {
-      const started = this.#schedules.length;
-      const isOutOfTime = started > 0 && elapsedMs() >= budgetMs;
-      const isEnding = isOutOfTime || started >= seeds;
-      const repeated = this.#failures.takeRepeat(isDecided, isEnding);
+      const phase = this.#phase();
+      const repeated = this.#failures.takeRepeat(isDecided, phase);
       if (repeated !== undefined) {
-        await this.#runPair(repeated);
+        await this.#runPair(repeated, 'failures');
         continue;
       }
-      const trials = this.#counts.trials - (isEnding ? 0 : TRIALS_BEFORE_CONFIRMATION);
-      const mayConfirm = this.#confirmationPairs <= trials * CONFIRMATION_PAIRS_PER_TRIAL;
+      if (phase === 'overdue') return;
+      const mayConfirm =
+        (phase === 'ending' || this.#counts.trials >= TRIALS_BEFORE_CONFIRMATION) &&
+        this.#costs.suspects <= this.#costs.trials * CONFIRMATION_FRACTION;
       const confirmation = mayConfirm ? this.#suspects.take(isDecided) : undefined;
       if (confirmation !== undefined) await this.#confirm(confirmation);
-      else if (isEnding) return;
-      else await this.#runPair(started);
+      else if (phase === 'ending') return;
+      else await this.#runPair(this.#schedules.length, 'trials');
     }
   }
 
@@ -122,21 +123,26 @@ class Search {
     };
   }
 
+  #phase(): Phase {
+    const { seeds = Infinity, budgetMs = Infinity, elapsedMs } = this.#options;
+    const started = this.#schedules.length;
+    if (started === 0 || (started < seeds && elapsedMs() < budgetMs)) return 'searching';
+    return elapsedMs() < budgetMs + Math.max(MIN_OVERTIME_MS, budgetMs / 2) ? 'ending' : 'overdue';
+  }
+
   #mustStop(): boolean {
-    const { signal, all, budgetMs = Infinity, elapsedMs } = this.#options;
-    const isOverdue = elapsedMs() >= budgetMs + Math.max(MIN_OVERTIME_MS, budgetMs / 2);
-    return signal.aborted || isOverdue || (!all && this.#regressions.size > 0);
+    const { signal, all } = this.#options;
+    return signal.aborted || (!all && this.#regressions.size > 0);
   }
 
   async #confirm(confirmation: PlanConfirmation): Promise<void> {
     while (!confirmation.isOver && !this.#mustStop()) {
-      this.#confirmationPairs++;
-      this.#report(confirmation.add(await this.#runPair(confirmation.example.trial)));
+      this.#report(confirmation.add(await this.#runPair(confirmation.example.trial, 'suspects')));
     }
   }
 
   /** Runs the trial's next schedule. */
-  async #runPair(trial: number): Promise<Differences> {
+  async #runPair(trial: number, purpose: Purpose): Promise<Differences> {
     const schedule = (this.#schedules[trial] ?? -1) + 1;
     this.#schedules[trial] = schedule;
     const pair = await this.#options.run({ trial, schedule });
@@ -144,6 +150,7 @@ class Search {
       this.#counts.impossible++;
       return new Map();
     }
+    this.#costs[purpose] += costOf(pair);
     const differences = this.#comparer.compare(pair);
     if (schedule === 0) this.#screen(pair, differences);
     else this.#counts.repeats++;

@@ -17,6 +17,9 @@ const TOO_RARE = 1 / 150;
 /** From this lead on, a confirmation counts as under way. */
 const CLEAR_LEAD = 3;
 
+/** `ending`: no further trial starts. `overdue`: only confirmations that need few more runs continue. */
+export type Phase = 'searching' | 'ending' | 'overdue';
+
 interface FailureRecord {
   failure: RunFailure;
   example: Example;
@@ -58,12 +61,15 @@ export class FailureRates {
   }
 
   /** Returns a trial to repeat now. A rare failure's share of the search doubles with each occurrence. */
-  takeRepeat(isDecided: (name: string) => boolean, isEnding: boolean): number | undefined {
+  takeRepeat(isDecided: (name: string) => boolean, phase: Phase): number | undefined {
     let best: { trial: number; priority: number } | undefined;
     for (const [name, { sums, hits }] of this.#records) {
       const lead = sums.new - OLD_WEIGHT * sums.old;
       if (lead <= 0 || isDecided(name)) continue;
-      const hasBudget = isEnding ? lead >= CLEAR_LEAD : this.#repeats < this.#pairsByTrial.size * 2 ** (lead - 2);
+      const hasBudget =
+        phase === 'searching'
+          ? this.#repeats < this.#pairsByTrial.size * 2 ** (lead - 2)
+          : phase === 'ending' && lead >= CLEAR_LEAD;
       for (const [trial, count] of hits) {
         const rate = count / (this.#pairsByTrial.get(trial) ?? 1);
         const priority = rate * lead;

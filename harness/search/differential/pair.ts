@@ -27,6 +27,8 @@ export interface Measure {
 
 export interface RunOutcome {
   readonly historyHash: string;
+  /** Roughly proportional to its CPU time, but the same on every machine. */
+  readonly cost: number;
   /** By signature. */
   readonly failures: ReadonlyMap<string, RunFailure>;
   /** By title. */
@@ -69,5 +71,7 @@ export interface Finding extends Sides<number> {
   readonly scope: string;
   readonly example: Example;
 }
+
+export const costOf = (pair: Sides<RunOutcome>): number => pair.old.cost + pair.new.cost;
 
 export const ALL_PLANS = 'all plans';

@@ -95,12 +95,22 @@ function withOwnSettings(plan: Plan, space: TrialSpace, deps: PairDependencies):
   return { ...plan, channels };
 }
 
+/** The start of a process, in messages. */
+const START_COST = 200;
+
+function costOfLine(line: HistoryLine): number {
+  if (line.type === 'traffic') return Object.values(line.sent).reduce((sum, [messages]) => sum + messages, 1);
+  return line.type === 'member' && line.event === 'up' ? START_COST : 1;
+}
+
 function observe(plan: Plan, deps: AnyTrialDependencies): ObservedRun {
   return rerunIfStalled(() => {
     const [hash, logs] = [createHash('sha1'), new MemberLogs()];
     const [failures, measures] = [new RunFailures(logs), new RunMeasures(logs)];
+    let cost = START_COST;
     const record = (line: HistoryLine): void => {
       hash.update(JSON.stringify(line.type === 'member' ? { ...line, version: undefined } : line));
+      cost += costOfLine(line);
       failures.line(line);
       measures.line(line);
     };
@@ -108,7 +118,7 @@ function observe(plan: Plan, deps: AnyTrialDependencies): ObservedRun {
     const historyHash = hash.digest('hex');
     return {
       result,
-      outcome: { historyHash, failures: failures.end(result.properties), measures: measures.end(result) },
+      outcome: { historyHash, cost, failures: failures.end(result.properties), measures: measures.end(result) },
     };
   });
 }

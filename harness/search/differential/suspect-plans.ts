@@ -2,7 +2,7 @@
 import type { Differences } from './differences.ts';
 import { alphaSpending } from './error-rates.ts';
 import type { MetricTrends } from './metric-trends.ts';
-import { type Example, exampleOf, type Pair } from './pair.ts';
+import { costOf, type Example, exampleOf, type Pair } from './pair.ts';
 import { PlanConfirmation } from './plan-confirmation.ts';
 
 const MAX_PLANS = 40;
@@ -11,7 +11,7 @@ const SUSPECTS_PER_PLAN = 4;
 export class SuspectPlans {
   readonly #trends: MetricTrends;
   readonly #nextLevel = alphaSpending('onePlan');
-  #plans: { readonly example: Example; readonly worse: Differences }[] = [];
+  #plans: { readonly example: Example; readonly cost: number; readonly worse: Differences }[] = [];
 
   constructor(trends: MetricTrends) {
     this.#trends = trends;
@@ -19,10 +19,10 @@ export class SuspectPlans {
 
   add(pair: Pair, differences: Differences): void {
     const worse = new Map([...differences].filter(([, { sign }]) => sign > 0));
-    if (worse.size > 0) this.#plans.push({ example: exampleOf(pair), worse });
+    if (worse.size > 0) this.#plans.push({ example: exampleOf(pair), cost: costOf(pair), worse });
   }
 
-  /** Removes the most suspect plan, and returns its test. */
+  /** Removes the plan that is most suspect for its cost, and returns its test. */
   take(isDecided: (name: string) => boolean): PlanConfirmation | undefined {
     const ranked = this.#plans.flatMap((plan) => {
       const suspects = [...plan.worse]
@@ -30,7 +30,7 @@ export class SuspectPlans {
         .map((entry) => ({ entry, score: this.#trends.suspicion(plan.example, ...entry) }))
         .sort((a, b) => b.score - a.score)
         .slice(0, SUSPECTS_PER_PLAN);
-      return suspects[0] === undefined ? [] : [{ plan, suspects, score: suspects[0].score }];
+      return suspects[0] === undefined ? [] : [{ plan, suspects, score: suspects[0].score - Math.log(plan.cost) }];
     });
     const [first, ...others] = ranked.sort((a, b) => b.score - a.score);
     this.#plans = others.slice(0, MAX_PLANS).map(({ plan }) => plan);
