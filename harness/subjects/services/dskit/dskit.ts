@@ -1,31 +1,8 @@
 /** Grafana's dskit as a protocol: the hash ring of Loki, Mimir and Tempo, on its memberlist store. Its glue is in go/dskit. */
-import type { Patches } from '../build/go-source.ts';
 import { goPath } from '../build/overlay.ts';
 import { createService, type Service } from '../service-protocol.ts';
 import { dskitBounds, dskitClaims, dskitRetentionMs } from './claims.ts';
 import { type DskitSettings, dskitFlags, dskitSettings } from './settings.ts';
-
-/** The names that only Grafana's fork of memberlist has. They do nothing: dskit needs them for Snappy and zone-aware routing, both off. */
-const FORK_NAMES: Patches = {
-  'github.com/hashicorp/memberlist': {
-    'config.go': [
-      [
-        'type Config struct {',
-        'type Config struct { CompressionAlgorithm CompressionAlgorithm; NodeSelection NodeSelectionDelegate; PushPullNodes int',
-      ],
-    ],
-    'fork_names.go': `package memberlist
-
-type (
-	CompressionAlgorithm  string
-	NodeSelectionDelegate any
-	NodeState             = nodeState
-)
-
-const CompressionAlgorithmLZW, CompressionAlgorithmSnappy CompressionAlgorithm = "lzw", "snappy"
-`,
-  },
-};
 
 /** `members` resolves to all members, like the headless service of a Helm chart. */
 const FIXED_FLAGS = ['-ring.store=memberlist', '-memberlist.join=dns+members:7946', '-ingester.lifecycler.port=9095'];
@@ -34,7 +11,6 @@ const declaration: Service<DskitSettings> = {
   name: 'dskit',
   summary: "Grafana's dskit, the ring of Loki, Mimir and Tempo, in the simulator; needs Go",
   source: 'github.com/grafana/dskit v0.0.0-20260909113722-8b24b9af5808',
-  caveat: "this dskit runs on HashiCorp's memberlist v0.6.0; Loki, Mimir and Tempo use Grafana's fork",
   role: 'membership',
   workloads: ['membership'],
   settings: dskitSettings,
@@ -53,5 +29,4 @@ export const dskit = createService(declaration, () => ({
   package: goPath('dskit'),
   module: 'github.com/grafana/dskit',
   cover: ['kv/memberlist', 'ring'].map((name) => `github.com/grafana/dskit/${name}`),
-  patches: FORK_NAMES,
 }));

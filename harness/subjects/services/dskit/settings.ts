@@ -8,6 +8,8 @@ export type DskitSettings = {
   readonly rejoinMs: number;
   readonly pushPullMs: number;
   readonly tombstoneMs: number;
+  readonly deletedKeyMs: number;
+  readonly gossipToDeadMs: number;
   readonly unregisterOnShutdown: boolean;
   readonly tokensFile: boolean;
   readonly tokens: number;
@@ -28,6 +30,8 @@ const FLAGS: Readonly<Record<keyof DskitSettings, string>> = {
   rejoinMs: '-memberlist.rejoin-interval',
   pushPullMs: '-memberlist.pullpush-interval',
   tombstoneMs: '-memberlist.left-ingesters-timeout',
+  deletedKeyMs: '-memberlist.obsolete-entries-timeout',
+  gossipToDeadMs: '-memberlist.gossip-to-dead-nodes-time',
   unregisterOnShutdown: '-ingester.unregister-on-shutdown',
   tokensFile: '-ingester.tokens-file-path',
   tokens: '-ingester.num-tokens',
@@ -58,7 +62,7 @@ const UNSOURCED: { readonly [K in keyof DskitSettings]: Omit<Setting<DskitSettin
   },
   rejoinMs: {
     ...OPTIONAL_DURATION,
-    quick: 10_000,
+    alternatives: [10_000, 30_000],
     doc: 'Time between two joins of the seeds; 0 joins only at the start.',
   },
   pushPullMs: { ...DURATION, default: 30_000, quick: 6000, doc: 'Time between two full state exchanges.' },
@@ -67,6 +71,19 @@ const UNSOURCED: { readonly [K in keyof DskitSettings]: Omit<Setting<DskitSettin
     default: 300_000,
     quick: 30_000,
     doc: 'How long a ring remembers that a member has left.',
+  },
+  deletedKeyMs: {
+    ...DURATION,
+    default: 30_000,
+    quick: 6000,
+    isLater: true,
+    doc: 'How long a store remembers that a key was deleted.',
+  },
+  gossipToDeadMs: {
+    ...DURATION,
+    default: 30_000,
+    isLater: true,
+    doc: "How long a dead member still gets gossip. Like memberlist's probes, it is the same in the quick profile.",
   },
   unregisterOnShutdown: {
     ...SWITCH,
