@@ -100,7 +100,9 @@ func spreadByPushPull(l *loopback) {
 }
 
 func overflowHandoff(l *loopback) {
-	a, b := l.pair(silent(), fields{"HandoffQueueDepth": l.Count})
+	// The ping waits behind all the other packets, each of which may take a moment.
+	timeout := probeInterval + time.Duration(l.Count)*5*time.Millisecond
+	a, b := l.pair(silent(), fields{"HandoffQueueDepth": l.Count, "ProbeTimeout": timeout})
 	b.busy.Lock()
 	delivers(a.SendBestEffort, b, l.Payload(0))
 	for range l.Count + 2 {
