@@ -29,7 +29,8 @@ func positions(length int, random *rand.Rand) (offsets []int) {
 }
 
 func expectUnharmed(l *loopback, a, b *member) {
-	time.Sleep(pollInterval)
+	// Hundreds of damaged packets may still be waiting.
+	time.Sleep(patience / 2)
 	expectEqual("damaged messages that were delivered", len(b.received.all()), 0)
 	expectEqual("members after damaged messages", b.NumMembers(), 2)
 	expect(delivers(a.SendBestEffort, b, l.Payload(0)) && delivers(a.SendReliable, b, l.Payload(0)), "intact messages arrive after damaged ones")
