@@ -28,7 +28,7 @@ func leaveAndExpire(l *loopback) {
 		cached, isCached := others[0].GetCachedCoordinate("a")
 		own, _ := others[0].GetCoordinate()
 		ownCached, _ := others[0].GetCachedCoordinate("bb")
-		return isCached && cached.IsValid() && reflect.DeepEqual(own, ownCached)
+		return isCached && cached.Height > 0 && reflect.DeepEqual(own, ownCached)
 	})
 	expectEqual("the state", a.State(), "alive")
 	// The third member has to pass the intent on.

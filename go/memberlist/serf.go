@@ -41,7 +41,8 @@ func startAgent(inner *memberlist.Config, s settings, watch *watch) *node {
 	config.Tags = ownTags()
 	config.MemberlistConfig = inner
 	config.EventCh = events
-	config.LogOutput, config.Logger = inner.LogOutput, inner.Logger
+	config.LogOutput = inner.LogOutput
+	set(config, "Logger", inner.Logger)
 	config.ReconnectInterval = ms(s.ReconnectIntervalMs)
 	// Stored plans may omit these settings.
 	config.ReconnectTimeout = cmp.Or(ms(s.ReconnectTimeoutMs), config.ReconnectTimeout)

@@ -89,7 +89,7 @@ func (a *agent) read() {
 	isEncrypted := a.config.EncryptionEnabled()
 	hearsay.Assert(a.serf.EncryptionEnabled() == isEncrypted && stats["encrypted"] == strconv.FormatBool(isEncrypted), "encryption is as configured")
 	coordinate, err := a.serf.GetCoordinate()
-	hearsay.Assert((err != nil) == a.serfConfig.DisableCoordinates && (err != nil || coordinate.IsValid()), "the coordinate is valid unless disabled", err)
+	hearsay.Assert((err != nil) == a.serfConfig.DisableCoordinates && (err != nil || coordinate.Height > 0), "the coordinate is valid unless disabled", err)
 	// A member that has left forgets itself.
 	if a.serf.State() == serf.SerfAlive {
 		local := a.serf.LocalMember()
