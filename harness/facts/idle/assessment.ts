@@ -57,6 +57,8 @@ export function baselineOf(context: CheckContext): IdleBaseline | string {
   if (baseline === undefined) return 'the plan measures no idle level';
   if ((baseline.isQuiet ? firstFaultMs(plan) : firstDisruptionMs(plan)) < baseline.untilMs)
     return 'a fault began before the idle level was measured';
+  if (plan.closing.healAtMs < baseline.untilMs) return 'the load ended before the idle level was measured';
+  if (conditions.n > 1 && conditions.n - (conditions.added?.length ?? 0) < 2) return 'the cluster began with one member';
   if (plan.closing.core !== undefined) return 'the plan does not heal all members';
   if (conditions.byzantine.length > 0) return 'Byzantine members can keep the others busy';
   if (formedAtMs(context) > baseline.untilMs - 1000)

@@ -72,6 +72,10 @@ function whyBusier(
     plan.faults.some((one) => isPermanent(one) || changesAddress(one))
   )
     return 'members may keep contacting those that are gone';
+  // Such a system may keep the member's old identity.
+  if (channel.isSystem === true && conditions.livesLost.length > 0) return 'members may keep contacting earlier incarnations';
+  if (channel.plan.upgrade !== undefined || conditions.effects.some(({ operatorStep }) => operatorStep !== undefined))
+    return 'an upgrade or an operator step may have changed the idle level';
   if ((channel.role === 'consensus' || channel.role === 'reliable-broadcast') && conditions.livesLost.length > 0)
     return 'members may wait for the votes of those that lost their state';
   if (channel.converges && facts.convergenceOf(channel.name).equalAt === undefined) return 'the views still differed';
