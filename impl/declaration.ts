@@ -30,7 +30,7 @@ export interface Setting<T> {
   readonly isFixed?: true;
   /** Values for a search to try, for numbers that default to 0 and so cannot be scaled. */
   readonly alternatives?: readonly T[];
-  /** For a retention time or a cleanup interval: its value in trials that wait for the return to idle, which outlast the sum of these. */
+  /** For a retention time or a cleanup interval: its maximum in trials that wait for the return to idle, which outlast the sum of these. */
   readonly shortRetention?: number;
   /** Which trials of a search may vary it. By default all. */
   readonly variedIn?: 'none' | 'deployments';

@@ -55,8 +55,11 @@ export type ResourceUsage = {
   readonly allocations: Counts;
 };
 
-/** `locks` is cheap; `all` collects garbage. */
-export type InspectionDepth = 'locks' | 'all';
+/**
+ * `locks` is cheap; `all` collects garbage. So does `lasting`, whose `starts` and sockets are only those that the last `all` had too: a
+ * steady number of attempts in progress, as to reach a failed host, is no leak.
+ */
+export type InspectionDepth = 'locks' | 'all' | 'lasting';
 
 export type Resources = {
   readonly locks: readonly LockWait[];

@@ -51,7 +51,7 @@ export class IdleWatch {
       const endAt = overdueAt(context);
       if (!isBusy || measuredAt >= endAt) done();
       else {
-        cluster.at(Math.min(endAt, cluster.now() + this.#intervalNs), () => measure(isUsageHigh ? 'all' : 'locks'));
+        cluster.at(Math.min(endAt, cluster.now() + this.#intervalNs), () => measure(isUsageHigh ? 'lasting' : 'locks'));
         if (this.#isInspectable) this.#intervalNs *= 2;
       }
     };

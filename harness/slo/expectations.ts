@@ -19,6 +19,7 @@ const LATE_FORMS: Readonly<Record<string, readonly Form[]>> = {
   estimate: ['late'],
   answers: ['during-fault', 'fault-free'],
   log: ['unseen'],
+  'return-to-idle': ['traffic'],
   'no-crash': ['unresponsive'],
 };
 

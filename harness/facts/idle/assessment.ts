@@ -33,9 +33,12 @@ export const unchecked = (whyUnchecked: string): Assessment => ({ checked: 0, ex
 export const idlingChannels = ({ channels }: CheckContext): CheckContext['channels'] =>
   channels.filter(({ claims }) => !claims.some((one) => one.property === RETURN_TO_IDLE && one.strength === 'none'));
 
-/** Returns when the cluster had formed, in ms; Infinity if it never did. */
-export function formedAtMs({ facts: { peers }, plan }: CheckContext): number {
-  return peers?.isKnown === true && plan.hasFormed !== true ? (peers.formedAt ?? Infinity) / 1e6 : 0;
+/** Returns the first whole second of the baseline at which the initial members knew each other, in ms; Infinity if there is none. */
+export function formedAtMs({ facts: { peers }, plan }: CheckContext, { fromMs, untilMs }: IdleBaseline): number {
+  const initial = plan.members.filter(({ startAtMs }) => startAtMs < untilMs).map(({ name }) => name);
+  for (let ms = fromMs; ms < untilMs; ms += 1000)
+    if (peers?.isKnown !== true || peers.completeAmong(initial, ms * 1e6, ms * 1e6)) return ms;
+  return Infinity;
 }
 
 /** Members send about as much, or more, with this much packet loss and latency. */
@@ -58,10 +61,11 @@ export function baselineOf(context: CheckContext): IdleBaseline | string {
   if ((baseline.isQuiet ? firstFaultMs(plan) : firstDisruptionMs(plan)) < baseline.untilMs)
     return 'a fault began before the idle level was measured';
   if (plan.closing.healAtMs < baseline.untilMs) return 'the load ended before the idle level was measured';
-  if (conditions.n > 1 && conditions.n - (conditions.added?.length ?? 0) < 2) return 'the cluster began with one member';
+  if (conditions.n > 1 && conditions.n - (conditions.added?.length ?? 0) < 2)
+    return 'the cluster began with one member';
   if (plan.closing.core !== undefined) return 'the plan does not heal all members';
   if (conditions.byzantine.length > 0) return 'Byzantine members can keep the others busy';
-  if (formedAtMs(context) > baseline.untilMs - 1000)
+  if (formedAtMs(context, baseline) > baseline.untilMs - 1000)
     return 'the formed cluster did not run for a second before the first fault';
   return baseline;
 }

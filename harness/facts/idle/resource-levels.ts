@@ -11,6 +11,8 @@ const [SLACK, SLACK_PER_MEMBER] = [4, 2];
 const [HEAP_FACTOR, HEAP_SLACK_BYTES] = [1.5, 2 * 2 ** 20];
 /** The heap may also hold so many copies of all data that the plan writes: decoded, encoded, indexed and queued. */
 const DATA_COPIES = 8;
+/** And the buffers of each goroutine, whose number has its own limit. */
+const GOROUTINE_BYTES = 8192;
 
 type Finding = Omit<Excess, 'isOverdue'>;
 
@@ -43,7 +45,8 @@ function aboveIdle(context: CheckContext, member: string, usage: ResourceUsage):
     findings.push({ resource: 'descriptors', cause: kind, summary, evidence: usage.descriptors });
   }
   const idleBytes = idleOf(({ heapBytes }) => heapBytes);
-  const dataBytes = DATA_COPIES * (plan.idle?.baseline?.dataBytes ?? 0);
+  const dataBytes =
+    DATA_COPIES * (plan.idle?.baseline?.dataBytes ?? 0) + GOROUTINE_BYTES * totalOf(goroutinesOf(usage));
   if (usage.heapBytes > HEAP_FACTOR * peerGrowth(context) * idleBytes + HEAP_SLACK_BYTES + dataBytes) {
     const cause = resources.restarted.has(member) ? undefined : largestOf(usage.allocations);
     const [now, before] = [usage.heapBytes, idleBytes].map((bytes) => formatNumber(bytes / 2 ** 20));

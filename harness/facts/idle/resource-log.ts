@@ -17,6 +17,7 @@ export class ResourceLog {
   /** By protocol, when a client first changed its data, in ns. */
   readonly firstChangeAt = new Map<string, number>();
   #changes = 0;
+  #payloads = 0;
   /** By key, its writer and the members that hold a value. */
   readonly #holders = new Map<string, Set<string>>();
   #isFinal = false;
@@ -32,6 +33,7 @@ export class ResourceLog {
     else if (line.type === 'resources') this.#report(line);
     else if (line.type === 'observe') {
       if (line.kind === 'write') this.#store(line.key, '', line.value);
+      else if (line.kind === 'send') this.#payloads += line.payloads.length;
       else if (line.kind === 'hold') this.#store(line.key, line.member, line.value);
       else if (line.kind === 'receive' || (line.kind === 'return' && line.outcome === 'ok')) this.successes++;
     }
@@ -49,7 +51,8 @@ export class ResourceLog {
   }
 
   /** An upper bound of the items that members still store. */
-  storedItems(includesDeleted: boolean): number {
-    return this.#changes + [...this.#holders.values()].filter(({ size }) => includesDeleted || size > 0).length;
+  storedItems(includesExpired: boolean): number {
+    if (includesExpired) return this.#changes + this.#holders.size + this.#payloads;
+    return this.#changes + [...this.#holders.values()].filter(({ size }) => size > 0).length;
   }
 }

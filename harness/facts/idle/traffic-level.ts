@@ -73,7 +73,8 @@ function whyBusier(
   )
     return 'members may keep contacting those that are gone';
   // Such a system may keep the member's old identity.
-  if (channel.isSystem === true && conditions.livesLost.length > 0) return 'members may keep contacting earlier incarnations';
+  if (channel.isSystem === true && conditions.livesLost.length > 0)
+    return 'members may keep contacting earlier incarnations';
   if (channel.plan.upgrade !== undefined || conditions.effects.some(({ operatorStep }) => operatorStep !== undefined))
     return 'an upgrade or an operator step may have changed the idle level';
   if ((channel.role === 'consensus' || channel.role === 'reliable-broadcast') && conditions.livesLost.length > 0)
@@ -95,7 +96,7 @@ export function assessTraffic(context: CheckContext, latest?: Buckets): Assessme
     facts: { traffic },
     timeline,
   } = context;
-  const fromMs = Math.max(baseline.fromMs, formedAtMs(context));
+  const fromMs = formedAtMs(context, baseline);
   const before: Buckets = [
     Math.ceil((fromMs * 1e6) / traffic.bucketNs),
     Math.floor((baseline.untilMs * 1e6) / traffic.bucketNs),

@@ -4,8 +4,8 @@ import type { Excess } from '../../facts/idle/assessment.ts';
 import { type FinalLevels, type Growth, RETURN_TO_IDLE, totalOf } from '../../model/idle.ts';
 import type { PropertyResult } from '../../model/verdict.ts';
 
-/** Fewer goroutines or descriptors may belong to exchanges in progress. */
-const MIN_COUNT = 4;
+/** A smaller rise in goroutines or descriptors may be due to exchanges in progress. */
+const [MIN_COUNT, COUNT_FACTOR] = [4, 1.25];
 /** These are 12 samples of the heap profile. */
 const MIN_BYTES = 24 * 1024;
 /** A map or slice that has grown once more is twice as large. */
@@ -27,7 +27,8 @@ function leaksOf(member: string, own: Growth, other: Growth | undefined): Leak[]
     for (const { cause, level, old } of compared(resource)) {
       const what = resource === 'goroutines' ? `goroutines that ${cause} created` : cause;
       const summary = `${member} kept ${level} more ${what} than when idle, and ${old} with the other build`;
-      if (level >= old + MIN_COUNT) leaks.push({ resource, cause, summary, evidence: { member, cause, level, old } });
+      if (level >= COUNT_FACTOR * old + MIN_COUNT)
+        leaks.push({ resource, cause, summary, evidence: { member, cause, level, old } });
     }
   }
   if (own.heapBytes < other.heapBytes + MIN_BYTES) return leaks;

@@ -1,6 +1,6 @@
 /** Gives some trials a quiet lead, in which the idle level is measured, and a tail that outlasts the subject's retention times. */
 
-import type { AnyDeclaration, Data, Setting } from '../../../impl/protocol.ts';
+import type { AnyDeclaration, Setting } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { isByzantineBehaviour } from '../../../nemesis/registry.ts';
 import { argumentsOf, hasCalls } from '../../model/api.ts';
@@ -57,7 +57,7 @@ export function withQuietLead(plan: Plan, context: IdleContext): Plan {
     operations: plan.operations.map((operation) => ({ ...operation, atMs: operation.atMs + byMs })),
     closing: { ...plan.closing, healAtMs: plan.closing.healAtMs + byMs },
   };
-  const retainedMs = retentions.flatMap((one) => Object.values(one)).reduce<number>((sum, ms) => sum + Number(ms), 0);
+  const retainedMs = retentions.flatMap((one) => Object.values(one)).reduce((sum, ms) => sum + ms, 0);
   // What outlasts any run counts as stored data.
   const retentionMs = MIN_TAIL_MS + (retainedMs <= MAX_RETENTION_MS ? retainedMs : 0);
   const dataBytes = plan.operations.reduce((sum, operation) => sum + bytesOf(operation), 0);
@@ -71,12 +71,12 @@ export function withQuietLead(plan: Plan, context: IdleContext): Plan {
 }
 
 /** Returns the settings that have `shortRetention`. Those that the user chose keep their values. */
-function retentionsOf(channel: PlannedChannel, { subjects, space }: IdleContext): Record<string, Data> {
+function retentionsOf(channel: PlannedChannel, { subjects, space }: IdleContext): Record<string, number> {
   const settings = Object.entries<Setting<unknown>>(declarationOf(channel, subjects)?.settings ?? {});
   const entries = settings.flatMap(([key, { shortRetention }]) => {
     if (shortRetention === undefined) return [];
     const isFixed = space.settings === 'production' || space.overrides?.some((override) => override.key === key);
-    return [[key, isFixed ? channel.settings[key] : shortRetention]];
+    return [[key, Math.min(Number(channel.settings[key]), isFixed ? Infinity : shortRetention)]];
   });
   return Object.fromEntries(entries);
 }

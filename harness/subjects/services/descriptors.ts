@@ -1,8 +1,10 @@
 /** A process's descriptors other than files: its sockets, and the pipes for signals and for its glue. */
-import type { ResourceUsage } from '../../model/idle.ts';
+
+import type { InspectionDepth, ResourceUsage } from '../../model/idle.ts';
 import { ByteQueue } from './network/byte-queue.ts';
 import { ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
+import { UdpSocket } from './network/udp-socket.ts';
 
 /** The control pipe, which the pipe for signals follows. Files have lower numbers. go/hearsay and go/overlay/signal.go.in rely on both. */
 export const CONTROL_FD = 2 ** 20;
@@ -51,6 +53,8 @@ export class Descriptors {
   readonly #open = new Map<number, Socket>();
   readonly #onChange: () => void;
   #next = CONTROL_FD;
+  /** Its value at the last count of depth `all`. */
+  #firstNew = CONTROL_FD;
 
   constructor(onChange: () => void) {
     this.#onChange = onChange;
@@ -82,15 +86,17 @@ export class Descriptors {
   }
 
   /** Counts the open sockets. */
-  count(clientIp: number): Pick<ResourceUsage, 'descriptors' | 'clients'> {
-    const descriptors = { 'TCP connections': 0, 'TCP listeners': 0, 'UDP sockets': 0 };
+  count(depth: InspectionDepth, clientIp: number): Pick<ResourceUsage, 'descriptors' | 'clients'> {
+    const descriptors = { 'TCP connections': 0, 'TCP listeners': 0, 'UDP sockets': 0, pipes: 0 };
     let clients = 0;
-    for (const socket of this.#open.values()) {
+    if (depth === 'all') this.#firstNew = this.#next;
+    for (const [fd, socket] of this.#open) {
+      if (fd >= this.#firstNew) break;
       // A connection that its client has closed stays readable.
       if (socket instanceof TcpSocket && socket.peer.ip === clientIp && !socket.isReadable) clients++;
       else if (socket instanceof TcpSocket) descriptors['TCP connections']++;
       else if (socket instanceof TcpListener) descriptors['TCP listeners']++;
-      else if (!(socket instanceof Pipe)) descriptors['UDP sockets']++;
+      else descriptors[socket instanceof UdpSocket ? 'UDP sockets' : 'pipes']++;
     }
     return { descriptors, clients };
   }

@@ -1,10 +1,10 @@
 /** Has a Go process report its resources. These are the system calls behind go/overlay/inspect.go.in. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { Inspection, LockWait, Resources, ResourceUsage } from '../../model/idle.ts';
+import type { Inspection, InspectionDepth, LockWait, Resources, ResourceUsage } from '../../model/idle.ts';
 import type { GuestMemory } from '../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../sandbox/wasm/web-assembly.ts';
 
-const REQUESTS = { nothing: 0, locks: 1, all: 2 };
+const REQUESTS = { nothing: 0, locks: 1, all: 2, lasting: 2 };
 const MAX_FRAMES = 8;
 const MAX_ALLOCATORS = 40;
 const LOCK_INTERNALS = /^(runtime|sync|internal\/\w+)\./;
@@ -28,10 +28,14 @@ class Report {
     this.#open = open;
   }
 
-  addGoroutine([reason = '', creator = '', ...frames]: readonly string[], start: number, lockWaitNs: number): void {
+  addGoroutine(
+    [reason = '', creator = '', ...frames]: readonly string[],
+    start: number | undefined,
+    lockWaitNs: number,
+  ): void {
     const group = entryOf(this.#goroutines, stableName(creator), () => ({ waiting: {}, starts: new Set<number>() }));
     group.waiting[reason] = (group.waiting[reason] ?? 0) + 1;
-    group.starts.add(start);
+    if (start !== undefined) group.starts.add(start);
     if (lockWaitNs < 0) return;
     const callers = frames.filter((name) => !LOCK_INTERNALS.test(name));
     const stack = callers.slice(0, MAX_FRAMES).map(stableName);
@@ -60,15 +64,17 @@ class Report {
 }
 
 export class Inspector {
-  readonly #countSockets: () => OpenDescriptors;
+  readonly #countSockets: (depth: InspectionDepth) => OpenDescriptors;
   /** The next goroutine's id each time the program became idle. Goroutines between two of them were started at once. */
   readonly #nextIds: number[] = [];
+  /** Its value at the last inspection of depth `all`. */
+  #firstNewId = 0;
   #requested: Inspection | undefined;
   #needsWake = false;
   #active: { readonly inspection: Inspection; readonly report: Report } | undefined;
   #deliver: (() => void) | undefined;
 
-  constructor(countSockets: () => OpenDescriptors) {
+  constructor(countSockets: (depth: InspectionDepth) => OpenDescriptors) {
     this.#countSockets = countSockets;
   }
 
@@ -97,7 +103,7 @@ export class Inspector {
       inspect_request: (nextId: number) => this.#onIdle(nextId, wasi),
       inspect_text: (at: number, length: number) => void texts.push(memory.text(at, length)),
       inspect_goroutine: (id: number, lockWaitNs: number) => {
-        const start = this.#nextIds.findIndex((nextId) => nextId > id);
+        const start = id < this.#firstNewId ? this.#nextIds.findIndex((nextId) => nextId > id) : undefined;
         return void this.#active?.report.addGoroutine(texts.splice(0), start, lockWaitNs);
       },
       // Sampling is a Poisson process over the allocated bytes (scaleHeapSample in runtime/pprof).
@@ -117,9 +123,10 @@ export class Inspector {
     const inspection = this.#requested;
     if (inspection === undefined || this.#active !== undefined) return REQUESTS.nothing;
     this.#requested = undefined;
-    const { descriptors, clients } = this.#countSockets();
+    if (inspection.depth === 'all') this.#firstNewId = nextId;
+    const { descriptors, clients } = this.#countSockets(inspection.depth);
     const open = { descriptors: { ...descriptors, files: Number(wasi.open_files?.()) }, clients };
-    this.#active = { inspection, report: new Report(inspection.depth === 'all' ? open : undefined) };
+    this.#active = { inspection, report: new Report(inspection.depth === 'locks' ? undefined : open) };
     return REQUESTS[inspection.depth];
   }
 }

@@ -58,7 +58,7 @@ export class ServiceProcess {
   readonly #descriptors = new Descriptors(() => this.#wake());
   readonly #preemptor: Preemptor;
   readonly #failedCalls = new FailedCalls(() => this.#ctx.monotonic());
-  readonly #inspector = new Inspector(() => this.#descriptors.count(this.#run.network.client.ip()));
+  readonly #inspector = new Inspector((depth) => this.#descriptors.count(depth, this.#run.network.client.ip()));
   readonly #signalActions = new Map<number, number>();
   /** Created after the start delay: in a restart storm most processes are killed before that. */
   #running: { readonly program: SandboxedProgram; readonly machine: MemberMachine } | undefined;

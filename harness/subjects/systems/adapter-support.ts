@@ -51,7 +51,7 @@ const PROPERTIES = new Map<string, readonly string[]>([
   ...COMMON_PROPERTIES,
   ...each(['failover', 'needless-failover', 'survival', 'cluster-isolation'], VIEWS),
   ...each(['readiness', 'final-availability', 'join-before-serving'], VIEWS),
-  ...each(['no-crash', 'fault-effect', 'preload', 'answered'], []),
+  ...each(['no-crash', 'return-to-idle', 'fault-effect', 'preload', 'answered'], []),
   ...each(['isolation', 'availability'], ['txn-rw-register']),
   ['service', CLIENT_WORKLOADS],
   ['log', ['kafka']],

@@ -61,6 +61,7 @@ describe.skipIf(!hasGo)('return-to-idle in a Go program', { timeout: 300_000 }, 
     ['nothing', 11_000],
     ['pool', 11_000],
     ['contention', 13_000],
+    ['turnover', 40_000],
     ['retention', 100_000],
   ])('passes the control %s, and ends within %d ms of the heal', (name, maxTailMs) => {
     const { result, tailMs } = run(name);

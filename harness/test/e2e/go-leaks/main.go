@@ -37,6 +37,7 @@ var handlers = map[string]func(){
 		})
 	},
 	"retention":  func() { go retain(time.Minute) },
+	"turnover":   func() { once.Do(func() { go attemptForever() }) },
 	"contention": func() { go lockForever() },
 }
 
@@ -61,6 +62,17 @@ func lockForever() {
 	}
 	for {
 		lockBoth(&first, &second)
+	}
+}
+
+// Each attempt ends, but 200 are always in progress.
+func attemptForever() {
+	for range time.Tick(interval) {
+		go func() {
+			conn, _ := net.Dial("udp", "127.0.0.1:7000")
+			time.Sleep(200 * interval)
+			conn.Close()
+		}()
 	}
 }
 
