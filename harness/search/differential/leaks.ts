@@ -6,8 +6,8 @@ import type { PropertyResult } from '../../model/verdict.ts';
 
 /** A smaller rise in goroutines or descriptors may be due to exchanges in progress. */
 const [MIN_COUNT, COUNT_FACTOR] = [4, 1.25];
-/** These are 12 samples of the heap profile. */
-const MIN_BYTES = 24 * 1024;
+/** These are 8 samples of the heap profile. */
+const MIN_BYTES = 16 * 1024;
 /** A map or slice that has grown once more is twice as large. */
 const HEAP_FACTOR = 2.5;
 

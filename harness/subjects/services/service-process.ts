@@ -208,7 +208,14 @@ export class ServiceProcess {
     const descriptors = this.#descriptors;
     const host = this.#run.network.hostOf(this.#ctx.self);
     const own = { HOME: WORKING_DIRECTORY, PWD: WORKING_DIRECTORY, USER: 'hearsay', HOSTNAME: this.#ctx.self };
-    const environment = { ...own, ...heapEnvironment(this.#run.env.plan.members.length), ...command.environment };
+    // A program that links pprof would otherwise have samples from before its idle level in the heap profile.
+    const profiling = this.#run.env.plan.idle?.baseline?.isQuiet && { GODEBUG: 'memprofilerate=0' };
+    const environment = {
+      ...own,
+      ...profiling,
+      ...heapEnvironment(this.#run.env.plan.members.length),
+      ...command.environment,
+    };
     return {
       args: [name, ...command.args.map(String)],
       environment: Object.entries(environment).map(([key, value]) => `${key}=${value}`),
