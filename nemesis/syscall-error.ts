@@ -30,7 +30,7 @@ export type ErrorOf<Call extends SystemCall> = (typeof ERRORS)[Call][number];
 const CALLS = Object.keys(ERRORS) as SystemCall[];
 const FLAG = '--syscall-error';
 const USAGE = `write calls and a rate, as in accept,sendto=EPERM,10%; the calls are ${CALLS.join(', ')}`;
-const SAMPLED_RATES = [0.1, 0.5, 1, 1];
+const SAMPLED_RATES = [0.1, 0.5, 1, 1, 1];
 
 interface Failures {
   readonly errors: { readonly [Call in SystemCall]?: ErrorOf<Call> | undefined };
@@ -90,7 +90,8 @@ export const syscallError: FaultDefinition<SyscallErrorFault, Failures & { reado
   plan: ({ targets = { type: 'minority' }, ...failures }, context) =>
     perWindow(context, () => ({ type: 'syscall-error', ...failures, ...resolveTargets(targets, context, FLAG) })),
   sample(random, members) {
-    const calls = random.sample(CALLS, 1 + random.int(4));
+    // A subject makes only some of the calls, so a fault has many. Shrinking finds the one that matters.
+    const calls = random.sample(CALLS, 1 + random.int(CALLS.length));
     return {
       errors: Object.fromEntries(calls.map((call) => [call, ERRORS[call][random.int(ERRORS[call].length)]])),
       probability: SAMPLED_RATES[random.int(SAMPLED_RATES.length)] ?? 1,

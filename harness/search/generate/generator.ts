@@ -1,4 +1,5 @@
 /** The plan generator of all searches: picks a trial's strategy, and completes its plan. */
+
 import { isCrash } from '../../../nemesis/registry.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -12,6 +13,7 @@ import { finishPlan, isService } from './finish-plan.ts';
 import { withFixedMembers } from './fixed-members.ts';
 import { samplesHostFailures, withHostFailures, withKillsFor } from './host-failures.ts';
 import { withPreemption } from './preemption.ts';
+import { withRejectRoutes } from './reject-routes.ts';
 import { defaultStrategy, STRATEGIES } from './strategies/registry.ts';
 import { hasSurvivors } from './survivors.ts';
 import { type Draw, hasRole, isUnrestricted, type Strategy, systemOf, type Target } from './target.ts';
@@ -90,7 +92,7 @@ function complete(sampled: Plan, target: Target): Plan {
   if (isSimulated && system !== undefined) plan = withFewerReads(plan, system);
   if (space.settings === 'production' && hasRole(target, 'membership') && !isService(target))
     plan = withLossesAfterBootstrap(plan, catalog);
-  return finishPlan(withPreemption(plan, target), target);
+  return finishPlan(withPreemption(withRejectRoutes(plan, target), target), target);
 }
 
 function withCrashedHosts(plan: Plan, target: Target): Plan {
