@@ -76,3 +76,6 @@ export const preempt: FaultDefinition<PreemptFault, PreemptArgument> = {
 
 export const preempts = (fault: { readonly type: string }, member: string): fault is PreemptFault =>
   fault.type === preempt.type && (fault as PreemptFault).targets.includes(member);
+
+export const hasPreemption = ({ faults }: { readonly faults: readonly { readonly type: string }[] }): boolean =>
+  faults.some(({ type }) => type === preempt.type);

@@ -1,5 +1,6 @@
 /** Swarm testing (Groce et al., 2012): each trial has a random subset of the subject's options and actions. */
 import type { Data, Random } from '../../../impl/protocol.ts';
+import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
 import { API_WORKLOAD, type Api, CALL_API, CALL_LIMITS, type DeclaredAction } from '../../model/api.ts';
 import { targetsOf } from '../../model/fault.ts';
 import { firstFaultMs, type Plan, type PlannedOperation } from '../../model/plan.ts';
@@ -13,6 +14,8 @@ const API_P = 0.7;
 const OPTION_PS = [0.03, 0.1, 0.25, 0.5];
 const ACTION_PS = [0.1, 0.25, 0.5];
 const MAX_CALLS_PER_ACTION = 4;
+/** A race needs certain calls at one member at once. So a plan with preemption has more actions, and calls them in bursts. */
+const BURSTS = { count: 4, spreadMs: 50, actionPs: [0.15, 0.3, 0.6] };
 /** Limits the product of a call's count and size, unless the count is 1. */
 const MAX_CALL_BYTES = 128 * 1024;
 
@@ -29,7 +32,10 @@ export function withApiCalls(original: Plan, api: Api | undefined, catalog: Plan
   const random = split(original.seed, 'api');
   const [channel, ...others] = original.channels;
   if (api === undefined || channel === undefined || random.next() >= API_P) return original;
-  const [optionP, actionP] = [pick(OPTION_PS, random), pick(ACTION_PS, random)];
+  const [optionP, actionP] = [
+    pick(OPTION_PS, random),
+    pick(hasPreemption(original) ? BURSTS.actionPs : ACTION_PS, random),
+  ];
   const declared = Object.entries(api.actions);
   const certain = pick(declared, random);
   const actions = declared.filter((action) => random.next() < actionP || action === certain);
@@ -62,9 +68,16 @@ function sampleCalls(
   const channel = plan.channels[0]?.name ?? '';
   const firstId = plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
   const calls: PlannedOperation[] = [];
+  const bursts = Array.from({ length: hasPreemption(plan) ? BURSTS.count : 0 }, () => {
+    const { member = pick(names, random), atMs } = sampleMoment(plan, [], false, random);
+    return { member, atMs };
+  });
   for (const [action, declared] of actions) {
+    const moments = random
+      .sample(bursts, bursts.length)
+      .map((one) => ({ ...one, atMs: one.atMs + random.int(BURSTS.spreadMs) }));
     for (let left = 1 + random.int(MAX_CALLS_PER_ACTION); left > 0; left--) {
-      const { member = pick(names, random), atMs } = sampleMoment(plan, calls, hasLead, random);
+      const { member = pick(names, random), atMs } = moments.pop() ?? sampleMoment(plan, calls, hasLead, random);
       const peers = names.filter((name) => name !== member);
       const value = {
         action,
@@ -102,8 +115,9 @@ function sampleMoment(
     const { member, atMs } = pick(earlier, random);
     return { member: pick([member, undefined], random), atMs };
   }
-  if (roll < 0.6 && plan.faults.length > 0) {
-    const fault = pick(plan.faults, random);
+  const faults = plan.faults.filter(({ type }) => type !== preempt.type);
+  if (roll < 0.6 && faults.length > 0) {
+    const fault = pick(faults, random);
     const atMs = pick([fault.atMs - offsetMs, fault.atMs + offsetMs, fault.untilMs + offsetMs], random);
     return { member: pick([...targetsOf(fault), undefined], random), atMs };
   }

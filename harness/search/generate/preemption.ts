@@ -1,6 +1,6 @@
 /** A search preempts goroutines throughout some plans, so that this meets all their starts, stops, calls and other faults. */
 import { faultId } from '../../../nemesis/arguments.ts';
-import { preempt, preemptionOf } from '../../../nemesis/preempt.ts';
+import { hasPreemption, preempt, preemptionOf } from '../../../nemesis/preempt.ts';
 import { isGoService } from '../../model/declarations.ts';
 import type { Plan } from '../../model/plan.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
@@ -19,7 +19,7 @@ export const samplesPreemption = ({ isSimulated, subjects, kinds, excluded }: Ta
 
 /** If the user has listed this kind, every plan gets it. */
 export function withPreemption(plan: Plan, target: Target): Plan {
-  if (!samplesPreemption(target) || plan.faults.some(({ type }) => type === preempt.type)) return plan;
+  if (!samplesPreemption(target) || hasPreemption(plan)) return plan;
   const random = split(plan.seed, preempt.type);
   if (random.next() >= PREEMPTED_FRACTION && target.kinds === undefined) return plan;
   const members = plan.members.map(({ name }) => name);

@@ -17,8 +17,8 @@ export interface CallSite {
   readonly isPreemptible: boolean;
   /** The operation is a part of a function of the standard library. */
   readonly isIndirect: boolean;
-  /** A lock was requested here in an order that can deadlock. */
-  isInLockCycle: boolean;
+  /** A lock was requested here in an order that can deadlock. Sites with one key share this. */
+  readonly lockCycle: { isSeen: boolean };
   /** Which goroutine has released the locks that were taken here. `other` is final. */
   releasedBy: 'holder' | 'other' | undefined;
 }
@@ -40,6 +40,7 @@ export const describeFrame = ({ name }: Frame): string => name.replace(/^[^[]*\/
 /** All processes of a run share these, because start-up and shutdown code runs only once in each. */
 export class CallSites {
   readonly #sites = new Map<string, CallSite>();
+  readonly #lockCycles = new Map<number, CallSite['lockCycle']>();
 
   /** `stack` begins with the operation's own function. Returns undefined for an operation to ignore. */
   of(operation: Operation, stack: readonly Frame[]): CallSite | undefined {
@@ -53,7 +54,9 @@ export class CallSites {
     let site = this.#sites.get(id);
     if (site === undefined) {
       const key = streamKeyOf(operation, ...frames.map(({ name }) => name));
-      site = { operation, frames, key, isPreemptible, isIndirect, isInLockCycle: false, releasedBy: undefined };
+      const lockCycle = this.#lockCycles.get(key) ?? { isSeen: false };
+      this.#lockCycles.set(key, lockCycle);
+      site = { operation, frames, key, isPreemptible, isIndirect, lockCycle, releasedBy: undefined };
       this.#sites.set(id, site);
     }
     return site;

@@ -16,8 +16,11 @@ export interface Point {
 
 /** A brief delay lets all other goroutines run until they block. */
 const BRIEF_MS = 0.2;
-/** The probability of a brief delay falls with a site's executions, down to this. */
-const MIN_BRIEF_P = 0.02;
+/** The probability of a brief delay has halved after this many executions of a site, and has a minimum. */
+const [BRIEF_EXECUTIONS, MIN_BRIEF_P] = [8, 0.02];
+/** A long delay must be able to last this part of `stallMs`. */
+const MIN_LONG = 0.125;
+const CYCLE_DECAY = 0.85;
 /** A site is rare for this many executions in a process. */
 const RARE_EXECUTIONS = 2;
 /** The probability of a long delay at a site's first execution. A call of the standard library has many points, which are all alike. */
@@ -43,8 +46,7 @@ export class DelayPolicy {
   #budgetMs: number;
   /** The time up to which the budget is accounted for. No delay ends later. */
   #paidUntilMs = Number.NEGATIVE_INFINITY;
-  /** `cause` is a hash of the execution that began it. */
-  #longDelay = { cause: 0, untilMs: Number.NEGATIVE_INFINITY };
+  #longDelay = { key: 0, joinP: 0, untilMs: Number.NEGATIVE_INFINITY };
 
   /** `process` names the member and its boot. */
   constructor(fault: PreemptFault, process: string) {
@@ -59,12 +61,13 @@ export class DelayPolicy {
     const { site, nowMs, holdsLock } = point;
     const { fraction, stallMs } = this.#fault;
     const isSelected = randomAt(this.#sitesKey, site.key) < (holdsLock ? 2 : 1) * fraction;
-    if (!isSelected && !(site.isInLockCycle && holdsLock)) return undefined;
+    const isInCycle = holdsLock && site.lockCycle.isSeen;
+    if (!isSelected && !isInCycle) return undefined;
     if (nowMs > this.#paidUntilMs) {
       this.#budgetMs = Math.min(stallMs, this.#budgetMs + REFILL_RATE * (nowMs - this.#paidUntilMs));
       this.#paidUntilMs = nowMs;
     }
-    const wantedMs = this.#wantedMs(point);
+    const wantedMs = this.#wantedMs(point, isInCycle);
     if (wantedMs === undefined) return undefined;
     const costMs = Math.min(this.#budgetMs, Math.max(0, nowMs + wantedMs - this.#paidUntilMs));
     this.#budgetMs -= costMs;
@@ -72,36 +75,36 @@ export class DelayPolicy {
     return Math.min(wantedMs, this.#paidUntilMs - nowMs);
   }
 
-  #wantedMs({ site, nowMs, holdsLock, isReachable }: Point): number | undefined {
+  #wantedMs({ site, nowMs, isReachable }: Point, isInCycle: boolean): number | undefined {
     const count = (this.#executions.get(site) ?? 0) + 1;
     this.#executions.set(site, count);
-    const key = this.#processKey ^ site.key;
-    const [roll, length] = [randomAt(key, 2 * count), randomAt(key, 2 * count + 1)];
+    const key = (this.#processKey ^ site.key) + count;
+    const [roll, length] = [randomAt(key, 0), randomAt(key, 1)];
+    const beginLong = (delayMs: number, joinP = JOIN_PS[Math.floor(randomAt(key, 2) * JOIN_PS.length)] ?? 0) => {
+      this.#longDelay = { key, joinP, untilMs: nowMs + delayMs };
+      return delayMs;
+    };
     const { stallMs } = this.#fault;
-    const isInCycle = site.isInLockCycle && holdsLock;
-    if (nowMs < this.#longDelay.untilMs) {
+    const restMs = Math.max(0, this.#longDelay.untilMs - nowMs);
+    const maxMs = restMs + MAX_SPENT * this.#budgetMs;
+    const mayBeLong = isReachable && maxMs > MIN_LONG * stallMs;
+    if (mayBeLong && isInCycle && this.#triesCycle(site, roll)) return beginLong(maxMs, 0);
+    if (restMs > 0) {
       // The delayed goroutine then continues while this one is inside a window of its own.
-      const { cause, untilMs } = this.#longDelay;
-      const joinP = JOIN_PS[Math.floor(randomAt(cause, 0) * JOIN_PS.length)] ?? 0;
-      if (randomAt(cause, site.key) < joinP) return untilMs - nowMs + length * JOIN_MS;
-    } else if (isReachable && this.#budgetMs > stallMs / 8) {
-      const beginLong = (delayMs: number): number => {
-        this.#longDelay = { cause: key ^ count, untilMs: nowMs + delayMs };
-        return delayMs;
-      };
-      const longP = (site.isIndirect && site.operation !== 'io' ? INDIRECT_LONG_P : LONG_P) / count;
+      if (randomAt(this.#longDelay.key, site.key) < this.#longDelay.joinP) return restMs + length * JOIN_MS;
+    } else if (mayBeLong && roll < (site.isIndirect && site.operation !== 'io' ? INDIRECT_LONG_P : LONG_P) / count) {
+      if (count <= RARE_EXECUTIONS) return beginLong(Math.sqrt(length) * maxMs);
       const spareMs = this.#budgetMs - RESERVE * stallMs;
-      if (isInCycle && this.#triesCycle(site, roll)) return beginLong(MAX_SPENT * this.#budgetMs);
-      if (count <= RARE_EXECUTIONS && roll < longP) return beginLong(MAX_SPENT * Math.sqrt(length) * this.#budgetMs);
-      if (spareMs > 0 && roll < longP) return beginLong(length * spareMs);
+      if (spareMs > 0) return beginLong(length * spareMs);
     }
-    return isInCycle || 1 - roll < Math.max(MIN_BRIEF_P, 4 / (count + 7)) ? length * BRIEF_MS : undefined;
+    const briefP = Math.max(MIN_BRIEF_P, 0.5 / (1 + count / BRIEF_EXECUTIONS));
+    return isInCycle || 1 - roll < briefP ? length * BRIEF_MS : undefined;
   }
 
   /** A cycle that has withstood many delays is probably harmless. */
   #triesCycle(site: CallSite, roll: number): boolean {
     const tries = this.#cycleDelays.get(site) ?? 0;
-    if (this.#budgetMs < this.#fault.stallMs / 2 || roll >= 0.8 ** tries) return false;
+    if (roll >= CYCLE_DECAY ** tries) return false;
     this.#cycleDelays.set(site, tries + 1);
     return true;
   }

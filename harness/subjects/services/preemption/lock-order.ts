@@ -17,7 +17,7 @@ export class LockOrder {
     const sites = edges.get(requested) ?? new Set();
     if (sites.has(site)) return;
     this.#edges.set(held, edges.set(requested, sites.add(site)));
-    if (this.#markPaths(requested, held, MAX_CYCLE_LOCKS - 1)) site.isInLockCycle = true;
+    if (this.#markPaths(requested, held, MAX_CYCLE_LOCKS - 1)) site.lockCycle.isSeen = true;
   }
 
   #markPaths(from: number, to: number, maxEdges: number): boolean {
@@ -26,7 +26,7 @@ export class LockOrder {
     for (const [next, sites] of this.#edges.get(from) ?? []) {
       if (!this.#markPaths(next, to, maxEdges - 1)) continue;
       hasPath = true;
-      for (const site of sites) site.isInLockCycle = true;
+      for (const site of sites) site.lockCycle.isSeen = true;
     }
     return hasPath;
   }
