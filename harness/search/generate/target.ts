@@ -55,6 +55,12 @@ export const DEFAULT_TIME_MS = [5000, 30_000] as const;
 export const systemOf = ({ subjects, space }: Target) =>
   space.program === undefined ? subjects.find(isSystem) : undefined;
 
+/** Returns the range of `--time`, which is unlimited if the user left it out. */
+export function givenTimeMs({ space, timeMs = DEFAULT_TIME_MS }: Target): readonly [number, number] {
+  const isDefault = space.omitted?.includes('time') ?? timeMs.every((ms, index) => ms === DEFAULT_TIME_MS[index]);
+  return isDefault ? [0, Infinity] : timeMs;
+}
+
 export const hasRole = ({ subjects }: Target, role: string): boolean => subjects.some((one) => one.role === role);
 
 /** Whether the trial may have any fault: the user has listed no kinds, and it has no deployment. */

@@ -28,6 +28,7 @@ export const undisturbedLeave = sequenceStrategy({
   weight: (target) => weightIfClaimed(target, 'graceful-leave'),
   minMembers: 3,
   keepsSettings: true,
+  mayRunLonger: true,
   faults(context) {
     const atMs = stepAfter(context.stepMs, context);
     return [leave(context.members, { atMs, untilMs: atMs + context.stepMs })];
@@ -40,6 +41,7 @@ export const steadyLoss = sequenceStrategy({
   weight: (target) => (isService(target) ? weightIfClaimed(target, 'accuracy') : 0),
   minMembers: 3,
   keepsSettings: true,
+  mayRunLonger: true,
   faults(context) {
     const { target, plan, stepMs } = context;
     const subject = claimant(target, 'accuracy');
@@ -70,6 +72,7 @@ const longCrash = sequenceStrategy({
   weight: (target) => (target.space.settings === 'drawn' ? weightIfClaimed(target, 'detection') : 0),
   minMembers: 3,
   keepsSettings: true,
+  mayRunLonger: true,
   faults(context) {
     const atMs = stepAfter(context.stepMs, context);
     return [crashAndLoseState(context.members, { atMs, untilMs: atMs + 5 * context.stepMs })];

@@ -115,7 +115,8 @@ export const machineFaults = sequenceStrategy({
   faults(context) {
     const { random, timeoutsMs } = context;
     const nemeses = machineNemeses(context.target);
-    const chosen = new Set([context.variant(nemeses)]);
+    // Many services store nothing, so faults that always have an effect count twice.
+    const chosen = new Set([context.variant([...nemeses, ...nemeses.filter(({ needsLoad }) => !needsLoad)])]);
     if (random.next() < SECOND_NEMESIS_P) chosen.add(pickOne(random, nemeses));
     const changes = random.next() < WITH_CHANGE_P ? [sampleChange(context)] : [];
     const [change] = changes;

@@ -9,7 +9,15 @@ import { hasNoneOf } from '../fault-kinds.ts';
 import { isService } from '../finish-plan.ts';
 import { sampleSettings } from '../sample-settings.ts';
 import { hasSurvivors } from '../survivors.ts';
-import { cheapSizes, type Draw, hasFreeSize, type Strategy, type Target, withSampledProfile } from '../target.ts';
+import {
+  cheapSizes,
+  type Draw,
+  givenTimeMs,
+  hasFreeSize,
+  type Strategy,
+  type Target,
+  withSampledProfile,
+} from '../target.ts';
 import { type Timing, timingOf } from '../timing.ts';
 import type { SampledFault } from '../weighted-faults.ts';
 
@@ -28,6 +36,8 @@ interface Sequence extends Pick<Strategy, 'name' | 'weight'> {
   readonly minMembers: number;
   /** The settings are those of a profile, and none is changed at random. */
   readonly keepsSettings?: true;
+  /** The plan may be longer than `--time`, because a claim would otherwise stay untested. */
+  readonly mayRunLonger?: true;
   /** Returns no faults if it has none for this sample. */
   faults(context: SequenceContext): readonly SampledFault[];
 }
@@ -38,6 +48,7 @@ const MAX_ATTEMPTS = 8;
 const MAX_TIMEOUT_MS = { cheap: 45_000, later: 300_000 };
 /** The load is light, and spread thinner in a long plan. */
 const LOAD = { ratePerSecond: 2, maxOperations: 60 };
+const TAIL_MS = 5000;
 const TINY_P = 0.12;
 const LARGE_P = 0.06;
 const MAX_FREE_SIZE = 16;
@@ -58,8 +69,10 @@ const FLAGS: Readonly<Record<string, string>> = { restart: 'rollout', add: 'scal
 const withIds = (faults: readonly SampledFault[]): PlannedFault[] =>
   faults.map((fault, index) => ({ id: `${FLAGS[fault.type] ?? fault.type}-${index + 1}`, ...fault }) as PlannedFault);
 
-/** Returns the request of a plan with a light load and no faults. */
-export function quietRequest(target: Target, seed: string, nodes: number, timeMs: number): PlanRequest {
+/** Returns the request of a plan with a light load and no faults, as close to `wantedMs` as `--time` allows. */
+export function quietRequest(target: Target, seed: string, nodes: number, wantedMs: number): PlanRequest {
+  const [shortest, longest] = givenTimeMs(target);
+  const timeMs = Math.max(shortest, Math.min(longest, wantedMs));
   const { protocols, profile, overrides } = target;
   const ratePerSecond = target.ratePerSecond ?? Math.min(LOAD.ratePerSecond, (1000 * LOAD.maxOperations) / timeMs);
   return { seed, protocols, profile, overrides, nodes, timeMs, ratePerSecond, faults: [] };
@@ -79,7 +92,11 @@ function planSequence(sequence: Sequence, given: Target, draw: Draw): Plan | und
   const target = sequence.keepsSettings ? profiled : withSampledSettings(profiled, seed, nodes);
   const plan = makePlan(quietRequest(target, seed, nodes, 1000), target.catalog);
   const mayLast = isService(target) && !draw.isEarly && nodes <= cheapSizes(target)[1];
-  const timing = timingOf(plan, target.subjects, MAX_TIMEOUT_MS[mayLast ? 'later' : 'cheap']);
+  const timing = timingOf(
+    plan,
+    target.subjects,
+    Math.min(givenTimeMs(target)[1], MAX_TIMEOUT_MS[mayLast ? 'later' : 'cheap']),
+  );
   const random = split(seed, sequence.name);
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const members = random.shuffle(plan.members.map(({ name }) => name)) as [string, ...string[]];
@@ -87,8 +104,18 @@ function planSequence(sequence: Sequence, given: Target, draw: Draw): Plan | und
     const variant = <T>(variants: readonly T[]): T => variants[Math.floor(position * variants.length)] as T;
     const faults = withIds(sequence.faults({ ...timing, target, plan, members, random, variant }));
     if (faults.length === 0 || !faults.every(target.supports) || !hasNoneOf({ faults }, target.excluded)) continue;
-    const timeMs = Math.max(...faults.map(({ untilMs }) => untilMs));
-    const planned = makePlan({ ...quietRequest(target, seed, nodes, timeMs), plannedFaults: faults }, target.catalog);
+    // Clients need some time without faults, before them or after.
+    const tailMs =
+      plan.workloads.some(({ ratePerSecond }) => ratePerSecond > 0) && faults.some(({ atMs }) => atMs === 0)
+        ? TAIL_MS
+        : 0;
+    const neededMs = Math.max(...faults.map(({ untilMs }) => untilMs)) + tailMs;
+    const request = quietRequest(target, seed, nodes, neededMs);
+    if (request.timeMs < neededMs && !sequence.mayRunLonger) continue;
+    const planned = makePlan(
+      { ...request, timeMs: Math.max(request.timeMs, neededMs), plannedFaults: faults },
+      target.catalog,
+    );
     if (hasSurvivors(planned)) return planned;
   }
   return undefined;
