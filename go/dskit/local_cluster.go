@@ -90,8 +90,9 @@ func localConfigs(call hearsay.Call, count int) (configs []*config, _ error) {
 	for index := range count {
 		c := newConfig()
 		c.isLocal = true
+		fraction := oneOf(call, 0, 0.25, 0.5, 0.75)
 		for _, option := range slices.Concat(safeFlags, localFlags) {
-			if call.Random.Intn(4) == 0 {
+			if call.Random.Float64() < fraction {
 				c.set(option.name, oneOf(call, option.values...))
 			}
 		}

@@ -102,8 +102,8 @@ func shutDown(call hearsay.Call, cluster localCluster) error {
 	stop(leaving.store)
 	hearsay.MustReturn("a watcher of a stopped store", 5*time.Second, watchers.Wait)
 	hearsay.Assert(put(leaving.store, key, key, "") != nil, "a stopped store refuses writes")
-	// Small queues and few retransmissions may lose it, above all among the messages of the join.
-	if err != nil || delay == 0 || leaving.gossip.RetransmitMult < 4 {
+	// It may be lost among the messages of the join, or with few retransmissions. Zone-aware routing may have no peer for it.
+	if err != nil || delay == 0 || leaving.gossip.RetransmitMult < 4 || leaving.ring.Zone != "" {
 		return err
 	}
 	return cluster[:1].await("the last write before a shutdown", func(m *member) bool { return recordIn(m.store, key)[key].Text == key })

@@ -17,12 +17,17 @@ func init() { localAction(hearsay.Action{Name: "local-large-ring", MaxCount: 24}
 
 // readLargeRing changes a ring of made-up instances at one store, and checks a client at the other after each change.
 func readLargeRing(call hearsay.Call, cluster localCluster) error {
+	if oneOf(call, false, true) {
+		slices.Reverse(cluster)
+	}
 	zones, client := oneOf(call, zoneNames...), cluster[0].newClient(ring.GetCodec())
 	if call.Random.Intn(4) == 0 {
 		cluster[1].set("distributor.excluded-zones", zones[0])
 	}
 	reader := cluster[1].startReader()
 	defer stop(reader.ring)
+	// The client misses a change between its first read and the start of its watcher.
+	time.Sleep(pollInterval)
 	const rounds = 8
 	start := time.Now().Unix() - rounds
 	for round := range int64(rounds) {
@@ -52,7 +57,14 @@ func readLargeRing(call hearsay.Call, cluster localCluster) error {
 			return err
 		}
 	}
-	return nil
+	return cluster[1:].await("the last change at its ring client", func(m *member) bool {
+		for name, stored := range instancesIn(m.store) {
+			if known, _ := reader.ring.GetInstance(name); !known.Equal(stored) && !slices.Contains(reader.config.ExcludedZones, stored.Zone) {
+				return false
+			}
+		}
+		return true
+	})
 }
 
 func randomTokens(call hearsay.Call) []uint32 {

@@ -109,6 +109,8 @@ func handOver(call hearsay.Call, cluster localCluster) error {
 		return err
 	}
 	successor := to.lifecycler.(*ring.Lifecycler)
+	successor.SetFlushOnShutdown(oneOf(call, false, true))
+	successor.SetUnregisterOnShutdown(oneOf(call, false, true))
 	hearsay.Assert(successor.CheckReady(ctx) != nil, "an instance without tokens is not ready")
 	hearsay.Assert(successor.ChangeState(ctx, ring.LEAVING) != nil, "ChangeState refuses an invalid transition")
 	err = cmp.Or(from.lifecycler.ChangeState(ctx, ring.LEAVING), successor.ChangeState(ctx, ring.JOINING), cluster.awaitEntry(from, ring.LEAVING, call.Count))

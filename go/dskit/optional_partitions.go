@@ -70,4 +70,13 @@ func checkPartitions(call hearsay.Call, partitions *ring.PartitionRing) {
 	hearsay.Assert((err == nil) == (len(active) > 0) && (err != nil || slices.Contains(active, id)), "a key has an active partition", id, err)
 	subring, err := partitions.ShuffleShard("tenant", 1)
 	hearsay.Assert(err == nil && subring.ActivePartitionsCount() == min(1, len(active)), "a shard of partitions has its size", err)
+	if len(active) == 0 || err != nil {
+		return
+	}
+	recent, err := partitions.ShuffleShardWithLookback("tenant", 1, oneOf(call, time.Second, time.Hour), time.Now())
+	hearsay.Assert(err == nil && slices.Contains(recent.PartitionIDs(), subring.ActivePartitionIDs()[0]), "a shard with lookback includes the current one", err)
+	if len(active) == partitions.PartitionsCount() {
+		ranges, err := partitions.GetTokenRangesForPartition(id)
+		hearsay.Assert(err == nil && ranges.IncludesKey(key), "a partition's token ranges include its keys", key, err)
+	}
 }

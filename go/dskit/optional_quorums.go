@@ -34,6 +34,13 @@ func (r *ringReader) checkQuorums(call hearsay.Call) {
 	options := ring.DoUntilQuorumConfig{MinimizeRequests: oneOf(call, false, true), HedgingDelay: oneOf(call, 0, time.Millisecond)}
 	hearsay.Assert(isRight(ring.DoUntilQuorum(ctx, set, options, ask, func(any) {})), "DoUntilQuorum succeeds if a quorum does")
 
+	askAndRelease := func(ctx context.Context, instance *ring.InstanceDesc, cancel context.CancelCauseFunc) (any, error) {
+		defer cancel(nil)
+		return ask(ctx, instance)
+	}
+	results, err := ring.DoMultiUntilQuorumWithoutSuccessfulContextCancellation(ctx, []ring.ReplicationSet{set, set}, options, askAndRelease, func(any) {})
+	hearsay.Assert(isRight(results, err), "a request to several sets succeeds if a quorum of each does", err)
+
 	cleaned := make(chan struct{})
 	write := func(instance ring.InstanceDesc, _ []int) error { return failures[instance.Id] }
 	err = ring.DoBatch(ctx, ring.Write, r.ring, []uint32{key, key}, write, func() { close(cleaned) })
