@@ -97,7 +97,12 @@ describe.skipIf(!hasGo)('statement coverage (needs go)', () => {
         output += Buffer.from(bytes).toString();
       },
       disk: new MemoryDisk(),
-      process: { args: ['app', argument], environment: [], isReady: () => false, calls: () => ({}) },
+      process: {
+        args: ['app', argument],
+        environment: [],
+        isReady: () => false,
+        calls: () => ({ inspect_request: () => 0, preempt_enabled: () => 0 }),
+      },
     });
     for (; nowNs < 2e9; nowNs = Math.max(nowNs, program.wakeAt)) program.run();
     program.dispose?.();
