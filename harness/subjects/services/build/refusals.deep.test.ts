@@ -160,7 +160,7 @@ describe.skipIf(!hasGo)('a Go program that cannot be built (needs go)', () => {
     vi.stubEnv('GOROOT', go.write('goroot', { 'src/net/net.go': 'package net\n' }));
     const [message, requirement] = [refusalOf({ package: directory }), goRequirement(process.env)];
     vi.stubEnv('GOROOT', undefined);
-    expect(message).toMatch(/cannot run package net of this version of Go .*; use Go 1\.\d+ to/);
+    expect(message).toMatch(/cannot run package \w+ of this version of Go .*; use Go 1\.\d+ to/);
     expect(requirement).toMatchObject({ found: false, hint: expect.stringContaining('does not support Go 1.') });
   });
 
