@@ -196,13 +196,6 @@ const FORMS = {
   assertions: {
     assertion: 'an assertion of the glue or adapter failed',
   },
-  'return-to-idle': {
-    traffic: 'a protocol kept sending more messages than when idle',
-    goroutines: 'a Go process kept more goroutines than when idle',
-    descriptors: 'a Go process kept more sockets or files open than when idle',
-    heap: 'a Go process kept a larger live heap than when idle',
-    deadlock: 'a goroutine waited for a lock until the end',
-  },
   'no-crash': {
     'fault-target': 'a member that had been restarted, paused or added crashed',
     bystander: 'a member that had run throughout crashed',
@@ -211,6 +204,13 @@ const FORMS = {
     deadlock: "a process was ended because its goroutines waited for each other's locks",
     'busy-loop': 'a process was ended because it retried a failing system call without back-off',
     unresponsive: 'a process was ended because it did not respond',
+  },
+  'return-to-idle': {
+    traffic: 'a protocol kept sending more messages than when idle',
+    goroutines: 'a Go process kept more goroutines than when idle',
+    descriptors: 'a Go process kept more sockets or files open than when idle',
+    heap: 'a Go process kept a larger live heap than when idle',
+    deadlock: 'a goroutine waited for a lock until the end',
   },
 };
 

@@ -44,7 +44,7 @@ function ratesOf(traffic: Traffic, channel: string, buckets: Buckets, countsBulk
 
 const totalRate = (rates: readonly [string, number][]): number => rates.reduce((total, [, rate]) => total + rate, 0);
 
-/** Returns the windows from the final read on that the members' counts cover at least by half. */
+/** Returns the windows from just before the final read on that the members' counts cover at least by half. */
 function finalWindows(context: CheckContext, { isQuiet }: IdleBaseline): Buckets[] {
   const {
     facts: { traffic },
@@ -54,9 +54,15 @@ function finalWindows(context: CheckContext, { isQuiet }: IdleBaseline): Buckets
   const width = isQuiet ? QUIET_WINDOW : 1;
   const minSeconds = (Math.max(1, upAtEnd(timeline).size) * width * traffic.bucketNs) / 2e9;
   const last = bucketOf(Math.min(timeline.lastTime, overdueAt(context) - traffic.bucketNs));
-  const afterHeal = Math.round((timeline.healedAt ?? Infinity) / traffic.bucketNs);
+  // A real system's last second is never counted. Traffic that is low even under the last of the load will do instead.
+  const faultsEnd = Math.max(0, ...timeline.faults.map(({ until }) => until));
+  const afterFaults = Math.round(Math.min(faultsEnd, timeline.healedAt ?? Infinity) / traffic.bucketNs);
   const windows: Buckets[] = [];
-  for (let first = Math.max(afterHeal, bucketOf(settledAt(context)) - width); first + width - 1 <= last; first++)
+  for (
+    let first = Math.max(afterFaults, bucketOf(settledAt(context)) - QUIET_WINDOW);
+    first + width - 1 <= last;
+    first++
+  )
     if (traffic.upSeconds([first, first + width]) >= minSeconds) windows.push([first, first + width]);
   return windows;
 }
@@ -88,7 +94,7 @@ function whyBusier(
   return undefined;
 }
 
-/** With `latest`, that window is assessed if none has followed the heal yet. */
+/** With `latest`, that window is assessed if none has followed the faults yet. */
 export function assessTraffic(context: CheckContext, latest?: Buckets): Assessment {
   const baseline = baselineOf(context);
   if (typeof baseline === 'string') return unchecked(baseline);
