@@ -10,6 +10,8 @@ import type { Target } from './target.ts';
 
 /** Time bounds are not checked while members may stall, so most plans do without. */
 const PREEMPTED_FRACTION = 0.2;
+/** Preemption doubles the cost of a run, and a longer plan mostly waits for a timeout. */
+const MAX_PREEMPTED_MS = 60_000;
 
 export const samplesPreemption = ({ isSimulated, subjects, kinds, excluded }: Target): boolean =>
   isSimulated &&
@@ -27,7 +29,7 @@ export function withPreemption(plan: Plan, target: Target): Plan {
     id: faultId(preempt.type, 0),
     ...preemptionOf(members, preempt.sample(random, members), random),
     atMs: 0,
-    untilMs: plan.closing.healAtMs,
+    untilMs: Math.min(plan.closing.healAtMs, MAX_PREEMPTED_MS),
   };
   return withDeadline(withFaults(plan, [fault, ...plan.faults]), target.subjects);
 }

@@ -32,7 +32,10 @@ const RESERVE = 0.75;
 /** The budget grows by this fraction of the time without delays. */
 const REFILL_RATE = 0.5;
 /** By long delay, the probability that another goroutine waits for its end. Without that, a message gets all the way through. */
-const JOIN_PS = [0, 0, 0.2, 0.7];
+const JOIN_PS = [0, 0, 0.4, 1];
+/** It waits mostly at these operations, where it may be about to act on what it has checked. */
+const AFTER_CHECK: readonly CallSite['operation'][] = ['unlocked', 'read-unlocked', 'send', 'close', 'wait-group'];
+const OTHER_JOIN_FACTOR = 0.2;
 /** How much longer such a goroutine waits at most. */
 const JOIN_MS = 4;
 
@@ -91,7 +94,8 @@ export class DelayPolicy {
     if (mayBeLong && isInCycle && this.#triesCycle(site, roll)) return beginLong(maxMs, 0);
     if (restMs > 0) {
       // The delayed goroutine then continues while this one is inside a window of its own.
-      if (randomAt(this.#longDelay.key, site.key) < this.#longDelay.joinP) return restMs + length * JOIN_MS;
+      const joinP = this.#longDelay.joinP * (AFTER_CHECK.includes(site.operation) ? 1 : OTHER_JOIN_FACTOR);
+      if (randomAt(this.#longDelay.key, site.key) < joinP) return restMs + length * JOIN_MS;
     } else if (mayBeLong && roll < (site.isIndirect && site.operation !== 'io' ? INDIRECT_LONG_P : LONG_P) / count) {
       if (count <= RARE_EXECUTIONS) return beginLong(Math.sqrt(length) * maxMs);
       const spareMs = this.#budgetMs - RESERVE * stallMs;

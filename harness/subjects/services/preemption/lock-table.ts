@@ -20,6 +20,8 @@ export class LockTable {
   readonly #requests = new Map<number, LockUse>();
   /** Few locks are held at a time. */
   #held: LockUse[] = [];
+  /** By goroutine, a lock that has its next holder already. A starved waiter runs before Unlock returns. */
+  readonly #handedOff = new Map<number, number>();
 
   record(goroutine: number, lock: number, site: CallSite): void {
     const { operation } = site;
@@ -29,9 +31,11 @@ export class LockTable {
       for (const held of this.#held) if (held.goroutine === goroutine) this.#order.add(held.lock, lock, site);
     } else if (operation === 'locked' || operation === 'read-locked') {
       this.#requests.delete(goroutine);
-      // A lock that was never released may have been collected, and its address reused.
-      const isStale = (held: LockUse) => held.lock === lock && [operation, held.site.operation].includes('locked');
-      if (this.#held.some(isStale)) this.#held = this.#held.filter((held) => !isStale(held));
+      const isOver = (held: LockUse) => held.lock === lock && [operation, held.site.operation].includes('locked');
+      if (this.#held.some(isOver)) {
+        for (const held of this.#held.filter(isOver)) this.#handedOff.set(held.goroutine, lock);
+        this.#held = this.#held.filter((held) => !isOver(held));
+      }
       this.#held.push({ goroutine, lock, site });
     } else if (operation === 'unlocked' || operation === 'read-unlocked') this.#release(goroutine, lock);
   }
@@ -68,6 +72,10 @@ export class LockTable {
     const index = this.#held.findLastIndex((held) => held.lock === lock && held.goroutine === goroutine);
     if (index >= 0) {
       for (const { site } of this.#held.splice(index, 1)) site.releasedBy ??= 'holder';
+      return;
+    }
+    if (this.#handedOff.get(goroutine) === lock) {
+      this.#handedOff.delete(goroutine);
       return;
     }
     // Go lets any goroutine unlock. It is unknown for which reader it did, so none counts as a holder any longer.
