@@ -72,7 +72,7 @@ describe('goroutines', () => {
   });
 
   it('may serve stored keys, but not deleted ones', () => {
-    const history = ending();
+    const history = ending({ heapBytes: 5e6 });
     const holdAll = (value: string) => {
       for (let key = 0; key < 28; key++) history.observe(9000, 'n1', 'gossip', { kind: 'hold', key: `k${key}`, value });
       return history;

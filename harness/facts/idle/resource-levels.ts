@@ -13,6 +13,8 @@ const [HEAP_FACTOR, HEAP_SLACK_BYTES] = [1.5, 2 * 2 ** 20];
 const DATA_COPIES = 8;
 /** And the buffers of each goroutine, whose number has its own limit. */
 const GOROUTINE_BYTES = 8192;
+/** A stored item may have a worker with a queue of its own. */
+const WORKER_BYTES = 128 * 1024;
 
 type Finding = Omit<Excess, 'isOverdue'>;
 
@@ -45,8 +47,10 @@ function aboveIdle(context: CheckContext, member: string, usage: ResourceUsage):
     findings.push({ resource: 'descriptors', cause: kind, summary, evidence: usage.descriptors });
   }
   const idleBytes = idleOf(({ heapBytes }) => heapBytes);
+  const goroutines = totalOf(goroutinesOf(usage));
+  const workers = Math.min(stored, Math.max(0, goroutines - idleOf((idle) => totalOf(goroutinesOf(idle)))));
   const dataBytes =
-    DATA_COPIES * (plan.idle?.baseline?.dataBytes ?? 0) + GOROUTINE_BYTES * totalOf(goroutinesOf(usage));
+    DATA_COPIES * (plan.idle?.baseline?.dataBytes ?? 0) + GOROUTINE_BYTES * goroutines + WORKER_BYTES * workers;
   if (usage.heapBytes > HEAP_FACTOR * peerGrowth(context) * idleBytes + HEAP_SLACK_BYTES + dataBytes) {
     const cause = resources.restarted.has(member) ? undefined : largestOf(usage.allocations);
     const [now, before] = [usage.heapBytes, idleBytes].map((bytes) => formatNumber(bytes / 2 ** 20));
