@@ -78,5 +78,6 @@ it('knows every property, except those that need the reports of a protocol', () 
     'estimate',
     'consensus-safety',
     'consensus-termination',
+    'api-data',
   ]);
 });
