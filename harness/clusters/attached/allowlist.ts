@@ -3,6 +3,7 @@
  * applied to a user's cluster unreviewed.
  */
 import { endsProcesses, flagOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { hasCalls } from '../../model/api.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Obstacle } from '../../model/refusal.ts';
 
@@ -24,6 +25,7 @@ const PLAN_FIELDS = [
     'tracksLimits',
     'systemData',
     'tracksReadiness',
+    'idle',
   ],
 ];
 const MEMBER_FIELDS = ['name', 'startAtMs', 'publicKey'];
@@ -42,6 +44,7 @@ export function unlistedParts(plan: Plan): Obstacle[] {
   const stops = plan.faults.filter((fault) => FAULTS.includes(fault.type) && endsProcesses(fault));
   const fields = [
     ...unlistedFields(plan, PLAN_FIELDS),
+    ...(plan.channels.some(({ options }) => options !== undefined) ? ['options'] : []),
     ...plan.members.flatMap((member) => unlistedFields(member, MEMBER_FIELDS)),
   ];
   return [
@@ -57,6 +60,7 @@ export function unlistedParts(plan: Plan): Obstacle[] {
         fault: fault.id,
       })),
     ),
+    ...(hasCalls(plan) ? [{ reason: "--attach does not call an adapter's actions", given: 'workload api' }] : []),
     ...fields.map((given) => ({ reason: '--attach does not support this field', given })),
   ];
 }

@@ -231,6 +231,7 @@ describe.each(DEFECTS)('$defect, with $faults', ({ scenario, faults, options, mi
  * A fault without effect only makes a run unknown (idle-faults.test.ts).
  */
 const TESTED_ELSEWHERE = [
+  'return-to-idle',
   'api-calls',
   'api-data',
   'assertions',
