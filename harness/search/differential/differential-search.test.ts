@@ -13,7 +13,7 @@ interface Behaviour {
   readonly noise?: number;
   readonly logs?: number;
 }
-type Build = (trial: number) => Behaviour;
+type Build = (trial: number, steps?: readonly string[]) => Behaviour;
 
 function outcomeOf({ fails = {}, slowdown = 1, noise = 0.2, logs }: Behaviour, seed: string): RunOutcome {
   const random = split(seed, 'run');
@@ -39,7 +39,7 @@ async function search(old: Build, next: Build, options: Partial<DifferentialOpti
     return {
       ...task,
       old: outcomeOf(old(task.trial), key),
-      new: outcomeOf(next(task.trial), old === next ? key : `${key} new`),
+      new: outcomeOf(next(task.trial, task.simplification?.steps), old === next ? key : `${key} new`),
       plans: { old: {} as Plan, new: {} as Plan },
       isMixed: false,
       strata: [`fault ${task.trial % 10}`],
@@ -77,6 +77,16 @@ describe('a differential search', () => {
       blamed += Number((await search(inEveryTenth({ fails }), next, { seeds: 1000 }, seed)).code !== 0);
     }
     expect(blamed).toBeLessThanOrEqual(FALSE_POSITIVE_RATE * SEEDS.length);
+  });
+
+  it('confirms a failure on a plan without the parts that it does not need', async () => {
+    let last: readonly string[] = [];
+    const next: Build = (_, steps = []) => {
+      last = steps;
+      return { fails: { bug: steps.includes('calls') ? 0 : 1 } };
+    };
+    expect(await search(always(), next)).toMatchObject({ names: ['bug'], counts: { trials: 1, repeats: 10 } });
+    expect(last).toEqual(['faults', 'members', 'time']);
   });
 
   it('spends few runs on a shared failure', async () => {

@@ -1,4 +1,6 @@
 /** Searches for what a change broke: it runs each plan with both builds, and repeats suspect plans. The caller supplies threads and the clock. */
+
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import type { ExploreOptions } from '../explore.ts';
 import { type Differences, PairComparer } from './differences.ts';
@@ -6,6 +8,7 @@ import { FailureRates, type Phase } from './failure-rates.ts';
 import { MetricTrends } from './metric-trends.ts';
 import { costOf, type Finding, type Pair, type PairTask, type RunOutcome } from './pair.ts';
 import type { PlanConfirmation } from './plan-confirmation.ts';
+import { type Simplification, Simplifier } from './simplifications.ts';
 import { SuspectPlans } from './suspect-plans.ts';
 
 export const DEFAULT_MIN_CHANGE = 0.1;
@@ -79,6 +82,7 @@ class Search {
   readonly #failures = new FailureRates();
   readonly #trends = new MetricTrends();
   readonly #suspects = new SuspectPlans(this.#trends);
+  readonly #simplifiers = new Map<string, Simplifier>();
   readonly #regressions = new Map<string, Regression>();
   readonly #counts: PairCounts = { trials: 0, equal: 0, mixed: 0, unknown: 0, impossible: 0, repeats: 0 };
   /** The last schedule of each trial that has started. */
@@ -97,7 +101,7 @@ class Search {
       const phase = this.#phase();
       const repeated = this.#failures.takeRepeat(isDecided, phase);
       if (repeated !== undefined) {
-        await this.#runPair(repeated, 'failures');
+        await this.#repeat(repeated.trial, repeated.failure);
         continue;
       }
       if (phase === 'overdue') return;
@@ -141,11 +145,20 @@ class Search {
     }
   }
 
+  async #repeat(trial: number, failure: string): Promise<void> {
+    const simplifier = entryOf(this.#simplifiers, `${trial} ${failure}`, () => new Simplifier());
+    const attempt = simplifier.next();
+    const differences = await this.#runPair(trial, 'failures', { failure, steps: attempt.steps });
+    const hasRecurred = differences.get(failure)?.sign === 1;
+    simplifier.add(attempt, hasRecurred);
+    if (attempt.isTentative && !hasRecurred) this.#failures.discountPair(trial);
+  }
+
   /** Runs the trial's next schedule. */
-  async #runPair(trial: number, purpose: Purpose): Promise<Differences> {
+  async #runPair(trial: number, purpose: Purpose, simplification?: Simplification): Promise<Differences> {
     const schedule = (this.#schedules[trial] ?? -1) + 1;
     this.#schedules[trial] = schedule;
-    const pair = await this.#options.run({ trial, schedule });
+    const pair = await this.#options.run({ trial, schedule, simplification });
     if (pair === undefined) {
       this.#counts.impossible++;
       return new Map();

@@ -61,8 +61,8 @@ export class FailureRates {
   }
 
   /** Returns a trial to repeat now. A rare failure's share of the search doubles with each occurrence. */
-  takeRepeat(isDecided: (name: string) => boolean, phase: Phase): number | undefined {
-    let best: { trial: number; priority: number } | undefined;
+  takeRepeat(isDecided: (name: string) => boolean, phase: Phase): { trial: number; failure: string } | undefined {
+    let best: { trial: number; failure: string; priority: number } | undefined;
     for (const [name, { sums, hits }] of this.#records) {
       const lead = sums.new - OLD_WEIGHT * sums.old;
       if (lead <= 0 || isDecided(name)) continue;
@@ -73,11 +73,17 @@ export class FailureRates {
       for (const [trial, count] of hits) {
         const rate = count / (this.#pairsByTrial.get(trial) ?? 1);
         const priority = rate * lead;
-        if (rate > (hasBudget ? TOO_RARE : FREQUENT) && priority > (best?.priority ?? 0)) best = { trial, priority };
+        if (rate > (hasBudget ? TOO_RARE : FREQUENT) && priority > (best?.priority ?? 0))
+          best = { trial, failure: name, priority };
       }
     }
     if (best !== undefined) this.#repeats++;
-    return best?.trial;
+    return best;
+  }
+
+  /** A pair of this trial lacked a part of the plan, so it must not lower the rate at which the plan fails. */
+  discountPair(trial: number): void {
+    this.#pairsByTrial.set(trial, (this.#pairsByTrial.get(trial) ?? 1) - 1);
   }
 
   /** Every failure that a build has shown. */

@@ -1,5 +1,7 @@
 /** The unit of a differential search: one plan and one schedule, run with both builds. */
+
 import type { Plan } from '../../model/plan.ts';
+import type { Simplification } from './simplifications.ts';
 
 export interface Sides<T> {
   readonly old: T;
@@ -36,6 +38,7 @@ export interface RunOutcome {
 }
 
 export interface PairTask {
+  readonly simplification?: Simplification | undefined;
   readonly trial: number;
   /** 0 runs the trial's plan as it was generated. Any other number gives it another seed. */
   readonly schedule: number;

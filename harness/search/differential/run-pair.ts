@@ -17,6 +17,7 @@ import { withMixedVersions } from './mixed-versions.ts';
 import type { Pair, PairTask, RunOutcome, Sides } from './pair.ts';
 import { RunFailures, violationsOf } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
+import { simplified } from './simplifications.ts';
 
 export interface PairDependencies extends Sides<AnyTrialDependencies> {
   /** The old build, with the new one as the target of an upgrade. */
@@ -31,11 +32,12 @@ export interface TalliedPair extends Pair {
 }
 
 export function runPair(
-  plan: Plan,
-  { trial, schedule }: PairTask,
+  generated: Plan,
+  { trial, schedule, simplification }: PairTask,
   space: TrialSpace,
   deps: PairDependencies,
 ): TalliedPair {
+  const plan = simplified(generated, simplification);
   const mixed = withMixedVersions(plan, trial, deps.changed);
   const isMixed = mixed !== undefined;
   const scheduled = (each: Plan): Plan => (schedule === 0 ? each : withSeed(each, `${each.seed}~${schedule}`));
