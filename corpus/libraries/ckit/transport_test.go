@@ -31,9 +31,9 @@ func TestSilentPeer(t *testing.T) {
 			})
 
 			network := &network{isSilent: isSilent}
-			addresses := []string{network.start(t, "failed", nil, nil)}
+			addresses := []string{network.start(t, "failed", nil, nil).address}
 			for i := range 4 {
-				addresses = append(addresses, network.start(t, fmt.Sprint("healthy", i), addresses, logger))
+				addresses = append(addresses, network.start(t, fmt.Sprint("healthy", i), addresses, logger).address)
 			}
 			time.Sleep(5 * time.Second)
 			network.failed.Store(addresses[0])
@@ -55,11 +55,16 @@ type network struct {
 	isSilent bool
 }
 
+type member struct {
+	*ckit.Node
+	address string
+}
+
 type roundTripper func(*http.Request) (*http.Response, error)
 
 func (f roundTripper) RoundTrip(request *http.Request) (*http.Response, error) { return f(request) }
 
-func (n *network) start(t *testing.T, name string, peers []string, logger log.Logger) string {
+func (n *network) start(t *testing.T, name string, peers []string, logger log.Logger) member {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -88,5 +93,5 @@ func (n *network) start(t *testing.T, name string, peers []string, logger log.Lo
 	if err := node.Start(peers); err != nil {
 		t.Fatal(err)
 	}
-	return address
+	return member{node, address}
 }
