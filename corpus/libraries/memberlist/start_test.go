@@ -15,6 +15,7 @@ type startHooks struct {
 	onMeta    func()
 	admitting chan struct{}
 	once      sync.Once
+	events    chan memberlist.NodeEvent
 }
 
 func (h *startHooks) NodeMeta(int) []byte {
@@ -40,6 +41,7 @@ func createAt(t *testing.T, name string, port uint16, hooks *startHooks) *member
 	config.Name, config.BindAddr, config.BindPort, config.LogOutput = name, "127.0.0.1", int(port), io.Discard
 	if hooks != nil {
 		config.Delegate, config.Alive = hooks, hooks
+		config.Events = &memberlist.ChannelEventDelegate{Ch: hooks.events}
 	}
 	list, err := memberlist.Create(config)
 	if err != nil {
@@ -49,33 +51,55 @@ func createAt(t *testing.T, name string, port uint16, hooks *startHooks) *member
 	return list
 }
 
-// b restarts, and a does a push-pull with it during Create. In the control, b has merged that before it announces itself.
-func TestPushPullDuringCreate(t *testing.T) {
-	for name, wait := range map[string]time.Duration{"control": time.Second, "failure": 0} {
-		t.Run(name, func(t *testing.T) {
-			a, b := createAt(t, "a", 0, nil), createAt(t, "b", 0, nil)
-			old := *b.LocalNode()
-			pushPull := func() {
-				if _, err := a.Join([]string{old.Address()}); err != nil {
-					t.Fatal(err)
-				}
-			}
-			pushPull()
-			b.Shutdown()
-			hooks := &startHooks{admitting: make(chan struct{})}
-			hooks.onMeta = func() {
-				pushPull()
-				<-hooks.admitting
-				time.Sleep(wait)
-			}
-			b = createAt(t, "b", old.Port, hooks)
-			for range 10 {
-				pushPull()
-				time.Sleep(time.Second)
-			}
-			if a.NumMembers() != 2 || b.NumMembers() != 2 {
-				t.Errorf("both run; a lists %v, and b lists %v", a.Members(), b.Members())
-			}
-		})
+func pushPull(t *testing.T, from *memberlist.Memberlist, address string) {
+	if _, err := from.Join([]string{address}); err != nil {
+		t.Fatal(err)
 	}
+}
+
+// restart restarts b. If isContacted, a does a push-pull with it during Create, which continues after the wait.
+func restart(t *testing.T, isContacted bool, wait time.Duration) (a, b *memberlist.Memberlist, events chan memberlist.NodeEvent) {
+	a, b = createAt(t, "a", 0, nil), createAt(t, "b", 0, nil)
+	old := *b.LocalNode()
+	pushPull(t, a, old.Address())
+	b.Shutdown()
+	hooks := &startHooks{admitting: make(chan struct{}), events: make(chan memberlist.NodeEvent, 100)}
+	hooks.onMeta = func() {
+		if isContacted {
+			pushPull(t, a, old.Address())
+			<-hooks.admitting
+			time.Sleep(wait)
+		}
+	}
+	return a, createAt(t, "b", old.Port, hooks), hooks.events
+}
+
+func TestPushPullDuringCreate(t *testing.T) {
+	withControl(t, func(t *testing.T, isControl bool) {
+		a, b, _ := restart(t, !isControl, 0)
+		address := b.LocalNode().Address()
+		for range 10 {
+			pushPull(t, a, address)
+			time.Sleep(time.Second)
+		}
+		if a.NumMembers() != 2 || b.NumMembers() != 2 {
+			t.Errorf("both run; a lists %v, and b lists %v", a.Members(), b.Members())
+		}
+	})
+}
+
+func TestOwnJoinDuringCreate(t *testing.T) {
+	withControl(t, func(t *testing.T, isControl bool) {
+		a, b, events := restart(t, !isControl, time.Second)
+		pushPull(t, b, a.LocalNode().Address())
+		joins := 0
+		for len(events) > 0 {
+			if event := <-events; event.Event == memberlist.NodeJoin && event.Node.Name == "b" {
+				joins++
+			}
+		}
+		if joins != 1 {
+			t.Errorf("b was notified of its own join %d times", joins)
+		}
+	})
 }
