@@ -26,6 +26,7 @@ const PLAN_FIELDS = [
     'systemData',
     'tracksReadiness',
     'idle',
+    'followsLinux',
   ],
 ];
 const MEMBER_FIELDS = ['name', 'startAtMs', 'publicKey'];

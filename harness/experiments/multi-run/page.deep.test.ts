@@ -47,7 +47,7 @@ test('writes one report and one event table whose metrics match the runs', async
   const page = read('a', 'report.html');
   expect(headlineOf(page)).toMatchInlineSnapshot(`
     [
-      "VALID 3 of 3 runs valid",
+      "VALID 3 of 3 runs valid, 1 property not checked",
     ]
   `);
   expect(page).toContain('href="run-2/report.html"');
