@@ -67,7 +67,7 @@ function finalWindows(context: CheckContext, { isQuiet }: IdleBaseline): Buckets
   return windows;
 }
 
-/** Returns why a correct protocol may send more than before for good. */
+/** Returns why a correct protocol may permanently send more than before. */
 function whyBusier(
   { plan, timeline, facts, conditions }: CheckContext,
   channel: CheckedChannel,

@@ -44,7 +44,7 @@ export const cutOutbound = cut('one-way', (one, others) => [{ from: one, to: oth
 export const cutInbound = cut('one-way', (one, others) => [{ from: others, to: one }]);
 export const cutOneLink = cut('chosen', (one, others) => bothDirections(one, others.slice(0, 1)));
 
-/** The member is gone for good. */
+/** The member never returns. */
 const DEPARTURES = [crash, leave, stop] as const;
 /** Its process ends, and another starts. */
 export const RESTARTS = [crashAndRecover, restart, crashAndLoseState, rejoin] as const;
