@@ -2,10 +2,12 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
+import { environmentOf } from '../../host/environment.ts';
 import { UnavailableError } from '../../model/errors.ts';
 import type { Cleanup } from './cleanup.ts';
 
-export const tryGit = (cwd: string, ...args: string[]) => execa('git', args, { cwd, reject: false, stdin: 'ignore' });
+export const tryGit = (cwd: string, ...args: string[]) =>
+  execa('git', args, { cwd, reject: false, stdin: 'ignore', ...environmentOf() });
 
 export async function git(cwd: string, ...args: string[]): Promise<string> {
   const { failed, stdout, stderr, shortMessage } = await tryGit(cwd, ...args);

@@ -1,4 +1,5 @@
 import { execa } from 'execa';
+import { environmentOf } from '../../host/environment.ts';
 import { InterruptedError } from '../../model/errors.ts';
 
 const GRACE_MS = 5000;
@@ -18,6 +19,7 @@ export async function runBuild(
     detached: true,
     stdio: ['ignore', DESCRIPTORS[output], 'inherit'],
     reject: false,
+    ...environmentOf(),
   });
   const signalGroup = (name: NodeJS.Signals): void => {
     try {
