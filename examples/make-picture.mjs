@@ -1,14 +1,12 @@
 // Takes the screenshots in docs/: runs hearsay in the simulator, and opens the reports in Chromium.
 //   npm run build && node examples/make-picture.mjs   # in a checkout
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { chromium } from 'playwright-core';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const runs = mkdtempSync(join(tmpdir(), 'hearsay-screenshots-'));
+const runs = join(root, 'runs', `screenshots-${Date.now()}`);
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
   args: ['--no-sandbox', '--disable-background-networking'],
@@ -35,5 +33,4 @@ try {
   await screenshot('membership', crashInPartition, '#membership figure');
 } finally {
   await browser.close();
-  rmSync(runs, { recursive: true });
 }

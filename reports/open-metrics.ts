@@ -60,7 +60,7 @@ export function suiteMetrics(
 }
 
 function addOutcome(
-  { result, runs, changes, caveats }: Outcome,
+  { result, runs, changes, notCompared, caveats }: Outcome,
   add: AddSample,
   pooled: Measurements = { metrics: {} },
 ): void {
@@ -68,6 +68,7 @@ function addOutcome(
   for (const [verdict, count] of Object.entries(runs?.verdicts ?? {}))
     add('runs', 'Runs by verdict.', { verdict }, count);
   if (runs !== undefined) addSlos(runs.slos, add);
+  if (notCompared !== undefined) add('comparison_skipped', '1 if a comparison was asked for and not made.', {}, 1);
   for (const { name, status } of changes)
     add(
       'regression',

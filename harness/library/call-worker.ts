@@ -1,7 +1,7 @@
 /** The caller's handle to the worker thread of one library call. */
 import { pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { programPath } from '../clusters/common/program-path.ts';
+import { programPath } from '../host/program-path.ts';
 import { cloneable, inThisRealm } from './cloneable.ts';
 import {
   type ClusterAddresses,

@@ -1,6 +1,7 @@
 /** Runs commands inside a network namespace, which may belong to root or to an unprivileged user. */
 import { createInterface } from 'node:readline';
 import { execa } from 'execa';
+import { environmentFor } from '../../harness/host/environment.ts';
 
 /** A failed command. The message is one line with the command and its error output. */
 export class CommandError extends Error {
@@ -41,7 +42,13 @@ export function prefixShell(prefix: readonly string[], env: Readonly<Record<stri
     run: async (command, stdin) => {
       const [program, ...args] = [...prefix, ...command];
       if (program === undefined) throw new CommandError(command, 'no command');
-      const options = { input: stdin, env, reject: false, timeout: RUN_TIMEOUT_MS, detached: true } as const;
+      const options = {
+        input: stdin,
+        ...environmentFor('command', env),
+        reject: false,
+        timeout: RUN_TIMEOUT_MS,
+        detached: true,
+      } as const;
       const result = await execa(program, args, options);
       if (!result.failed) return result.stdout;
       throw new CommandError(command, result.stderr || result.stdout || (result.shortMessage ?? ''));
@@ -64,7 +71,7 @@ function startProgram(command: readonly string[], env: Readonly<Record<string, s
   if (program === undefined) throw new CommandError(command, 'no command');
   const child = execa(program, args, {
     stdin: 'pipe',
-    env,
+    ...environmentFor('command', env),
     reject: false,
     detached: true,
     buffer: { stdout: false, stderr: true },

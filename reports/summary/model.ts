@@ -229,5 +229,7 @@ export interface Outcome {
   /** Undefined if the runs need not pass by themselves. */
   readonly runs?: RunsSummary | undefined;
   readonly changes: readonly Change[];
+  /** Says that a comparison was asked for and skipped, and why. */
+  readonly notCompared?: string | undefined;
   readonly caveats: readonly string[];
 }

@@ -33,7 +33,9 @@ export interface RunsContext {
   /** The path of each run's report, or undefined if it has none. */
   readonly reports?: readonly (string | undefined)[];
   /** The outcome of a comparison with a baseline. */
-  readonly comparison?: { readonly exitCode: number; readonly text: string; readonly brief: string } | undefined;
+  readonly comparison?:
+    | { readonly exitCode: number; readonly text: string; readonly brief: string; readonly isSkipped?: true }
+    | undefined;
   /** How many runs were requested, if they were interrupted. */
   readonly interruptedOf?: number | undefined;
 }
@@ -211,11 +213,15 @@ function resultOfRuns(
     // What passed is left out beside a failure.
     const own =
       runsCode === EXIT.ok && exitCode !== EXIT.ok ? [] : [[...ofRuns, ...sloPhrases(slos, detail)].join(', ')];
-    const isComparedShown = exitCode === EXIT.ok || comparison?.exitCode !== EXIT.ok;
+    const isComparedShown = exitCode === EXIT.ok || comparison?.exitCode !== EXIT.ok || comparison.isSkipped;
     return [...own, ...(isComparedShown ? compared : [])].join('; ') + config;
   });
   return withWarning(
     result,
-    config !== '' || expected.length > 0 || excused > 0 || runs.some(({ open }) => open !== undefined),
+    comparison?.isSkipped === true ||
+      config !== '' ||
+      expected.length > 0 ||
+      excused > 0 ||
+      runs.some(({ open }) => open !== undefined),
   );
 }

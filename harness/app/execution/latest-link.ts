@@ -1,6 +1,7 @@
 /** `runs/latest`, a symbolic link to the newest output under `runs/`. */
-import { lstatSync, realpathSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { lstatSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { removeFile } from '../../host/directories.ts';
 
 const LATEST = 'latest';
 
@@ -22,7 +23,7 @@ export function linkLatest(directory: string, root = 'runs'): string | undefined
     try {
       renameSync(temporary, link);
     } finally {
-      rmSync(temporary, { force: true });
+      removeFile(temporary);
     }
     return link;
   } catch {

@@ -1,74 +1,88 @@
-/** Checks out another revision of a repository, without touching its working tree. */
-import { existsSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { execa } from 'execa';
-import { environmentOf } from '../../host/environment.ts';
-import { UnavailableError } from '../../model/errors.ts';
-import type { Cleanup } from './cleanup.ts';
+/** Checks another revision of a repository out, with its submodules, into a scratch directory. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { removeDirectory } from '../../host/directories.ts';
+import type { Scratch } from '../../host/scratch.ts';
+import { cloneShared } from './clone.ts';
+import { commitOf, type GitPlace, git, type Repository, repositoryOf, tryGit } from './git.ts';
+import type { Trees } from './trees.ts';
 
-export const tryGit = (cwd: string, ...args: string[]) =>
-  execa('git', args, { cwd, reject: false, stdin: 'ignore', ...environmentOf() });
-
-export async function git(cwd: string, ...args: string[]): Promise<string> {
-  const { failed, stdout, stderr, shortMessage } = await tryGit(cwd, ...args);
-  if (!failed) return stdout;
-  throw new UnavailableError(`git ${args[0]} failed: ${stderr || shortMessage}`, cwd, 'check the repository');
+/** Only reads `source`. */
+export async function checkOut(
+  commit: string,
+  source: Repository,
+  scratch: Scratch,
+  signal: AbortSignal,
+): Promise<Trees> {
+  // Docker Compose names images after their directory.
+  const old = join(scratch.path, basename(source.cwd) || 'root');
+  const clone = { cwd: old, variables: scratch.marker, signal };
+  await cloneShared(source, clone);
+  await populate(commit, source, clone);
+  return { working: source.cwd, old };
 }
 
-/** Resolves to undefined if the repository at `cwd` lacks the revision. */
-export async function commitOf(revision: string, cwd: string): Promise<string | undefined> {
-  const { failed, stdout } = await tryGit(
-    cwd,
-    'rev-parse',
-    '--quiet',
-    '--verify',
-    '--end-of-options',
-    `${revision}^{commit}`,
-  );
-  return failed ? undefined : stdout;
-}
-
-/** Checks `commit` out into the new directory `target`, with its submodules. Returns the directory there that corresponds to `cwd`. */
-export async function checkOut(commit: string, cwd: string, target: string, cleanup: Cleanup): Promise<string> {
-  await addWorktree(commit, await git(cwd, 'rev-parse', '--show-toplevel'), target, cleanup);
-  return resolve(target, await git(cwd, 'rev-parse', '--show-prefix'));
-}
-
-async function addWorktree(commit: string, repository: string, target: string, cleanup: Cleanup): Promise<void> {
-  await git(repository, 'worktree', 'add', '--quiet', '--detach', target, commit);
-  const record = await git(target, 'rev-parse', '--absolute-git-dir');
-  cleanup.add({
-    name: `the worktree ${target}`,
-    async remove() {
-      await tryGit(repository, 'worktree', 'remove', '--force', target);
-      // Git refuses a worktree that the build has damaged.
-      for (const path of [record, target]) rmSync(path, { recursive: true, force: true });
-    },
-    exists: () => [record, target].some(existsSync),
-  });
-  const current = await submodulesOf('HEAD', repository);
-  for (const [path, pinned] of await submodulesOf(commit, repository)) {
-    const submodule = join(repository, path);
-    // The working tree's copy has the credentials, and usually the commit. Without a submodule, the build reports what it misses.
-    if (existsSync(join(submodule, '.git')) && (await hasOrFetches(pinned, submodule)))
-      await addWorktree(pinned, submodule, join(target, path), cleanup);
-    else if (existsSync(join(submodule, '.git')) || !current.has(path))
-      await tryGit(target, '-c', 'submodule.active=.', 'submodule', 'update', '--recursive', '--', path);
+async function populate(commit: string, source: Repository, clone: GitPlace): Promise<void> {
+  await git(clone, 'checkout', '--quiet', '--detach', '--no-recurse-submodules', commit);
+  for (const [path, pinned] of await submodulesOf(commit, clone)) {
+    const inner = { ...clone, cwd: join(clone.cwd, path) };
+    // The user's copy has the credentials, and usually the commit.
+    const copy = await submoduleOf(source, path, clone);
+    if (copy !== undefined) {
+      await cloneShared(copy, inner);
+      if (await hasOrFetches(pinned, inner)) {
+        await populate(pinned, copy, inner);
+        continue;
+      }
+      removeDirectory(inner.cwd);
+      mkdirSync(inner.cwd);
+      await tryGit(clone, 'submodule', 'sync', '--', path);
+    } else if ((await tryGit(source, 'ls-files', '--stage', '--', `:(literal)${path}`)).stdout.startsWith(GITLINK)) {
+      // The working tree does without it. If the build does not, it reports what it misses.
+      continue;
+    }
+    await tryGit(clone, '-c', 'submodule.active=.', 'submodule', 'update', '--recursive', '--', path);
   }
 }
 
-async function hasOrFetches(commit: string, repository: string): Promise<boolean> {
-  if ((await commitOf(commit, repository)) !== undefined) return true;
-  return !(await tryGit(repository, 'fetch', '--quiet', '--no-tags', 'origin', commit)).failed;
+/** Finds the repository of a submodule in the working tree, or that which git keeps of one that has been moved or removed. */
+async function submoduleOf(source: Repository, path: string, clone: GitPlace): Promise<Repository | undefined> {
+  if (existsSync(join(source.cwd, path, '.git'))) return repositoryOf(join(source.cwd, path));
+  const { stdout } = await tryGit(
+    clone,
+    'config',
+    '-z',
+    '--file',
+    '.gitmodules',
+    '--get-regexp',
+    '^submodule\\..*\\.path$',
+  );
+  const name = stdout
+    .split('\0')
+    .find((entry) => entry.endsWith(`\n${path}`))
+    ?.match(/^submodule\.(.*)\.path\n/)?.[1];
+  if (name === undefined) return undefined;
+  const cwd = resolve(source.cwd, await git(source, 'rev-parse', '--git-path', `modules/${name}`));
+  if (!existsSync(join(cwd, 'HEAD'))) return undefined;
+  // Its core.worktree names a directory that may be gone.
+  const location = { GIT_DIR: cwd, GIT_WORK_TREE: cwd };
+  return { cwd, location, alternates: [], variables: { ...source.variables, ...location } };
 }
 
+async function hasOrFetches(commit: string, clone: GitPlace): Promise<boolean> {
+  if ((await commitOf(commit, clone)) !== undefined) return true;
+  return !(await tryGit(clone, 'fetch', '--quiet', '--no-tags', 'origin', commit)).failed;
+}
+
+const GITLINK = '160000';
+
 /** Returns the commit of each submodule, by path. */
-async function submodulesOf(commit: string, repository: string): Promise<Map<string, string>> {
-  const entries = (await git(repository, 'ls-tree', '-r', '-d', '-z', commit)).split('\0');
+async function submodulesOf(commit: string, place: GitPlace): Promise<Map<string, string>> {
+  const entries = (await git(place, 'ls-tree', '-r', '-d', '-z', commit)).split('\0');
   return new Map(
     entries.flatMap((entry) => {
-      const [, pinned, path] = /^160000 commit (\w+)\t(.*)$/s.exec(entry) ?? [];
-      return path === undefined || pinned === undefined ? [] : [[path, pinned] as const];
+      const [, mode, pinned = '', path = ''] = /^(\d+) commit (\w+)\t(.*)$/s.exec(entry) ?? [];
+      return mode === GITLINK ? [[path, pinned] as const] : [];
     }),
   );
 }

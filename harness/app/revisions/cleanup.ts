@@ -1,6 +1,6 @@
 /** Removes what building another revision has created, and verifies that it is gone. */
-import { existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { Scratch } from '../../host/scratch.ts';
 
 interface Created {
   readonly name: string;
@@ -15,10 +15,15 @@ export class Cleanup {
     this.#created.unshift(created);
   }
 
-  temporaryDirectory(parent: string): string {
-    const path = realpathSync(mkdtempSync(join(parent, 'hearsay-')));
-    this.add({ name: path, remove: () => rmSync(path, { recursive: true }), exists: () => existsSync(path) });
-    return path;
+  /** Its processes are killed first, unless `mayRunOn` then says that they may stay. */
+  scratch({ parent, mayRunOn }: { readonly parent?: string | undefined; mayRunOn?(): boolean } = {}): Scratch {
+    const scratch = new Scratch(parent);
+    const remove = (): void => {
+      if (!mayRunOn?.()) scratch.killProcesses();
+      scratch.remove();
+    };
+    this.add({ name: scratch.path, remove, exists: () => existsSync(scratch.path) });
+    return scratch;
   }
 
   /** Removes the newest first. Resolves to the names of what may be left, and never rejects. */

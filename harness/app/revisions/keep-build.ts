@@ -1,8 +1,10 @@
 /** Keeps the build of an old revision apart from the next one, which may overwrite an image tag or an installed file. */
 
-import { cpSync, existsSync, mkdtempSync, realpathSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { cpSync, existsSync, realpathSync, statSync, symlinkSync, utimesSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { createNewDirectory } from '../../host/directories.ts';
 import { isIdentified, isSameBuild } from '../../model/build.ts';
 import type { LocatedBuild, LocatedPart } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
@@ -22,7 +24,7 @@ const FILE_CLOCK_TICK_MS = 20;
 /** Resolves to a file time that is later than that of all existing files. */
 export async function fileClockMs(scratch: string): Promise<number> {
   await sleep(FILE_CLOCK_TICK_MS);
-  return statSync(mkdtempSync(join(scratch, 'start-'))).ctimeMs;
+  return statSync(createNewDirectory(join(scratch, `start-${randomUUID()}`))).ctimeMs;
 }
 
 export function filesWrittenSince(startMs: number, { parts }: LocatedBuild): string[] {
@@ -94,7 +96,7 @@ export async function keepBuild(old: BuiltRevision, directory: string, cleanup: 
 
 /** Keeps the layout, for relative imports, and the name, on which some programs dispatch. */
 export function copyPart(path: string, files: readonly string[], directory: string): string {
-  const root = mkdtempSync(join(directory, 'kept-'));
+  const root = createNewDirectory(join(directory, `kept-${randomUUID()}`));
   for (const file of files) cpSync(file, join(root, 'files', file), { dereference: true });
   const copy = join(root, 'files', realpathSync(path));
   if (basename(copy) === basename(path)) return copy;

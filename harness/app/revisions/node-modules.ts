@@ -11,15 +11,15 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { git } from './checkout.ts';
+import { git, type Repository } from './git.ts';
 import { inOldTree, type Trees } from './trees.ts';
 
 const OTHER_LOCK_FILES = ['yarn.lock', 'pnpm-lock.yaml', 'bun.lock'];
 
 /** Copies, because a build may change them. Resolves to the directories that got packages, relative to the root. */
-export async function copyNodeModules(trees: Trees): Promise<string[]> {
+export async function copyNodeModules(repository: Repository, trees: Trees): Promise<string[]> {
   const manifests = await git(
-    trees.working,
+    repository,
     'ls-files',
     '-z',
     '-co',

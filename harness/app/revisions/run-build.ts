@@ -1,16 +1,25 @@
 import { execa } from 'execa';
-import { environmentOf } from '../../host/environment.ts';
+import { type Environment, environmentFor } from '../../host/environment.ts';
+import type { Scratch } from '../../host/scratch.ts';
+import { signalGroup } from '../../host/signal-group.ts';
 import { InterruptedError } from '../../model/errors.ts';
 
 const GRACE_MS = 5000;
 const DESCRIPTORS = { stdout: 1, stderr: 2 } as const;
 
+export interface BuildOptions {
+  readonly cwd: string;
+  readonly variables?: Environment | undefined;
+  /** The build's processes end with it. */
+  readonly scratch: Scratch;
+  readonly signal: AbortSignal;
+  readonly output: keyof typeof DESCRIPTORS;
+}
+
 /** Runs the shell command that builds a checkout. Resolves to whether it succeeded, or rejects with an InterruptedError. */
 export async function runBuild(
   command: string,
-  cwd: string,
-  signal: AbortSignal,
-  output: keyof typeof DESCRIPTORS,
+  { cwd, variables, scratch, signal, output }: BuildOptions,
 ): Promise<boolean> {
   if (signal.aborted) throw new InterruptedError();
   // In its own process group, because a compiler that outlives the shell would write into what is being removed.
@@ -19,25 +28,24 @@ export async function runBuild(
     detached: true,
     stdio: ['ignore', DESCRIPTORS[output], 'inherit'],
     reject: false,
-    ...environmentOf(),
+    ...environmentFor('command', { ...variables, ...scratch.marker }),
   });
-  const signalGroup = (name: NodeJS.Signals): void => {
-    try {
-      if (shell.pid !== undefined) process.kill(-shell.pid, name);
-    } catch {
-      // All its processes have ended.
-    }
-  };
+  scratch.watchGroup(shell.pid);
+  const signalBuild = (name: NodeJS.Signals): void => void (shell.pid !== undefined && signalGroup(shell.pid, name));
   let timer: NodeJS.Timeout | undefined;
   const stop = (): void => {
-    signalGroup('SIGTERM');
-    timer = setTimeout(signalGroup, GRACE_MS, 'SIGKILL');
+    signalBuild('SIGTERM');
+    timer = setTimeout(signalBuild, GRACE_MS, 'SIGKILL');
   };
   signal.addEventListener('abort', stop);
   const { failed } = await shell;
   signal.removeEventListener('abort', stop);
   clearTimeout(timer);
-  if (!signal.aborted) return !failed;
-  signalGroup('SIGKILL');
-  throw new InterruptedError();
+  if (signal.aborted) {
+    signalBuild('SIGKILL');
+    scratch.killProcesses();
+  }
+  scratch.watchGroup(undefined);
+  if (signal.aborted) throw new InterruptedError();
+  return !failed;
 }

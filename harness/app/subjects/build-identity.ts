@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
 import type { Data } from '../../../impl/protocol.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { type Build, type BuildPart, isIdentified } from '../../model/build.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { Plan, PlannedChannel } from '../../model/plan.ts';

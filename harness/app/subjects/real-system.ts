@@ -6,6 +6,7 @@ import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-ver
 import { runsKind } from '../../clusters/capabilities.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import { findProgram } from '../../clusters/requirements.ts';
+import { environmentFor } from '../../host/environment.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AnySystem } from '../../model/system.ts';
@@ -249,7 +250,11 @@ async function versionsOf(system: AnySystem, location: ImageLocation | undefined
 /** Queries the version of the locally installed program. An image that hearsay builds contains the same program. */
 async function localVersion({ name, program, versionFlag }: AnySystem): Promise<string | undefined> {
   if (versionFlag === undefined) return undefined;
-  const { stdout } = spawnSync(program, [versionFlag], { encoding: 'utf8', timeout: VERSION_TIMEOUT_MS });
+  const { stdout } = spawnSync(program, [versionFlag], {
+    encoding: 'utf8',
+    timeout: VERSION_TIMEOUT_MS,
+    ...environmentFor('member'),
+  });
   return versionIn(stdout ?? '', name);
 }
 

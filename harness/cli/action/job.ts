@@ -1,13 +1,20 @@
 /** The programs that the action runs: the user's build, and hearsay itself, as root if the input `sudo` says so. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { checkOut } from '../../app/revisions/checkout.ts';
+import { Cleanup } from '../../app/revisions/cleanup.ts';
+import { repositoryOf } from '../../app/revisions/git.ts';
+import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
+import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
 import { GATE_DEFAULTS } from '../../experiments/multi-run/plan-gate.ts';
-import { InterruptedError, UnavailableError } from '../../model/errors.ts';
+import { environmentFor } from '../../host/environment.ts';
+import { programPath } from '../../host/program-path.ts';
+import type { Scratch } from '../../host/scratch.ts';
+import { InterruptedError, InvariantError, UnavailableError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { type Environment, requiredVariable, splitArgs } from './inputs.ts';
 
@@ -16,6 +23,11 @@ const againstFlags = (against: readonly string[]): string[] => against.flatMap((
 export class Job {
   readonly out: string;
   readonly buildCommand: string;
+  readonly cleanup = new Cleanup();
+  readonly #temporary: string | undefined;
+  /** Marks this commit's build and hearsay's commands, so that they end if this process is killed. */
+  #scratch: Scratch | undefined;
+  readonly #checkouts: Scratch[] = [];
   readonly #args: readonly string[];
   readonly #seed: string;
   readonly #slo: readonly string[];
@@ -32,6 +44,33 @@ export class Job {
     this.#slo = SLO ? ['--slo', SLO] : [];
     this.#sudo = SUDO === 'true' ? ['sudo', 'env', `PATH=${PATH}`] : [];
     this.#signal = signal;
+    this.#temporary = environment.RUNNER_TEMP;
+  }
+
+  /** Resolves to the names of what may be left. */
+  async cleanUp(): Promise<string[]> {
+    for (const { path } of this.#checkouts) await this.takeOwnership(path);
+    return this.cleanup.run();
+  }
+
+  get #own(): Scratch {
+    // Later steps may use what the build has started in the background.
+    this.#scratch ??= this.cleanup.scratch({ parent: this.#temporary, mayRunOn: () => !this.#signal.aborted });
+    return this.#scratch;
+  }
+
+  /** Always a new checkout, where no earlier output can make the build skip a step. `directory` corresponds to `cwd`. */
+  async checkOut(commit: string, cwd: string) {
+    const repository = await repositoryOf(cwd);
+    if (repository === undefined) throw new InvariantError('a baseline needs a repository');
+    const scratch = this.cleanup.scratch({ parent: this.#temporary });
+    this.#checkouts.push(scratch);
+    const trees = await checkOut(commit, repository, scratch, this.#signal);
+    const directory = inOldTree(realpathSync(cwd), trees);
+    // Flags with an absolute path expect the build to write there, as through $GITHUB_WORKSPACE.
+    const isAbsolute = this.#args.some((arg) => arg.includes(trees.working));
+    const build = (): Promise<boolean> => this.build(directory, scratch, isAbsolute ? {} : oldBuildVariables(trees));
+    return { directory, scratch: scratch.path, build };
   }
 
   async installPackages(): Promise<void> {
@@ -47,8 +86,8 @@ export class Job {
     }
   }
 
-  build(cwd: string): Promise<boolean> {
-    return runBuild(this.buildCommand, cwd, this.#signal, 'stdout');
+  build(cwd: string, scratch = this.#own, variables: Environment = {}): Promise<boolean> {
+    return runBuild(this.buildCommand, { cwd, variables, scratch, signal: this.#signal, output: 'stdout' });
   }
 
   /** Resolves to undefined if the flags do not work there. The run itself then says why. */
@@ -99,6 +138,7 @@ export class Job {
     await execa('sudo', ['chown', '-R', `${process.getuid?.()}:${process.getgid?.()}`, directory], {
       stdio: 'inherit',
       reject: false,
+      ...environmentFor('command'),
     });
   }
 
@@ -118,6 +158,7 @@ export class Job {
       reject: false,
       cancelSignal: this.#signal,
       forceKillAfterDelay: false,
+      ...environmentFor('command', this.#own.marker),
     });
     if (this.#signal.aborted || result.exitCode === EXIT.interrupted) throw new InterruptedError();
     return result;

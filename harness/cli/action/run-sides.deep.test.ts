@@ -1,8 +1,7 @@
 /** Real checkouts, builds and digests. In place of a run, the job notes which commit's code it would have tested. */
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
-import { Cleanup } from '../../app/revisions/cleanup.ts';
 import { commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { Job } from './job.ts';
@@ -60,10 +59,9 @@ test.each<[string, Case, string[]]>([
   ],
 ])('each side tests its own build of %s', async (_, { build, binary, code = binary, failsTogether }, expected) => {
   const root = enterProject({});
-  const [cwd, scratch] = [join(root, 'work'), join(root, 'scratch')];
+  const cwd = join(root, 'work');
   const base = commit(cwd, { source: 'old' });
   commit(cwd, { source: 'new' });
-  mkdirSync(scratch);
   const placed = (text: string): string => text.replaceAll('@', root);
   const versionIn = (directory: string, file = code) =>
     readFileSync(resolve(directory, placed(file)), 'latin1').slice(-3);
@@ -85,24 +83,21 @@ test.each<[string, Case, string[]]>([
     if (failsTogether) return EXIT.unavailable;
     return note(`${versionIn(cwd, (await job.identify(cwd, against))?.parts[0]?.path)} with ${versionIn(cwd)}`);
   };
-  const cleanup = new Cleanup();
-  await runWithBaseline(base, { job, cwd, scratch, cleanup, log: () => undefined });
+  await runWithBaseline(base, { job, cwd, log: () => undefined });
   expect(tested).toEqual(expected);
-  expect(await cleanup.run()).toEqual([]);
-  expect(git(cwd, 'worktree', 'list')).not.toContain(scratch);
+  expect(await job.cleanUp()).toEqual([]);
+  expect(git(cwd, 'worktree', 'list').split('\n')).toHaveLength(1);
   expect(versionIn(cwd)).toBe('new');
 });
 
 test("gives no result if the baseline's build may still be installed", async () => {
   const root = enterProject({ 'out/after/summary.json': '' });
-  const [cwd, scratch] = [join(root, 'work'), join(root, 'scratch')];
+  const cwd = join(root, 'work');
   const base = commit(cwd, { source: 'same' });
-  mkdirSync(scratch);
   const BUILD = `echo >> ${root}/builds; test $(wc -l < ${root}/builds) -lt 4; ${link(`${root}/app`)}`;
   const environment = { ARGS: `--system serf --binary ${root}/app`, BUILD, RUNS: '7', OUT: join(root, 'out') };
   const job = new Job(environment, new AbortController().signal);
   job.runSide = async () => EXIT.ok;
-  const cleanup = new Cleanup();
-  expect(await runWithBaseline(base, { job, cwd, scratch, cleanup, log: () => undefined })).toBe(EXIT.unavailable);
-  expect(await cleanup.run()).toEqual([]);
+  expect(await runWithBaseline(base, { job, cwd, log: () => undefined })).toBe(EXIT.unavailable);
+  expect(await job.cleanUp()).toEqual([]);
 });

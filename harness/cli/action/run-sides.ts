@@ -1,8 +1,7 @@
 /** Builds and runs a commit and its baseline: paired if the builds are shown to be apart, and otherwise each directly after its build. */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { checkOut } from '../../app/revisions/checkout.ts';
-import type { Cleanup } from '../../app/revisions/cleanup.ts';
+import { createOutputDirectory } from '../../app/execution/files.ts';
 import {
   type BuiltRevision,
   fileClockMs,
@@ -22,8 +21,6 @@ export interface Sides {
   readonly job: Job;
   /** The working tree, which has the commit under test. */
   readonly cwd: string;
-  readonly scratch: string;
-  readonly cleanup: Cleanup;
   log(line: string): void;
 }
 
@@ -49,8 +46,9 @@ export async function runWithBaseline(commit: string, sides: Sides): Promise<num
   const { job, cwd, log } = sides;
   const baseline = await buildBaseline(commit, sides);
   if (baseline === undefined) return runCommit(sides);
-  const { checkout, old } = baseline;
-  const kept = old === undefined ? 'the baseline cannot be loaded' : (whyNotKept(old) ?? (await tryToKeep(old, sides)));
+  const { checkout, scratch, old } = baseline;
+  const kept =
+    old === undefined ? 'the baseline cannot be loaded' : (whyNotKept(old) ?? (await tryToKeep(old, scratch, job)));
   if (old === undefined || typeof kept === 'string') {
     log(inTurn(String(kept)));
     await job.runSide('before', checkout);
@@ -63,11 +61,10 @@ export async function runWithBaseline(commit: string, sides: Sides): Promise<num
   return runBaselineLast(commit, sides);
 }
 
-/** Always in a new checkout, where no earlier output can make the build skip a step. */
-async function buildBaseline(commit: string, { job, cwd, scratch, cleanup, log }: Sides) {
-  const checkout = await checkOut(commit, cwd, mkdtempSync(join(scratch, 'before-')), cleanup);
+async function buildBaseline(commit: string, { job, cwd, log }: Sides) {
+  const { directory: checkout, scratch, build: buildIt } = await job.checkOut(commit, cwd);
   const startMs = await fileClockMs(scratch);
-  if (!(await job.build(checkout))) {
+  if (!(await buildIt())) {
     log(`the baseline ${commit} does not build`);
     return undefined;
   }
@@ -78,10 +75,10 @@ async function buildBaseline(commit: string, { job, cwd, scratch, cleanup, log }
     written: job.buildCommand === '' ? undefined : filesWrittenSince(startMs, build),
   };
   if (old !== undefined) markOutdated(old);
-  return { checkout, old };
+  return { checkout, scratch, old };
 }
 
-function tryToKeep(old: BuiltRevision, { scratch, cleanup }: Sides): Promise<string[] | string> {
+function tryToKeep(old: BuiltRevision, scratch: string, { cleanup }: Job): Promise<string[] | string> {
   return keepBuild(old, scratch, cleanup).catch((error: Error) => `the baseline cannot be kept: ${error.message}`);
 }
 
@@ -98,9 +95,10 @@ async function runPaired(
   for (const against of [[old.checkout, ...kept], kept]) {
     if (against.length === 0 || !isSameBuild(old.build, await job.identify(cwd, against))) continue;
     log('both builds run side by side');
+    const output = createOutputDirectory(job.out, 'give each use of the action its own input name');
     const code = await job.runPaired(against, cwd);
     if (hasResult(code, job)) return code;
-    rmSync(job.out, { recursive: true, force: true });
+    output.discard();
     return 'they did not run side by side';
   }
   return 'the baseline shares files with this commit';

@@ -1,12 +1,14 @@
 /** The steps of action.yml. Each resolves to an exit code, or to undefined if the job goes on. */
 
-import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { trapInterrupt } from '../../app/execution/interrupt.ts';
-import { commitOf } from '../../app/revisions/checkout.ts';
-import { Cleanup } from '../../app/revisions/cleanup.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { removeResults } from '../../app/execution/remove-results.ts';
+import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
+import { removeLeftBuilds } from '../../app/revisions/image-tags.ts';
+import { environmentFor } from '../../host/environment.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
+import { programPath } from '../../host/program-path.ts';
 import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
@@ -22,7 +24,7 @@ function setOutput(environment: Environment, name: string, value: string | numbe
 
 async function baselineCommit({ BASELINE }: Environment): Promise<string | undefined> {
   if (!BASELINE) return undefined;
-  const commit = await commitOf(BASELINE, '.');
+  const commit = await commitOf(BASELINE, await repositoryOf('.'));
   if (commit !== undefined) return commit;
   throw new UserError('the baseline is not in the checkout', BASELINE, 'raise fetch-depth in actions/checkout');
 }
@@ -40,13 +42,22 @@ export async function prepareStep({ environment }: CliIo): Promise<undefined> {
   setOutput(
     environment,
     'key',
-    cacheKey(environment, [await baselineCommit(environment), await commitOf('HEAD', '.')]),
+    cacheKey(environment, [await baselineCommit(environment), await commitOf('HEAD', await repositoryOf('.'))]),
   );
 }
 
 export async function runStep({ environment, stdout }: CliIo): Promise<number | undefined> {
   const log = (line: string): void => void stdout.write(`${line}\n`);
   const job = new Job(environment, trapInterrupt().signal);
+  try {
+    await removeLeftBuilds(log);
+    return await runJob(job, environment, log);
+  } finally {
+    for (const name of await job.cleanUp()) log(`::warning::could not remove ${name}`);
+  }
+}
+
+async function runJob(job: Job, environment: Environment, log: (line: string) => void): Promise<number | undefined> {
   if (existsSync(job.out) && readdirSync(job.out).length > 0)
     throw new UserError(
       'another gate has written to this directory',
@@ -60,23 +71,16 @@ export async function runStep({ environment, stdout }: CliIo): Promise<number | 
     setOutput(environment, 'code', code);
     return existsSync(join(job.out, FILES.markdown)) ? undefined : code;
   }
-  const cleanup = new Cleanup();
-  const scratch = cleanup.temporaryDirectory(requiredVariable(environment, 'RUNNER_TEMP'));
-  try {
-    const sides = { job, cwd: process.cwd(), scratch, cleanup, log };
-    const code = await (commit === undefined ? runCommit(sides) : runWithBaseline(commit, sides));
-    setOutput(environment, 'code', code);
-    if (hasResult(code, job)) return undefined;
-    if (code !== EXIT.ok) return code;
-    throw new UserError(
-      'these args give no runs to evaluate',
-      environment.ARGS,
-      'leave out --plan-only, --against and sweeps',
-    );
-  } finally {
-    await job.takeOwnership(scratch);
-    for (const name of await cleanup.run()) log(`::warning::could not remove ${name}`);
-  }
+  const sides = { job, cwd: process.cwd(), log };
+  const code = await (commit === undefined ? runCommit(sides) : runWithBaseline(commit, sides));
+  setOutput(environment, 'code', code);
+  if (hasResult(code, job)) return undefined;
+  if (code !== EXIT.ok) return code;
+  throw new UserError(
+    'these args give no runs to evaluate',
+    environment.ARGS,
+    'leave out --plan-only, --against and sweeps',
+  );
 }
 
 /** Evaluates the stored runs, which may be the cached summaries of an earlier job. */
@@ -87,7 +91,7 @@ export async function gateStep({ environment }: CliIo): Promise<number> {
     appendFileSync(summary, readFileSync(join(cwd, runsSuite(environment) ? '.' : 'after', FILES.markdown)));
     return Number(requiredVariable(environment, 'CODE'));
   }
-  rmSync(join(cwd, 'comparison'), { recursive: true, force: true });
+  removeResults(join(cwd, 'comparison'));
   const args = ['compare', 'before', 'after', '--gate', '--markdown', '--out', 'comparison'];
   if (environment.ALLOW_REGRESSION === 'true') args.push('--allow-regression');
   const { exitCode, stdout } = await execa(process.execPath, [programPath('cli.js'), ...args], {
@@ -95,6 +99,7 @@ export async function gateStep({ environment }: CliIo): Promise<number> {
     stderr: 'inherit',
     reject: false,
     stripFinalNewline: false,
+    ...environmentFor('command'),
   });
   appendFileSync(summary, stdout);
   return exitCode ?? EXIT.internal;

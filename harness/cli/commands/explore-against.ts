@@ -5,6 +5,7 @@ import type { ComparisonTask } from '../../experiments/explore/differential/buil
 import { openPairPool } from '../../experiments/explore/differential/pair-pool.ts';
 import { reportFiles, reportJson } from '../../experiments/explore/differential/result-file.ts';
 import { differentialSummary, formatPairProgress } from '../../experiments/explore/differential/summary.ts';
+import { type Interruption, trapInterrupt } from '../../host/interrupt.ts';
 import type { Api } from '../../model/api.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { differentialExitCode, differentialSearch } from '../../search/differential/differential-search.ts';
@@ -21,7 +22,7 @@ const namesIn = (api: Api | undefined): string[] => Object.keys({ ...api?.action
 export async function exploreAgainst(search: Search & ComparisonTask, minChange: number, io: CliIo): Promise<number> {
   const { builds, seed, budgetMs, all, threads, outDir } = search;
   const controller = new AbortController();
-  const interrupt = (): void => controller.abort();
+  let interrupt: Interruption | undefined;
   const progress = createSearchLine(io);
   const pool = openPairPool(threads);
   try {
@@ -29,7 +30,7 @@ export async function exploreAgainst(search: Search & ComparisonTask, minChange:
     const comparison = { builds, seed, space: { ...search.space, api } };
     const identities = await pool.identify(comparison);
     io.stderr.write(startLine(search));
-    for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, interrupt);
+    interrupt = trapInterrupt(() => controller.abort());
     const tally = emptyTally();
     const startMs = performance.now();
     const elapsedMs = (): number => Math.round(performance.now() - startMs);
@@ -72,7 +73,7 @@ export async function exploreAgainst(search: Search & ComparisonTask, minChange:
     throw error;
   } finally {
     progress.clear();
-    for (const name of ['SIGINT', 'SIGTERM'] as const) process.off(name, interrupt);
+    interrupt?.end();
     await pool.end();
   }
 }

@@ -2,7 +2,6 @@
 
 import { availableParallelism } from 'node:os';
 import type { ClusterName } from '../../app/cluster-registry.ts';
-import { trapInterrupt } from '../../app/execution/interrupt.ts';
 import { generateSeed, parseProfile } from '../../app/options/parse-options.ts';
 import { checkPlacement, requestFor } from '../../app/options/plan-from-options.ts';
 import { pickSubjectFlags } from '../../app/options/run-request.ts';
@@ -20,6 +19,7 @@ import {
   systemSearchSummary,
 } from '../../experiments/explore/systems/summary.ts';
 import { knownFailuresOf } from '../../experiments/reproduce/match-known-failure.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
 import { UnavailableError, UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import { refuseIfAny } from '../../model/refusal.ts';

@@ -9,6 +9,7 @@ import { searchedBuilds } from '../../experiments/explore/searched-builds.ts';
 import { formatTrialProgress, searchSummary } from '../../experiments/explore/summary.ts';
 import type { ShrunkFailure } from '../../experiments/explore/systems/shrunk-failures.ts';
 import { failureName, shrinkFailures } from '../../experiments/explore/systems/shrunk-failures.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { type ExploreOptions, explore, shardSize } from '../../search/explore.ts';
@@ -44,8 +45,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
   const collectsMetrics = all && outDir !== undefined && space.system === undefined;
   const builds = await searchedBuilds(space, protocols);
   const controller = new AbortController();
-  const interrupt = (): void => controller.abort();
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, interrupt);
+  const interrupt = trapInterrupt(() => controller.abort());
   const progress = createSearchLine(io);
   const startMs = performance.now();
   const spentMs = (): number => performance.now() - startMs;
@@ -109,7 +109,7 @@ export async function exploreAndShow(search: Search, io: CliIo): Promise<number>
     throw error;
   } finally {
     progress.clear();
-    for (const name of ['SIGINT', 'SIGTERM'] as const) process.off(name, interrupt);
+    interrupt.end();
     await pool?.end();
   }
 }

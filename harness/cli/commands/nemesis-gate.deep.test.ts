@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execaNode } from 'execa';
 import { afterAll, expect, test, vi } from 'vitest';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { lastLine } from '../wording.testkit.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { errorLine, maskNumbers, maskPaths } from '../wording.testkit.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { execaNode } from 'execa';
 import { afterAll, expect, test, vi } from 'vitest';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { NO_BROWSER, seriousViolations, startBrowser, watchedPage } from '../chromium.testkit.ts';
 

@@ -1,22 +1,17 @@
 /** `hearsay check --write` for a directory of several runs. */
 
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDirectory } from '../../app/execution/files.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { recheckStoredRun, type StoredRunOptions } from '../../app/execution/stored-run.ts';
-import {
-  appendEvents,
-  beginEvents,
-  EVENTS_FILE,
-  eventLines,
-  runDirectoriesIn,
-} from '../../experiments/multi-run/output-files.ts';
+import { appendEvents, beginEvents, eventLines, runDirectoriesIn } from '../../experiments/multi-run/output-files.ts';
 import { readSummary, storedSeries } from '../../experiments/multi-run/read-summary.ts';
 import { writeSeriesFiles } from '../../experiments/multi-run/result-files.ts';
 import type { SeriesSummary } from '../../experiments/multi-run/series-summary.ts';
 import { hasAllHistories, recheckStoredRuns } from '../../experiments/multi-run/stored-runs.ts';
-import { FILES } from '../../run/store/store.ts';
+import { removeFile } from '../../host/directories.ts';
+import { FILES, MARKERS } from '../../run/store/store.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { caveatsOf, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 
@@ -34,7 +29,8 @@ export function isMultiRunDir(dir: string): boolean {
  */
 export async function regenerateRunsReport(dir: string, options: RecheckOptions): Promise<SeriesSummary> {
   const stored = readSummary(dir);
-  const isComplete = existsSync(join(dir, EVENTS_FILE)) && stored.runs.every(({ exitCode }) => exitCode !== undefined);
+  const isComplete =
+    existsSync(join(dir, MARKERS.events)) && stored.runs.every(({ exitCode }) => exitCode !== undefined);
   const summary = await withCurrentValues(dir, isComplete ? stored : await recheckRuns(dir, stored, options), options);
   return writeSeriesFiles({ ...storedSeries(dir, summary), report: join(dir, FILES.report) });
 }
@@ -69,7 +65,7 @@ async function recheckRuns(dir: string, summary: Summary, options: RecheckOption
   const runs = [...summary.runs];
   const stored = [...runDirectoriesIn(dir)].filter(([number]) => number <= runs.length).sort(([a], [b]) => a - b);
   if (stored.length === 0) return summary;
-  const events = join(dir, EVENTS_FILE);
+  const events = join(dir, MARKERS.events);
   const tempFile = `${events}.new`;
   beginEvents(tempFile);
   try {
@@ -85,7 +81,7 @@ async function recheckRuns(dir: string, summary: Summary, options: RecheckOption
     // Keep an existing table: it may cover runs whose directories have been deleted.
     if (!existsSync(events)) renameSync(tempFile, events);
   } finally {
-    rmSync(tempFile, { force: true });
+    removeFile(tempFile);
   }
   const updated = { ...summary, runs };
   storeSummary(dir, updated);

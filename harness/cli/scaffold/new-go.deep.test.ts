@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import type { Plan } from '../../model/plan.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
 import { GoSandbox, goMod, hasGo, library, mainPrinting } from '../../subjects/services/build/go-modules.testkit.ts';

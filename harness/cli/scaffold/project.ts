@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { readText } from '../../app/execution/files.ts';
-import { tryGit } from '../../app/revisions/checkout.ts';
+import { tryGit } from '../../app/revisions/git.ts';
 import type { NewFile } from './write-files.ts';
 
 interface Manifest {
@@ -76,8 +76,8 @@ export function installProblem(): string | undefined {
 export async function ignoreFiles(): Promise<NewFile[]> {
   const path = 'runs/.gitignore';
   const [ignored, tracked] = await Promise.all([
-    tryGit('.', 'check-ignore', 'runs/latest'),
-    tryGit('.', 'ls-files', 'runs'),
+    tryGit({ cwd: '.' }, 'check-ignore', 'runs/latest'),
+    tryGit({ cwd: '.' }, 'ls-files', 'runs'),
   ]);
   if (existsSync(path) || ignored.exitCode === 0 || tracked.stdout) return [];
   return [{ path, text: "# hearsay's results\n*\n!.gitignore\n" }];

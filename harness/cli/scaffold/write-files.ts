@@ -1,10 +1,10 @@
 /** Writes the files of `hearsay new` and `hearsay init`. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { fileError } from '../../app/execution/files.ts';
+import { makeDirectories, removeEmptyDirectories, removeFile } from '../../host/directories.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { UserError } from '../../model/errors.ts';
-import { makeDirectories, removeEmptyDirectories } from '../../run/store/make-directories.ts';
 import type { CliIo } from '../common/io.ts';
 
 export interface NewFile {
@@ -29,7 +29,7 @@ export function writeNewFiles(files: readonly NewFile[], io: CliIo): void {
     } catch (error) {
       // Some of the files, or a truncated one, would block the next attempt.
       const written = asDiskFull(error) === undefined ? index : index + 1;
-      for (const file of files.slice(0, written)) rmSync(file.path, { force: true });
+      for (const file of files.slice(0, written)) removeFile(file.path);
       for (const created of directories) removeEmptyDirectories(created);
       throw fileError(error, path, `the file ${path}`, 'run this in a writable directory');
     }

@@ -1,7 +1,7 @@
 /** RPC client with which the controller calls an agent. rpc.ts is the server side. */
 import { readFileSync } from 'node:fs';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
-import { programPath } from '../common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { compareClocks, type MeasuredClockOffset } from './clock-comparison.ts';
 import type { BuiltinMethods, Methods, ProgramEvent, RpcRequest, RpcResponse } from './rpc.ts';
 

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { localShell } from '../../../nemesis/linux/shell.ts';
-import { readProcessStat } from '../common/process-stat.ts';
+import { readProcessStat } from '../../host/process-stat.ts';
 import { AgentClient, agentArguments } from './agent-client.ts';
 import type { InjectorMethods } from './injector.ts';
 import type { MemberHostMethods } from './member-host.ts';

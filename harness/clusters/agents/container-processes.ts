@@ -1,6 +1,6 @@
 /** Finds the processes of a container or pod from the host, by cgroup. Linux only. */
 import { readdirSync, readFileSync } from 'node:fs';
-import { type ProcessStat, readProcessStat } from '../common/process-stat.ts';
+import { type ProcessStat, readProcessStat } from '../../host/process-stat.ts';
 
 /** One container by its full id, or all containers of a pod by the pod's UID. */
 export type Scope = { readonly container: string } | { readonly pod: string };

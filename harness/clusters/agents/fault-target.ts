@@ -1,7 +1,7 @@
 /** A container or pod that the injector may inject faults into, and the logic that restores it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { findFaults, removeFaults } from '../../../nemesis/linux/fault-removal.ts';
-import { readProcessStat } from '../common/process-stat.ts';
+import { readProcessStat } from '../../host/process-stat.ts';
 import type { ChildPrograms } from './child-programs.ts';
 import { type HostProcess, listProcesses, type ProcessId, type Scope } from './container-processes.ts';
 import { NetworkNamespace } from './network-namespace.ts';

@@ -8,7 +8,7 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { readProcessStat } from '../common/process-stat.ts';
+import { readProcessStat } from '../../host/process-stat.ts';
 import { ChildPrograms } from './child-programs.ts';
 import { listProcesses, type ProcessId, type Scope, scopeKey } from './container-processes.ts';
 import { FaultTarget, type FaultTargetSpec } from './fault-target.ts';

@@ -3,7 +3,7 @@
  * With the argument `linger` it outlives the controller until those commands finish. Entry point of dist/sidecar.cjs.
  */
 
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, statfsSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync, unlinkSync, writeSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -65,7 +65,7 @@ const methods = {
   /** Fills the directory's file system with one large file, or removes that file. Returns the number of free bytes. */
   setDiskFull({ directory, isFull }: { readonly directory: string; readonly isFull: boolean }): number {
     if (isFull) fillDisk(join(directory, BALLAST));
-    else rmSync(join(directory, BALLAST), { force: true });
+    else if (existsSync(join(directory, BALLAST))) unlinkSync(join(directory, BALLAST));
     const { bavail, bsize } = statfsSync(directory);
     return bavail * bsize;
   },

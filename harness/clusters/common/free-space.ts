@@ -2,8 +2,9 @@
  * Members write their own state and logs. On a full disk they stall or crash, which would be misreported as their failure, so the run
  * checks free space even if none of its own writes has failed.
  */
-import { rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { removeFile } from '../../host/directories.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 
 /** A disk with less free space counts as full. */
@@ -27,6 +28,6 @@ function probe(path: string): void {
   try {
     writeFileSync(path, Buffer.alloc(MIN_FREE_BYTES, 1));
   } finally {
-    rmSync(path, { force: true });
+    removeFile(path);
   }
 }

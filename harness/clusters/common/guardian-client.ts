@@ -1,7 +1,8 @@
 /** The controller's client for the guardian: registers what to clean up, and stops the guardian after the run. */
-import { execa, type ResultPromise } from 'execa';
+import { execa } from 'execa';
+import { environmentFor } from '../../host/environment.ts';
+import { programPath } from '../../host/program-path.ts';
 import type { GuardianMessage } from './guardian-messages.ts';
-import { programPath } from './program-path.ts';
 
 const OPTIONS = {
   stdin: 'pipe',
@@ -14,12 +15,15 @@ const OPTIONS = {
   detached: true,
 } as const;
 
+const startGuardian = () =>
+  execa(process.execPath, [programPath('guardian.js')], { ...OPTIONS, ...environmentFor('cleaner') });
+
 export class GuardianClient {
-  readonly #process: ResultPromise<typeof OPTIONS>;
+  readonly #process: ReturnType<typeof startGuardian>;
   #isCleanupForced = false;
 
   constructor() {
-    this.#process = execa(process.execPath, [programPath('guardian.js')], OPTIONS);
+    this.#process = startGuardian();
     this.#process.stdin.on('error', () => undefined);
   }
 
@@ -34,11 +38,6 @@ export class GuardianClient {
   /** Has the guardian kill, at the end, all processes in the network namespaces that process `pid` keeps alive, even ones still starting. */
   watchNetworks(pid: number): void {
     this.#send({ type: 'networks', pid });
-  }
-
-  /** Has the guardian remove a directory recursively at the end. `path` must be absolute. */
-  removeDirectoryOnExit(path: string): void {
-    this.#send({ type: 'directory', path });
   }
 
   /** Has the guardian remove a cgroup at the end, once no watched process is left in it. */

@@ -7,15 +7,13 @@ export type GuardianMessage =
   | { readonly type: 'release'; readonly pid: number }
   /** Kill all processes in the network namespaces that this process keeps alive (netns/namespace-holder.ts). */
   | { readonly type: 'networks'; readonly pid: number }
-  /** Remove this directory recursively. */
-  | { readonly type: 'directory'; readonly path: string }
   | { readonly type: 'cgroup'; readonly path: string }
   /** Run `hearsay` with these arguments, unless `done` follows. */
   | { readonly type: 'command'; readonly args: readonly string[] }
   /** The controller has cleaned up by itself. */
   | { readonly type: 'done' };
 
-/** Returns undefined unless the line is a complete, valid message. Strict, because the guardian kills processes and deletes files. */
+/** Returns undefined unless the line is a complete, valid message. Strict, because the guardian kills processes and removes cgroups. */
 export function parseGuardianMessage(line: string): GuardianMessage | undefined {
   try {
     const message: GuardianMessage | null = JSON.parse(line);
@@ -32,7 +30,6 @@ function isValid(message: GuardianMessage): boolean {
     case 'networks':
       // kill(2) reads -1 as "every process" and 0 as "my own group".
       return Number.isInteger(message.pid) && message.pid > 1;
-    case 'directory':
     case 'cgroup':
       return typeof message.path === 'string' && isAbsolute(message.path) && message.path !== '/';
     case 'command':

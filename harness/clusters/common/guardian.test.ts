@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
+import { programPath } from '../../host/program-path.ts';
 import { GuardianClient } from './guardian-client.ts';
 import { parseGuardianMessage } from './guardian-messages.ts';
-import { programPath } from './program-path.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-guardian-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
@@ -16,18 +16,18 @@ function directory(name: string): string {
   return path;
 }
 
-test('removes a path that contains a newline, but not the paths before and after the newline', async () => {
+test('removes a cgroup whose path contains a newline, but not the paths before and after the newline', async () => {
   const [first, second] = [directory('first'), directory('second')];
   const owned = directory(`first\n${second}`);
   const guard = new GuardianClient();
-  guard.removeDirectoryOnExit(owned);
+  guard.removeCgroupOnExit(owned);
   await guard.end();
   expect([owned, first, second].map((path) => existsSync(path))).toEqual([false, true, true]);
 });
 
 test('ignores invalid lines and still handles later messages', async () => {
   const [bare, truncated, owned] = [directory('bare'), directory('truncated'), directory('owned')];
-  const message = (path: string): string => JSON.stringify({ type: 'directory', path });
+  const message = (path: string): string => JSON.stringify({ type: 'cgroup', path });
   const input = [bare, message('bare'), message(owned), message(truncated).slice(0, -1)].join('\n');
   await execa(process.execPath, [programPath('guardian.js')], { input, cwd: root });
   expect([bare, truncated, owned].map((path) => existsSync(path))).toEqual([true, true, false]);
@@ -37,8 +37,8 @@ test.each([
   'null',
   '7',
   '{"type":"remove","path":"/tmp/a"}',
-  '{"type":"directory","path":"/"}',
-  '{"type":"directory"}',
+  '{"type":"cgroup","path":"/"}',
+  '{"type":"cgroup"}',
   '{"type":"watch","pid":1}',
   '{"type":"watch","pid":"12"}',
   '{"type":"command","args":"clean"}',

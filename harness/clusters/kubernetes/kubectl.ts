@@ -1,6 +1,7 @@
 /** Runs kubectl with the user's credentials and permissions, against a target that was resolved once (target.ts). */
 import { execa } from 'execa';
 import { type NamespaceShell, prefixShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { environmentFor } from '../../host/environment.ts';
 import { excerpt, UnavailableError } from '../../model/errors.ts';
 
 const CALL_TIMEOUT_MS = 60_000;
@@ -42,13 +43,18 @@ export interface KubernetesTarget {
 
 type LocalFiles = Pick<KubernetesTarget, 'kubeconfig' | 'kuberc'>;
 
-const environmentOf = ({ kubeconfig, kuberc }: LocalFiles) => ({ KUBECONFIG: kubeconfig, KUBERC: kuberc });
+/** KUBERNETES_MASTER would name the server where no kubeconfig does, as in a pod. */
+const environmentOf = ({ kubeconfig, kuberc }: LocalFiles) => ({
+  KUBECONFIG: kubeconfig,
+  KUBERC: kuberc,
+  KUBERNETES_MASTER: '',
+});
 
 /** Returns kubectl's stdout, or rejects with a KubectlError. Passing `signal` replaces the timeout with cancellation. */
 export async function runKubectl(args: readonly string[], files: LocalFiles, input = '', signal?: AbortSignal) {
   const { failed, stdout, stderr, code, shortMessage } = await execa('kubectl', args, {
     input,
-    env: environmentOf(files),
+    ...environmentFor('command', environmentOf(files)),
     reject: false,
     detached: true,
     ...(signal === undefined ? { timeout: CALL_TIMEOUT_MS } : { cancelSignal: signal }),
@@ -115,7 +121,13 @@ export class Kubectl {
   /** Starts a long-running call, such as a watch. It exits when its stdin closes, which also happens if this process dies. */
   stream(kubectlArgs: readonly string[]) {
     const { file, args, env } = this.#command(kubectlArgs);
-    const options = { env, stdin: 'pipe', reject: false, buffer: { stdout: false }, detached: true } as const;
+    const options = {
+      ...environmentFor('command', env),
+      stdin: 'pipe',
+      reject: false,
+      buffer: { stdout: false },
+      detached: true,
+    } as const;
     return execa('sh', ['-c', UNTIL_STDIN_CLOSES, 'sh', file, ...args], options);
   }
 

@@ -1,11 +1,11 @@
 import { execa } from 'execa';
 import { describe, expect, test } from 'vitest';
+import { programPath } from '../../host/program-path.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { alertmanager } from '../../subjects/systems/adapters/alertmanager.ts';
 import { redis } from '../../subjects/systems/adapters/redis.ts';
 import { checkNoOtherRun } from '../attached/check-run.ts';
 import { findMembers } from '../attached/find-members.ts';
-import { programPath } from '../common/program-path.ts';
 import { fakeKubectl, kubeconfigOf, podOf, STATEFULSET, testKubectl } from './fake-kubectl.testkit.ts';
 import { KubernetesPlatform } from './kubernetes-platform.ts';
 import { containerOf, mountsOf, type Pod } from './pods.ts';

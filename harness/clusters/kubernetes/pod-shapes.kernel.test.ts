@@ -9,10 +9,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { programPath } from '../../host/program-path.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { rolloutOf, stepsOf } from '../attached/rollout.testkit.ts';
 import { until } from '../common/context.testkit.ts';
-import { programPath } from '../common/program-path.ts';
 import { skipLoudly } from '../docker/engine.testkit.ts';
 
 const image = process.env.HEARSAY_TEST_KUBERNETES;

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 import { refuseProduction, resolveAttachTarget } from '../../app/subjects/attach-target.ts';
-import { programPath } from '../common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { fakeKubectl, kubeconfigOf } from './fake-kubectl.testkit.ts';
 import { cleanupArgs } from './managed-pod.ts';
 import { resolveKubectl } from './target.ts';

@@ -9,7 +9,7 @@ import { type Plan, planText } from '../../model/plan.ts';
 import { combineVerdicts } from '../../model/verdict.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { readHistory } from '../../run/store/history-file.ts';
-import { FILES } from '../../run/store/store.ts';
+import { FILES, MARKERS } from '../../run/store/store.ts';
 import { withExpectedFailures } from '../../search/expected-failures.ts';
 import { plural } from '../../util/format.ts';
 import type { Arm } from '../runner/arm.ts';
@@ -20,9 +20,6 @@ import { withKillInstead } from './crash.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
 import type { CapacityRun } from './rows.ts';
 import { phasesOf, type SystemSetup, systemPlan } from './system-plan.ts';
-
-/** Earlier releases marked a finished run with this file. It has the system's version, or its name if it prints none. */
-const BUILD_FILE = 'build.txt';
 
 export interface SystemRun {
   readonly plan: Plan;
@@ -51,7 +48,7 @@ const hasStoredPlan = ({ plan, directory }: SystemRun): boolean =>
   readText(join(directory, FILES.plan), "the run's plan") === planText(plan);
 
 export const isFinished = ({ directory }: SystemRun): boolean =>
-  isMarkedFinished(directory) || existsSync(join(directory, BUILD_FILE));
+  isMarkedFinished(directory) || existsSync(join(directory, MARKERS.build));
 
 export interface SystemExecution {
   readonly setup: SystemSetup;
@@ -89,7 +86,7 @@ export async function executeMissing({
     );
   let done = runs.length - missing.length;
   const legacyMarkerIn = (directory: string) => {
-    const file = join(directory, BUILD_FILE);
+    const file = join(directory, MARKERS.build);
     if (!existsSync(file)) return undefined;
     const build = readText(file, "the run's build").trim();
     return { file, version: build === subject.only.name ? undefined : build };

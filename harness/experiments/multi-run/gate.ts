@@ -1,17 +1,17 @@
 /** A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent. */
 
 import { randomUUID } from 'node:crypto';
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
 import type { OutputDirectory } from '../../app/execution/files.ts';
+import { removeResults } from '../../app/execution/remove-results.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
 import type { PlannedRuns } from '../../app/options/plan-from-options.ts';
 import type { RunRequest } from '../../app/options/run-request.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
+import { makeDirectories } from '../../host/directories.ts';
 import { nominalTimes } from '../../model/plan.ts';
-import { makeDirectories } from '../../run/store/make-directories.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { runsOfNextLook } from './comparison.ts';
 import { writeRunsPage } from './output-files.ts';
@@ -68,7 +68,7 @@ export async function runGate(
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });
   const after = await seriesArm({ ...gate.after, ...shared, name: 'after', dir: dirs.after });
-  rmSync(dirs.comparison, { recursive: true, force: true });
+  removeResults(dirs.comparison);
   const moreRuns = (): number | undefined => {
     // More runs cannot take a violation back.
     if (after.series.runs.some(({ verdict }) => verdict === 'invalid')) return undefined;

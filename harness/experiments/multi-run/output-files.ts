@@ -5,15 +5,10 @@ import { loadCharts } from '../../../reports/chart.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { eventsOf } from '../../facts/events.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
-import { FILES, writeAtomically } from '../../run/store/store.ts';
+import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';
 import { type RunsPage, runsPage } from './page.ts';
-
-export const EVENTS_FILE = 'events.csv';
-/** A copy of the baseline's summary, so that the report can be regenerated without the baseline's directory. */
-export const BASELINE_FILE = 'baseline.json';
-const CHANGE_FILE = 'change.json';
 
 const NS_PER_MS = 1e6;
 const COLUMNS = ['run', 'seed', 'kind', 'channel', 'member', 'time_ms', 'duration_ms'];
@@ -66,7 +61,7 @@ export async function writeRunsPage(
   context?: Omit<RunsPage, 'summary' | 'reports' | 'events'>,
 ): Promise<string> {
   const reports = runReportsIn(dir, summary);
-  const events = existsSync(join(dir, EVENTS_FILE)) ? EVENTS_FILE : undefined;
+  const events = existsSync(join(dir, MARKERS.events)) ? MARKERS.events : undefined;
   const path = join(dir, FILES.report);
   writeAtomically(path, runsPage({ ...context, summary, reports, events }, await loadCharts()));
   return path;
@@ -74,13 +69,13 @@ export async function writeRunsPage(
 
 /** Stores the baseline and the `change` threshold, so that the report can be regenerated. */
 export function storeBaseline(dir: string, baseline: Summary, change?: number): void {
-  writeAtomically(join(dir, BASELINE_FILE), `${JSON.stringify(baseline, null, 1)}\n`);
-  if (change !== undefined) writeAtomically(join(dir, CHANGE_FILE), `${change}\n`);
+  writeAtomically(join(dir, MARKERS.baseline), `${JSON.stringify(baseline, null, 1)}\n`);
+  if (change !== undefined) writeAtomically(join(dir, MARKERS.change), `${change}\n`);
 }
 
 /** Returns the change threshold stored with the comparison, or undefined if the default was used. */
 export function storedChangeThreshold(dir: string): number | undefined {
-  const path = join(dir, CHANGE_FILE);
+  const path = join(dir, MARKERS.change);
   const change = existsSync(path) ? Number(readFileSync(path, 'utf8')) : Number.NaN;
   return Number.isFinite(change) ? change : undefined;
 }

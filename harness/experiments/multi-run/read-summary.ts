@@ -5,10 +5,11 @@ import { basename, dirname, join } from 'node:path';
 import { isDirectory, readText } from '../../app/execution/files.ts';
 import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
 import { UserError } from '../../model/errors.ts';
+import { MARKERS } from '../../run/store/store.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { remeasuredSummary } from './current-summary.ts';
-import { BASELINE_FILE, storedChangeThreshold } from './output-files.ts';
+import { storedChangeThreshold } from './output-files.ts';
 import { storedContext } from './result-files.ts';
 import type { FinishedRuns } from './series-summary.ts';
 import type { StoredRunsOptions } from './stored-runs.ts';
@@ -37,7 +38,7 @@ export function readSummary(path: string): Summary {
 
 /** Adds what else the result of a stored series or comparison depends on. */
 export function storedSeries(dir: string, summary: Summary): FinishedRuns & { readonly dir: string } {
-  const path = join(dir, BASELINE_FILE);
+  const path = join(dir, MARKERS.baseline);
   const baseline = existsSync(path) ? readSummary(path) : undefined;
   return { ...storedContext(dir), dir, summary, baseline, change: storedChangeThreshold(dir) };
 }

@@ -1,22 +1,22 @@
 /** Runs one or several `--runs` directories as one experiment, and keeps their summaries and events up to date. */
 
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { removeResults } from '../../app/execution/remove-results.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { identifyBuild } from '../../app/subjects/build-identity.ts';
+import { makeDirectories, removeFile } from '../../host/directories.ts';
 import type { Expectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runLabel, scenarioLabel } from '../../model/run-label.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { makeDirectories } from '../../run/store/make-directories.ts';
-import { FILES } from '../../run/store/store.ts';
+import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import type { Arm } from '../runner/arm.ts';
 import { type Experiment, runExperiment } from '../runner/experiment.ts';
 import type { StopReason } from '../runner/schedule.ts';
-import { appendEvents, beginEvents, EVENTS_FILE, eventLines, runDirectoriesIn } from './output-files.ts';
+import { appendEvents, beginEvents, eventLines, runDirectoriesIn } from './output-files.ts';
 import { RunSeries } from './run-series.ts';
 
 export interface SeriesRequest {
@@ -80,8 +80,8 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
   try {
     for (const { dir } of experiment.arms) {
       makeDirectories(dir);
-      for (const file of RESULT_FILES) rmSync(join(dir, file), { force: true });
-      beginEvents(join(dir, EVENTS_FILE));
+      for (const file of RESULT_FILES) removeFile(join(dir, file));
+      beginEvents(join(dir, MARKERS.events));
     }
   } catch (error) {
     experiment.output?.discard();
@@ -100,7 +100,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
       for (const { arm, result } of results) {
         const { dir, series } = arm;
         const verdict = series.add(result.verdict);
-        appendEvents(join(dir, EVENTS_FILE), result.events, () => storeSummary(dir, series.interimSummary()));
+        appendEvents(join(dir, MARKERS.events), result.events, () => storeSummary(dir, series.interimSummary()));
         onRun(verdict, run, arm);
       }
     },
@@ -110,7 +110,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     storeSummary(dir, series.summary());
     // An earlier call may have needed more runs.
     for (const [run, name] of runDirectoriesIn(dir)) {
-      if (run > series.runs.length) rmSync(join(dir, name), { recursive: true });
+      if (run > series.runs.length) removeResults(join(dir, name));
     }
   }
   return ended;

@@ -1,14 +1,15 @@
 /** The files that tell the result of a series or a comparison. All of them agree with its exit code. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { outcomeJunit } from '../../../reports/junit.ts';
 import { outcomeMetrics } from '../../../reports/open-metrics.ts';
 import type { Outcome } from '../../../reports/summary/model.ts';
 import { withHighestPeaks } from '../../../reports/summary/runs.ts';
 import { readText } from '../../app/execution/files.ts';
+import { removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Measurements } from '../../model/measurements.ts';
-import { FILES, writeAllAtomically } from '../../run/store/store.ts';
+import { FILES, MARKERS, writeAllAtomically } from '../../run/store/store.ts';
 import { writeRunsPage } from './output-files.ts';
 import {
   type FinishedRuns,
@@ -19,8 +20,6 @@ import {
   summarizeSeries,
 } from './series-summary.ts';
 
-/** Lets `check` reach the same result. An ordinary series has no such file. */
-const CONTEXT_FILE = 'context.json';
 const CONTEXT_TYPES: Readonly<Record<keyof SeriesContext, string>> = {
   name: 'string',
   mode: 'string',
@@ -44,16 +43,16 @@ export async function writeSeriesFiles(runs: FinishedRuns & { readonly dir: stri
   const series = summarizeSeries(runs);
   const context = JSON.stringify(runs, Object.keys(CONTEXT_TYPES), 1);
   if (report !== undefined) await writeRunsPage(dir, summary, runs);
-  if (context === '{}') rmSync(join(dir, CONTEXT_FILE), { force: true });
+  if (context === '{}') removeFile(join(dir, MARKERS.context));
   writeAllAtomically(dir, {
-    ...(context !== '{}' && { [CONTEXT_FILE]: `${context}\n` }),
+    ...(context !== '{}' && { [MARKERS.context]: `${context}\n` }),
     ...resultFiles(outcomeOf(series), seriesMarkdown(series), summary.totals && withHighestPeaks(summary.totals)),
   });
   return series;
 }
 
 export function storedContext(dir: string): SeriesContext {
-  const path = join(dir, CONTEXT_FILE);
+  const path = join(dir, MARKERS.context);
   if (!existsSync(path)) return {};
   const text = readText(path, 'the context of the result');
   try {

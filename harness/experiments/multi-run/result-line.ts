@@ -28,7 +28,7 @@ export function comparisonOutcome(
   if (comparison === undefined) {
     if (whyNotCompared === undefined) return undefined;
     const brief = acceptsRegressions ? 'accepted without a comparison' : 'nothing was compared';
-    return { exitCode: exitCodeFor({ unknown: !acceptsRegressions }), text: brief, brief };
+    return { exitCode: exitCodeFor({ unknown: !acceptsRegressions }), text: whyNotCompared, brief, isSkipped: true };
   }
   const exitCode = exitCodeOf(comparison);
   const regressions = comparison.rows.filter(({ change }) => change === 'worse').length;

@@ -71,6 +71,7 @@ export function outcomeOf({ runs, model, compared }: SeriesSummary): Outcome {
     result: model.result,
     runs: mode === 'comparison' ? undefined : model,
     changes: compared === undefined ? [] : changesOf(compared.comparison, acceptsRegressions),
+    ...(compared === undefined && { notCompared: runs.whyNotCompared }),
     caveats: storedCaveats([...(baseline?.runs ?? []), ...summary.runs]),
   };
 }

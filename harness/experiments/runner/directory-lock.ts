@@ -1,11 +1,12 @@
 /** Keeps two commands out of one directory. The lock is a listening socket, so it ends with its process, however that ends. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { realpathSync, rmSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errorCode } from '../../app/execution/files.ts';
+import { removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
 
 /** Resolves to the function that releases the lock. Rejects with a UserError if another command holds it. */
@@ -13,7 +14,7 @@ export async function lockDirectory(directory: string): Promise<() => void> {
   const name = `hearsay-${createHash('sha256').update(realpathSync(directory)).digest('hex').slice(0, 24)}`;
   const isAbstract = process.platform === 'linux';
   const address = isAbstract ? `\0${name}` : join(tmpdir(), name);
-  if (!isAbstract && !(await isListening(address))) rmSync(address, { force: true });
+  if (!isAbstract && !(await isListening(address))) removeFile(address);
   const server = createServer((socket) => socket.destroy()).unref();
   await once(server.listen(address), 'listening').catch((error: unknown) => {
     if (errorCode(error) !== 'EADDRINUSE') throw error;

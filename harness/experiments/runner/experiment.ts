@@ -1,10 +1,10 @@
 /** The runner behind every command that repeats runs. A command builds arms and analyses results; all else is decided here. */
 
-import { rmSync } from 'node:fs';
 import type { OutputDirectory } from '../../app/execution/files.ts';
-import { trapInterrupt } from '../../app/execution/interrupt.ts';
+import { removeResults } from '../../app/execution/remove-results.ts';
 import { type BatchRunOptions, type RunTarget, runOnce } from '../../app/execution/run-once.ts';
 import type { CheckContext } from '../../facts/checker.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
 import { OVERLOADED } from '../../model/overload.ts';
@@ -156,7 +156,7 @@ class Runner<A extends Arm, Result> {
       }
     }
     if (outdated.length > 0) log(`replacing ${plural(outdated.length, 'stored run')} of another build`);
-    for (const directory of outdated) rmSync(directory, { recursive: true, force: true });
+    for (const directory of outdated) removeResults(directory);
     if (reusable.length > 0) log(`reusing ${plural(reusable.length, 'finished run')}`);
     if (withoutDigest > 0)
       log(`note: no digest for ${withoutDigest} of them, so the build was matched only by version and file times`);

@@ -1,6 +1,6 @@
 /** Which stored runs are finished, and when one may be reused. */
 
-import { existsSync, rmSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
 import { readText } from '../../app/execution/files.ts';
@@ -9,14 +9,12 @@ import { recheckStoredRun } from '../../app/execution/stored-run.ts';
 import { locateBuild } from '../../app/subjects/build-identity.ts';
 import { withFaultCaveats } from '../../app/subjects/subject.ts';
 import type { CheckContext } from '../../facts/checker.ts';
+import { removeFile } from '../../host/directories.ts';
 import { InvariantError, UserError } from '../../model/errors.ts';
 import { type Plan, planText } from '../../model/plan.ts';
-import { FILES, writeAtomically } from '../../run/store/store.ts';
+import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Arm, CheckedRun } from './arm.ts';
 import type { LegacyMarker, RunRecords } from './capabilities.ts';
-
-/** Has the backend and the digest of the build. It is written once the history is complete and the run counts. */
-const FINISHED_FILE = 'finished.txt';
 
 export const RESUME_HINT = 'repeat the flags of the earlier call, or choose a new directory with --out';
 
@@ -27,10 +25,10 @@ function textIn(directory: string, file: string): string | undefined {
   return existsSync(path) ? readText(path, `the run's ${file}`).replaceAll('\r\n', '\n') : undefined;
 }
 
-export const isFinished = (directory: string): boolean => existsSync(join(directory, FINISHED_FILE));
+export const isFinished = (directory: string): boolean => existsSync(join(directory, MARKERS.finished));
 
 export function markFinished(arm: Arm, directory: string): void {
-  if (arm.build !== undefined) writeAtomically(join(directory, FINISHED_FILE), `${identityOf(arm)}\n`);
+  if (arm.build !== undefined) writeAtomically(join(directory, MARKERS.finished), `${identityOf(arm)}\n`);
 }
 
 /** Tells whether the arm's build made a stored run. `same-version` is the most that a run without a digest can show. */
@@ -39,7 +37,7 @@ export async function buildStateOf(
   directory: string,
   records: RunRecords<unknown> | undefined,
 ): Promise<'unfinished' | 'other-build' | 'same-version' | 'same-build'> {
-  const identity = textIn(directory, FINISHED_FILE)?.trim();
+  const identity = textIn(directory, MARKERS.finished)?.trim();
   if (identity !== undefined) return identity === identityOf(arm) ? 'same-build' : 'other-build';
   const marker = records?.legacyMarkerIn(directory);
   if (marker === undefined) return 'unfinished';
@@ -87,7 +85,7 @@ export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
 /** Checks a stored history against the target's SLOs, and writes the run's report if it is missing or outdated. */
 export async function completeStoredRun({ subject, slo }: RunTarget, directory: string): Promise<CheckedRun> {
   if (textIn(directory, FILES.slo) !== slo?.text.replaceAll('\r\n', '\n')) {
-    for (const file of [FILES.verdict, FILES.slo]) rmSync(join(directory, file), { force: true });
+    for (const file of [FILES.verdict, FILES.slo]) removeFile(join(directory, file));
     if (slo !== undefined) writeAtomically(join(directory, FILES.slo), slo.text);
   }
   let context: CheckContext | undefined;

@@ -1,9 +1,10 @@
 /** An output directory in which the same command can go on. It records what the command must repeat, also a seed that was generated. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type OutputDirectory, readText, writeOutputFiles } from '../../app/execution/files.ts';
 import { createRunDirectory } from '../../app/execution/run-directory.ts';
 import type { RunRequest } from '../../app/options/run-request.ts';
+import { removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runConditionsOf } from '../../slo/conditions.ts';
@@ -94,7 +95,7 @@ export async function inDirectoryOf<T>(
       writeOutputFiles(directory, {
         [FILE]: `${JSON.stringify({ format: FORMAT, version: VERSION, setup }, null, 1)}\n`,
       });
-    return await use({ ...directory, seal: () => rmSync(join(directory.path, FILE), { force: true }) });
+    return await use({ ...directory, seal: () => removeFile(join(directory.path, FILE)) });
   } finally {
     unlock();
   }

@@ -10,7 +10,7 @@ import {
   protocolWithFanout,
   writeFiles,
 } from '../../app/subjects/project.testkit.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { EXIT } from '../../model/verdict.ts';
 import type { LocatedSide } from './baseline/locate-side.ts';
 import { withBuilds } from './builds.ts';
@@ -192,4 +192,16 @@ test('Ctrl-C ends a build with its children, whose output went to stderr', async
   child.kill('SIGINT');
   expect(await child).toMatchObject({ exitCode: EXIT.interrupted, stdout: '', stderr: expect.stringMatching(/^42$/m) });
   expectUnchanged();
+});
+
+test("variables that name the working tree lead the old build to the old one's files", async () => {
+  const build = 'build: mkdir -p bin && cp "$SOURCES/source" bin/app && echo "$PWD" >> "$GITHUB_ENV"';
+  project(
+    { ...suiteOf(`system: serf\nbinary: bin/app\n${build}`), 'src/source': script('OLD') },
+    { 'src/source': script('NEW') },
+  );
+  for (const name of ['SOURCES', 'PYTHONPATH']) vi.stubEnv(name, join(process.cwd(), 'src'));
+  vi.stubEnv('GITHUB_ENV', join(process.cwd(), '../variables'));
+  expect(await oldSide()).toMatchObject({ versions: ['OLD'], log: expect.stringContaining('warning: PYTHONPATH') });
+  expect(readFileSync('../variables', 'utf8')).toBe(`${process.cwd()}\n`);
 });

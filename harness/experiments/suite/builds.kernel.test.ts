@@ -1,6 +1,12 @@
 /** A build that ends in `docker build -t app`, on a real engine. No container runs. */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa, execaNode } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { sha256 } from '../../app/subjects/identity/digest.ts';
 import { commit, enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
+import { removeImages } from '../../clusters/docker/cleanup.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import {
   skipLoudly,
@@ -8,7 +14,9 @@ import {
   type TestEngine,
   whyNoPrivateEngine,
 } from '../../clusters/docker/engine.testkit.ts';
+import { CONTENT_LABEL, ensureImported } from '../../clusters/docker/image/image.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
+import { programPath } from '../../host/program-path.ts';
 import type { LocatedSide } from './baseline/locate-side.ts';
 import { withBuilds } from './builds.ts';
 import { readSuite } from './file/read-suite.ts';
@@ -51,5 +59,47 @@ describe.skipIf(whyNot !== undefined && skipLoudly('test --against with an image
     commit('.', sources('broken', 'docker build -q -t app . && exit 1'));
     await expect(compare({}, false)).rejects.toThrow('its build failed');
     expect([await tags(), await releaseOf('app')]).toEqual([['app:latest'], 'new']);
+  });
+
+  it('gets its tag back if hearsay is killed after the old build has moved it', async () => {
+    const engine = engineAt(server.host);
+    const root = enterProject({});
+    commit(root, sources('old', 'docker build -q -t killed . && touch "$BEGAN" && sleep 600'));
+    const named = (text: string): string => text.replace('image: app', 'image: killed');
+    commit(root, { 'hearsay.yaml': named(readFileSync('hearsay.yaml', 'utf8')) });
+    writeFiles('.', { Dockerfile: sources('mine').Dockerfile });
+    const env = { DOCKER_HOST: server.host, BEGAN: join(root, 'began') };
+    await execa('docker', ['build', '-q', '-t', 'killed', '.'], { env });
+    const state = async () => [
+      (await engine.getImage('killed').inspect()).Config.Labels.release,
+      (await engine.listImages({ filters: { reference: ['hearsay-baseline'] } })).length,
+    ];
+    const child = execaNode(programPath('cli.js'), ['test', '--against', 'HEAD'], {
+      env,
+      reject: false,
+      stdio: 'ignore',
+    });
+    await vi.waitUntil(() => existsSync('began'), { timeout: 60_000 });
+    expect(await state()).toEqual(['old', 1]);
+    child.kill('SIGKILL');
+    await vi.waitFor(async () => expect(await state()).toEqual(['mine', 0]), { timeout: 60_000 });
+  });
+
+  it("of the user's stays when hearsay removes its own, even if it is built on one", async () => {
+    const engine = engineAt(server.host);
+    const create = (name: string) =>
+      ensureImported(engine, { repository: `hearsay-${name}`, entries: [], hash: sha256(name), entrypoint: ['none'] });
+    const [base, pushed] = [await create('base'), await create('pushed'), await create('unused')];
+    await engine.getImage(pushed.name).tag({ repo: 'team/hearsay', tag: 'pushed' });
+    enterProject({
+      Dockerfile: `FROM ${base.name}
+LABEL team=ours
+`,
+    });
+    await execa('docker', ['build', '-q', '-t', 'derived', '.'], { env: { DOCKER_HOST: server.host } });
+    await removeImages(engine);
+    const left = await engine.listImages({ filters: { label: [CONTENT_LABEL] } });
+    const tags = left.flatMap(({ RepoTags }) => RepoTags ?? []).filter((tag) => !tag.includes('<none>'));
+    expect(tags.sort()).toEqual(['derived:latest', 'team/hearsay:pushed']);
   });
 });

@@ -1,24 +1,27 @@
 /** Builds what a suite tests: the revision of `--against` first, so that the working tree's build is the one that stays. */
 
 import { dirname } from 'node:path';
-import { trapInterrupt } from '../../app/execution/interrupt.ts';
-import { commitOf } from '../../app/revisions/checkout.ts';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
+import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
+import { removeLeftBuilds } from '../../app/revisions/image-tags.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
-import { revisionAt } from '../../app/subjects/identity/revision.ts';
+import { revisionOf } from '../../app/subjects/identity/revision.ts';
+import type { Environment } from '../../host/environment.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
 import { isIdentified, isSameBuild } from '../../model/build.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
-import { type BuildContext, buildRevision } from './baseline/build-revision.ts';
+import { type BuildContext, buildRevision, type OldRevision } from './baseline/build-revision.ts';
 import { checkNoRevision } from './baseline/check-no-revision.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
-export interface Builds extends Pick<SuiteResult, 'revision' | 'against'> {
+export interface Builds extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared'> {
   baselineOf?(scenario: Scenario): GateFlags['against'];
   /** While there is a checkout to remove, Ctrl-C does not end the process. */
   throwIfInterrupted?(): void;
+  readonly signal?: AbortSignal;
 }
 
 interface BuildOptions {
@@ -39,26 +42,33 @@ export async function withBuilds<T>(
   use: (builds: Builds) => Promise<T>,
 ): Promise<T> {
   const { against, log } = options;
-  const dir = dirname(suite.path);
-  const head = await revisionAt(dir);
+  await removeLeftBuilds(log);
+  const repository = await repositoryOf(dirname(suite.path));
+  const head = await revisionOf(repository);
   const revision = head && short(head.commit) + (head.changes === undefined ? '' : '-dirty');
-  const commit = against === undefined ? undefined : await commitOf(against, dir);
-  if (against !== undefined && commit === undefined) await checkNoRevision(against, suite);
+  const commit = against === undefined ? undefined : await commitOf(against, repository);
+  if (against !== undefined && commit === undefined) await checkNoRevision(against, suite, repository);
   const [interrupt, cleanup] = [trapInterrupt(), new Cleanup()];
   const throwIfInterrupted = (): void => {
     if (interrupt.wasInterrupted()) throw new InterruptedError();
   };
-  const context = { signal: interrupt.signal, cleanup, log, overwritten: new Set<string>() };
+  const context = {
+    signal: interrupt.signal,
+    cleanup,
+    log,
+    overwritten: new Set<string>(),
+    variables: repository?.location,
+  };
   try {
-    if (against === undefined || commit === undefined) {
+    if (against === undefined || repository === undefined || commit === undefined) {
       if (options.build) await buildWorkingTree(suite, context);
       throwIfInterrupted();
       interrupt.end();
       return await use({ revision, against, ...(against !== undefined && { baselineOf: () => [against] }) });
     }
     const label = commit.startsWith(against) ? short(commit) : `${against} (${short(commit)})`;
-    const builds = await buildBoth(suite, { commit, label }, options, context).finally(throwIfInterrupted);
-    return await use({ ...builds, revision, throwIfInterrupted });
+    const builds = await buildBoth(suite, { repository, commit, label }, options, context).finally(throwIfInterrupted);
+    return await use({ ...builds, revision, throwIfInterrupted, signal: interrupt.signal });
   } finally {
     for (const name of await cleanup.run()) log(`warning: could not remove ${name}`);
     for (const file of context.overwritten) log(`warning: ${file} is still that of ${against}; build it again`);
@@ -66,19 +76,27 @@ export async function withBuilds<T>(
   }
 }
 
-async function buildWorkingTree({ path, build }: Suite, { signal, log, overwritten }: BuildContext): Promise<void> {
+interface Context extends BuildContext {
+  /** For the working tree's build. */
+  readonly variables: Environment | undefined;
+}
+
+async function buildWorkingTree({ path, build }: Suite, context: Context): Promise<void> {
+  const { signal, log, overwritten, cleanup, variables } = context;
   if (build === undefined) return;
   log(`building: ${build.trim()}`);
-  if (!(await runBuild(build, dirname(path), signal, 'stderr')))
+  // What the build starts in the background, such as a compiler's daemon, stays as after the same command in a shell.
+  const scratch = cleanup.scratch({ mayRunOn: () => !signal.aborted });
+  if (!(await runBuild(build, { cwd: dirname(path), variables, scratch, signal, output: 'stderr' })))
     throw new UserError(`${path}: the build failed`, build, 'see its output above', exitCodeFor({ invalid: true }));
   overwritten.clear();
 }
 
 async function buildBoth(
   suite: Suite,
-  revision: { readonly commit: string; readonly label: string },
+  revision: OldRevision,
   options: BuildOptions,
-  context: BuildContext,
+  context: Context,
 ): Promise<Builds> {
   const { label } = revision;
   const attach = suite.scenarios.map((scenario) => scenario.options.attach).find(Boolean);
@@ -87,6 +105,7 @@ async function buildBoth(
   const old = await buildRevision(suite, revision, context).catch((error: unknown) =>
     error instanceof UserError ? error : Promise.reject(error),
   );
+  if (context.signal.aborted) throw new InterruptedError();
   if (options.build || context.overwritten.size > 0) await buildWorkingTree(suite, context);
   // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both sides may have them.
   const same: string[] = [];
@@ -99,10 +118,11 @@ async function buildBoth(
     if (old instanceof Map && isSameBuild(old.get(name)?.build, build)) same.push(name);
   }
   if (old instanceof UserError) {
+    const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;
     old.message = `cannot compare with ${label}: ${old.message}`;
     if (options.allowRegression !== true) throw Object.assign(old, { exitCode: exitCodeFor({ unknown: true }) });
     context.log(`warning: ${old.message}`);
-    return {};
+    return { notCompared };
   }
   const isSame = same.length === suite.scenarios.length;
   if (same.length > 0)

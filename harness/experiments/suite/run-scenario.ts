@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
+import { makeDirectories } from '../../host/directories.ts';
 import { restoredAfter } from '../../library/restored.ts';
 import { InterruptedError } from '../../model/errors.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
-import { makeDirectories } from '../../run/store/make-directories.ts';
 import { FILES } from '../../run/store/store.ts';
 import { plural } from '../../util/format.ts';
 import { gateDirectories, runGate } from '../multi-run/gate.ts';
@@ -15,6 +15,7 @@ import { runSeries, type SeriesExperiment, seriesArm } from '../multi-run/repeat
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
 import type { PlannedScenario } from './plan-scenario.ts';
+import type { SuiteResult } from './suite.ts';
 
 export interface RunPosition {
   readonly scenario: string;
@@ -24,7 +25,9 @@ export interface RunPosition {
   readonly side?: string | undefined;
 }
 
-export interface ScenarioContext extends Pick<SeriesExperiment, 'host' | 'signal' | 'parallel' | 'log'> {
+export interface ScenarioContext
+  extends Pick<SeriesExperiment, 'host' | 'signal' | 'parallel' | 'log'>,
+    Pick<SuiteResult, 'notCompared'> {
   readonly dir: string;
   readonly allowRegression?: boolean | undefined;
   onRun(verdict: RunVerdict, position: RunPosition): void;
@@ -49,7 +52,11 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
   const replay = (runDir: string): string =>
     repeatCommand(runDir, cluster, subject) + (slo ? ` --slo ${shellQuote(join(runDir, FILES.slo))}` : '');
   const interruptedOf = summary.runs.length < runs ? runs : undefined;
-  return writeSeriesFiles({ name, dir, summary, replay, interruptedOf, report: join(dir, FILES.report) });
+  const skipped = context.notCompared && {
+    whyNotCompared: context.notCompared,
+    acceptsRegressions: context.allowRegression,
+  };
+  return writeSeriesFiles({ ...skipped, name, dir, summary, replay, interruptedOf, report: join(dir, FILES.report) });
 }
 
 async function runAgainst(

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { planForSlos } from '../../app/execution/execute.ts';
-import { trapInterrupt } from '../../app/execution/interrupt.ts';
 import { generateSeed } from '../../app/options/parse-options.ts';
+import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
 import { exitCodeOfSuite } from '../../model/exit-code.ts';
@@ -34,7 +34,7 @@ type Outcome = ScenarioResult | ScenarioError;
 
 /** Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running. */
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
-  const { out, builds: { revision, against } = {} } = options;
+  const { out, builds: { revision, against, notCompared } = {} } = options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
   const planned = await planAll(suite, seed, options);
   options.builds?.throwIfInterrupted?.();
@@ -49,7 +49,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
     const codes = scenarios.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode));
     const exitCode = exitCodeOfSuite(codes);
     if (exitCode !== EXIT.interrupted && scenarios.every((each) => 'series' in each)) seal();
-    return { dir, seed, revision, against, scenarios, exitCode };
+    return { dir, seed, revision, against, notCompared, scenarios, exitCode };
   });
 }
 
@@ -87,7 +87,13 @@ async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions
 async function runAll(planned: readonly PlannedScenario[], out: string, options: SuiteOptions): Promise<Outcome[]> {
   const interrupt = trapInterrupt();
   const failure = new AbortController();
-  const shared = { ...options, host: new Host(), signal: AbortSignal.any([interrupt.signal, failure.signal]) };
+  const { signal = interrupt.signal, notCompared } = options.builds ?? {};
+  const shared = {
+    ...options,
+    notCompared,
+    host: new Host(),
+    signal: AbortSignal.any([interrupt.signal, signal, failure.signal]),
+  };
   const run = async (each: PlannedScenario, overrides: Partial<ScenarioContext> = {}): Promise<Outcome> => {
     const { name } = each.scenario;
     const log = (line: string): void => options.log(`${name}: ${line}`);

@@ -45,6 +45,8 @@ export interface SuiteResult {
   readonly revision?: string | undefined;
   /** What it was compared with, such as `main (5d6e7f8)`. */
   readonly against?: string | undefined;
+  /** Set if `--against` was given and skipped, such as `not compared with main: its build failed`. */
+  readonly notCompared?: string | undefined;
   readonly scenarios: readonly (ScenarioResult | ScenarioError)[];
   readonly exitCode: number;
 }

@@ -1,7 +1,7 @@
 /** Executes the simulations of a sweep in worker threads. */
 import type { RunTarget } from '../../app/execution/run-once.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
 import { Distribution, type MetricSamples } from '../../facts/metrics/distribution.ts';
+import { programPath } from '../../host/program-path.ts';
 import { rethrowFromWorker } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { ProtocolSources } from '../../subjects/protocol-sources.ts';

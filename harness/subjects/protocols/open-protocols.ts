@@ -1,10 +1,9 @@
-/** Opens a cluster whose members run built-in or custom protocols in hearsay's member program. */
-import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { OpenBackend } from '../../clusters/common/backend.ts';
 import { createOpenReal, type RealOptions } from '../../clusters/common/open-real.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
 import { localBackend } from '../../clusters/local/local.ts';
+import { removeFile } from '../../host/directories.ts';
+import { programPath } from '../../host/program-path.ts';
 import type { OpenCluster } from '../../model/cluster.ts';
 
 export interface ProtocolOptions extends RealOptions {
@@ -28,7 +27,7 @@ export function createOpenProtocols(openBackend: OpenBackend, options: ProtocolO
         launch(launch, events) {
           const { member, life, restore } = launch;
           // If the backend stores journals itself, a new life has no old one to remove.
-          if (!restore) rmSync(localStateFile(member, life), { force: true });
+          if (!restore) removeFile(localStateFile(member, life));
           const log = join(directory, 'members', `${member}.log`);
           const protocolFiles = (launch.version === 'new' ? options.newFiles : undefined) ?? options.protocolFiles;
           return backend.start({ ...launch, program, log, protocolFiles }, events);

@@ -2,6 +2,8 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { environmentFor } from '../../host/environment.ts';
+import { withScratch } from '../../host/scratch.ts';
 import { DiskFullError } from '../../model/disk-full.ts';
 import { UnavailableError } from '../../model/errors.ts';
 import { plural } from '../../util/format.ts';
@@ -28,9 +30,11 @@ export interface GoResult {
 
 /** Throws only if Go is missing or the disk is full. */
 export function runGo(args: readonly string[], { given, cwd, env, go = 'go' }: GoCall): GoResult {
-  // With PWD, Go does not resolve symbolic links in the working directory.
-  const environment = { ...process.env, PWD: cwd, ...env };
-  const result = spawnSync(go, args, { cwd, env: environment, encoding: 'utf8', maxBuffer: 2 ** 28 });
+  const result = withScratch(({ path, marker }) => {
+    // With PWD, Go does not resolve symbolic links in the working directory. It leaves its temporary files behind if it is killed.
+    const added = { ...marker, PWD: cwd, GOTMPDIR: process.env.GOTMPDIR || path, ...env };
+    return spawnSync(go, args, { cwd, encoding: 'utf8', maxBuffer: 2 ** 28, ...environmentFor('go', added) });
+  });
   const { error, status, signal, stdout, stderr } = result;
   if (error !== undefined)
     throw new UnavailableError('Go is required to build this program, but is not installed', given, INSTALL_GO);

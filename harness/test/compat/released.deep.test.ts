@@ -12,7 +12,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import * as z from 'zod';
 import { flagAliasesOf } from '../../app/options/aliases.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { createVerdictSchema } from '../../model/verdict-schema.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { runIntoDirectory } from '../../app/execution/run-once.ts';
 import { readPlanOrRun } from '../../app/options/read-plan-argument.ts';
 import { resolveSystem } from '../../app/subjects/real-system.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
+import { programPath } from '../../host/program-path.ts';
 import { readMetric } from '../../model/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 

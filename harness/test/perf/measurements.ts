@@ -1,16 +1,16 @@
 /** The work that the benchmarks time. */
 
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { recheckStoredRun } from '../../app/execution/stored-run.ts';
 import { ANALYZER_DEPENDENCIES, createRegistry } from '../../app/registry.ts';
-import { programPath } from '../../clusters/common/program-path.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import { openSearchPool } from '../../experiments/explore/pool.ts';
+import { programPath } from '../../host/program-path.ts';
+import { Scratch } from '../../host/scratch.ts';
 import type { Cluster, ClusterEvents } from '../../model/cluster.ts';
 import { type Plan, planText } from '../../model/plan.ts';
 import { runPlan, runPlanSync } from '../../run/run-plan.ts';
@@ -29,11 +29,12 @@ function cpuSeconds(): number {
 }
 
 export async function withTempDirectory<T>(use: (directory: string) => Promise<T>): Promise<T> {
-  const directory = mkdtempSync(join(tmpdir(), 'hearsay-bench-'));
+  const scratch = new Scratch();
+  const directory = scratch.path;
   try {
     return await use(directory);
   } finally {
-    rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
+    scratch.remove();
   }
 }
 

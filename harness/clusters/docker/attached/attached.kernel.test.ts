@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { programPath } from '../../../host/program-path.ts';
 import { startCluster } from '../../../library/index.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { RunVerdict } from '../../../model/verdict.ts';
 import { until } from '../../common/context.testkit.ts';
-import { programPath } from '../../common/program-path.ts';
 import { hasProgram } from '../../requirements.ts';
 import { engineAt } from '../engine/engine.ts';
 import {

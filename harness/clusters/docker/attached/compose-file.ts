@@ -2,6 +2,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { execa } from 'execa';
+import { environmentFor } from '../../../host/environment.ts';
 import { COMPOSE } from './select-containers.ts';
 
 export type Labels = Readonly<Record<string, string | undefined>>;
@@ -47,7 +48,11 @@ async function composeConfig(labels: Labels, ...flags: string[]) {
   for (const [program, ...prefix] of PROGRAMS) {
     const args = [...prefix, ...projectFlagsOf(labels), '--profile=*', 'config', '--format=json', ...flags];
     try {
-      const { stdout, stderr } = await execa(program, args, { stdin: 'ignore', timeout: TIMEOUT_MS });
+      const { stdout, stderr } = await execa(program, args, {
+        stdin: 'ignore',
+        timeout: TIMEOUT_MS,
+        ...environmentFor('compose'),
+      });
       // The output is a Compose file again, in which `$$` stands for `$`.
       const services: Services = JSON.parse(stdout.replaceAll('$$', () => '$')).services ?? {};
       return { services, unset: stderr.match(/\w+(?=\\?" variable is not set)/g) ?? [] };

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { programPath } from '../../../host/program-path.ts';
 import { rolloutOf, stepsOf } from '../../attached/rollout.testkit.ts';
 import { until } from '../../common/context.testkit.ts';
-import { programPath } from '../../common/program-path.ts';
 import { hasProgram } from '../../requirements.ts';
 import { engineAt } from '../engine/engine.ts';
 import {

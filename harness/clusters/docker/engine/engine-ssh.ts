@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { Agent } from 'node:http';
 import { Duplex } from 'node:stream';
+import { environmentFor } from '../../../host/environment.ts';
 
 /** For the remote shell. */
 const quoted = (word: string): string => `'${word.replaceAll("'", `'"'"'`)}'`;
@@ -19,7 +20,7 @@ function argumentsOf({ username, port, hostname, pathname }: URL): string[] {
 
 function connect(url: URL, env: NodeJS.ProcessEnv): Duplex {
   // In its own process group, it outlives a Ctrl-C until hearsay has cleaned up.
-  const ssh = spawn('ssh', argumentsOf(url), { env, detached: true });
+  const ssh = spawn('ssh', argumentsOf(url), { detached: true, ...environmentFor('command', {}, env) });
   const socket = new Duplex({
     read: () => void ssh.stdout.resume(),
     write: (chunk, _, done) => void ssh.stdin.write(chunk, () => done()),

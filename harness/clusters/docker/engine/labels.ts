@@ -1,8 +1,8 @@
 /** Labels for every object that hearsay creates on an engine. They identify its run and the process responsible for removing it. */
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type Docker from 'dockerode';
-import { readProcessStat } from '../../common/process-stat.ts';
+import { isRunning, pidNamespace, readProcessStat } from '../../../host/process-stat.ts';
 
 const LABEL = {
   run: 'hearsay.run',
@@ -68,24 +68,11 @@ function bootId(): string {
   }
 }
 
-function pidNamespace(): string {
-  try {
-    return readlinkSync('/proc/self/ns/pid');
-  } catch {
-    return '';
-  }
-}
-
 /**
  * Returns a process's start time, which guards against pid reuse, or undefined if there is no such process. Without /proc, returns a
  * constant for any pid that is in use.
  */
 function startTimeOf(pid: number): string | undefined {
   if (process.platform === 'linux') return readProcessStat(pid)?.startTime;
-  try {
-    process.kill(pid, 0);
-    return 'running';
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM' ? 'running' : undefined;
-  }
+  return isRunning(pid) ? 'running' : undefined;
 }

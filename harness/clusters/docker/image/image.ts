@@ -34,8 +34,31 @@ export async function ensureImage(engine: Docker, override = process.env.HEARSAY
   const entrypoint = [NODE_PATH, `${PROGRAM_DIRECTORY}/member.js`];
   const image = await ensureImported(engine, { repository: REPOSITORY, entries, hash, entrypoint });
   // Add a stable tag for users and Compose files, which do not know the content hash.
-  if (image.built) await engine.getImage(image.name).tag({ repo: REPOSITORY, tag: manifest.version });
+  if (image.built && (await isFreeOrOurs(engine, `${REPOSITORY}:${manifest.version}`)))
+    await engine.getImage(image.name).tag({ repo: REPOSITORY, tag: manifest.version });
   return { ...image, missing };
+}
+
+/** The user may have given this name to a build of docker/Dockerfile. */
+async function isFreeOrOurs(engine: Docker, name: string): Promise<boolean> {
+  if ((await inspectImage(engine, name)) === undefined) return true;
+  const { RepoTags, Config } = await engine.getImage(name).inspect();
+  return ownTagsOf(RepoTags, Config.Labels).length > 0;
+}
+
+/** Returns the tags that hearsay gave an image. The labels alone prove nothing: an image that is built on one of ours inherits them. */
+export function ownTagsOf(
+  tags: readonly string[] | undefined,
+  labels: Readonly<Record<string, string>> | undefined,
+): string[] {
+  const hash = labels?.[CONTENT_LABEL]?.slice(0, 12);
+  // Podman adds a registry to local names.
+  const nameOf = (tag: string): string => tag.replace(/^(localhost|docker\.io\/library)\//, '');
+  const hasHash = (tag: string): boolean => /^hearsay-[^/]+$/.test(nameOf(tag)) && tag.endsWith(`-${hash}`);
+  const versions = (tags ?? []).filter(hasHash).map((tag) => nameOf(tag).slice(0, -`-${hash}`.length));
+  return (tags ?? []).filter(
+    (tag) => hasHash(tag) || (tag.includes(`${REPOSITORY}:`) && versions.includes(nameOf(tag))),
+  );
 }
 
 async function ensureBuilt(engine: Docker): Promise<MemberImage> {

@@ -1,6 +1,6 @@
 /** The worker threads of a differential search. */
 
-import { programPath } from '../../../clusters/common/program-path.ts';
+import { programPath } from '../../../host/program-path.ts';
 import type { Api } from '../../../model/api.ts';
 import { rethrowFromWorker } from '../../../model/errors.ts';
 import type { PairTask } from '../../../search/differential/pair.ts';

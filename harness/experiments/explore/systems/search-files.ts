@@ -3,10 +3,11 @@
  * failure its plans and a bug report for the system's maintainers.
  */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readText } from '../../../app/execution/files.ts';
 import { createRunDirectory } from '../../../app/execution/run-directory.ts';
+import { removeEmptyDirectories, removeFile } from '../../../host/directories.ts';
 import { UserError } from '../../../model/errors.ts';
 import { planText } from '../../../model/plan.ts';
 import { HEARSAY_VERSION } from '../../../model/version.ts';
@@ -141,8 +142,8 @@ export function writeFindings(
   for (const name of readdirSync(dir).filter((entry) => /^\d+-[a-z-]+$/.test(entry))) {
     const findingDir = join(dir, name);
     if (wanted.has(findingDir) || !existsSync(join(findingDir, FINDING_FILES.plan))) continue;
-    for (const file of Object.values(FINDING_FILES)) rmSync(join(findingDir, file), { force: true });
-    if (readdirSync(findingDir).length === 0) rmSync(findingDir, { recursive: true });
+    for (const file of Object.values(FINDING_FILES)) removeFile(join(findingDir, file));
+    removeEmptyDirectories([findingDir]);
   }
   findings.forEach((finding, index) => {
     const findingDir = findingDirectory(dir, finding, index);
@@ -158,6 +159,6 @@ export function writeFindings(
     mkdirSync(findingDir, { recursive: true });
     const present = files.filter(([, text]) => text !== '').map(([file, text]) => [FINDING_FILES[file], text]);
     writeAllAtomically(findingDir, { ...Object.fromEntries(present), [FINDING_FILES.text]: textOf(finding, index) });
-    for (const [file, text] of files) if (text === '') rmSync(pathOf(file), { force: true });
+    for (const [file, text] of files) if (text === '') removeFile(pathOf(file));
   });
 }

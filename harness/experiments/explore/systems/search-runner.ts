@@ -3,9 +3,9 @@
  * that an earlier run left healthy, if there is one.
  */
 
-import { rmSync } from 'node:fs';
 import { kindOf, type PlannedFault } from '../../../../nemesis/registry.ts';
 import type { ClusterName } from '../../../app/cluster-registry.ts';
+import { removeResults } from '../../../app/execution/remove-results.ts';
 import { runIntoDirectory } from '../../../app/execution/run-once.ts';
 import type { SystemSubject } from '../../../app/subjects/subject.ts';
 import { ReusableCluster } from '../../../clusters/netns/reusable-cluster.ts';
@@ -75,7 +75,7 @@ export class SystemSearchRunner implements Pick<SystemSearchEnv, 'run' | 'drop'>
   }
 
   drop({ runDir }: Pick<SystemRun, 'runDir'>): void {
-    if (runDir !== null) rmSync(runDir, { recursive: true, force: true });
+    if (runDir !== null) removeResults(runDir);
   }
 
   /** Stops the idle clusters. */

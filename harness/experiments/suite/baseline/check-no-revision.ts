@@ -1,32 +1,33 @@
 /** Tells a value of `nemesis --against` from a revision that the repository lacks. */
 import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { commitOf, tryGit } from '../../../app/revisions/checkout.ts';
+import { commitOf, type Repository, tryGit } from '../../../app/revisions/git.ts';
 import { imageIdOf } from '../../../app/revisions/image-tags.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import type { Scenario, Suite } from '../suite.ts';
 
 /** Rejects with a UserError if `against`, which git does not know, can only be meant as a revision. */
-export async function checkNoRevision(against: string, { path, scenarios }: Suite): Promise<void> {
-  const dir = dirname(path);
+export async function checkNoRevision(
+  against: string,
+  { path, scenarios }: Suite,
+  repository: Repository | undefined,
+): Promise<void> {
   const what = 'unknown revision for --against';
-  if (await commitOf(`origin/${against}`, dir)) throw new UserError(what, against, `use origin/${against}`);
+  if (await commitOf(`origin/${against}`, repository)) throw new UserError(what, against, `use origin/${against}`);
   for (const { options } of scenarios) if (await namesPart(against, options)) return;
-  const { failed, stdout: isShallow } = await tryGit(dir, 'rev-parse', '--is-shallow-repository');
-  if (failed)
+  if (repository === undefined)
     throw new UserError(
       `git finds no repository for ${path}`,
       against,
       'give --against an old binary, image or NAME=VALUE',
     );
-  if (isShallow === 'true')
+  if ((await tryGit(repository, 'rev-parse', '--is-shallow-repository')).stdout === 'true')
     throw new UserError(
       'this shallow clone lacks the revision of --against',
       against,
       'fetch it, or set fetch-depth: 0 in actions/checkout',
     );
-  const { stdout: names } = await tryGit(dir, 'for-each-ref', '--format=%(refname:short)');
+  const { stdout: names } = await tryGit(repository, 'for-each-ref', '--format=%(refname:short)');
   throw unknownName(what, against, names.split('\n'), 'name a branch, tag or commit, or fetch it first');
 }
 

@@ -1,7 +1,7 @@
 /** The pull request that adds hearsay is compared with a revision that has no adapter yet. */
 import { cpSync, existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { git } from '../../../app/revisions/checkout.ts';
+import { git, type Repository } from '../../../app/revisions/git.ts';
 import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
 import { dependenciesOf } from '../../../app/subjects/identity/dependencies.ts';
 import type { Suite } from '../suite.ts';
@@ -10,7 +10,12 @@ import type { Suite } from '../suite.ts';
  * Copies the modules and files that the scenarios name and the checkout lacks, and resolves to their names. A module brings its imports,
  * and its directory if that is new. What git ignores is left out, since it may have been built from the new code.
  */
-export async function copyMissingFiles({ scenarios }: Suite, trees: Trees, hasOwnFile: boolean): Promise<string[]> {
+export async function copyMissingFiles(
+  { scenarios }: Suite,
+  repository: Repository,
+  trees: Trees,
+  hasOwnFile: boolean,
+): Promise<string[]> {
   const isMissing = (path: string): boolean => !existsSync(inOldTree(path, trees));
   const named = scenarios
     .flatMap(({ options: { system, protocol, config, plan, upgradeTo } }) => [
@@ -27,7 +32,7 @@ export async function copyMissingFiles({ scenarios }: Suite, trees: Trees, hasOw
   for (const path of new Set(named.filter(isMissing)))
     wanted.push(isMissing(dirname(path)) ? dirname(path) : path, ...(await dependenciesOf(path).catch(() => [])));
   if (wanted.length === 0) return [];
-  const names = (await git(trees.working, 'ls-files', '-z', '-co', '--exclude-standard')).split('\0').filter((name) => {
+  const names = (await git(repository, 'ls-files', '-z', '-co', '--exclude-standard')).split('\0').filter((name) => {
     const path = join(trees.working, name);
     return (
       wanted.some((root) => isInside(path, root)) &&

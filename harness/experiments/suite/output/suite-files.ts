@@ -31,7 +31,7 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   });
 }
 
-export function suiteJson({ seed, revision, against, exitCode }: SuiteResult, { rows }: SuiteSummary) {
+export function suiteJson({ seed, revision, against, notCompared, exitCode }: SuiteResult, { rows }: SuiteSummary) {
   const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
     ...{ name, result: word, exitCode: result.exitCode, reason: result.reason, report, caveats, changes },
     verdicts: series?.model.verdicts,
@@ -45,6 +45,7 @@ export function suiteJson({ seed, revision, against, exitCode }: SuiteResult, { 
     seed,
     revision,
     against,
+    notCompared,
     exitCode,
     scenarios,
   };

@@ -46,8 +46,8 @@ const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome)
 };
 
 export function summarizeSuite(suite: SuiteResult): SuiteSummary {
-  const { dir, revision, against, seed } = suite;
-  const rows = suite.scenarios.map((scenario) => rowOf(scenario, dir));
+  const { revision, against, notCompared, seed } = suite;
+  const rows = suite.scenarios.map((scenario) => rowOf(scenario, suite));
   const columns = Object.entries(COLUMNS).filter(([, read]) =>
     rows.some(({ series, outcome }) => series && read(series, outcome) !== undefined),
   );
@@ -55,6 +55,7 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
     ...new Set(rows.map(({ outcome: { subject, backend } }) => backend && `${subject} on ${backend}`)),
     revision && `revision ${revision}`,
     against && `against ${against}`,
+    notCompared,
     `seed ${seed}`,
   ];
   return {
@@ -66,11 +67,11 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
   };
 }
 
-function rowOf(scenario: ScenarioResult | ScenarioError, dir: string): ScenarioRow {
+function rowOf(scenario: ScenarioResult | ScenarioError, { dir, notCompared }: SuiteResult): ScenarioRow {
   const { name } = scenario;
   if ('error' in scenario) {
     const { exitCode, error: reason } = scenario;
-    const outcome = { name, subject: '', result: { exitCode, reason }, changes: [], caveats: [] };
+    const outcome = { name, subject: '', result: { exitCode, reason }, changes: [], notCompared, caveats: [] };
     return { name, status: 'unknown', word: exitCode === EXIT.interrupted ? 'interrupted' : 'error', outcome };
   }
   const { series } = scenario;
@@ -80,7 +81,7 @@ function rowOf(scenario: ScenarioResult | ScenarioError, dir: string): ScenarioR
   return { name, status, word, outcome: outcomeOf(series), series, report };
 }
 
-function resultOf({ exitCode, seed }: SuiteResult, rows: readonly ScenarioRow[]): Result {
+function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly ScenarioRow[]): Result {
   const red = rows.filter(({ word }) => word !== 'valid').map(({ name }) => name);
   const expectations = rows.flatMap(({ series }) => series?.model.expectations ?? []);
   const gone = expectations.filter(({ occurred, checked }) => occurred === 0 && checked > 0).length;
@@ -97,6 +98,7 @@ function resultOf({ exitCode, seed }: SuiteResult, rows: readonly ScenarioRow[])
     [
       red.length === 0 ? `${all} passed` : `${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
       red.length === 0 && met > 0 && `${plural(met, 'SLO')} met`,
+      notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
       ...expectedPhrase(expectations),
       gone > 0 && detail !== 'counts' && `${plural(gone, 'expected failure')} did not occur`,

@@ -3,8 +3,10 @@
  * overlays. Go records the path of a replaced module in the binary, so only relative paths to these links keep the binary, and thereby
  * the history, independent of where the sources are.
  */
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { removeFile } from '../../../host/directories.ts';
+import { removeEntry } from '../../sandbox/build-cache.ts';
 
 export class BuildDirectory {
   readonly path: string;
@@ -16,7 +18,7 @@ export class BuildDirectory {
   constructor(path: string) {
     this.path = path;
     for (const name of ['modules', 'files']) {
-      rmSync(join(path, name), { recursive: true, force: true });
+      removeEntry(join(path, name));
       mkdirSync(join(path, name));
     }
   }
@@ -28,7 +30,7 @@ export class BuildDirectory {
       'modules',
       name.replace(/[^\w.-]/g, (char) => `_${char.charCodeAt(0).toString(16)}`),
     );
-    rmSync(path, { force: true });
+    removeFile(path);
     symlinkSync(target, path);
     return path;
   }

@@ -1,7 +1,8 @@
 /** Lets one thread at a time, of any process, build in a directory. */
-import { readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
+import { removeFile } from '../../../host/directories.ts';
 
 const POLL_MS = 50;
 /** For a lock whose owner cannot be checked: it is in another container, or its id has been reused. No build takes this long. */
@@ -18,7 +19,7 @@ export function withLock<T>(directory: string, build: () => T): T {
   try {
     return build();
   } finally {
-    rmSync(lock, { force: true });
+    removeFile(lock);
   }
 }
 
@@ -26,8 +27,8 @@ export function withLock<T>(directory: string, build: () => T): T {
 function removeAbandoned(lock: string): void {
   const guard = `${lock}.removal`;
   const isOurs = tryLock(guard);
-  if (isOurs && isAbandoned(lock)) rmSync(lock, { force: true });
-  if (isOurs || isAbandoned(guard)) rmSync(guard, { force: true });
+  if (isOurs && isAbandoned(lock)) removeFile(lock);
+  if (isOurs || isAbandoned(guard)) removeFile(guard);
 }
 
 function tryLock(lock: string): boolean {

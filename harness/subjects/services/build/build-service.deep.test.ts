@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { programPath } from '../../../clusters/common/program-path.ts';
+import { programPath } from '../../../host/program-path.ts';
 import { cacheDirectory, trimCache } from '../../sandbox/build-cache.ts';
 import { buildService, inBuildDirectory } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting, stateOf } from './go-modules.testkit.ts';

@@ -1,9 +1,10 @@
 /** Builds a Go service for the simulator, in a directory of the cache that belongs to its source. */
 
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+import { removeFile } from '../../../host/directories.ts';
 import type { CodeCoverage } from '../../../model/code-coverage.ts';
 import { cacheDirectory, markUsed, trimCache } from '../../sandbox/build-cache.ts';
 import { readBuilt, runGo } from '../../sandbox/go-command.ts';
@@ -47,9 +48,9 @@ export function buildService(source: GoSource): Uint8Array {
       process.stderr.write(`building ${basename(buildNameOf(source))} with Go (first run only, up to a few minutes)\n`);
     const fileId = (): number | undefined => statSync(output, { throwIfNoEntry: false })?.ino;
     const [startMs, before] = [Date.now(), fileId()];
-    rmSync(stamp, { force: true });
+    removeFile(stamp);
     // Go would take a truncated file, left by an interrupted build or a full disk, as up to date.
-    if (checkedMs === 0) rmSync(output, { force: true });
+    if (checkedMs === 0) removeFile(output);
     const info = compileService(source, directory, output);
     const built = readBuilt(output);
     writeFileSync(infoFile, JSON.stringify({ ...info, digest: createHash('sha256').update(built).digest('hex') }));

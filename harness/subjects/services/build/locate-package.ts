@@ -1,7 +1,7 @@
 /** Finds the sources of a package, and downloads them if it is a published one. */
-import { existsSync, mkdtempSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { withScratch } from '../../../host/scratch.ts';
 import { UserError } from '../../../model/errors.ts';
 import { markUsed } from '../../sandbox/build-cache.ts';
 import { type GoResult, runGo } from '../../sandbox/go-command.ts';
@@ -65,11 +65,8 @@ function locatePublished(given: string): LocatedPackage {
 
 /** Runs in a module of its own, because Go would record the download in the go.sum of any module around the working directory. */
 function download(module: string, given: string): GoResult {
-  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-go-'));
-  try {
+  return withScratch(({ path: cwd }) => {
     writeFileSync(join(cwd, 'go.mod'), 'module download\n');
     return runGo(['mod', 'download', '-json', module], { given, cwd, env: { GOWORK: 'off' } });
-  } finally {
-    rmSync(cwd, { recursive: true, force: true });
-  }
+  });
 }

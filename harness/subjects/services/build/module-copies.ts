@@ -1,8 +1,8 @@
 /** Go refuses an overlay inside its module cache, so a module that the build changes is copied to hearsay's cache. */
 import { createHash } from 'node:crypto';
-import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheDirectory, markUsed, temporaryName } from '../../sandbox/build-cache.ts';
+import { cacheDirectory, markUsed, removeEntry, temporaryName } from '../../sandbox/build-cache.ts';
 
 export interface ModuleVersion {
   readonly Path: string;
@@ -20,7 +20,7 @@ export function copyModule(module: ModuleVersion, directory: string): string {
   if (markUsed(copy)) return copy;
   const partial = temporaryName(copy);
   try {
-    rmSync(partial, { recursive: true, force: true });
+    removeEntry(partial);
     copyTree(directory, partial);
     // Modules that predate go.mod have none.
     if (!existsSync(join(partial, 'go.mod'))) writeFileSync(join(partial, 'go.mod'), `module ${module.Path}\n`);
@@ -29,7 +29,7 @@ export function copyModule(module: ModuleVersion, directory: string): string {
     // A concurrent build may have been faster.
     if (!existsSync(copy)) throw error;
   } finally {
-    rmSync(partial, { recursive: true, force: true });
+    removeEntry(partial);
   }
   return copy;
 }

@@ -1,7 +1,7 @@
 /** The changes to Go's standard library, for `go build -overlay`, that put a program on the simulated kernel. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { programPath } from '../../../clusters/common/program-path.ts';
+import { programPath } from '../../../host/program-path.ts';
 import { UnavailableError } from '../../../model/errors.ts';
 import { type Edit, PREEMPTION_POINTS } from './preemption-points.ts';
 

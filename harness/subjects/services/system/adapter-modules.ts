@@ -1,5 +1,5 @@
 /** The Node modules that an adapter gets in the simulator, besides those of the prelude, which run in virtual time. */
-import * as fs from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 type Refuse = (feature: string) => never;
@@ -21,10 +21,10 @@ const VIRTUAL = [
 
 /** An adapter may read the files next to it. The prelude derives the other forms of each function. */
 export const READABLE_FILES = {
-  readFile: fs.readFileSync,
-  exists: fs.existsSync,
-  readdir: fs.readdirSync,
-  stat: fs.statSync,
+  readFile: readFileSync,
+  exists: existsSync,
+  readdir: readdirSync,
+  stat: statSync,
 };
 
 /**

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Script } from 'node:vm';
-import { programPath } from '../../../clusters/common/program-path.ts';
+import { programPath } from '../../../host/program-path.ts';
 import { UserError } from '../../../model/errors.ts';
 import { buildScript } from '../../sandbox/js/bundle.ts';
 import { systems } from '../../systems/registry.ts';

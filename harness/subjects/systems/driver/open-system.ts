@@ -4,9 +4,9 @@ import { localShell, type RunningProgram } from '../../../../nemesis/linux/shell
 import { operatorStepOf, type PlannedFault, processOf } from '../../../../nemesis/registry.ts';
 import type { Backend, NewBuild, OpenBackend } from '../../../clusters/common/backend.ts';
 import { createOpenReal } from '../../../clusters/common/open-real.ts';
-import { programPath } from '../../../clusters/common/program-path.ts';
 import { netnsBackend } from '../../../clusters/netns/netns.ts';
 import { hasProgram } from '../../../clusters/requirements.ts';
+import { programPath } from '../../../host/program-path.ts';
 import type { OpenCluster } from '../../../model/cluster.ts';
 import { StartError, UnavailableError } from '../../../model/errors.ts';
 import type { Access, AnySystem } from '../../../model/system.ts';

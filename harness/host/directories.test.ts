@@ -1,10 +1,26 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { UserError } from '../../model/errors.ts';
-import { makeDirectories, removeEmptyDirectories } from './make-directories.ts';
-import { RunStore } from './store.ts';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { enterProject } from '../app/subjects/project.testkit.ts';
+import { InvariantError, UserError } from '../model/errors.ts';
+import { RunStore } from '../run/store/store.ts';
+import {
+  createDirectory,
+  makeDirectories,
+  removalCommand,
+  removeDirectory,
+  removeEmptyDirectories,
+} from './directories.ts';
 
 describe('makeDirectories', () => {
   let root = '';
@@ -50,5 +66,31 @@ describe('makeDirectories', () => {
       expect(() => new RunStore(path, {} as never), path).toThrow(UserError);
     }
     expect(readdirSync(root).sort()).toEqual(before);
+  });
+});
+
+describe('removeDirectory', () => {
+  let root = '';
+  beforeEach(() => {
+    root = enterProject({ 'theirs/file': '' });
+  });
+
+  it("refuses a directory that it has not created, also through a link or a path in one of hearsay's", () => {
+    createDirectory('ours');
+    createDirectory('theirs');
+    symlinkSync(root, 'ours/link');
+    for (const path of ['theirs', 'ours/link/theirs', 'ours/../theirs', '.'])
+      expect(() => removeDirectory(path), path).toThrow(InvariantError);
+    expect(() => removalCommand('theirs', 'file')).toThrow(InvariantError);
+    removeDirectory('ours');
+    expect(readdirSync('.', { recursive: true })).toEqual(['theirs', 'theirs/file']);
+  });
+
+  it('refuses a directory that has taken the place of its own, and the parents that it created on the way', () => {
+    createDirectory('parent/ours');
+    renameSync('parent/ours', 'moved');
+    renameSync('theirs', 'parent/ours');
+    for (const path of ['parent/ours', 'parent']) expect(() => removeDirectory(path)).toThrow(InvariantError);
+    expect(existsSync('parent/ours/file')).toBe(true);
   });
 });

@@ -3,22 +3,25 @@
  * members.
  */
 
+/** SIGHUP arrives when the terminal is closed. */
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
 /** One Ctrl-C may arrive twice within this time: the terminal signals both npm and its child, and npm forwards its copy. */
 const DEBOUNCE_MS = 100;
 
 export interface Interruption {
   readonly signal: AbortSignal;
-  /** Whether SIGINT or SIGTERM was received, even if `signal` has not aborted yet. */
+  /** Whether a signal was received, even if `signal` has not aborted yet. */
   wasInterrupted(): boolean;
   /** Restores default signal handling. */
   end(): void;
 }
 
-/** Turns the first SIGINT or SIGTERM into an AbortSignal. `onInterrupt` is called immediately, before the abort. */
+/** Turns the first SIGINT, SIGTERM or SIGHUP into an AbortSignal. `onInterrupt` is called immediately, before the abort. */
 export function trapInterrupt(onInterrupt: () => void = () => undefined): Interruption {
   const controller = new AbortController();
   const end = (): void => {
-    for (const name of ['SIGINT', 'SIGTERM'] as const) process.off(name, onSignal);
+    for (const name of SIGNALS) process.off(name, onSignal);
   };
   let isReceived = false;
   const onSignal = (): void => {
@@ -30,6 +33,6 @@ export function trapInterrupt(onInterrupt: () => void = () => undefined): Interr
       controller.abort();
     }, DEBOUNCE_MS);
   };
-  for (const name of ['SIGINT', 'SIGTERM'] as const) process.on(name, onSignal);
+  for (const name of SIGNALS) process.on(name, onSignal);
   return { signal: controller.signal, wasInterrupted: () => isReceived, end };
 }

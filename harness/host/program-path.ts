@@ -2,12 +2,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { UnavailableError } from '../../model/errors.ts';
+import { UnavailableError } from '../model/errors.ts';
 
 /** Programs built by esbuild.config.mjs. */
 type DistProgram =
   | 'member.js'
   | 'guardian.js'
+  | 'watchdog.js'
   | 'injector.cjs'
   | 'member-host.cjs'
   | 'sidecar.cjs'

@@ -1,5 +1,5 @@
-/** Reads /proc/PID/stat (proc_pid_stat(5)). Linux only. */
-import { readFileSync } from 'node:fs';
+/** What the system says about a process, mostly from /proc/PID/stat (proc_pid_stat(5)). */
+import { readFileSync, readlinkSync } from 'node:fs';
 
 export interface ProcessStat {
   readonly parent: number;
@@ -11,7 +11,7 @@ export interface ProcessStat {
 
 const STATES: Readonly<Record<string, ProcessStat['state']>> = { T: 'stopped', t: 'stopped', Z: 'exited', X: 'exited' };
 
-/** Returns undefined if there is no such process. `proc` is the procfs mount point. */
+/** Linux only. Returns undefined if there is no such process. `proc` is the procfs mount point. */
 export function readProcessStat(pid: number, proc = '/proc'): ProcessStat | undefined {
   let text: string;
   try {
@@ -22,4 +22,23 @@ export function readProcessStat(pid: number, proc = '/proc'): ProcessStat | unde
   // The name in parentheses may itself contain spaces and parentheses. Field 3 follows it.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   return { parent: Number(fields[1]), startTime: fields[19] ?? '', state: STATES[fields[0] ?? ''] ?? 'running' };
+}
+
+/** Also true for a process of another user. */
+export function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
+  }
+  return readProcessStat(pid)?.state !== 'exited';
+}
+
+/** Empty where there is no /proc. */
+export function pidNamespace(): string {
+  try {
+    return readlinkSync('/proc/self/ns/pid');
+  } catch {
+    return '';
+  }
 }
