@@ -29,7 +29,14 @@ export function oldBuildVariables(trees: Trees, inherited: Environment = process
     const own = name === 'CARGO_TARGET_DIR' && isAbsolute(value) ? inOldTree(value, trees) : redirected(value, trees);
     return own === value ? [] : [[name, own]];
   });
-  return Object.fromEntries(changed);
+  return { ...Object.fromEntries(changed), ...withoutHooks(inherited) };
+}
+
+/** The settings of `git -c` override those of the clone, and the last one counts. */
+function withoutHooks(inherited: Environment): Environment {
+  const settings = Object.entries(inherited).filter(([name]) => /^GIT_CONFIG_(PARAMETERS|KEY_\d+)$/.test(name));
+  if (!settings.some(([, value = '']) => /core\.hookspath/i.test(value))) return {};
+  return { GIT_CONFIG_PARAMETERS: `${inherited.GIT_CONFIG_PARAMETERS ?? ''} 'core.hooksPath=${devNull}'`.trim() };
 }
 
 /** Where programs look for code. Members and hearsay's own Go builds get these as they are, on both sides. */

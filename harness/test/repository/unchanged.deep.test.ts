@@ -86,6 +86,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
 
   const gates: [string, Layout, Caller][] = [
     ['a shell with GIT_DIR', 'plain', { type: 'variable', name: 'GIT_DIR', of: 'work' }],
+    ['a shell with hooks from git -c', 'plain', { type: 'variable', name: 'GIT_CONFIG_PARAMETERS', of: 'work' }],
     ['pre-push', 'submodule', { type: 'hook', hook: 'pre-push' }],
     ['pre-commit', 'plain', { type: 'hook', hook: 'pre-commit' }],
     ['pre-commit of commit --all', 'plain', { type: 'hook', hook: 'pre-commit of commit --all' }],
