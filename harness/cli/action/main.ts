@@ -1,5 +1,6 @@
 /** The program behind action.yml: `action.js STEP`. It is not a command for users. */
 import { unknownName } from '../../model/errors.ts';
+import { guardOutput } from '../common/guard-output.ts';
 import type { CliIo } from '../common/io.ts';
 import { reportError } from '../common/report-error.ts';
 import { printBuild } from './identify.ts';
@@ -12,10 +13,10 @@ const STEPS: Readonly<Record<string, (io: CliIo, args: readonly string[]) => Pro
   identify: printBuild,
 };
 
+const exit = guardOutput();
 const io = { stdout: process.stdout, stderr: process.stderr, environment: process.env };
 const [name = '', ...args] = process.argv.slice(2);
 const step =
   STEPS[name]?.(io, args) ?? Promise.reject(unknownName('unknown step', name, Object.keys(STEPS), 'see action.yml'));
 const code = await step.catch((error: unknown) => reportError(error, io));
-// A user's module may leave handles open.
-process.stdout.write('', () => process.exit(code));
+exit(code);

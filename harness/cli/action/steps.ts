@@ -15,6 +15,7 @@ import { FILES } from '../../run/store/store.ts';
 import type { CliIo } from '../common/io.ts';
 import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } from './inputs.ts';
 import { Job } from './job.ts';
+import { printWarning } from './print-warning.ts';
 import { hasResult, runCommit, runWithBaseline } from './run-sides.ts';
 import { runsSuite, suiteArgs } from './suite-args.ts';
 
@@ -53,7 +54,7 @@ export async function runStep({ environment, stdout }: CliIo): Promise<number | 
     await removeLeftBuilds(log);
     return await runJob(job, environment, log);
   } finally {
-    for (const name of await job.cleanUp()) log(`::warning::could not remove ${name}`);
+    for (const name of await job.cleanUp()) printWarning(`could not remove ${name}`);
   }
 }
 

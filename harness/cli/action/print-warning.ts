@@ -1,0 +1,6 @@
+import { writeUnescaped } from '../common/guard-output.ts';
+
+/** Annotates the job. The runner decodes the escapes, so `text` cannot end the command and begin another. */
+export function printWarning(text: string): void {
+  writeUnescaped(process.stdout, `::warning::${text.replace(/[%\r\n]/g, encodeURIComponent)}\n`);
+}

@@ -1,0 +1,66 @@
+/** Guards the stdout and stderr of an executable: no text becomes a CI command, and a failed write is no crash. */
+import { fstatSync, writeFileSync } from 'node:fs';
+import { StringDecoder } from 'node:string_decoder';
+import { inspect } from 'node:util';
+import { asDiskFull } from '../../model/disk-full.ts';
+import { EXIT } from '../../model/verdict.ts';
+import { createCiCommandEscaper } from './escape-ci-commands.ts';
+
+type Stream = typeof process.stdout | typeof process.stderr;
+type Written = (error?: Error | null) => void;
+
+/** The reader has gone: a closed pipe (`hearsay list | head`) or socket, or a terminal after a hang-up. */
+const NO_READER = ['EPIPE', 'ECONNRESET', 'EIO'];
+
+/** Bypasses the guard, for a workflow command of hearsay's own. */
+export function writeUnescaped(stream: Stream, text: string, written?: Written): boolean {
+  return (Object.getPrototypeOf(stream) as Stream).write.call(stream, text, 'utf8', written);
+}
+
+/**
+ * Replaces the stream's `write`, which `console`, worker threads and users' modules call too. Returns a getter for the error that lost
+ * output. The run continues after one, because its directory holds the results.
+ */
+function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
+  const escapeCommands = createCiCommandEscaper();
+  const decoder = new StringDecoder();
+  const isFile = fstatSync(stream.fd).isFile();
+  let failure: NodeJS.ErrnoException | undefined;
+  stream.on('error', (error) => {
+    failure ??= error;
+  });
+  stream.write = (chunk: string | Uint8Array, second?: BufferEncoding | Written, third?: Written): boolean => {
+    const [encoding, written] = typeof second === 'function' ? [undefined, second] : [second, third];
+    const text = escapeCommands(decoder.write(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk));
+    if (!isFile) return writeUnescaped(stream, text, written);
+    // Node's stream for a file ignores a short write, so output that fills the disk would be truncated without an error.
+    try {
+      if (failure === undefined) writeFileSync(stream.fd, Buffer.from(text));
+    } catch (error) {
+      failure = error as NodeJS.ErrnoException;
+    }
+    if (written !== undefined) process.nextTick(written);
+    return true;
+  };
+  return () => (!isFile && NO_READER.includes(failure?.code ?? '') ? undefined : failure);
+}
+
+/** Call once, before any output. Returns the function that flushes stdout and exits, as handles may have been left open. */
+export function guardOutput(): (code: number | undefined) => void {
+  const stdoutFailure = guardStream(process.stdout);
+  guardStream(process.stderr);
+  // Node would print the error, which may come from a user's module, directly to the descriptor.
+  process.on('uncaughtException', (error) => {
+    if (process.listenerCount('uncaughtException') > 1) return;
+    process.stderr.write(`${inspect(error)}\n`);
+    process.exit(EXIT.internal);
+  });
+  const exit = (code: number | undefined): void => {
+    const failure = stdoutFailure();
+    if (failure === undefined || code === EXIT.diskFull) process.exit(code);
+    process.stderr.write(`hearsay: cannot write to stdout (${failure.code}); free disk space, or redirect it\n`);
+    process.exit(asDiskFull(failure)?.exitCode ?? EXIT.internal);
+  };
+  // A stream emits its error only after the write callbacks.
+  return (code) => void process.stdout.write('', () => setImmediate(exit, code));
+}
