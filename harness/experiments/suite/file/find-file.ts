@@ -5,7 +5,7 @@ import { isDirectory, readText } from '../../../app/execution/files.ts';
 import { UserError } from '../../../model/errors.ts';
 import { SUITE_FILE } from '../suite.ts';
 
-/** Enough for a thousand scenarios. */
+/** Enough for the most scenarios that limits.ts allows, at 1 KiB each. */
 const MAX_BYTES = 256 * 1024;
 
 function namesIn(dir: string): string[] {

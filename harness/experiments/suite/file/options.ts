@@ -1,8 +1,10 @@
 /** Reads the options of one mapping of hearsay.yaml, on top of those that it inherits. */
+
 import { bothNamesError } from '../../../app/options/aliases.ts';
 import { excerpt, UserError } from '../../../model/errors.ts';
 import { atEntry, unknownKeyError } from './key-errors.ts';
 import type { OptionKey, Place } from './keys.ts';
+import { checkValueLength } from './limits.ts';
 import { type Entry, entriesOf, isEmpty, isNull, isOff, textOf, wrongType } from './yaml-tree.ts';
 
 /** By leading name, with values as the library takes them. */
@@ -30,6 +32,7 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
       options[name] = settingsOf(entry, option, inherited[name] as Options | undefined);
     else {
       options[name] = optionValue(entry, option);
+      checkValueLength(entry, String(options[name]));
       atEntry({ ...entry, key: name }, () => option.check(options[name]));
     }
   }

@@ -10,10 +10,11 @@ import { carriedExpectations } from './carried-expectations.ts';
 import { readSuiteText } from './find-file.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
+import { checkScenarioCount, createTotalsCheck } from './limits.ts';
 import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
 import { inheritedSubject, usableOptions } from './section-subject.ts';
-import { slosOf } from './slos.ts';
+import { createSloReader } from './slos.ts';
 import { type Entry, entriesOf, isNull, isOff, parseYaml, plainValue, type Tree, textOf } from './yaml-tree.ts';
 
 export type SectionName = 'capacity' | 'explore';
@@ -55,7 +56,7 @@ const find = (entries: readonly Entry[], name: string): Entry | undefined => ent
 
 /** The paths of options start at `base`, which is another checkout for `--against`. */
 export function parseFile(text: string, path: string, base = dirname(path)) {
-  const dir = dirname(path);
+  const slosOf = createSloReader(dirname(path));
   const root = parseYaml(text.replace(/\r\n?/g, '\n'), path);
   if (root.type !== 'mapping') {
     const what = isNull(root) ? 'the file is empty' : 'the file must be a mapping';
@@ -63,12 +64,12 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   }
   const top = root.entries.filter(({ key }) => !EXTENSION_KEY.test(key));
   const shared = optionsOf(top, PLACES.top);
-  const sharedSlos = slosOf(find(top, 'slo'), dir).slos;
+  const sharedSlos = slosOf(find(top, 'slo')).slos;
   const read = (entry: Entry | undefined, place: Place, inherited: Options, inheritedSlos?: readonly Slo[]) => {
     const entries = entry === undefined ? [] : entriesOf(entry, '{ members: 5 }');
     return {
       options: withResolvedPaths(optionsOf(entries, place, inherited), base),
-      ...slosOf(find(entries, 'slo'), dir, inheritedSlos),
+      ...slosOf(find(entries, 'slo'), inheritedSlos),
       expect: expectationsOf(find(entries, 'expect')),
     };
   };
@@ -86,18 +87,18 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
   };
   const [build, listed] = [find(top, 'build'), find(top, 'scenarios')];
   const entries = listed === undefined ? [] : entriesOf(listed, SCENARIOS_EXAMPLE);
+  checkScenarioCount(entries);
   checkScenarios(entries, shared);
+  const checkTotals = createTotalsCheck();
   return {
     build: build === undefined || isOff(build.value) ? undefined : textOf(build, '"COMMAND && COMMAND"'),
     shared: withResolvedPaths(shared, base),
     scenariosAt: listed?.where ?? `${path}:1`,
-    scenarios: entries.map(
-      (entry): Scenario => ({
-        name: entry.key,
-        source: entry.where,
-        ...read(entry, PLACES.scenario, shared, sharedSlos),
-      }),
-    ),
+    scenarios: entries.map((entry): Scenario => {
+      const scenario = { name: entry.key, source: entry.where, ...read(entry, PLACES.scenario, shared, sharedSlos) };
+      checkTotals(scenario);
+      return scenario;
+    }),
     capacity: section('capacity'),
     explore: section('explore'),
   };

@@ -30,6 +30,8 @@ export interface Entry {
 
 /** Counts an anchor's values again for each alias, so a few lines cannot expand to billions. */
 const MAX_VALUES = 50_000;
+/** The same for their text, so that a long one cannot be repeated to gigabytes. */
+const MAX_CHARACTERS = 2_000_000;
 const EMPTY: Tree = { type: 'scalar', value: null, text: '' };
 
 /** Throws a UserError with the line. */
@@ -42,8 +44,9 @@ export function parseYaml(text: string, file: string): Tree {
     const offset = Math.min(unclosedAt(document, text) ?? problem.pos[0], problem.pos[0], text.trimEnd().length);
     throw syntaxError(problem, at(offset), text.split('\n')[lines.linePos(offset).line - 1] ?? '');
   }
-  const anchors = new Map<string, { readonly tree: Tree; readonly size: number }>();
+  const anchors = new Map<string, { readonly tree: Tree; readonly size: number; readonly length: number }>();
   let count = 0;
+  let characters = 0;
 
   function convert(node: ParsedNode | null): Tree {
     if (node === null) return EMPTY;
@@ -57,16 +60,20 @@ export function parseYaml(text: string, file: string): Tree {
           'define it earlier, and outside of this value',
         );
       count += anchored.size;
-      if (count <= MAX_VALUES) return anchored.tree;
-      throw new UserError(`${where}: aliases expand to more than ${MAX_VALUES} values`, undefined, 'use fewer aliases');
+      characters += anchored.length;
+      if (count <= MAX_VALUES && characters <= MAX_CHARACTERS) return anchored.tree;
+      const limit = count > MAX_VALUES ? `${MAX_VALUES} values` : `${MAX_CHARACTERS} characters`;
+      throw new UserError(`${where}: aliases expand to more than ${limit}`, undefined, 'use fewer aliases');
     }
-    const before = count++;
+    const before = { count: count++, characters };
+    if (isScalar(node)) characters += node.source.length;
     const tree: Tree = isMap(node)
       ? { type: 'mapping', entries: entriesIn(node) }
       : isSeq(node)
         ? { type: 'list', items: node.items.map(convert) }
         : { type: 'scalar', value: node.value, text: node.source };
-    if (node.anchor !== undefined) anchors.set(node.anchor, { tree, size: count - before });
+    if (node.anchor !== undefined)
+      anchors.set(node.anchor, { tree, size: count - before.count, length: characters - before.characters });
     return tree;
   }
 
@@ -76,6 +83,7 @@ export function parseYaml(text: string, file: string): Tree {
       const where = at(pair.key.range[0]);
       if (!isScalar(pair.key)) throw new UserError(`${where}: a key must be a name`, undefined, 'write KEY: VALUE');
       const key = pair.key.source;
+      characters += key.length;
       if (flow && pair.value === null) {
         const hint = 'write KEY: VALUE with a space, and quote a value that contains a comma';
         throw new UserError(`${where}: a key between { and } has no value`, key, hint);
