@@ -23,7 +23,7 @@ export function parseDuration(
   label: string,
   options: { suggestedUnit?: 'ms' | 's'; min?: number; max?: number; signed?: boolean } = {},
 ): number {
-  const match = DURATION.exec(text.trim());
+  const match = DURATION.exec(text.trim().toLowerCase());
   if (!match) throw new UserError(`${label} is not a duration`, text, 'write a number and a unit: 500ms, 30s or 2m');
   const [, digits, unit] = match;
   if (unit === undefined && Number(digits) !== 0) throw missingUnitError(text, label, options.suggestedUnit ?? 'ms');
@@ -77,7 +77,7 @@ export function parseBandwidth(text: string, label: string): number {
 
 /** Parses `10/s`, `6/min`, `3/h` or `10` into events per second. With `suggestedUnit`, a bare number is an error. */
 export function parseRate(text: string, label: string, options: { suggestedUnit?: '/min'; max?: number } = {}): number {
-  const match = /^(\d+(?:\.\d+)?)\s*(?:\/\s*(s|m|min|h))?$/.exec(text.trim());
+  const match = /^(\d+(?:\.\d+)?)\s*(?:\/\s*(s|m|min|h))?$/.exec(text.trim().toLowerCase());
   const value = match ? (Number(match[1]) * 1000) / (DURATION_MS[match[2] ?? 's'] ?? 1000) : Number.NaN;
   const max = options.max ?? 1e6;
   if (!(value <= max) || value === 0) {

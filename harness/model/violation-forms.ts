@@ -239,7 +239,8 @@ export function parseExpectations(property: string, value: unknown): Expectation
 function parseExpectation(property: string, item: unknown): Expectation {
   const forms = formsOf(property);
   const fields = typeof item === 'object' && item !== null ? item : { reason: item };
-  const { form = forms[0], reason, ...others } = fields as Record<string, unknown>;
+  const { form: written = forms[0], reason, ...others } = fields as Record<string, unknown>;
+  const form = typeof written === 'string' ? written.toLowerCase() : written;
   const example = (name: unknown): string => `write ${property}: { form: ${name}, reason: "why it is accepted" }`;
   const [other] = Object.keys(others);
   if (other !== undefined) {
@@ -252,6 +253,6 @@ function parseExpectation(property: string, item: unknown): Expectation {
   }
   const text = typeof reason === 'string' ? reason.replace(/\s+/g, ' ').trim() : '';
   // `ghosts: removed-member` is meant as a form, and must not accept the default one.
-  if (text !== '' && !forms.includes(text)) return { property, form, reason: text };
+  if (text !== '' && !forms.includes(text.toLowerCase())) return { property, form, reason: text };
   throw new UserError('an expected failure needs a reason', JSON.stringify(reason) ?? '', example(text || form));
 }

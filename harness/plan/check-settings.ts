@@ -1,6 +1,8 @@
 /** Checks that a protocol's settings are complete, known and in range, for `--set` and for plan files. */
+
 import type { Setting, SettingsSpec } from '../../impl/protocol.ts';
 import { UserError, unknownName } from '../model/errors.ts';
+import { findName } from '../util/find-name.ts';
 
 /** The settings specification of any protocol. */
 export type AnySettingsSpec = SettingsSpec<Record<string, unknown>>;
@@ -66,8 +68,10 @@ export function checkSettingValues(
 /** Parses a setting's value, as written after `--set protocol.key=`. Throws a UserError. */
 export function parseSetting(setting: Setting<unknown>, text: string, what: string): unknown {
   const trimmed = text.trim();
-  const candidates: unknown[] = [trimmed];
-  if (trimmed === 'true' || trimmed === 'false') candidates.push(trimmed === 'true');
+  const candidates: unknown[] = [
+    findName(trimmed, setting.values?.filter((value) => typeof value === 'string') ?? []) ?? trimmed,
+  ];
+  if (/^(true|false)$/i.test(trimmed)) candidates.push(trimmed.toLowerCase() === 'true');
   if (/^[+-]?\d+(\.\d+)?$/.test(trimmed)) candidates.push(Number(trimmed));
   const value = candidates.find((candidate) => settingAccepts(setting, candidate) || isRaised(setting, candidate));
   if (value !== undefined) return value;

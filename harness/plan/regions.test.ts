@@ -49,7 +49,7 @@ describe('regions', () => {
     ).toMatchInlineSnapshot(`"--rtt names an unknown region (given: asia); regions are us, eu"`);
   });
 
-  it.each(['1', '21', 'us', 'us,us', 'us:0,eu:1', 'us:1,eu', 'US,eu', 'us-1,eu', ''])('rejects %j', (text) => {
+  it.each(['1', '21', 'us', 'us,us', 'us:0,eu:1', 'us:1,eu', 'US,us', 'us-1,eu', ''])('rejects %j', (text) => {
     expect(() => parseRegions(text)).toThrow(/--regions/);
   });
 });

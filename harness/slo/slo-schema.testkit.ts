@@ -22,7 +22,8 @@ interface KeySchema {
 }
 
 /** JSON Schema patterns have no flag to ignore case. */
-const anyCase = (word: string): string => word.replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
+export const anyCase = (word: string): string =>
+  word.replace(/[a-z]/g, (letter) => `[${letter}${letter.toUpperCase()}]`);
 const words = (text: string): string => text.split(' ').map(anyCase).join('\\s+');
 const oneOf = (patterns: readonly string[]): string => `(${patterns.join('|')})`;
 
@@ -76,8 +77,8 @@ function thresholdSchema(unit: MetricSpec['unit'], spec: MetricSpec): ThresholdS
 
 function scopePattern(spec: MetricSpec): string {
   const hasNames = spec.scopes.includes('channel') || spec.scopes.includes('workload');
-  const name = `(?!${oneOf(PHASES)}[./])[^:/]+${spec.scopes.includes('kind') ? '(\\..+)?' : ''}`;
-  return oneOf([...scopesOf(spec, { workloads: [], channels: [] }), ...(hasNames ? [name] : [])]);
+  const name = `(?!${anyCase(oneOf(PHASES))}[./])[^:/]+${spec.scopes.includes('kind') ? '(\\..+)?' : ''}`;
+  return oneOf([...scopesOf(spec, { workloads: [], channels: [] }).map(anyCase), ...(hasNames ? [name] : [])]);
 }
 
 export function sloSchema() {
@@ -92,8 +93,8 @@ export function sloSchema() {
       const isNumber = statistics.length === 0;
       for (const key of isNumber ? [spec.name] : statistics.map((each) => `${spec.name}.${each}`))
         properties[key] = schema;
-      if (spec.scopes.length === 0) return;
-      patternProperties[`^${scopePattern(spec)}/${spec.name}${isNumber ? '' : `\\.${oneOf(statistics)}`}$`] = schema;
+      const scope = spec.scopes.length === 0 ? '' : `(${scopePattern(spec)}/)?`;
+      patternProperties[`^${scope}${anyCase(spec.name + (isNumber ? '' : `\\.${oneOf(statistics)}`))}$`] = schema;
     };
     const isDistribution = spec.shape === 'distribution';
     add(isDistribution ? STATISTICS.filter((each) => each !== 'count') : [], spec.unit);

@@ -68,9 +68,9 @@ export const COMMAND_ALIASES: readonly CommandAlias[] = [
 export const flagAliasesOf = (command: string): readonly FlagAlias[] =>
   FLAG_ALIASES.filter(({ commands }) => commands.includes(command));
 
-/** Returns the leading name of a value of `flag`. */
+/** Returns the leading name of a value of `flag` that is an alias in any case, and any other value as it is. */
 export const leadingValue = (flag: string, given: string): string =>
-  VALUE_ALIASES.find((entry) => entry.flag === flag && entry.alias === given)?.value ?? given;
+  VALUE_ALIASES.find((entry) => entry.flag === flag && entry.alias === given.toLowerCase())?.value ?? given;
 
 export const bothNamesError = (first: string, second: string, leading: string): UserError =>
   new UserError(`${first} and ${second} are the same option`, undefined, `give ${leading} once`);

@@ -2,23 +2,30 @@
 import type { AttachedMember } from '../../clusters/attached/find-members.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 
-/** A service with several containers stands for all of them. */
+/** By lower-case name. A service with several containers stands for all of them. */
 export type MemberAliases = ReadonlyMap<string, readonly string[]>;
 
-/** The name of a member or of a role keeps its meaning. */
+/** The name of a member or of a role keeps its meaning. Names that differ only in case stand for nothing, since a guess could hit the wrong member. */
 export function aliasesOf(
   members: readonly Pick<AttachedMember, 'name' | 'aliases'>[],
   roles: readonly string[],
 ): MemberAliases {
   const byAlias = new Map<string, string[]>();
+  const spellings = new Map<string, string>();
+  const ambiguous: string[] = [];
   for (const { name, aliases } of members)
-    for (const alias of new Set(aliases)) byAlias.set(alias, [...(byAlias.get(alias) ?? []), name]);
-  for (const taken of [...roles, ...members.map(({ name }) => name)]) byAlias.delete(taken);
+    for (const alias of new Set(aliases)) {
+      const key = alias.toLowerCase();
+      if ((spellings.get(key) ?? alias) !== alias) ambiguous.push(key);
+      spellings.set(key, alias);
+      byAlias.set(key, [...(byAlias.get(key) ?? []), name]);
+    }
+  for (const taken of [...ambiguous, ...roles, ...members.map(({ name }) => name)]) byAlias.delete(taken);
   return byAlias;
 }
 
 export const expandAliases = (names: readonly string[], aliases: MemberAliases | undefined): string[] => [
-  ...new Set(names.flatMap((name) => aliases?.get(name) ?? name)),
+  ...new Set(names.flatMap((name) => aliases?.get(name.toLowerCase()) ?? name)),
 ];
 
 /** Every parsed argument keeps the members that the user named in a field `names`, at any depth. */

@@ -14,7 +14,7 @@ export interface UpgradeRequest {
   readonly build?: string | undefined;
 }
 
-const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.*)$/s;
+const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.*)$/is;
 
 /** Whether this is a configuration: a directory without Go files, a file that cannot be executed or has a typical suffix, or `FILE#KEY`. */
 function isConfig(text: string): boolean {

@@ -12,6 +12,7 @@ import { parseSetting } from '../../plan/check-settings.ts';
 import { checkUpgrade } from '../../plan/check-upgrade.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { Profile } from '../../plan/plan-request.ts';
+import { findName } from '../../util/find-name.ts';
 import type { Subject } from '../subjects/subject.ts';
 import type { UpgradeRequest } from './parse-upgrade.ts';
 import { readSystemConfig, type SystemConfig } from './system-config.ts';
@@ -71,9 +72,10 @@ export function resolveSetting(
       return { channel, key, setting, fullName: `${channel.name}.${key}` };
     }),
   );
-  const [match, ...more] = all.filter(({ key, fullName }) => key === name || fullName === name);
+  const names = all.map(({ key, fullName }) => (name.includes('.') ? fullName : key));
+  const declared = findName(name, names);
+  const [match, ...more] = all.filter(({ key, fullName }) => key === declared || fullName === declared);
   if (match === undefined) {
-    const names = all.map(({ key, fullName }) => (name.includes('.') ? fullName : key));
     const hint = `hearsay list ${targets[0]?.channel.protocol} shows the settings`;
     throw unknownName(`${flag} names an unknown setting`, name, names, hint);
   }

@@ -1,4 +1,5 @@
 /** `hearsay test`: runs the scenarios of a project's hearsay.yaml. */
+
 import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
@@ -13,6 +14,7 @@ import { SUITE_FILE, type Suite } from '../../experiments/suite/suite.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
+import { findName } from '../../util/find-name.ts';
 import { integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
 import {
   addCommand,
@@ -83,8 +85,9 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
     });
 }
 
-function selectScenarios(suite: Suite, names: readonly string[]): Suite {
+function selectScenarios(suite: Suite, given: readonly string[]): Suite {
   const known = suite.scenarios.map(({ name }) => name);
+  const names = given.map((name) => findName(name, known) ?? name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw unknownName('unknown scenario', unknown, known, `${suite.path} has ${known.join(', ')}`);

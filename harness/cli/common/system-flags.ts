@@ -1,7 +1,11 @@
 /** The flags that select a real system or a program. */
+import { canonicalSystemName } from '../../subjects/systems/registry.ts';
 import { textFlag } from './flags.ts';
 
-export const systemOption = (help: string) => ['--system <name|file>', help, textFlag('--system')] as const;
+const parseSystem = (text: string, earlier: string | undefined): string =>
+  canonicalSystemName(textFlag('--system')(text, earlier));
+
+export const systemOption = (help: string) => ['--system <name|file>', help, parseSystem] as const;
 
 /** `--system` for a stored run or plan, which names a built-in system by itself. */
 export const ADAPTER_OPTION = systemOption('the adapter, if the system is a custom one');

@@ -22,7 +22,7 @@ export const CAPACITY_PARSERS = {
   members: (text: string) => parseSizes(text, '--members'),
   fit: (text: string) => parseSizes(text, '--fit'),
   cluster: (text: string): 'sim' => {
-    if (text === 'sim') return text;
+    if (text.toLowerCase() === 'sim') return 'sim';
     throw new UserError('--cluster can only be sim here', text, 'leave it out to measure real clusters');
   },
   loss: (text: string) => parseFraction(text, '--loss'),

@@ -47,9 +47,9 @@ function parseRange(text: string, flag: string, parse: (part: string) => number)
 
 /** Parses `kill,loss`, `none`, or `all,-kill,-loss`, in which `all` may be left out. */
 function parseKinds(text: string): FaultSelection {
-  if (text.trim() === 'none') return { kinds: [] };
+  if (text.trim().toLowerCase() === 'none') return { kinds: [] };
   const known = [...new Set([...SAMPLED_KINDS, ...SIMULATED_KINDS])];
-  const parts = text.split(',').map((part) => part.trim());
+  const parts = text.split(',').map((part) => part.trim().toLowerCase());
   const excluded = parts.filter((part) => part.startsWith('-')).map((part) => part.slice(1));
   const named = parts.filter((part) => part !== 'all' && !part.startsWith('-'));
   if (named.length === parts.length) return { kinds: checkKinds(parseList(text, '--faults'), known) };

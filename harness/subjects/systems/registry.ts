@@ -16,6 +16,10 @@ export const systems: ReadonlyMap<string, AnySystem> = new Map(
   [serf, consul, redis, alertmanager, tarantool, pekko, cassandra].map((system: AnySystem) => [system.name, system]),
 );
 
+/** Returns a built-in system's name, which may be given in any case. A path stays as it is. */
+export const canonicalSystemName = (nameOrPath: string): string =>
+  systems.has(nameOrPath.toLowerCase()) ? nameOrPath.toLowerCase() : nameOrPath;
+
 /** Throws a UserError unless this is a built-in system or has the form of a path. */
 export function checkSystemName(nameOrPath: string): void {
   if (!systems.has(nameOrPath) && !/[/\\]|\.m?[jt]s$/.test(nameOrPath)) {

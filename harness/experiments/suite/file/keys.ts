@@ -2,7 +2,7 @@
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
 import { OPTION_NAMES, type OptionType, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
-import { checkSystemName } from '../../../subjects/systems/registry.ts';
+import { canonicalSystemName, checkSystemName } from '../../../subjects/systems/registry.ts';
 import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../capacity/parse-options.ts';
 import { EXPLORE_PARSERS } from '../../explore/parse-options.ts';
 
@@ -93,6 +93,18 @@ export const PLACES = {
 };
 
 export const keysOf = ({ options, otherKeys }: Place): string[] => [...otherKeys, ...options.keys()];
+
+/** Options that hold only names. So do faults. */
+const NAME_OPTIONS = ['cluster', 'profile', 'scenario', 'workload', 'faults', 'regions', 'rtt'];
+
+/** Values are compared between scenarios, sections and revisions before they are parsed, so a name gets one spelling. */
+export function canonicalValue({ name, type }: OptionKey, text: string): string {
+  if (name === 'system') return canonicalSystemName(text);
+  if (name === 'protocol') return text.replace(/[^,]+/g, (part) => (part.includes('.') ? part : part.toLowerCase()));
+  return type === 'fault' || NAME_OPTIONS.includes(name) ? text.toLowerCase() : text;
+}
+
+export const QUOTED_INTEGER = /^\s*\+?\d+(\.0*)?\s*$/;
 
 /** Top-level keys that only hold anchors, as in a Compose file. */
 export const EXTENSION_KEY = /^x-/;

@@ -1,11 +1,12 @@
 /** Reads the options of one mapping of hearsay.yaml, on top of those that it inherits. */
 
 import { bothNamesError } from '../../../app/options/aliases.ts';
+import { canonicalSettingName } from '../../../app/options/setting-name.ts';
 import { excerpt, UserError } from '../../../model/errors.ts';
 import { atEntry, unknownKeyError } from './key-errors.ts';
-import type { OptionKey, Place } from './keys.ts';
+import { canonicalValue, type OptionKey, type Place, QUOTED_INTEGER } from './keys.ts';
 import { checkValueLength } from './limits.ts';
-import { type Entry, entriesOf, isEmpty, isNull, isOff, textOf, wrongType } from './yaml-tree.ts';
+import { type Entry, entriesOf, isEmpty, isNull, isOff, textOf, withCanonicalKeys, wrongType } from './yaml-tree.ts';
 
 /** By leading name, with values as the library takes them. */
 export type Options = Readonly<Record<string, unknown>>;
@@ -39,9 +40,11 @@ export function optionsOf(entries: readonly Entry[], place: Place, inherited: Op
   return options;
 }
 
-function optionValue(entry: Entry, { name, type }: OptionKey): unknown {
+function optionValue(entry: Entry, option: OptionKey): unknown {
+  const { name, type } = option;
   const { value: tree } = entry;
   const value = tree.type === 'scalar' ? tree.value : undefined;
+  const canonical = (text: string): string => canonicalValue(option, text);
   if (name === 'scenario' && tree.type !== 'scalar')
     throw new UserError(`${entry.where}: scenario names a preset`, `a ${tree.type}`, 'did you mean scenarios?');
   if (value === true && (type === 'boolean' || type === 'fault')) return true;
@@ -49,7 +52,8 @@ function optionValue(entry: Entry, { name, type }: OptionKey): unknown {
   if (type === 'fault' && /^(yes|no|on|off|true|false)$/i.test(String(value)))
     throw wrongType(entry, 'true, false or a value of the fault', String(/^(yes|on|true)$/i.test(String(value))));
   if (type === 'integer') {
-    if (Number.isInteger(value)) return value;
+    const number = typeof value === 'string' && QUOTED_INTEGER.test(value) ? Number(value) : value;
+    if (Number.isInteger(number)) return number;
     throw wrongType(entry, 'a whole number', '5');
   }
   if (tree.type === 'list') {
@@ -60,17 +64,17 @@ function optionValue(entry: Entry, { name, type }: OptionKey): unknown {
         'give it a value, or remove the key',
       );
     const texts = tree.items.map((item) => textOf({ ...entry, value: item }));
-    if (type === 'list') return texts;
+    if (type === 'list') return texts.map(canonical);
     throw wrongType(entry, 'one value', `"${excerpt(texts.join(','))}"`);
   }
-  return textOf(entry);
+  return canonical(textOf(entry));
 }
 
 /** Null restores a setting's default. `false` is an ordinary value here. */
 function settingsOf(entry: Entry, option: OptionKey, inherited: Options = {}): Options {
   const example = '{ swim.probeIntervalMs: 500 }';
   const settings = { ...inherited };
-  for (const setting of entriesOf(entry, example)) {
+  for (const setting of withCanonicalKeys(entriesOf(entry, example), canonicalSettingName)) {
     const { key, where, value: tree } = setting;
     if (!key.includes('.'))
       throw new UserError(

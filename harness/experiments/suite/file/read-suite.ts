@@ -15,7 +15,17 @@ import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
 import { inheritedSubject, usableOptions } from './section-subject.ts';
 import { createSloReader } from './slos.ts';
-import { type Entry, entriesOf, isNull, isOff, parseYaml, plainValue, type Tree, textOf } from './yaml-tree.ts';
+import {
+  type Entry,
+  entriesOf,
+  isNull,
+  isOff,
+  parseYaml,
+  plainValue,
+  type Tree,
+  textOf,
+  withCanonicalKeys,
+} from './yaml-tree.ts';
 
 export type SectionName = 'capacity' | 'explore';
 
@@ -126,7 +136,8 @@ function checkScenarios(entries: readonly Entry[], shared: Options): void {
 
 function expectationsOf(entry: Entry | undefined): Expectation[] {
   if (entry === undefined || isOff(entry.value)) return [];
-  return entriesOf(entry, '{ PROPERTY: "the reason" }').flatMap(({ key, where, value }) => {
+  const entries = withCanonicalKeys(entriesOf(entry, '{ PROPERTY: "the reason" }'), (key) => key.toLowerCase());
+  return entries.flatMap(({ key, where, value }) => {
     const parse = (tree: Tree, at = where) =>
       atEntry({ key, where: at }, () => parseExpectations(key, plainValue(tree)));
     // An item of a list has its own line, unless the mistake is in the property's name.

@@ -39,6 +39,8 @@ const VALUES = [
   ...[true, false, null, 5, 0.1, '5s', '10%', '5/s', 'one', 'sim', 'quick', 'default', 'drawn', 'serf', 'slo.yaml'],
   ...[['swim'], [6, 12], {}, { 'swim.fanout': 3 }, { 'swim/convergence_ms.max': '< 1s' }, { ghosts: 'known' }],
   { 'swim/detection': [{ form: 'late', reason: 'known' }, { reason: 'known' }] },
+  ...['5', 'SIM', 'Quick', { 'Merge_ms.MAX': '< 1s' }, { 'During:Kill/Delivery_ms.P99': '< 1s' }],
+  { Detection: { form: 'Late', reason: 'known' } },
 ];
 
 it.each(Object.entries(PLACES))('accepts what the reader accepts in %s', (name, place) => {

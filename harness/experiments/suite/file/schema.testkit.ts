@@ -8,8 +8,16 @@ import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases
 import { createProgram } from '../../../cli/program.ts';
 import { UserError } from '../../../model/errors.ts';
 import { VIOLATION_FORMS } from '../../../model/violation-forms.ts';
-import { sloSchema } from '../../../slo/slo-schema.testkit.ts';
-import { EXTENSION_KEY, type OptionKey, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
+import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
+import {
+  EXTENSION_KEY,
+  type OptionKey,
+  PLACES,
+  type Place,
+  QUOTED_INTEGER,
+  RESERVED_NAMES,
+  SCENARIO_NAME,
+} from './keys.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
 const { commands } = createProgram(silent, () => undefined);
@@ -25,6 +33,8 @@ const mapping = (properties: object, more: object = {}) => ({
 });
 const listOf = (items: object) => ({ type: 'array', minItems: 1, items });
 const TEXT = { type: 'string', pattern: '\\S' };
+/** Stands beside the canonical names, which editors offer for completion. */
+const inAnyCase = (names: readonly string[]) => ({ type: 'string', pattern: `^(${anyCase(names.join('|'))})$` });
 
 /** Where the help of a flag is not true of the file. */
 const RUN_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -61,7 +71,7 @@ function accepts({ check }: OptionKey, value: unknown): boolean {
 
 function valueSchema(option: OptionKey) {
   const choices = CHOICES[option.name]?.filter((choice) => accepts(option, choice));
-  if (choices !== undefined) return orOff({ enum: choices });
+  if (choices !== undefined) return orOff({ enum: choices }, inAnyCase(choices));
   if (option.type !== 'fault') return orOff(ref(option.type));
   return orOff(ref('text'), ...(accepts(option, true) ? [ref('boolean')] : []));
 }
@@ -104,7 +114,8 @@ function expectDefinitions() {
     anyOf: [ref('reason'), ref(`expect-${name}`), listOf({ anyOf: [ref('reason'), ref(`expect-${name}`)] })],
   });
   const items = Object.entries(VIOLATION_FORMS).map(([name, forms]) => {
-    const form = { anyOf: Object.entries(forms).map(([each, description]) => ({ const: each, description })) };
+    const canonical = Object.entries(forms).map(([each, description]) => ({ const: each, description }));
+    const form = { anyOf: [...canonical, inAnyCase(Object.keys(forms))] };
     return [`expect-${name}`, mapping({ form, reason: ref('reason') }, { required: ['reason'] })];
   });
   const described = names.map((name) => [
@@ -114,7 +125,7 @@ function expectDefinitions() {
   return {
     reason: { description: 'why this failure is accepted', ...TEXT },
     expect: mapping(Object.fromEntries(described), {
-      patternProperties: Object.fromEntries(names.map((name) => [`/${name}$`, entry(name)])),
+      patternProperties: Object.fromEntries(names.map((name) => [`(^|/)${anyCase(name)}$`, entry(name)])),
     }),
     ...Object.fromEntries(items),
   };
@@ -132,7 +143,12 @@ export function suiteSchema() {
     definitions: {
       off: { enum: [false, null] },
       text: { anyOf: [TEXT, { type: 'number' }] },
-      integer: { type: 'integer', minimum: 1 },
+      integer: {
+        anyOf: [
+          { type: 'integer', minimum: 1 },
+          { type: 'string', pattern: QUOTED_INTEGER.source },
+        ],
+      },
       boolean: { const: true },
       list: { anyOf: [ref('text'), listOf(ref('text'))] },
       settings: mapping({}, { patternProperties: { '\\.': orOff(ref('text'), ref('boolean')) } }),

@@ -4,11 +4,11 @@ import { readSloText } from '../../../app/options/read-slo.ts';
 import { createRegistry } from '../../../app/registry.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import { parseScope } from '../../../slo/scope.ts';
-import { parseSlo, type Slo } from '../../../slo/slo-file.ts';
+import { canonicalSloName, parseSlo, type Slo } from '../../../slo/slo-file.ts';
 import { atEntry } from './key-errors.ts';
 import { checkValueLength } from './limits.ts';
 import { pathFrom } from './paths.ts';
-import { type Entry, entriesOf, isEmpty, isOff, parseYaml, wrongType } from './yaml-tree.ts';
+import { type Entry, entriesOf, isEmpty, isOff, parseYaml, withCanonicalKeys, wrongType } from './yaml-tree.ts';
 
 const EXAMPLE = '{ convergence_ms.max: "< 8s" }';
 
@@ -28,7 +28,7 @@ export function createSloReader(dir: string) {
   };
   return (entry: Entry | undefined, inherited: readonly Slo[] = []) => {
     if (entry !== undefined && isOff(entry.value) && !isEmpty(entry.value)) return { sharedSlos: [], slos: [] };
-    return overrideSlos(inherited, entry === undefined ? [] : thresholdsOf(entry));
+    return overrideSlos(inherited, entry === undefined ? [] : withCanonicalKeys(thresholdsOf(entry), canonicalSloName));
   };
 }
 

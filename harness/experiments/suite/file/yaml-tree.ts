@@ -88,8 +88,8 @@ export function parseYaml(text: string, file: string): Tree {
         const hint = 'write KEY: VALUE with a space, and quote a value that contains a comma';
         throw new UserError(`${where}: a key between { and } has no value`, key, hint);
       }
-      const earlier = own.get(key)?.where;
-      if (earlier !== undefined) throw new UserError(`${where}: already set at ${earlier}`, key, 'keep one of the two');
+      const earlier = own.get(key);
+      if (earlier !== undefined) throw duplicateError({ key, where }, earlier);
       own.set(key, { key, where, value: convert(pair.value) });
     }
     return withMerged(own);
@@ -161,6 +161,21 @@ export function entriesOf(entry: Entry, example: string): readonly Entry[] {
   if (isNull(entry.value)) return [];
   throw wrongType(entry, 'a mapping', example);
 }
+
+/** For keys that are names, and so have several spellings. Throws a UserError if two are the same name. */
+export function withCanonicalKeys(entries: readonly Entry[], canonical: (key: string) => string): Entry[] {
+  const byKey = new Map<string, Entry>();
+  for (const entry of entries) {
+    const key = canonical(entry.key);
+    const earlier = byKey.get(key);
+    if (earlier !== undefined) throw duplicateError(entry, earlier);
+    byKey.set(key, { ...entry, key });
+  }
+  return [...byKey.values()];
+}
+
+const duplicateError = ({ key, where }: Omit<Entry, 'value'>, earlier: Entry): UserError =>
+  new UserError(`${where}: already set at ${earlier.where}`, key, 'keep one of the two');
 
 /** Returns a string, or a number as it was written. */
 export function textOf(entry: Entry, example = 'VALUE'): string {
