@@ -18,9 +18,13 @@ it('reads the most scenarios that are allowed, with shared SLOs', () => {
 it.each([
   ['one scenario too many', scenarios(FILE_LIMITS.scenarios + 1), FILE_LIMITS.scenarios],
   ['10,000 scenarios', scenarios(10_000), FILE_LIMITS.scenarios],
-  ['inherited SLOs', `slo:\n${slos(201)}${scenarios(100)}`, FILE_LIMITS.totalChecks],
-  ['an SLO file in each scenario', scenarios(100, '{ slo: slo.yaml }'), FILE_LIMITS.totalChecks],
-  ['aliased expectations', `x-a: &a\n${expectations(201)}${scenarios(100, '{ expect: *a }')}`, FILE_LIMITS.totalChecks],
+  ['inherited SLOs', `slo:\n${slos(201)}${scenarios(100)}`, FILE_LIMITS.totalSlos],
+  ['an SLO file in each scenario', scenarios(100, '{ slo: slo.yaml }'), FILE_LIMITS.totalSlos],
+  [
+    'aliased expectations',
+    `x-a: &a\n${expectations(201)}${scenarios(100, '{ expect: *a }')}`,
+    FILE_LIMITS.totalExpectations,
+  ],
   [
     'inherited settings',
     `set:\n${lines(500, (n) => `  a.b${n}: 1`)}${scenarios(200)}`,

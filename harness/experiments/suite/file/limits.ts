@@ -8,7 +8,8 @@ export const FILE_LIMITS = {
   /** Of one option or threshold. Their parsers are written for command-line arguments, and some take quadratic time. */
   valueCharacters: 4096,
   /** These count what a scenario inherits again for each scenario. */
-  totalChecks: 20_000,
+  totalSlos: 20_000,
+  totalExpectations: 2000,
   totalOptionCharacters: 1_000_000,
 } as const;
 
@@ -30,18 +31,21 @@ export function checkValueLength({ key, where }: Entry, text: string): void {
 
 /** Returns a function to call with each scenario as it is read. It throws a UserError once they are too large together. */
 export function createTotalsCheck(): (scenario: Scenario) => void {
-  let checks = 0;
+  let sloCount = 0;
+  let expectations = 0;
   let characters = 0;
   return ({ name, source, options, sharedSlos, slos, expect }) => {
     const error = (what: string) =>
       new UserError(
-        `${source}: the scenarios up to this one have more than ${what}, with those that they inherit`,
+        `${source}: the scenarios up to this one have more than ${what} in total`,
         name,
         'remove some, or split the scenarios into several files',
       );
-    checks += sharedSlos.length + slos.length + expect.length;
+    sloCount += sharedSlos.length + slos.length;
+    expectations += expect.length;
     characters += JSON.stringify(options).length;
-    if (checks > FILE_LIMITS.totalChecks) throw error(`${FILE_LIMITS.totalChecks} SLOs and expected failures`);
+    if (sloCount > FILE_LIMITS.totalSlos) throw error(`${FILE_LIMITS.totalSlos} SLOs`);
+    if (expectations > FILE_LIMITS.totalExpectations) throw error(`${FILE_LIMITS.totalExpectations} expected failures`);
     if (characters > FILE_LIMITS.totalOptionCharacters)
       throw error(`${FILE_LIMITS.totalOptionCharacters} characters of options`);
   };
