@@ -60,3 +60,10 @@ export function describeExitReason(text: string): string {
   const form = DISPLAY_FORMS.find(([stored]) => stored.test(detail));
   return `${prefix}${form === undefined ? detail : detail.replace(...form)}`;
 }
+
+/** For an exit that nobody asked for. Success is what a start script reports once it has put its server in the background. */
+export function foregroundHint(text: string): string | undefined {
+  const { cause, detail } = parseExitReason(text);
+  if (cause !== undefined || !/^exit code 0(;|$)/.test(detail)) return undefined;
+  return 'it must stay in the foreground: start a server with exec, without & or a daemon option';
+}

@@ -15,11 +15,18 @@ export function networksOf(pid: number): ReadonlyMap<string, string> {
 
 export function killInNetworks(networks: ReadonlySet<string>): void {
   if (networks.size === 0) return;
-  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-    try {
-      if (networks.has(readlinkSync(`/proc/${pid}/ns/net`))) process.kill(Number(pid), 'SIGKILL');
-    } catch {
-      // The process just exited, or belongs to another user.
+  const killed = new Set<string>();
+  // A server that is daemonizing may fork after the processes were listed, so repeat until there is no new one.
+  for (let before = -1; killed.size > before; ) {
+    before = killed.size;
+    for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name) && !killed.has(name))) {
+      try {
+        if (!networks.has(readlinkSync(`/proc/${pid}/ns/net`))) continue;
+        process.kill(Number(pid), 'SIGKILL');
+        killed.add(pid);
+      } catch {
+        // The process just exited, or belongs to another user.
+      }
     }
   }
 }

@@ -18,11 +18,11 @@ export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): v
 /** What kingpin, Go's flag package and mapstructure say about an option that the program lacks. */
 const UNKNOWN_OPTION = /unknown long flag|flag provided but not defined|has invalid keys/;
 
-export function startFailure({ name }: AnySystem, reason: string): UnavailableError {
+export function startFailure({ name }: AnySystem, reason: string, knownHint?: string): UnavailableError {
   const hint = UNKNOWN_OPTION.test(reason)
     ? 'this version lacks that option: choose another with --binary or --image, or remove the option'
     : 'fix that, then retry';
-  return new UnavailableError(`${name} failed to start: ${reason}`, undefined, hint);
+  return new UnavailableError(`${name} failed to start: ${reason}`, undefined, knownHint ?? hint);
 }
 
 /** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */

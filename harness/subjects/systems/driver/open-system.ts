@@ -84,7 +84,7 @@ export function createOpenSystem(
         const hint = [attached.selectionHint ?? [], advice].flat().join('; otherwise ');
         throw new UnavailableError(`the members' views differ before the run: ${error.message}`, undefined, hint);
       }
-      throw startFailure(system, error.message);
+      throw startFailure(system, error.message, error.hint);
     }
   };
 }
