@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { enterProject } from '../app/subjects/project.testkit.ts';
+import { hasProgram } from '../clusters/requirements.ts';
 
 const programOf = (name: string): string => fileURLToPath(new URL(`../../dist/${name}.js`, import.meta.url));
 const COMMAND = /^\s*::|##(vso)?\[/m;
@@ -17,17 +18,17 @@ function call(name: string, ...args: string[]) {
 
 const REASON = `${'::error::a-long-word '.repeat(12)}##[error]a ##vso[task.complete]`;
 
-test.each([[], ['--markdown'], ['--json']])('test %s quotes a reason and a build command', (...flags) => {
+test.each(['--verbose', '--markdown', '--json'])('test %s quotes a reason and a build command', (flag) => {
   const file = {
     ...{ protocol: 'swim', cluster: 'sim', members: 3, runs: 1, seed: 1, time: '3s' },
     build: ": '\n::error::build'",
     scenarios: { a: { expect: { convergence: REASON } } },
   };
   enterProject({ 'hearsay.yaml': JSON.stringify(file) });
-  const { status, stdout, stderr } = call('cli', 'test', ...flags);
+  const { status, stdout, stderr } = call('cli', 'test', flag);
   expect(status).toBe(0);
   expect(stdout + stderr).toContain('a-long-word');
-  if (flags[0] === '--json') expect(JSON.stringify(JSON.parse(stdout))).toContain(REASON);
+  if (flag === '--json') expect(JSON.stringify(JSON.parse(stdout))).toContain(REASON);
 });
 
 test.each([
@@ -55,10 +56,18 @@ test.each([
   expect(await once(child, 'exit')).toEqual([code, null]);
 });
 
-test('a terminal that has hung up does not change the exit code', () => {
-  const hangUp = `for (const stream of [process.stdout, process.stderr])
-    stream._write = (_, __, done) => done(Object.assign(new Error('write EIO'), { code: 'EIO' }));`;
-  const preload = ['--import', `data:text/javascript,${encodeURIComponent(hangUp)}`];
-  const result = spawnSync(process.execPath, [...preload, programOf('cli'), 'list'], { encoding: 'utf8' });
-  expect(result).toMatchObject({ status: 0, stdout: '' });
+/** Runs its arguments on a terminal that hangs up after the first output, and prints the exit code. Node cannot open one. */
+const HANG_UP = `
+import os, subprocess, sys
+master, terminal = os.openpty()
+child = subprocess.Popen(sys.argv[1:], stdin=terminal, stdout=terminal, stderr=terminal, start_new_session=True)
+os.close(terminal)
+os.read(master, 1)
+os.close(master)
+print(child.wait(120))`;
+
+test.runIf(hasProgram(process.env, 'python3'))('a terminal that has hung up does not change the exit code', () => {
+  enterProject({});
+  const command = [process.execPath, programOf('cli'), ...'nemesis --cluster sim --protocol swim --seed 1'.split(' ')];
+  expect(spawnSync('python3', ['-c', HANG_UP, ...command], { encoding: 'utf8', timeout: 150_000 }).stdout).toBe('0\n');
 });

@@ -1,6 +1,7 @@
 /** Guards the stdout and stderr of an executable: no text becomes a CI command, and a failed write is no crash. */
-import { fstatSync, writeFileSync } from 'node:fs';
+import { closeSync, fstatSync, writeFileSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
+import { isatty } from 'node:tty';
 import { inspect } from 'node:util';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { EXIT } from '../../model/verdict.ts';
@@ -45,10 +46,19 @@ function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
   return () => (!isFile && NO_READER.includes(failure?.code ?? '') ? undefined : failure);
 }
 
+/** At exit Node restores the modes of its terminals, and Node 20 aborts if one has hung up. It skips a closed descriptor. */
+function closeLostTerminalsAtExit(): void {
+  const terminals = [0, 1, 2].filter(isatty);
+  process.on('exit', () => {
+    for (const descriptor of terminals) if (!isatty(descriptor)) closeSync(descriptor);
+  });
+}
+
 /** Call once, before any output. Returns the function that flushes stdout and exits, as handles may have been left open. */
 export function guardOutput(): (code: number | undefined) => void {
   const stdoutFailure = guardStream(process.stdout);
   guardStream(process.stderr);
+  closeLostTerminalsAtExit();
   // Node would print the error, which may come from a user's module, directly to the descriptor.
   process.on('uncaughtException', (error) => {
     if (process.listenerCount('uncaughtException') > 1) return;
