@@ -64,7 +64,8 @@ async function planAll({ scenarios }: Suite, seed: string, options: SuiteOptions
   for (const given of scenarios) {
     const { name, source } = given;
     const scenario = options.seed === undefined ? given : { ...given, options: { ...given.options, seed: undefined } };
-    const log = (note: string): void => void namesByNote.set(note, new Set(namesByNote.get(note)).add(name));
+    const log = (note: string): void =>
+      void namesByNote.set(note, (namesByNote.get(note) ?? new Set<string>()).add(name));
     try {
       const each = await planScenario(scenario, {
         ...options,
