@@ -1,9 +1,9 @@
 /** Draws a cluster snapshot as SVG, like `hearsay play`: a disc shows a member's real state, arcs around it the others' views. */
 
+import { at } from './circle/at.ts';
+import { endsOf, type Position, positionsOf } from './circle/circle.ts';
+import { ALIVE, DEAD, DOWN, LEFT, PAUSED, type PartitionLine, STATES, SUSPECT } from './circle/recording.ts';
 import { html, type Markup } from './html.ts';
-import { at } from './play/at.ts';
-import { endsOf, type Position, positionsOf } from './play/circle.ts';
-import { ALIVE, DEAD, DOWN, LEFT, PAUSED, type PartitionLine, STATES, SUSPECT } from './play/recording.ts';
 
 /**
  * The cluster at one moment; `truth` is each member's real state. Members are indexes into `names`; state codes are those of

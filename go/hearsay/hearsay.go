@@ -49,7 +49,7 @@ func (f Failed) Error() string { return string(f) }
 // Mismatch is the error of a compare-and-set that found another value. Unlike other failures, it does not count as an outage.
 const Mismatch = Failed("the key held another value")
 
-// CONTROL_FD in harness/subjects/services/descriptors.ts. It carries JSON lines in both directions.
+// CONTROL_FD in extensions/go/services/descriptors.ts. It carries JSON lines in both directions.
 const controlFD = 1 << 20
 
 var (

@@ -2,7 +2,7 @@ package hearsay
 
 import "unsafe"
 
-// See harness/subjects/services/address-book.ts.
+// See extensions/go/services/address-book.ts.
 //
 //go:wasmimport hearsay member_name
 func simMemberName(address unsafe.Pointer, addressLength uint32, name unsafe.Pointer, capacity uint32) uint32

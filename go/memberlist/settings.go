@@ -6,7 +6,7 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// settings mirrors harness/subjects/libraries/memberlist.ts. Times are in ms.
+// settings mirrors extensions/go/libraries/memberlist.ts. Times are in ms.
 type settings struct {
 	Library       string
 	Configuration string

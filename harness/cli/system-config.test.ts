@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { setupChanges } from '../experiments/multi-run/comparison.ts';
+import { serf } from '../../extensions/systems/adapters/serf/serf.ts';
+import { createOpenSystem } from '../../extensions/systems/driver/open-system.ts';
+import { setupChanges } from '../gates/multi-run/comparison.ts';
 import type { Plan } from '../model/plan.ts';
 import { describeSubject, SUMMARY_FORMAT, SUMMARY_VERSION } from '../slo/summary.ts';
-import { serf } from '../subjects/systems/adapters/serf.ts';
-import { createOpenSystem } from '../subjects/systems/driver/open-system.ts';
 import { callCli } from './call-cli.testkit.ts';
 import { errorLine, maskPaths } from './wording.testkit.ts';
 

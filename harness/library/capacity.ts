@@ -3,10 +3,10 @@
 import { realpathSync } from 'node:fs';
 import { MAX_COLUMNS } from '../../reports/summary/result.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
-import { measureCapacity } from '../experiments/capacity/measure.ts';
-import { checkConflicts } from '../experiments/capacity/options.ts';
-import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../experiments/capacity/parse-options.ts';
-import { storeCapacity } from '../experiments/capacity/results.ts';
+import { measureCapacity } from '../capacity/measure.ts';
+import { checkConflicts } from '../capacity/options.ts';
+import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../capacity/parse-options.ts';
+import { storeCapacity } from '../capacity/results.ts';
 import { InterruptedError } from '../model/errors.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';

@@ -1,14 +1,14 @@
 /** The library's `compare`: `hearsay compare` for runs, without terminal output. */
 
+import { loadSystem } from '../../extensions/systems/registry.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
-import { checkComparisonFlags, compareStored } from '../experiments/multi-run/compare-stored.ts';
-import { seriesMarkdown } from '../experiments/multi-run/series-summary.ts';
+import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
+import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';
 import { UserError } from '../model/errors.ts';
 import { parseFraction } from '../model/units.ts';
 import { EXIT } from '../model/verdict.ts';
 import { HEARSAY_VERSION } from '../model/version.ts';
 import type { ComparedRow } from '../slo/compare.ts';
-import { loadSystem } from '../subjects/systems/registry.ts';
 import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
 import type { ComparedMetric, CompareOptions, CompareResult } from './types.ts';
 

@@ -1,5 +1,5 @@
-import type { SearchedProgram } from './maelstrom/searched-program.ts';
-import type { ProtocolBuilds } from './services/other-builds.ts';
+import type { ProtocolBuilds } from '../../extensions/go/services/other-builds.ts';
+import type { SearchedProgram } from '../../extensions/maelstrom/searched-program.ts';
 
 /** The protocols to load in addition to the built-in ones, as plain data so that another thread can load the same set. */
 export interface ProtocolSources {

@@ -1,4 +1,6 @@
 /** Decides the settings of a plan for members that are already running, from what they report and from `--set`. */
+
+import type { SettingsReport } from '../../../extensions/systems/driver/read-settings.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AttachedSettings, Plan, PlannedChannel } from '../../model/plan.ts';
@@ -6,7 +8,6 @@ import type { AnySystem } from '../../model/system.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
-import type { SettingsReport } from '../../subjects/systems/driver/read-settings.ts';
 
 export class ReportedSettings {
   readonly #system: AnySystem;

@@ -1,5 +1,5 @@
 /** Other names for attached members: those of their Compose services and containers. Plans have only the members' own names. */
-import type { AttachedMember } from '../../clusters/attached/find-members.ts';
+import type { AttachedMember } from '../../../extensions/deployments/attached/find-members.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 
 /** By lower-case name. A service with several containers stands for all of them. */

@@ -1,5 +1,9 @@
 /** `--config`: runs a real system with its native configuration file. The settings read from the file become part of the plan. */
 
+import { readConfigSources } from '../../../extensions/systems/config/config-sources.ts';
+import { importSources, mergeOmitted, readOrReject } from '../../../extensions/systems/config/import-sources.ts';
+import { flagsAsLines } from '../../../extensions/systems/config/server-flags/server-flags.ts';
+import type { ConfigReader } from '../../../extensions/systems/config/start-sources.ts';
 import type { Data, Setting } from '../../../impl/protocol.ts';
 import { excerpt, UserError } from '../../model/errors.ts';
 import { keysByReason } from '../../model/omitted-keys.ts';
@@ -10,11 +14,7 @@ import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
-import { flagsAsLines } from '../server-flags/server-flags.ts';
 import type { Subject } from '../subjects/subject.ts';
-import { readConfigSources } from './config-sources.ts';
-import { importSources, mergeOmitted, readOrReject } from './import-sources.ts';
-import type { ConfigReader } from './start-sources.ts';
 
 /** What a configuration file contributes to a plan. */
 export interface SystemConfig {

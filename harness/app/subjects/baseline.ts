@@ -2,13 +2,14 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
+import type { GoSource } from '../../../extensions/go/services/build/go-source.ts';
+import { buildNameOf, otherSource } from '../../../extensions/go/services/build/other-source.ts';
+import { goProtocolsAmong } from '../../../extensions/go/services/other-builds.ts';
+import { checkNode } from '../../../extensions/maelstrom/subject/program.ts';
+import { languageOf } from '../../../extensions/sandbox/languages.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { UserError } from '../../model/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
-import { languageOf } from '../../subjects/sandbox/languages.ts';
-import type { GoSource } from '../../subjects/services/build/go-source.ts';
-import { buildNameOf, otherSource } from '../../subjects/services/build/other-source.ts';
-import { goProtocolsAmong } from '../../subjects/services/other-builds.ts';
 import { isDirectory } from '../execution/files.ts';
 import { loadProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
@@ -19,7 +20,6 @@ import type { RunRequest } from '../options/run-request.ts';
 import { customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 import { chooseSubject, type SubjectFlags, subjectOf } from './choose-subject.ts';
 import { inCheckout, isCheckout, type Side } from './other-checkout.ts';
-import { checkNode } from './program.ts';
 import type { Subject, SystemSubject } from './subject.ts';
 
 const FLAG = '--against';

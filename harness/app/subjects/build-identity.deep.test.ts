@@ -1,7 +1,7 @@
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { serf } from '../../../extensions/systems/adapters/serf/serf.ts';
 import { isSameBuild } from '../../model/build.ts';
-import { serf } from '../../subjects/systems/adapters/serf.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import { planRuns } from '../options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../options/run-request.ts';

@@ -2,22 +2,22 @@
 
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
+import { buildAhead } from '../../../extensions/go/services/build/build-service.ts';
+import { isPublished } from '../../../extensions/go/services/build/go-source.ts';
+import { buildNameOf } from '../../../extensions/go/services/build/other-source.ts';
+import { servicePart } from '../../../extensions/go/subject/service-part.ts';
+import { sourcesOf } from '../../../extensions/sandbox/package-sources.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { programPath } from '../../host/program-path.ts';
 import { type Build, type BuildPart, isIdentified } from '../../model/build.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { Plan, PlannedChannel } from '../../model/plan.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
-import { buildAhead } from '../../subjects/services/build/build-service.ts';
-import { isPublished } from '../../subjects/services/build/go-source.ts';
-import { buildNameOf } from '../../subjects/services/build/other-source.ts';
 import { subjectOf } from './choose-subject.ts';
 import type { BuildInput } from './identity/build-inputs.ts';
 import { dependenciesOf, formatOf } from './identity/dependencies.ts';
 import { digestOfFiles, sha256 } from './identity/digest.ts';
-import { sourcesOf } from './identity/package-sources.ts';
 import { revisionAt } from './identity/revision.ts';
-import { servicePart } from './identity/service-part.ts';
 import type { Subject } from './subject.ts';
 
 export interface LocatedPart extends BuildPart {

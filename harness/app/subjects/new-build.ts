@@ -1,13 +1,13 @@
 /** Resolves the binary, image or module that `--upgrade-to` names. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { customLibrary } from '../../../extensions/go/libraries/custom-library.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Upgradable } from '../../model/upgrade.ts';
-import { customLibrary } from '../../subjects/libraries/custom-library.ts';
 import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { createProtocolSet, customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';

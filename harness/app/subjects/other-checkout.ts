@@ -1,9 +1,9 @@
 /** Resolves a command's relative paths in another checkout, as if the command ran there. */
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
+import { isForSimulator } from '../../../extensions/sandbox/load-program.ts';
+import { systems } from '../../../extensions/systems/registry.ts';
 import { UserError } from '../../model/errors.ts';
-import { isForSimulator } from '../../subjects/sandbox/load-program.ts';
-import { systems } from '../../subjects/systems/registry.ts';
 import { isDirectory } from '../execution/files.ts';
 import { shellQuote } from '../execution/self-command.ts';
 import { splitParts } from '../options/parse-upgrade.ts';

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
+import { systems } from '../../../extensions/systems/registry.ts';
+import { managedSystem } from '../../../extensions/systems/subject/real-system.ts';
 import { checkers } from '../../../workloads/registry.ts';
 import { claim } from '../../facts/history.testkit.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { prepareSlos } from '../../slo/evaluate.ts';
 import { parseSloFile } from '../../slo/slo-file.ts';
-import { AdapterSupport } from '../../subjects/systems/adapter-support.ts';
-import { completeAdapter } from '../../subjects/systems/custom-adapter.ts';
-import { systems } from '../../subjects/systems/registry.ts';
+import { AdapterSupport } from '../../subjects/adapter/adapter-support.ts';
+import { completeAdapter } from '../../subjects/adapter/custom-adapter.ts';
 import { planFromOptions } from '../options/plan-from-options.ts';
-import { managedSystem } from '../subjects/real-system.ts';
 import { checkAdapterGaps } from './adapter-gaps.ts';
 import { withAdapterGap } from './unsupported-slos.ts';
 

@@ -1,10 +1,11 @@
 /** Names the workloads and claims of a run that its adapter cannot evaluate, with what the adapter lacks. */
+
+import { systems } from '../../../extensions/systems/registry.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AnySystem } from '../../model/system.ts';
-import { AdapterSupport, whyUnsupported } from '../../subjects/systems/adapter-support.ts';
-import { systems } from '../../subjects/systems/registry.ts';
+import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
 import { listed } from '../../util/format.ts';
 
 export const isAdapter = (declaration: AnyDeclaration | undefined): declaration is AnySystem =>

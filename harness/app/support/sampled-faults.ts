@@ -4,7 +4,7 @@ import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
 import type { AnySystem } from '../../model/system.ts';
-import { clientMethodsOf } from '../../subjects/systems/client-methods.ts';
+import { clientMethodsOf } from '../../subjects/adapter/client-methods.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
 import { supportOn } from './support.ts';

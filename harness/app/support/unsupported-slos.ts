@@ -2,7 +2,7 @@ import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import type { Plan } from '../../model/plan.ts';
 import { parseScope } from '../../slo/scope.ts';
 import { type Slo, UNKNOWN_RUNS } from '../../slo/slo-file.ts';
-import { AdapterSupport, whyUnsupported } from '../../subjects/systems/adapter-support.ts';
+import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
 import { isAdapter, isBuiltIn } from './adapter-gaps.ts';
 
 /**

@@ -15,7 +15,7 @@ import {
   whyNoPrivateEngine,
 } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { readSummary } from '../../experiments/multi-run/read-summary.ts';
+import { readSummary } from '../../gates/multi-run/read-summary.ts';
 import { EXIT } from '../../model/verdict.ts';
 
 const STEPS: readonly { readonly name: string; readonly run: string }[] = parse(

@@ -10,7 +10,7 @@ import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
 import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
-import { GATE_DEFAULTS } from '../../experiments/multi-run/plan-gate.ts';
+import { GATE_DEFAULTS } from '../../gates/multi-run/plan-gate.ts';
 import { environmentFor } from '../../host/environment.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { Scratch } from '../../host/scratch.ts';

@@ -1,6 +1,6 @@
 /** Without the input `args`, the action is `hearsay test --against BASELINE`. */
-import { readSuiteText, suiteFileIn } from '../../experiments/suite/file/find-file.ts';
-import { SUITE_FILE } from '../../experiments/suite/suite.ts';
+import { readSuiteText, suiteFileIn } from '../../gates/suite/file/find-file.ts';
+import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Environment } from './inputs.ts';
 

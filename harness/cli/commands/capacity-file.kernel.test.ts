@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import type { CapacityEstimate } from '../../capacity/estimates.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { skipLoudly, startPrivateEngine, whyNoPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import type { CapacityEstimate } from '../../experiments/capacity/estimates.ts';
 import { OVERLOADED } from '../../model/overload.ts';
 
 const missing = ['docker', 'go'].find((program) => !hasProgram(process.env, program));

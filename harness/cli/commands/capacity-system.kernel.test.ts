@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
+import type { CapacityRow } from '../../capacity/rows.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import type { CapacityRow } from '../../experiments/capacity/rows.ts';
 import { OVERLOADED } from '../../model/overload.ts';
 
 const skipReason = !hasProgram(process.env, 'redis-server')

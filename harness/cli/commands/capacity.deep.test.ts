@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { SUITE } from '../../../impl/registry.ts';
 import { escapeText } from '../../../reports/html.ts';
 import { xmlError } from '../../../reports/well-formed.testkit.ts';
-import type { CapacityEstimate } from '../../experiments/capacity/estimates.ts';
-import { loadMs } from '../../experiments/capacity/request.ts';
-import { type Capacity, exitCodeOf } from '../../experiments/capacity/rows.ts';
+import type { CapacityEstimate } from '../../capacity/estimates.ts';
+import { loadMs } from '../../capacity/request.ts';
+import { type Capacity, exitCodeOf } from '../../capacity/rows.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { headlineOf, lastLine, maskMeasurements } from '../wording.testkit.ts';
 

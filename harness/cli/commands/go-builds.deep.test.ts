@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { GoSandbox, goMod, hasGo } from '../../../extensions/go/services/build/go-modules.testkit.ts';
+import type { ExploreFile } from '../../../extensions/search/explore-file.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
-import type { ExploreFile } from '../../search/explore-file.ts';
-import { GoSandbox, goMod, hasGo } from '../../subjects/services/build/go-modules.testkit.ts';
 import { callCliWithEnv } from '../call-cli.testkit.ts';
 
 const LIB = 'example.test/lib';

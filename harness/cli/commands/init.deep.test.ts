@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { commit, enterProject, git, protocolWithFanout } from '../../app/subjects/project.testkit.ts';
-import { readSection, readSuite } from '../../experiments/suite/file/read-suite.ts';
-import { runSuite } from '../../experiments/suite/run-suite.ts';
+import { readSection, readSuite } from '../../gates/suite/file/read-suite.ts';
+import { runSuite } from '../../gates/suite/run-suite.ts';
 import { callCli } from '../call-cli.testkit.ts';
 
 const read = (path: string): string => readFileSync(path, 'utf8');

@@ -1,3 +1,5 @@
+import { nodes } from '../../../extensions/maelstrom/declaration.ts';
+import { systems } from '../../../extensions/systems/registry.ts';
 import { FLOOD_PER_SECOND, flood } from '../../../impl/primitives/byzantine.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import { SUITE } from '../../../impl/registry.ts';
@@ -10,8 +12,6 @@ import { unknownName } from '../../model/errors.ts';
 import { VIOLATION_FORMS } from '../../model/violation-forms.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
-import { nodes } from '../../subjects/maelstrom/declaration.ts';
-import { systems } from '../../subjects/systems/registry.ts';
 
 /** Cluster sizes for which the tolerated number of Byzantine members is shown. */
 const LIST_SIZES = [4, 7, 10, 13] as const;

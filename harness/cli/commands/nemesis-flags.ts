@@ -1,5 +1,6 @@
 /** The flags and the help of `hearsay nemesis`. */
 import type { Command } from '@commander-js/extra-typings';
+import { systems } from '../../../extensions/systems/registry.ts';
 import { parseCluster } from '../../app/cluster-registry.ts';
 import {
   parseFaultEvery,
@@ -10,11 +11,10 @@ import {
   parseRuns,
   parseScenario,
 } from '../../app/options/parse-options.ts';
-import { GATE_DEFAULTS } from '../../experiments/multi-run/plan-gate.ts';
+import { GATE_DEFAULTS } from '../../gates/multi-run/plan-gate.ts';
 import { parsePreload } from '../../model/preload.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 import { MAX_RUNS } from '../../slo/compare.ts';
-import { systems } from '../../subjects/systems/registry.ts';
 import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../common/attach-flags.ts';
 import { collectDockerHost, DOCKER_HOST_FLAG } from '../common/docker-host.ts';
 import { addFaultFlags, FAULT_NOTES, PROCESS_FAULTS } from '../common/fault-flags.ts';

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { concurrencyOf } from '../../experiments/runner/arm.ts';
+import { concurrencyOf } from '../../gates/runner/arm.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { errorLine } from '../wording.testkit.ts';
 

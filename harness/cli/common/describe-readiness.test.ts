@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { redis } from '../../../extensions/systems/adapters/redis/redis.ts';
+import { systems } from '../../../extensions/systems/registry.ts';
 import type { Plan } from '../../model/plan.ts';
-import { redis } from '../../subjects/systems/adapters/redis.ts';
-import { systems } from '../../subjects/systems/registry.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { describeReadiness } from './describe-readiness.ts';
 

@@ -1,9 +1,10 @@
 /** Says what the steps of a deployment wait for, because a real deployment with a weaker probe is harsher. */
+
+import { systems } from '../../../extensions/systems/registry.ts';
 import { isDeploymentStep } from '../../../nemesis/registry.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AnySystem } from '../../model/system.ts';
-import { systems } from '../../subjects/systems/registry.ts';
 
 const LISTS_A_PEER = 'it lists a peer as alive';
 const BY_ADAPTER = `its adapter sets isReady, or else when ${LISTS_A_PEER} and serves clients`;

@@ -4,9 +4,9 @@ import type { Command, CommandUnknownOpts, Option } from '@commander-js/extra-ty
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { flagOf } from '../../app/options/aliases.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
-import { withBuilds } from '../../experiments/suite/builds.ts';
-import { readSection, type Section, type SectionName } from '../../experiments/suite/file/read-suite.ts';
-import { SUITE_FILE } from '../../experiments/suite/suite.ts';
+import { withBuilds } from '../../gates/suite/builds.ts';
+import { readSection, type Section, type SectionName } from '../../gates/suite/file/read-suite.ts';
+import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { UserError } from '../../model/errors.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { textFlag } from './flags.ts';

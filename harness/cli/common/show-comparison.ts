@@ -1,11 +1,11 @@
 /** Compares two sets of stored runs, and prints and stores the result. */
 
 import { gateText } from '../../../reports/terminal/runs.ts';
-import { storedCaveats } from '../../experiments/caveat-lines.ts';
-import { compareStored, type StoredComparison } from '../../experiments/multi-run/compare-stored.ts';
-import { type ComparisonTable, terminalTable } from '../../experiments/multi-run/comparison-table.ts';
-import { resultLineOf } from '../../experiments/multi-run/result-line.ts';
-import { seriesMarkdown } from '../../experiments/multi-run/series-summary.ts';
+import { storedCaveats } from '../../app/text/caveat-lines.ts';
+import { compareStored, type StoredComparison } from '../../gates/multi-run/compare-stored.ts';
+import { type ComparisonTable, terminalTable } from '../../gates/multi-run/comparison-table.ts';
+import { resultLineOf } from '../../gates/multi-run/result-line.ts';
+import { seriesMarkdown } from '../../gates/multi-run/series-summary.ts';
 import { type CliIo, terminalOf } from './io.ts';
 import { jsonLine } from './json-output.ts';
 

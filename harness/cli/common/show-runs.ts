@@ -1,7 +1,7 @@
 /** Prints the summary of several runs, for `nemesis --runs` and `check`. */
 import { runsText } from '../../../reports/terminal/runs.ts';
-import { terminalTable } from '../../experiments/multi-run/comparison-table.ts';
-import { type SeriesSummary, seriesMarkdown } from '../../experiments/multi-run/series-summary.ts';
+import { terminalTable } from '../../gates/multi-run/comparison-table.ts';
+import { type SeriesSummary, seriesMarkdown } from '../../gates/multi-run/series-summary.ts';
 import { type CliIo, terminalOf, textStreamOf } from './io.ts';
 import type { RunFlags } from './run-and-show.ts';
 

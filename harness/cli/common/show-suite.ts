@@ -12,9 +12,9 @@ import {
 import { closingLines, latencyLines, noteLines, sloLines } from '../../../reports/terminal/sections.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
-import { suiteJson, suiteMarkdown } from '../../experiments/suite/output/suite-files.ts';
-import { findingsOf, notesOf, type ScenarioRow, summarizeSuite } from '../../experiments/suite/output/suite-summary.ts';
-import type { SuiteResult } from '../../experiments/suite/suite.ts';
+import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
+import { findingsOf, notesOf, type ScenarioRow, summarizeSuite } from '../../gates/suite/output/suite-summary.ts';
+import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { FILES } from '../../run/store/store.ts';
 import { type CliIo, terminalOf, textStreamOf } from './io.ts';
 import type { ShowFlags } from './show-runs.ts';

@@ -1,5 +1,5 @@
 /** A suite's progress on stderr: a line for each scenario, and then one for each finished run. */
-import type { SuiteOptions } from '../../experiments/suite/run-suite.ts';
+import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { plural } from '../../util/format.ts';
 import type { CliIo } from './io.ts';
 import { describeRun } from './run-and-show.ts';

@@ -1,5 +1,5 @@
 /** The flags that select a real system or a program. */
-import { canonicalSystemName } from '../../subjects/systems/registry.ts';
+import { canonicalSystemName } from '../../../extensions/systems/registry.ts';
 import { textFlag } from './flags.ts';
 
 const parseSystem = (text: string, earlier: string | undefined): string =>

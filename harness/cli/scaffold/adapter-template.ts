@@ -1,5 +1,5 @@
 /** The adapter that `init` writes for a service with an HTTP API. */
-import { stringLiteral } from './go-templates.ts';
+import { stringLiteral } from '../../../extensions/go/scaffold/go-templates.ts';
 
 /** Paths are relative to the adapter. */
 export type Launch =

@@ -1,16 +1,16 @@
 /** Decides what `init` tests, and prepares an adapter or glue if there is none. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { executableOf, fillTemplate, glueFileOf, helpComment } from '../../../extensions/go/scaffold/go-templates.ts';
+import { inspect } from '../../../extensions/go/scaffold/new-go.ts';
+import { tryProgram } from '../../../extensions/go/scaffold/try-program.ts';
+import { isPublished, resolveGoSource } from '../../../extensions/go/services/build/go-source.ts';
+import { systems } from '../../../extensions/systems/registry.ts';
 import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
-import type { Options } from '../../experiments/suite/proposal/standard-scenarios.ts';
+import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { UserError } from '../../model/errors.ts';
-import { isPublished, resolveGoSource } from '../../subjects/services/build/go-source.ts';
-import { systems } from '../../subjects/systems/registry.ts';
 import { adapterText, type Launch } from './adapter-template.ts';
-import { executableOf, fillTemplate, glueFileOf, helpComment } from './go-templates.ts';
-import { inspect } from './new-go.ts';
 import { explicitPath, nodeEntry, packageDir, projectName } from './project.ts';
-import { tryProgram } from './try-program.ts';
 import type { NewFile } from './write-files.ts';
 
 const ADAPTER = './hearsay/adapter.mjs';

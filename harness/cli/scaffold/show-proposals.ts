@@ -1,6 +1,7 @@
 /** Prints what `init` has measured, with what needs a decision last. */
-import { type Proposal, REVIEW } from '../../experiments/suite/proposal/propose.ts';
-import { paragraphs } from '../../experiments/terminal-text.ts';
+
+import { paragraphs } from '../../app/text/terminal-text.ts';
+import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
 import { expectationLabel } from '../../model/expectation.ts';
 
 export function proposalsText(proposals: ReadonlyMap<string, Proposal>): string {

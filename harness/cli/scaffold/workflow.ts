@@ -4,7 +4,7 @@ import { stringify } from 'yaml';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { isAdapter } from '../../app/support/adapter-gaps.ts';
-import type { Options } from '../../experiments/suite/proposal/standard-scenarios.ts';
+import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { directoryWith, installProblem, repositoryRoot } from './project.ts';
 import type { NewFile } from './write-files.ts';
 

@@ -1,7 +1,7 @@
 /** Broadcasts through adapters: by a polled list with a view, and by a callback without one. */
 import { describe, it } from 'vitest';
+import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
-import { whySystemCannotRun } from '../../subjects/systems/driver/system-runs.testkit.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const skipReason = await whySystemCannotRun('node', 'install Node');

@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { CapacityRow } from '../../capacity/rows.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
-import type { CapacityRow } from '../../experiments/capacity/rows.ts';
 import { OVERLOADED } from '../../model/overload.ts';
 import { fixture, hearsay } from './adoption.testkit.ts';
 

@@ -1,8 +1,8 @@
 /** The negative controls of `doctor` reject adapters that lie about a correct service. */
 import { describe, expect, it } from 'vitest';
-import { resolveSystem } from '../../app/subjects/real-system.ts';
+import { runControls } from '../../../extensions/systems/controls/run-controls.ts';
+import { resolveSystem } from '../../../extensions/systems/subject/real-system.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
-import { runControls } from '../../experiments/controls/run-controls.ts';
 import { fixture } from './adoption.testkit.ts';
 
 const skipReason = await netnsSkipReason('root');

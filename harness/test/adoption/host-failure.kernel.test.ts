@@ -3,10 +3,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { readMetric } from '../../model/measurements.ts';
-import { whySystemCannotRun } from '../../subjects/systems/driver/system-runs.testkit.ts';
 import { fixture, hearsay, useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
+import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
 import { readMetric } from '../../model/measurements.ts';
-import { whySystemCannotRun } from '../../subjects/systems/driver/system-runs.testkit.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

@@ -3,12 +3,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { planOf } from '../../../extensions/studies/benchmark/cell-plan.ts';
+import type { BenchmarkScenario, Contender } from '../../../extensions/studies/benchmark/definitions.ts';
 import { partition } from '../../../nemesis/partition.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { planOf } from '../../experiments/benchmark/cell-plan.ts';
-import type { BenchmarkScenario, Contender } from '../../experiments/benchmark/definitions.ts';
 import { readMetric } from '../../model/measurements.ts';
 import { nominalTimes, type Plan } from '../../model/plan.ts';
 import type { RunVerdict } from '../../model/verdict.ts';

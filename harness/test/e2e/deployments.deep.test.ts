@@ -1,19 +1,19 @@
 /** Rollouts and scaling in the simulator: the order of events, gates, seeded bugs, searching and shrinking. */
 import { describe, expect, test } from 'vitest';
+import { isDeploymentTrial } from '../../../extensions/search/generate/deployment.ts';
+import { DEFAULT_SPACE, generateTrial } from '../../../extensions/search/generate/generate-trial.ts';
+import { behaviourLookup, quickSettings, violatedBy } from '../../../extensions/search/shrink/oracle.ts';
+import { shrink } from '../../../extensions/search/shrink/shrink.ts';
+import { withSwaps } from '../../../extensions/search/trial.ts';
+import { rolloutOf } from '../../../extensions/studies/benchmark/run-figures.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.ts';
-import { rolloutOf } from '../../experiments/benchmark/run-figures.ts';
 import { executedPlan } from '../../model/executed-plan.ts';
 import type { HistoryLine, MemberLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
-import { isDeploymentTrial } from '../../search/generate/deployment.ts';
-import { DEFAULT_SPACE, generateTrial } from '../../search/generate/generate-trial.ts';
-import { behaviourLookup, quickSettings, violatedBy } from '../../search/shrink/oracle.ts';
-import { shrink } from '../../search/shrink/shrink.ts';
-import { withSwaps } from '../../search/trial.ts';
 import { type FaultFlags, measureOnSim, planOf, propertyOf, type SimScenario } from './scenario.testkit.ts';
 
 const swim = protocols.get('swim') as AnyProtocol;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { bothDirections } from '../../../extensions/search/generate/link-subsets.ts';
 import { aggregation } from '../../../impl/aggregation/aggregation.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Plan } from '../../model/plan.ts';
-import { bothDirections } from '../../search/generate/link-subsets.ts';
 import { planOf, runOnSim, type SimScenario } from './scenario.testkit.ts';
 
 const estimateOf = (plan: Plan, scenario?: SimScenario) =>

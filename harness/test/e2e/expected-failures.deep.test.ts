@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
+import type { ExploreFile } from '../../../extensions/search/explore-file.ts';
 import { callCli, callCliWithEnv } from '../../cli/call-cli.testkit.ts';
-import { readSuite } from '../../experiments/suite/file/read-suite.ts';
-import { planScenario } from '../../experiments/suite/plan-scenario.ts';
-import { runScenario } from '../../experiments/suite/run-scenario.ts';
-import type { Scenario } from '../../experiments/suite/suite.ts';
-import type { ExploreFile } from '../../search/explore-file.ts';
+import { readSuite } from '../../gates/suite/file/read-suite.ts';
+import { planScenario } from '../../gates/suite/plan-scenario.ts';
+import { runScenario } from '../../gates/suite/run-scenario.ts';
+import type { Scenario } from '../../gates/suite/suite.ts';
 import { violationsOf } from '../../slo/expectations.ts';
 import { mutantScript } from './mutant-protocol.testkit.ts';
 

@@ -1,15 +1,15 @@
 /** Test support: measures how often `compare --gate` fails identical builds, and how often it catches seeded regressions. */
 
+import { withSwaps } from '../../../extensions/search/trial.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import { type ComparedRuns, compareRuns, conclusion, exitCodeOf } from '../../experiments/multi-run/comparison.ts';
-import { pairedGate, sidesOf } from '../../experiments/multi-run/paired-gate.testkit.ts';
+import { type ComparedRuns, compareRuns, conclusion, exitCodeOf } from '../../gates/multi-run/comparison.ts';
+import { pairedGate, sidesOf } from '../../gates/multi-run/paired-gate.testkit.ts';
 import { combineVerdicts, EXIT } from '../../model/verdict.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
-import { withSwaps } from '../../search/trial.ts';
 import { exitCodeOfRuns } from '../../slo/outcome.ts';
 import { median } from '../../slo/rank-tests.ts';
 import { completedOnly, sampleOf } from '../../slo/run-values.ts';

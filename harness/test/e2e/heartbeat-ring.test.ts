@@ -1,17 +1,17 @@
 /** `detection`, `ghosts` and the search on a protocol without lives: they pass the correct one, and find each seeded bug. */
 import { describe, expect, it } from 'vitest';
+import { DEFAULT_SPACE, targetOf } from '../../../extensions/search/generate/generate-trial.ts';
+import { drawOf, planBy } from '../../../extensions/search/generate/generator.ts';
+import { undisturbedLeave } from '../../../extensions/search/generate/strategies/claims.ts';
+import { clockStep } from '../../../extensions/search/generate/strategies/clock-step.ts';
+import { changeDuringOutage } from '../../../extensions/search/generate/strategies/outages.ts';
+import type { Strategy } from '../../../extensions/search/generate/target.ts';
+import { runTrial, violatedProperties } from '../../../extensions/search/trial.ts';
 import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
 import { createProtocolSet } from '../../app/protocol-registry.ts';
 import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
-import { DEFAULT_SPACE, targetOf } from '../../search/generate/generate-trial.ts';
-import { drawOf, planBy } from '../../search/generate/generator.ts';
-import { undisturbedLeave } from '../../search/generate/strategies/claims.ts';
-import { clockStep } from '../../search/generate/strategies/clock-step.ts';
-import { changeDuringOutage } from '../../search/generate/strategies/outages.ts';
-import type { Strategy } from '../../search/generate/target.ts';
-import { runTrial, violatedProperties } from '../../search/trial.ts';
 import { heartbeatRing, type RingBug } from './heartbeat-ring.testkit.ts';
 import { failuresOf, propertyOf, requestOf } from './scenario.testkit.ts';
 

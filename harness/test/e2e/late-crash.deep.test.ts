@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runTrial, violatedProperties } from '../../../extensions/search/trial.ts';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { PROTOCOLS_VARIABLE } from '../../clusters/common/protocols-variable.ts';
@@ -13,7 +14,6 @@ import type { Plan } from '../../model/plan.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { RESTART_WATCH_MS } from '../../run/restart-watch.ts';
-import { runTrial, violatedProperties } from '../../search/trial.ts';
 
 const LIBRARIES = fileURLToPath(new URL('../../../examples/libraries', import.meta.url));
 const workDir = mkdtempSync(join(tmpdir(), 'hearsay-late-crash-'));

@@ -1,17 +1,17 @@
 /** `return-to-idle` finds the bugs that are seeded in go-leaks, and passes the correct code that resembles them. */
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { bareService } from '../../../extensions/go/services/bare-service.testkit.ts';
+import { hasGo } from '../../../extensions/go/services/build/go-modules.testkit.ts';
+import { leaksAgainst } from '../../../extensions/search/differential/leaks.ts';
+import { withQuietLead } from '../../../extensions/search/generate/idle-check.ts';
+import { runTrial } from '../../../extensions/search/trial.ts';
 import { checkers, workloads } from '../../../workloads/registry.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { withLoadedBaseline } from '../../plan/idle-check.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { lineProblem } from '../../run/store/history-validation.ts';
-import { leaksAgainst } from '../../search/differential/leaks.ts';
-import { withQuietLead } from '../../search/generate/idle-check.ts';
-import { runTrial } from '../../search/trial.ts';
-import { bareService } from '../../subjects/services/bare-service.testkit.ts';
-import { hasGo } from '../../subjects/services/build/go-modules.testkit.ts';
 import { propertyOf, requestOf } from './scenario.testkit.ts';
 
 let handler = '';

@@ -2,14 +2,14 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { createLibrary } from '../../../extensions/go/libraries/library.ts';
+import { loadProgram, readProgram } from '../../../extensions/sandbox/load-program.ts';
 import { checkers, workloads } from '../../../workloads/registry.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
-import { createLibrary } from '../../subjects/libraries/library.ts';
-import { loadProgram, readProgram } from '../../subjects/sandbox/load-program.ts';
 import { type FaultFlags, requestOf } from './scenario.testkit.ts';
 
 const PROGRAM = fileURLToPath(new URL('go-library', import.meta.url));

@@ -3,6 +3,10 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { loadService } from '../../../extensions/go/services/build/build-service.ts';
+import { compileAdapter } from '../../../extensions/go/services/system/adapter-scripts.ts';
+import { SystemCluster } from '../../../extensions/go/services/system/system-cluster.ts';
+import type { StartProgram } from '../../../extensions/sandbox/program.ts';
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { toRunRequest } from '../../app/options/run-request.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
@@ -13,11 +17,7 @@ import type { RunOptions } from '../../library/types.ts';
 import type { ClusterOptions } from '../../model/cluster.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
-import type { StartProgram } from '../../subjects/sandbox/program.ts';
-import { rerunIfStalled } from '../../subjects/sandbox/watchdog.ts';
-import { loadService } from '../../subjects/services/build/build-service.ts';
-import { compileAdapter } from '../../subjects/services/system/adapter-scripts.ts';
-import { SystemCluster } from '../../subjects/services/system/system-cluster.ts';
+import { rerunIfStalled } from '../../subjects/watchdog/watchdog.ts';
 
 const EXAMPLE = resolve('examples/go-service');
 const ADAPTER = join(EXAMPLE, 'adapter.mjs');

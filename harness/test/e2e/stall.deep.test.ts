@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
+import { createSimNode } from '../../../extensions/maelstrom/sim-node.ts';
+import { asProtocolPlan } from '../../../extensions/maelstrom/subject/program-as-protocol.ts';
+import { loadProgram, readProgram } from '../../../extensions/sandbox/load-program.ts';
+import { runTrial } from '../../../extensions/search/trial.ts';
 import { checkers } from '../../../workloads/registry.ts';
-import { asProtocolPlan } from '../../app/subjects/program-as-protocol.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { runTrial } from '../../search/trial.ts';
-import { createSimNode } from '../../subjects/maelstrom/sim-node.ts';
-import { loadProgram, readProgram } from '../../subjects/sandbox/load-program.ts';
 import { nodesPlan } from './nodes.testkit.ts';
 import { withStalls } from './stall.testkit.ts';
 

@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, it, vi } from 'vitest';
-import { type SystemName, writeFiles } from '../../app/server-flags/read-config.testkit.ts';
-import { whySystemCannotRun } from '../../subjects/systems/driver/system-runs.testkit.ts';
+import { type SystemName, writeFiles } from '../../../extensions/systems/config/server-flags/read-config.testkit.ts';
+import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
 import { useNemesis } from '../adoption/adoption.testkit.ts';
 import { formatsOf, markersIn, markersInFiles, PLANTED } from './places.testkit.ts';
 

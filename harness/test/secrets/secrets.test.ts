@@ -4,9 +4,13 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import { type Files, type SystemName, writeFiles } from '../../app/server-flags/read-config.testkit.ts';
+import { RedisConnections } from '../../../extensions/systems/adapters/redis/redis-connections.ts';
+import {
+  type Files,
+  type SystemName,
+  writeFiles,
+} from '../../../extensions/systems/config/server-flags/read-config.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { RedisConnections } from '../../subjects/systems/adapters/redis-connections.ts';
 import { formatsOf, markersIn, PLANTED } from './places.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-secrets-'));

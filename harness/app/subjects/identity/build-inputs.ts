@@ -1,6 +1,8 @@
 /** What a subject's build consists of. Subjects list their inputs, and build-identity.ts reads them. */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { languageOf } from '../../../../extensions/sandbox/languages.ts';
+import { systems } from '../../../../extensions/systems/registry.ts';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
 import type { NewBuild } from '../../../clusters/common/backend.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
@@ -10,8 +12,6 @@ import type { Plan } from '../../../model/plan.ts';
 import { sampleMember } from '../../../model/sample-member.ts';
 import type { AnySystem, GoSource, MemberCommand } from '../../../model/system.ts';
 import type { Upgradable } from '../../../model/upgrade.ts';
-import { languageOf } from '../../../subjects/sandbox/languages.ts';
-import { systems } from '../../../subjects/systems/registry.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
 
 export type BuildInput =

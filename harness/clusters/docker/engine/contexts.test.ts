@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
-import { refuseProduction, resolveAttachTarget } from '../../../app/subjects/attach-target.ts';
-import { startFakeProject } from '../attached/fake-project.testkit.ts';
+import { startFakeProject } from '../../../../extensions/deployments/docker/fake-project.testkit.ts';
+import { refuseProduction, resolveAttachTarget } from '../../../../extensions/deployments/subject/attach-target.ts';
 import { engineAt, engineHost, probeEngine } from './engine.ts';
 import { dockerRequirements } from './requirements.ts';
 

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
+import { serf } from '../../../../extensions/systems/adapters/serf/serf.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
 import { rejectionOf } from '../../../cli/wording.testkit.ts';
 import type { Plan } from '../../../model/plan.ts';
-import { serf } from '../../../subjects/systems/adapters/serf.ts';
 import { ensureSystemImage } from './system-image.ts';
 
 test.skipIf(process.platform !== 'linux')(

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'vitest';
+import { SystemTestRunner, whySystemCannotRun } from '../../../../extensions/systems/driver/system-runs.testkit.ts';
 import { metricSpec } from '../../../facts/metrics/catalogue.ts';
 import { type Reading, readMetric } from '../../../model/measurements.ts';
-import { SystemTestRunner, whySystemCannotRun } from '../../../subjects/systems/driver/system-runs.testkit.ts';
 import { retryIfOverloaded } from '../../e2e/overload.testkit.ts';
 import { metricOf } from '../calibration.testkit.ts';
 import { PROTOCOL_ONLY, SYSTEM_CALIBRATIONS, type SystemCalibration } from './cases.testkit.ts';

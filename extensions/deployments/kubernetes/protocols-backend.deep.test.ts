@@ -1,0 +1,73 @@
+/** The fake kubectl runs the pods of two nodes as local processes. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, expect, test } from 'vitest';
+import { programPath } from '../../../harness/host/program-path.ts';
+import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import { kubeconfigOf } from './fake-kubectl.testkit.ts';
+
+const dir = mkdtempSync(join(tmpdir(), 'hearsay-pods-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+/** A custom protocol, which must be shipped to the pods too. */
+const EXAMPLE = join(dirname(programPath('cli.js')), '../examples/my-protocol.mjs');
+
+const KUBECTL = `#!${process.execPath}
+const { appendFileSync, mkdirSync, readFileSync, writeFileSync } = require('node:fs');
+const { spawnSync } = require('node:child_process');
+const [verb, ...words] = process.argv.slice(2).filter((word) => !/^--[a-z-]+=/.test(word));
+const namespace = process.argv.find((word) => word.startsWith('--namespace='))?.split('=')[1];
+const say = (answer) => console.log(JSON.stringify(answer));
+appendFileSync('calls', [namespace, verb, words[0]].join(' ') + '\\n');
+const node = (name, type) => ({ metadata: { name }, spec: {}, status: { conditions: [{ type, status: 'True' }] } });
+const fileOf = (name) => name + '/pod.json';
+if (verb === 'config') say(${JSON.stringify(kubeconfigOf())});
+else if (verb === 'create') {
+  const pod = JSON.parse(readFileSync(0, 'utf8'));
+  mkdirSync(pod.metadata.name);
+  writeFileSync(fileOf(pod.metadata.name), JSON.stringify(pod.spec));
+} else if (verb === 'get' && words[0] === 'nodes') say({ items: [node('a', 'Ready'), node('b', 'Ready'), node('c', 'DiskPressure')] });
+else if (verb === 'get' && words[0] === 'pods') say({ items: [] });
+else if (verb === 'get') say({ status: { podIP: '127.0.0.1' } });
+else if (verb === 'attach') {
+  const name = words.at(-1);
+  const [{ command }] = JSON.parse(readFileSync(fileOf(name), 'utf8')).containers;
+  spawnSync(process.execPath, command.slice(1).map((word) => word.replaceAll('$$', () => '$')), { cwd: name, stdio: 'inherit' });
+}
+`;
+
+test('members run in one pod per schedulable node, and faults take effect there', { timeout: 120_000 }, async () => {
+  writeFileSync(join(dir, 'kubectl'), KUBECTL, { mode: 0o755 });
+  writeFileSync(join(dir, 'package.json'), '{}');
+  const args = [
+    '--cluster',
+    'kubernetes',
+    '--image',
+    'node:22',
+    '--protocol',
+    `swim,${EXAMPLE}`,
+    '--nodes',
+    '5',
+    '--time',
+    '10s',
+    '--out',
+    'run',
+  ];
+  const faults = ['--partition', '--kill', 'one', '--pause', 'one', '--loss', '5%', '--seed', 'k1'];
+  const { stdout, stderr } = await execa(process.execPath, [programPath('cli.js'), 'nemesis', ...args, ...faults], {
+    cwd: dir,
+    reject: false,
+    env: { PATH: `${dir}:${process.env.PATH}` },
+  });
+  const verdict = JSON.parse(readFileSync(join(dir, 'run/verdict.json'), 'utf8')) as RunVerdict;
+  expect([verdict.cluster, verdict.properties.filter((one) => one.verdict === 'invalid')], stdout + stderr).toEqual([
+    'kubernetes',
+    [],
+  ]);
+  expect(verdict.properties.find(({ name }) => name === 'fault-effect')).toMatchObject({ verdict: 'valid' });
+  const calls = readFileSync(join(dir, 'calls'), 'utf8').trim().split('\n');
+  expect(calls.filter((call) => call === 'hearsay attach --stdin')).toHaveLength(2);
+  expect(calls.at(-1)).toBe('hearsay delete pods,configmaps');
+});

@@ -1,0 +1,175 @@
+/** Compiles a Go main package for the simulator. Go's own cache decides what must be compiled or linked again. */
+
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
+import { basename, join, posix, relative, resolve } from 'node:path';
+import type { BuiltModule } from '../../../../harness/model/build.ts';
+import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
+import { UserError } from '../../../../harness/model/errors.ts';
+import { runGo, SIMULATOR_TARGET } from '../../../sandbox/go-command.ts';
+import { applyPatches } from './apply-patches.ts';
+import { BuildDirectory } from './build-directory.ts';
+import { suspectRequirements } from './downgrades.ts';
+import type { GoSource } from './go-source.ts';
+import { instrument, packagesToCover } from './instrument.ts';
+import { type GoPackage, listPackages, type RunInBuild } from './list-packages.ts';
+import { type LocatedPackage, locatePackage } from './locate-package.ts';
+import type { ModuleVersion } from './module-copies.ts';
+import { HEARSAY_MODULE, type ModuleSetup, type Replacement, setUpModule } from './module-setup.ts';
+import { leaveOutOptional } from './optional-glue.ts';
+import { goPath, serviceOverlay } from './overlay.ts';
+import { compileRefusal, loadRefusal, notMainRefusal } from './package-refusals.ts';
+import { builtInPorts } from './ports.ts';
+import { testedModule } from './tested-module.ts';
+
+export interface ServiceBuild {
+  readonly located: LocatedPackage;
+  readonly replacement: Replacement | undefined;
+  readonly build: BuildDirectory;
+  readonly setup: ModuleSetup;
+  readonly run: RunInBuild;
+}
+
+/** Sets up everything but the patches in `directory`, which the caller must have locked. */
+export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
+  const located = locatePackage(source.package);
+  const { root, call } = located.toolchain;
+  const overlay = serviceOverlay(root);
+  const build = new BuildDirectory(directory);
+  const replacement = source.replacement && { ...source.replacement, ...locatePackage(source.replacement.from) };
+  const setup = setUpModule(located, build, replacement);
+  for (const [path, content] of overlay.files) build.overlay(path, content);
+  for (const [name, content] of Object.entries(source.files ?? {})) build.overlay(join(setup.root, name), content);
+  // Glue that lies in the module would otherwise also be part of the package in its directory.
+  const glue = source.glue && existsSync(source.glue) ? relative(located.moduleRoot, realpathSync(source.glue)) : '../';
+  if (!glue.startsWith('../')) build.overlay(join(setup.root, glue), undefined);
+  const flags = [
+    ...setup.flags,
+    '-trimpath',
+    '-buildvcs=false',
+    `-tags=${['hearsay', ...overlay.tags, ...(source.tags ?? [])].join(',')}`,
+    `-gcflags=${HEARSAY_MODULE}=-lang=go${hearsayLanguage()}`,
+  ];
+  const env = { ...call.env, ...setup.env, ...SIMULATOR_TARGET, CGO_ENABLED: '0', GOWASM: '' };
+  const run: RunInBuild = (subcommand, args) =>
+    runGo([subcommand, ...flags, build.overlayFlag(), ...args], { ...call, cwd: setup.root, env });
+  return { located, replacement, build, setup, run };
+}
+
+/** The language version of hearsay's Go package, which the build does not take from its go.mod. */
+function hearsayLanguage(): string | undefined {
+  return /^go (\d+\.\d+)/m.exec(readFileSync(goPath('hearsay', 'go.mod'), 'utf8'))?.[1];
+}
+
+export interface BuildInfo {
+  readonly module: BuiltModule | undefined;
+  /** The files that have coverage counters. */
+  readonly covered: readonly CoveredFile[];
+}
+
+interface BuildFailure {
+  readonly error: UserError;
+  /** Further versions with which the build may succeed. */
+  readonly downgrades: readonly ModuleVersion[];
+  /** A package that failed has coverage counters. */
+  readonly isCovered: boolean;
+}
+
+/** Writes the program to `output`, unless that is up to date. Throws a UserError if it cannot be built. */
+export function compileService(source: GoSource, directory: string, output: string): BuildInfo {
+  const first = attempt(source, [], directory, output);
+  if (!('error' in first)) return first;
+  const pinned: ModuleVersion[] = [];
+  for (let { downgrades } = first; downgrades.length > 0; ) {
+    pinned.push(...downgrades);
+    const next = attempt(source, pinned, directory, output);
+    if (!('error' in next)) return next;
+    ({ downgrades } = next);
+  }
+  // Counters shift the columns of errors, and can make a function too large.
+  const last = first.isCovered ? attempt({ ...source, cover: [] }, [], directory, output) : first;
+  if ('error' in last) throw last.error;
+  return last;
+}
+
+function attempt(
+  source: GoSource,
+  pinned: readonly ModuleVersion[],
+  directory: string,
+  output: string,
+): BuildInfo | BuildFailure {
+  const service = setUpBuild(source, directory);
+  const { located, replacement, build, setup, run } = service;
+  for (const module of pinned) setup.pin(module);
+  const unpinned = setup.requiredByReplacement?.filter(({ Path }) => pinned.every((one) => one.Path !== Path)) ?? [];
+  const target = `./${setUpMainPackage(source.glue, service)}`;
+  const list = (): GoPackage[] => {
+    const packages = listPackages(run, ['-deps', target], replacement?.given ?? located.given);
+    if (source.glue !== undefined) checkGlueIsUsed(source.glue, packages.at(-1));
+    return packages;
+  };
+  const { given, toolchain } = located;
+  const original = list();
+  const module = testedModule(source, original, [located, replacement]);
+  const patched = applyPatches({ build, setup, original, list }, builtInPorts(), source.patches ?? {});
+  const covered = instrument(packagesToCover(source, original), service, toolchain);
+  const leftOut: string[] = [];
+  for (;;) {
+    const { isOk, stderr } = run('build', ['-o', output, target]);
+    if (isOk)
+      return { module: module && { ...module, ...(leftOut.length > 0 && { leftOut: leftOut.sort() }) }, covered };
+    const packages = list();
+    const downgrades = suspectRequirements(replacement?.module ?? '', unpinned, stderr, packages);
+    const isCovered = covered.some((file) => stderr.includes(`# ${file.package}\n`));
+    const more = replacement === undefined || downgrades.length > 0 ? [] : leaveOutOptional(stderr, packages, build);
+    leftOut.push(...more);
+    if (more.length > 0) continue;
+    const error = compileRefusal(stderr, { given, goVersion: toolchain.version, packages, patched, replacement });
+    return { error, downgrades, isCovered };
+  }
+}
+
+/** Adds the glue, and returns the main package's directory in the module. For a library, the glue is the main package. */
+function setUpMainPackage(glue: string | undefined, service: ServiceBuild): string {
+  const { located, build, setup } = service;
+  if (glue !== undefined && !existsSync(glue))
+    throw new UserError('go.glue: no such file', glue, 'specify a Go file of package main');
+  const isMain = ownPackage(service)?.Name === 'main';
+  if (!isMain && (glue === undefined || !/^func main\(/m.test(readFileSync(glue, 'utf8'))))
+    throw notMainRefusal(located.given, mainPackages(service));
+  const directory = isMain ? located.subdirectory : join(located.subdirectory, 'hearsay_main');
+  if (glue !== undefined) build.mount(join(setup.root, directory, mountedName(glue)), resolve(glue));
+  return directory;
+}
+
+/** Files are initialized in the order of their names, so the glue's init runs after the program's own. */
+const mountedName = (glue: string): string => `zz_hearsay_${basename(glue)}`;
+
+/** Without its glue the program would build and run, but never report anything. */
+function checkGlueIsUsed(glue: string, main: GoPackage | undefined): void {
+  if (!glue.endsWith('_test.go') && main?.IgnoredGoFiles?.includes(mountedName(glue)) !== true) return;
+  const hint = 'use //go:build hearsay, no cgo, and a name without a suffix such as _linux or _test';
+  throw new UserError('Go leaves go.glue out of the build', glue, hint);
+}
+
+/** Returns the package that the source names, or undefined if there is none in that directory. */
+export function ownPackage({ located, run }: ServiceBuild): GoPackage | undefined {
+  const { given, subdirectory, toolchain } = located;
+  const packages = listPackages(run, ['-find', `./${subdirectory}`], given);
+  const [own] = packages;
+  if (own?.Name !== undefined) return own;
+  const isUnreadable = (own?.IgnoredGoFiles ?? own?.InvalidGoFiles) !== undefined;
+  const refusal = isUnreadable && loadRefusal({ given, goVersion: toolchain.version, packages, patched: [] });
+  if (refusal) throw refusal;
+  return undefined;
+}
+
+/** The main packages of the module, each in the form of `GoSource.package`. */
+export function mainPackages({ located, run }: ServiceBuild): string[] {
+  const { given, subdirectory, published } = located;
+  const mains = listPackages(run, ['-find', './...'], given).filter(({ Name }) => Name === 'main');
+  return mains.map(({ ImportPath, Module }) => {
+    if (published !== undefined) return `${ImportPath}@${published.Version}`;
+    const path = posix.relative(posix.join(Module?.Path ?? '', subdirectory), ImportPath);
+    return given.startsWith('./') ? `./${join(given, path)}` : join(given, path);
+  });
+}

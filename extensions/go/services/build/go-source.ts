@@ -1,0 +1,71 @@
+/** What a declaration says about its Go program. */
+import { dirname, isAbsolute, normalize, resolve } from 'node:path';
+import { UserError, unknownName } from '../../../../harness/model/errors.ts';
+import type { GoSource as DeclaredSource, FilePatch, Patches } from '../../../../harness/model/system.ts';
+
+export type { FilePatch, Patches };
+
+export interface GoSource extends DeclaredSource {
+  /** A dependency that is taken from a directory or from `import/path@version`, whichever version go.mod requires. */
+  readonly replacement?: { readonly module: string; readonly from: string } | undefined;
+}
+
+/** Whether a package is given as `import/path@version`, rather than as a directory. */
+export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);
+
+const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
+const isImportPath = (value: unknown): boolean => isText(value) && /^\w[\w.~/+-]*$/.test(value);
+const isInside = (path: string): boolean => !isAbsolute(path) && !/^\.\.?(\/|$)/.test(normalize(path));
+const isListOf = (value: unknown, isItem: (item: unknown) => boolean) => Array.isArray(value) && value.every(isItem);
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value));
+const isFiles = (value: unknown, isContent: (content: unknown) => boolean): boolean =>
+  isRecord(value) && Object.entries(value).every(([path, content]) => isInside(path) && isContent(content));
+const isReplacement = (pair: unknown): boolean =>
+  Array.isArray(pair) && pair.length === 2 && isText(pair[0]) && typeof pair[1] === 'string';
+const isFilePatch = (patch: unknown): boolean => typeof patch === 'string' || isListOf(patch, isReplacement);
+
+type Field = readonly [isValid: (value: unknown) => boolean, expected: string, example: string];
+
+const FIELDS: Readonly<Record<keyof DeclaredSource, Field>> = {
+  package: [isText, 'a directory or import/path@version', "'./cmd/server'"],
+  module: [isImportPath, 'a module path', "'example.com/library'"],
+  cover: [(value) => isListOf(value, isImportPath), 'a list of import paths', "['example.com/server/cluster/...']"],
+  glue: [(value) => isText(value) && value.endsWith('.go'), 'the path of a .go file', "'./glue.go'"],
+  files: [
+    (value) => isFiles(value, (content) => typeof content === 'string'),
+    'an object of contents by path within the module',
+    "{ 'ui/index.html': '' }",
+  ],
+  patches: [
+    (value) => isRecord(value) && Object.values(value).every((files) => isFiles(files, isFilePatch)),
+    'an object of changes by module and by path within it',
+    "{ 'example.com/dep': { 'a.go': 'content', 'b.go': [['old', 'new']] } }",
+  ],
+  tags: [
+    (value) => isListOf(value, (tag) => isText(tag) && /^[\w.]+$/.test(tag)),
+    'a list of build tags',
+    "['purego']",
+  ],
+};
+
+/** Validates the field `go` of the declaration in `file`, to which its paths are relative. Throws a UserError. */
+export function resolveGoSource(go: unknown, file: string): GoSource {
+  const fields = isRecord(go) ? go : { package: go };
+  const known = Object.keys(FIELDS);
+  const unknown = Object.keys(fields).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw unknownName('go has an unknown field', unknown, known, `fields: ${known.join(', ')}`);
+  for (const [name, [isValid, expected, example]] of Object.entries(FIELDS)) {
+    if (isValid(fields[name]) || (fields[name] === undefined && name !== 'package')) continue;
+    const [field, key] = fields === go ? [`go.${name}`, name] : ['go', 'go'];
+    throw new UserError(`${field} must be ${expected}`, file, `for example, ${key}: ${example}`);
+  }
+  const source = fields as unknown as GoSource;
+  const pathOf = (path: string): string => resolve(dirname(file), path);
+  return {
+    ...source,
+    package: isPublished(source.package) ? source.package : pathOf(source.package),
+    glue: source.glue && pathOf(source.glue),
+  };
+}

@@ -1,0 +1,92 @@
+import { basename } from 'node:path';
+import { adapterInputs, commandInputs } from '../../../harness/app/subjects/identity/build-inputs.ts';
+import { sameBuildError } from '../../../harness/app/subjects/new-build.ts';
+import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
+import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import type { OpenCluster } from '../../../harness/model/cluster.ts';
+import { UserError } from '../../../harness/model/errors.ts';
+import type { AnySystem, GoSource } from '../../../harness/model/system.ts';
+import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
+import { systems } from '../../systems/registry.ts';
+import { libraries } from '../libraries/registry.ts';
+import { isPublished, resolveGoSource } from '../services/build/go-source.ts';
+import { buildNameOf, otherSource } from '../services/build/other-source.ts';
+import { buildFlags, type OtherBuilds } from '../services/other-builds.ts';
+import type { SystemBuilds } from '../services/system/open-sim-system.ts';
+
+const ANY_PROGRAM = { takesAnyProgram: true };
+
+/** Returns the simulated counterpart of a subject whose members are real processes. Throws a UserError. */
+export function simulatedSystem(
+  real: SystemSubject,
+  spec: string,
+  { binary, upgradeTo }: OtherBuilds = {},
+): SystemSubject {
+  const { only: system } = real;
+  const declared = declaredSource(system, spec);
+  const go = binary === undefined ? declared : otherSource(declared, binary, '--binary', ANY_PROGRAM);
+  const newGo = upgradeTo === undefined ? undefined : otherSource(go, upgradeTo, '--upgrade-to', ANY_PROGRAM);
+  const names = { binary: binary && buildNameOf(go), upgradeTo: newGo && buildNameOf(newGo) };
+  if (names.upgradeTo === buildNameOf(go)) throw sameBuildError(names.upgradeTo);
+  const builds: SystemBuilds = { spec, go, newGo };
+  const version = versionOf(system, builds);
+  /** Loading a large program takes seconds, so runs share it. */
+  let open: ReturnType<typeof openerOf> | undefined;
+  return {
+    ...real,
+    builds,
+    simulated: undefined,
+    clusters: ['sim'],
+    isSimulated: true,
+    defaults: { ...real.defaults, cluster: 'sim' },
+    startMs: undefined,
+    flags: [...real.flags, ...buildFlags(names)],
+    buildInputs: (plan) => [
+      ...[go, newGo ?? []].flat().map((source) => ({ type: 'service' as const, source })),
+      ...commandInputs(system, plan, { isIsolated: true }),
+      ...adapterInputs(spec),
+    ],
+    version: async () => version,
+    describe: async (plan) => settingsText(plan, system, version),
+    open() {
+      open ??= openerOf(system, builds);
+      return open;
+    },
+  };
+}
+
+async function openerOf(system: AnySystem, builds: SystemBuilds): Promise<OpenCluster> {
+  const { createOpenSimSystem } = await import('../services/system/open-sim-system.ts');
+  const { createMemberLog } = await import('../../../harness/subjects/member-log.ts');
+  const { makeInterruptible } = await import('../../../harness/app/subjects/interruptible-sim.ts');
+  const open = createOpenSimSystem(system, builds, { createLogger: createMemberLog });
+  return (options) => makeInterruptible(open(options));
+}
+
+/** Says that the simulator cannot run a system, and what it could run instead. */
+export function withoutSource(name: string, spec: string): string {
+  const what = `${name} has no Go source for the simulator`;
+  if (!systems.has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
+  const library = `${name}-library`;
+  return libraries.has(library)
+    ? `${what}, which runs its library with --protocol ${library} in place of --system`
+    : what;
+}
+
+/** Returns the adapter's `go`, with absolute paths. */
+function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
+  if (go === undefined)
+    throw new UserError(withoutSource(name, spec), '--cluster sim', 'use --cluster netns or docker');
+  return resolveGoSource(go, spec);
+}
+
+/** Returns the import path and the version, or nothing for a directory. */
+const partsOf = (name: string): string[] => (isPublished(name) ? name.split('@') : []);
+
+function versionOf({ name }: AnySystem, { go, newGo }: SystemBuilds): string {
+  const short = (path: string): string => partsOf(path)[1]?.replace(/^v/, '') ?? `${basename(path)}/`;
+  if (newGo === undefined)
+    return `${name} ${isPublished(go.package) ? short(go.package) : `(source: ${short(go.package)})`}`;
+  const paths = [go, newGo].map(buildNameOf);
+  return (new Set(paths.map(short)).size === 2 ? paths.map(short) : paths).join(UPGRADE_ARROW);
+}

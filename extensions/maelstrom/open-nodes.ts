@@ -1,0 +1,66 @@
+/** Opens a cluster of Maelstrom programs: one process per node, connected by an in-process router. */
+import { join } from 'node:path';
+import type { OpenBackend } from '../../harness/clusters/common/backend.ts';
+import { createOpenReal } from '../../harness/clusters/common/open-real.ts';
+import { localBackend } from '../../harness/clusters/local/local.ts';
+import type { OpenCluster } from '../../harness/model/cluster.ts';
+import { StartError, UnavailableError } from '../../harness/model/errors.ts';
+import { languageOf } from '../sandbox/languages.ts';
+import { RealClock } from './clock.ts';
+import { NodeMember } from './node-member.ts';
+import { type MessageRecording, Router } from './router.ts';
+import { createSharedContext } from './shared-context.ts';
+
+/** `command` is each node's shell command, or a source path to build first. `onMessages` gets the recorded messages on close. */
+export function createOpenNodes(
+  command: string,
+  onMessages?: (routed: MessageRecording) => void,
+  openBackend: OpenBackend = localBackend(),
+): OpenCluster {
+  let program: string | undefined;
+  const open = createOpenReal(openBackend, {
+    async createLauncher(backend, { plan, directory }) {
+      if (program === undefined) {
+        const built = languageOf(command)?.buildNative(command);
+        program = built === undefined ? command : `exec '${built}'`;
+      }
+      const shellCommand = program;
+      const common = createSharedContext(plan);
+      const clock = new RealClock();
+      const router = new Router(plan.seed, common.directory, clock);
+      return {
+        faults: router,
+        // Nodes need no address: all messages go through the router.
+        addressOf: () => ({ host: '', port: 0 }),
+        launch(launch, events) {
+          const { member } = launch;
+          const prefix = backend.prefixOf?.(member) ?? [];
+          const nodeCommand = prefix.length === 0 ? shellCommand : shellLine([...prefix, 'sh', '-c', shellCommand]);
+          const shared = { ...common, clock, router, command: nodeCommand };
+          return new NodeMember(shared, launch, join(directory, 'members', `${member}.log`), events);
+        },
+        async close() {
+          clock.close();
+          onMessages?.(router.routed);
+        },
+      };
+    },
+  });
+  return async (options) => {
+    try {
+      return await open(options);
+    } catch (error) {
+      if (!(error instanceof StartError)) throw error;
+      throw new UnavailableError(
+        `the program failed to start as a Maelstrom node: ${error.message}`,
+        command,
+        error.hint ?? 'fix the program, then retry',
+      );
+    }
+  };
+}
+
+/** Quotes a command as an `exec` line for `sh -c`. */
+function shellLine(command: readonly string[]): string {
+  return `exec ${command.map((arg) => `'${arg.replaceAll("'", `'\\''`)}'`).join(' ')}`;
+}

@@ -1,0 +1,118 @@
+/** Builds a recording from a stored run of any system under test. Histories contain no messages, so none are drawn. */
+
+import { executedPlan } from '../../../harness/model/executed-plan.ts';
+import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../../harness/model/history.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
+import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import { plural } from '../../../harness/util/format.ts';
+import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import { orderBySide, partitionLineOf } from '../../../reports/circle/layout.ts';
+import type { PlaybackFault, Recording } from '../../../reports/circle/recording.ts';
+import { versionOf } from '../../../reports/system-version.ts';
+import { clockText } from './fault-labels.ts';
+import { itemIdOf, Recorder } from './recorder.ts';
+
+export interface StoredPlayback {
+  readonly lines: readonly HistoryLine[];
+  /** Without the plan, the sides of a partition are unknown. */
+  readonly plan?: Plan | undefined;
+  /** Undefined if the run was not checked. */
+  readonly verdict?: RunVerdict | undefined;
+}
+
+/** Keeps the history lines that playback needs. Of all broadcasts and writes, it tracks only the first. */
+export class PlaybackLineFilter {
+  readonly lines: HistoryLine[] = [];
+  readonly #maxLines: number;
+  #itemId: string | undefined;
+
+  constructor(maxLines: number) {
+    this.#maxLines = maxLines;
+  }
+
+  /** Whether the line limit was exceeded, so that later lines were dropped. */
+  get isTruncated(): boolean {
+    return this.lines.length > this.#maxLines;
+  }
+
+  add(line: HistoryLine): void {
+    if (!this.isTruncated && this.#isNeeded(line)) this.lines.push(line);
+  }
+
+  #isNeeded(line: HistoryLine): boolean {
+    if (line.type !== 'observe') return STRUCTURAL_LINE_TYPES.includes(line.type);
+    if (isViewChange(line)) return true;
+    const itemId = itemIdOf(line);
+    this.#itemId ??= itemId;
+    return itemId !== undefined && itemId === this.#itemId;
+  }
+}
+
+const STRUCTURAL_LINE_TYPES: readonly string[] = ['environment', 'member', 'phase', 'fault', 'end'];
+const isViewChange = (line: HistoryLine): boolean =>
+  line.type === 'observe' && ['status', 'recall'].includes(line.kind);
+
+export function recordingOf({ lines, plan: planned, verdict }: StoredPlayback): Recording {
+  const plan = planned && executedPlan(planned, lines);
+  const faults = (plan?.faults ?? []) as readonly PlannedFault[];
+  const members = orderBySide(plan?.members.map(({ name }) => name) ?? namesIn(lines), faults);
+  const timed = lines.filter((line) => line.type !== 'environment');
+  // Lines from real members arrive late and out of order.
+  timed.sort((a, b) => a.time - b.time);
+  const tracksRumor = !timed.some(isViewChange);
+  const recorder = new Recorder(members, { tracksRumor, hasFormed: plan?.hasFormed });
+  for (const line of timed) recorder.line(line);
+  const heal = timed.find((line) => line.type === 'phase' && line.phase === 'heal') ?? timed.at(-1);
+  const loadMs = (heal?.time ?? 0) / 1e6;
+  return {
+    // Extend the recording to the last line, because the report may link to any time in the run.
+    ...recorder.columns(loadMs, 0, (timed.at(-1)?.time ?? 0) / 1e6),
+    members,
+    tracksRumor,
+    loadMs,
+    latencyMs: 1,
+    faults: faultIntervalsOf(timed, faults, members, loadMs),
+    description: descriptionText(lines, members, planned === undefined),
+    analysis: verdict,
+  };
+}
+
+export function namesIn(lines: readonly HistoryLine[]): string[] {
+  const names = new Set(lines.flatMap((line) => (line.type === 'member' ? [line.member] : [])));
+  return [...names].sort(new Intl.Collator('en', { numeric: true }).compare);
+}
+
+/** Returns the interval in which each fault was actually active, according to the history. */
+function faultIntervalsOf(
+  lines: readonly HistoryLine[],
+  faults: readonly PlannedFault[],
+  members: readonly string[],
+  loadMs: number,
+): PlaybackFault[] {
+  const faultLines = lines.filter((line): line is FaultLine => line.type === 'fault');
+  const final = lines.find((line): line is PhaseLine => line.type === 'phase' && line.phase === 'final');
+  return faultLines.flatMap((start): PlaybackFault[] => {
+    if (start.event !== 'start') return [];
+    const end = faultLines.find(
+      ({ event, fault, time }) => event === 'end' && fault === start.fault && time >= start.time,
+    );
+    const endMs = (end?.time ?? Number.POSITIVE_INFINITY) / 1e6;
+    // A fault that the heal does not end lasts until the final reads, and is shown as open-ended.
+    const outlastsHeal = final !== undefined && endMs >= final.time / 1e6;
+    const untilMs = outlastsHeal ? Number.POSITIVE_INFINITY : Math.min(loadMs, endMs);
+    const window = { atMs: start.time / 1e6, untilMs };
+    const fault = faults.find(({ id }) => id === start.fault);
+    if (fault === undefined) return [{ kind: start.kind, ...window, members: [], strength: '' }];
+    const targets = (fault.targets ?? []).map((name) => members.indexOf(name));
+    const strength = fault.type === 'clock-skew' ? clockText(fault.skewMs) : kindOf(fault).strength(fault);
+    return [{ kind: fault.type, ...window, members: targets, partition: partitionLineOf(fault, members), strength }];
+  });
+}
+
+function descriptionText(lines: readonly HistoryLine[], members: readonly string[], isWithoutPlan: boolean): string {
+  const header = lines.find((line): line is EnvironmentLine => line.type === 'environment');
+  const what = header?.product === undefined ? '' : ` of ${versionOf(header.product) ?? header.product}`;
+  const where = header === undefined ? '' : ` on ${header.cluster}`;
+  const more = isWithoutPlan ? ' Open its plan.json too, to see its partitions.' : '';
+  return `Stored run${what}: ${plural(members.length, 'member')}${where}. Its history has no messages.${more}`;
+}

@@ -1,0 +1,135 @@
+/** Swarm testing (Groce et al., 2012): each trial has a random subset of the subject's options and actions. */
+
+import { API_WORKLOAD, type Api, CALL_API, CALL_LIMITS, type DeclaredAction } from '../../../harness/model/api.ts';
+import { targetsOf } from '../../../harness/model/fault.ts';
+import { firstFaultMs, type Plan, type PlannedOperation } from '../../../harness/model/plan.ts';
+import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
+import { split } from '../../../harness/util/rng.ts';
+import type { Data, Random } from '../../../impl/protocol.ts';
+import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
+import { withLead } from '../generate/after-bootstrap.ts';
+import { sampleBoundaryValue } from './boundary-values.ts';
+
+const API_P = 0.7;
+/** A trial takes one of these as the probability of each option, and of each action. */
+const OPTION_PS = [0.03, 0.1, 0.25, 0.5];
+const ACTION_PS = [0.1, 0.25, 0.5];
+const MAX_CALLS_PER_ACTION = 4;
+/** A race needs certain calls at one member at once. So a plan with preemption has more actions, and calls them in bursts. */
+const BURSTS = { count: 4, spreadMs: 50, actionPs: [0.15, 0.3, 0.6] };
+/** Limits the product of a call's count and size, unless the count is 1. */
+const MAX_CALL_BYTES = 128 * 1024;
+
+/** Most plans begin with a healthy cluster, on which calls must succeed. Their messages have the rest of the lead to arrive. */
+const LEAD_P = 0.7;
+const LEAD_MS = 25_000;
+const HEALTHY_CALLS_MS = [5000, 10_000] as const;
+/** An earlier fault aims at the start-up, and stays there. */
+const STARTUP_MS = 1000;
+
+const pick = <T>(items: readonly T[], random: Random): T => items[random.int(items.length)] as T;
+
+export function withApiCalls(original: Plan, api: Api | undefined, catalog: PlanCatalog): Plan {
+  const random = split(original.seed, 'api');
+  const [channel, ...others] = original.channels;
+  if (api === undefined || channel === undefined || random.next() >= API_P) return original;
+  const [optionP, actionP] = [
+    pick(OPTION_PS, random),
+    pick(hasPreemption(original) ? BURSTS.actionPs : ACTION_PS, random),
+  ];
+  const declared = Object.entries(api.actions);
+  const certain = pick(declared, random);
+  const actions = declared.filter((action) => random.next() < actionP || action === certain);
+  const options: [string, Data][] = [
+    ...Object.entries(api.options).flatMap(([name, values]): [string, Data][] =>
+      random.next() < optionP ? [[name, pick(values, random)]] : [],
+    ),
+    ...actions.flatMap(([, { needs }]) => needs.map((name): [string, Data] => [name, true])),
+  ];
+  const quietMs = Math.min(firstFaultMs(original), original.closing.healAtMs);
+  const hasLead = actions.length > 0 && quietMs >= STARTUP_MS && random.next() < LEAD_P;
+  const plan = hasLead && quietMs < LEAD_MS ? withLead(original, Math.ceil(LEAD_MS - quietMs), catalog) : original;
+  const calls = sampleCalls(plan, actions, hasLead, random);
+  const deadlineMs = Math.max(plan.closing.deadlineMs, ...actions.map(([, { timeoutMs }]) => 2 * timeoutMs));
+  return {
+    ...plan,
+    channels: [{ ...channel, options: Object.fromEntries(options) }, ...others],
+    operations: [...plan.operations, ...calls].sort((a, b) => a.atMs - b.atMs),
+    closing: { ...plan.closing, deadlineMs },
+  };
+}
+
+function sampleCalls(
+  plan: Plan,
+  actions: readonly [string, DeclaredAction][],
+  hasLead: boolean,
+  random: Random,
+): PlannedOperation[] {
+  const names = plan.members.map(({ name }) => name);
+  const channel = plan.channels[0]?.name ?? '';
+  const firstId = plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
+  const calls: PlannedOperation[] = [];
+  const bursts = Array.from({ length: hasPreemption(plan) ? BURSTS.count : 0 }, () => {
+    const { member = pick(names, random), atMs } = sampleMoment(plan, [], false, random);
+    return { member, atMs };
+  });
+  for (const [action, declared] of actions) {
+    const moments = random
+      .sample(bursts, bursts.length)
+      .map((one) => ({ ...one, atMs: one.atMs + random.int(BURSTS.spreadMs) }));
+    for (let left = 1 + random.int(MAX_CALLS_PER_ACTION); left > 0; left--) {
+      const { member = pick(names, random), atMs } = moments.pop() ?? sampleMoment(plan, calls, hasLead, random);
+      const peers = names.filter((name) => name !== member);
+      const value = {
+        action,
+        peer: pick(peers, random) ?? member,
+        ...sampleAmounts(declared, random),
+        seed: random.int(CALL_LIMITS.seed),
+      };
+      const clamped = Math.max(1, Math.min(Math.round(atMs), Math.floor(plan.closing.healAtMs) - 1));
+      calls.push({
+        id: firstId + calls.length,
+        atMs: clamped,
+        member,
+        workload: API_WORKLOAD,
+        channel,
+        f: CALL_API,
+        value,
+      });
+    }
+  }
+  return calls;
+}
+
+/** A call comes on a healthy cluster, together with another, around the start or end of a fault, during start-up, or at any time. */
+function sampleMoment(
+  plan: Plan,
+  earlier: readonly PlannedOperation[],
+  hasLead: boolean,
+  random: Random,
+): { member?: string | undefined; atMs: number } {
+  const [fromMs, untilMs] = HEALTHY_CALLS_MS;
+  if (hasLead && random.next() < 0.55) return { atMs: fromMs + random.int(untilMs - fromMs) };
+  const roll = random.next();
+  const offsetMs = 2000 ** random.next();
+  if (roll < 0.25 && earlier.length > 0) {
+    const { member, atMs } = pick(earlier, random);
+    return { member: pick([member, undefined], random), atMs };
+  }
+  const faults = plan.faults.filter(({ type }) => type !== preempt.type);
+  if (roll < 0.6 && faults.length > 0) {
+    const fault = pick(faults, random);
+    const atMs = pick([fault.atMs - offsetMs, fault.atMs + offsetMs, fault.untilMs + offsetMs], random);
+    return { member: pick([...targetsOf(fault), undefined], random), atMs };
+  }
+  return { atMs: roll < 0.7 ? offsetMs : random.next() * plan.closing.healAtMs };
+}
+
+function sampleAmounts({ maxCount, maxSize }: DeclaredAction, random: Random): { count: number; size: number } {
+  const count = sampleBoundaryValue(1, Math.min(maxCount, CALL_LIMITS.count), random);
+  const size = sampleBoundaryValue(0, Math.min(maxSize, CALL_LIMITS.size), random);
+  if (count === 1 || count * size <= MAX_CALL_BYTES) return { count, size };
+  return random.next() < 0.5
+    ? { count, size: Math.floor(MAX_CALL_BYTES / count) }
+    : { count: Math.max(1, Math.floor(MAX_CALL_BYTES / size)), size };
+}

@@ -1,0 +1,237 @@
+/** `hearsay compare` for two searches: how a change to a protocol's code affected its verdicts and its typical metrics. */
+
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { isDirectory, readText, writeOutputFiles } from '../../../harness/app/execution/files.ts';
+import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
+import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
+import { type CliIo, createPaint } from '../../../harness/cli/common/io.ts';
+import { jsonLine } from '../../../harness/cli/common/json-output.ts';
+import { resultFiles } from '../../../harness/gates/multi-run/result-files.ts';
+import { UserError } from '../../../harness/model/errors.ts';
+import { missingEvidence } from '../../../harness/model/evidence.ts';
+import { exitCodeFor, worstExit } from '../../../harness/model/exit-code.ts';
+import { isComparable } from '../../../harness/slo/definitions.ts';
+import {
+  comparePairs,
+  DEFAULT_SEARCH_CHANGE,
+  MIN_CHANGED_TRIALS,
+  type PairedRow,
+  type SearchMetrics,
+} from '../../../harness/slo/paired.ts';
+import { formatNumber, percent, plural } from '../../../harness/util/format.ts';
+import { markdownText } from '../../../harness/util/markdown.ts';
+import { plainTable } from '../../../harness/util/plain-table.ts';
+import { FOOTER } from '../../../reports/markdown/layout.ts';
+import type { Outcome } from '../../../reports/summary/model.ts';
+import { resultText } from '../explore/summary.ts';
+import {
+  type ExploreFile,
+  exploreExitCode,
+  haveSamePlan,
+  parseExploreFile,
+  searchDifference,
+} from '../explore-file.ts';
+import { type VerdictChange, verdictChanges } from '../verdict-changes.ts';
+import { EXPLORE_FILE } from './explore-trials.ts';
+
+const resultFileOf = (path: string): string => (isDirectory(path) ? join(path, EXPLORE_FILE) : path);
+
+export function isSearch(path: string): boolean {
+  return basename(resultFileOf(path)) === EXPLORE_FILE && existsSync(resultFileOf(path));
+}
+
+interface CompareSearchesOptions {
+  readonly change?: number | undefined;
+  readonly out?: string | undefined;
+  readonly markdown?: true | undefined;
+  readonly json?: true | undefined;
+  readonly gate?: true | undefined;
+  readonly allowRegression?: true | undefined;
+}
+
+/** Compares two searches trial by trial. Rejects with a UserError if they are not comparable. */
+export async function compareSearches(
+  before: string,
+  after: string,
+  { change = DEFAULT_SEARCH_CHANGE, out, markdown, json, gate, allowRegression }: CompareSearchesOptions,
+  io: CliIo,
+): Promise<{ readonly text: string; readonly code: number }> {
+  const [a, b] = [await readSearch(before), await readSearch(after)];
+  const difference = searchDifference(a, b);
+  if (difference !== undefined) {
+    const hint = 'run both with the same flags and --seed';
+    throw new UserError(`the two searches differ in ${difference}`, undefined, hint);
+  }
+  const verdicts = verdictChanges(a, b);
+  const hasWorseVerdict = verdicts.some(({ change }) => change === 'worse');
+  const isSystem = a.space.system !== undefined;
+  for (const [{ all, measured }, path] of [
+    [a, before],
+    [b, after],
+  ] as const) {
+    if (hasWorseVerdict || (isSystem ? all : measured !== undefined)) continue;
+    throw new UserError(
+      'the search stored no metrics for its trials',
+      path,
+      'repeat it with --keep-going and --out DIR',
+    );
+  }
+  const [older, newer] = [metricsOf(a), metricsOf(b)];
+  // A search stores no histories, so values of another definition cannot be computed again.
+  const isOutdated = (name: string): boolean => ![a, b].every(({ definitions }) => isComparable(name, definitions));
+  const notComparable = [...new Set([...older.names, ...newer.names])].filter(isOutdated);
+  const trials = older.trials.filter(([trial]) => haveSamePlan(a, b, trial));
+  const comparable = { trials, names: older.names.map((name) => (isOutdated(name) ? '' : name)) };
+  const caveats = [...storedCaveats([a, b]), ...(isSystem ? [VERDICTS_ONLY] : [])];
+  const rows = comparePairs(comparable, newer, change);
+  const decided = ({ tally }: ExploreFile): number => tally.valid + tally.invalid;
+  const ownCode = gate && exploreExitCode(b.tally);
+  const result = {
+    rows,
+    verdicts,
+    trials: isSystem ? Math.min(decided(a), decided(b)) : maxTrials(rows),
+    notComparable,
+    ...(ownCode && { gate: `the newer search does not pass: ${resultText(b.tally, ownCode)}` }),
+    ...(a.generator !== b.generator && { plansDiffer: true }),
+    ...(caveats.length > 0 && { caveats }),
+  };
+  const hasRegression = hasWorseVerdict || rows.some((row) => row.change === 'worse');
+  const compared = exitCodeFor({ failed: hasRegression, unknown: missingEvidenceIn(result) !== undefined });
+  const code = worstExit([allowRegression ? undefined : compared, ownCode]);
+  const text = json ? jsonLine(result) : markdown ? markdownOf(result) : table(result, io);
+  const outDir = createOutDirectory(out);
+  if (outDir !== undefined) writeOutputFiles(outDir, resultFiles(outcomeOf(result, b, code), markdownOf(result)));
+  return { text, code };
+}
+
+function outcomeOf(result: ComparedSearches, { space }: ExploreFile, exitCode: number): Outcome {
+  const { rows, verdicts, caveats = [] } = result;
+  const status =
+    (['worse', 'unclear', 'better'] as const).find((change) => textsOf(verdicts, change).length > 0) ?? 'same';
+  return {
+    name: 'comparison of searches',
+    subject: space.protocols.join(', '),
+    result: { exitCode, reason: conclusion(result).replace('\n', '; ') },
+    changes: [
+      { name: 'verdicts', status, detail: verdicts.map(({ text }) => text).join('; ') || 'no verdict changed' },
+      ...rows.map((row) => ({
+        name: row.figure.name,
+        status: row.change,
+        detail: `${row.figure.doc}, ${ratioText(row)}`,
+      })),
+    ],
+    caveats,
+  };
+}
+
+const VERDICTS_ONLY = 'a search of a system has no metrics, so only its verdicts are compared';
+
+interface ComparedSearches {
+  /** The trials that both sides have a result for. */
+  readonly trials: number;
+  readonly verdicts: readonly VerdictChange[];
+  readonly rows: readonly PairedRow[];
+  /** The metrics that a side measured by another definition. */
+  readonly notComparable: readonly string[];
+  /** The sides come from versions of hearsay that generate different plans. */
+  readonly plansDiffer?: boolean;
+  readonly caveats?: readonly string[];
+  /** With `--gate`: why the newer search fails by itself. */
+  readonly gate?: string;
+}
+
+async function readSearch(path: string): Promise<ExploreFile> {
+  const file = resultFileOf(path);
+  if (isSearch(path)) return parseExploreFile(readText(file, 'the search result'), file);
+  const hint = 'pass two directories from hearsay explore --out, or two from hearsay nemesis --runs';
+  throw new UserError('one side is a search, and the other is not', path, hint);
+}
+
+const metricsOf = ({ tally, measured = [] }: ExploreFile): SearchMetrics => ({
+  names: measured,
+  trials: tally.figures,
+});
+
+const HEADINGS = ['metric', 'after / before', 'trials', 'higher', 'lower', ''];
+const CHANGE_LABELS = { worse: 'regression', better: 'improvement', same: 'unchanged' } as const;
+
+function cellsOf(row: PairedRow): string[] {
+  return [
+    row.figure.doc,
+    ratioText(row),
+    String(row.trials),
+    percent(row.higher),
+    percent(row.lower),
+    CHANGE_LABELS[row.change],
+  ];
+}
+
+/** Formats `1.3 times` or `1.9 times, never in 12 trials`. `lost` counts the trials in which the measured event no longer occurs. */
+function ratioText({ ratio, trials, lost }: PairedRow): string {
+  if (lost === trials) return 'never';
+  return `${formatNumber(ratio)} times${lost === 0 ? '' : `, never in ${plural(lost, 'trial')}`}`;
+}
+
+const maxTrials = (rows: readonly PairedRow[]): number => Math.max(0, ...rows.map(({ trials }) => trials));
+
+const textsOf = (verdicts: readonly VerdictChange[], change: VerdictChange['change']): string[] =>
+  verdicts.filter((each) => each.change === change).map(({ text }) => text);
+
+const notesOf = ({ caveats = [], verdicts }: ComparedSearches): string[] => [...caveats, ...textsOf(verdicts, 'same')];
+
+/** Returns the evidence that is missing to conclude "no regression", or undefined if there is enough. */
+function missingEvidenceIn({ trials, verdicts, notComparable, plansDiffer }: ComparedSearches): string | undefined {
+  if (plansDiffer) return 'not comparable: another version of hearsay generated other plans: repeat the older search';
+  if (notComparable.length > 0) {
+    return `not comparable: ${notComparable.join(', ')}; another version of hearsay defined them differently: repeat that search`;
+  }
+  const unclear = textsOf(verdicts, 'unclear');
+  if (unclear.length > 0) return `inconclusive: ${unclear.join('; ')}`;
+  if (trials === 0) return 'nothing to compare: no trial measured a metric on both sides';
+  const isEnough = trials >= MIN_CHANGED_TRIALS;
+  const missing = missingEvidence('noRegression', { before: trials, after: trials, isEnough });
+  return missing && `${missing}: repeat both searches with more --runs`;
+}
+
+function conclusion(result: ComparedSearches): string {
+  const { rows, notComparable } = result;
+  const listRows = (change: PairedRow['change']): string =>
+    [
+      ...textsOf(result.verdicts, change),
+      ...rows.filter((row) => row.change === change).map((row) => `${row.figure.doc} (${ratioText(row)})`),
+    ].join('; ');
+  const [regressions, improvements] = [listRows('worse'), listRows('better')];
+  const missing = missingEvidenceIn(result);
+  const caveat = notComparable.length === 0 ? '' : `; ${missing}`;
+  const compared = regressions === '' ? (missing ?? 'no regression') : `regressions: ${regressions}${caveat}`;
+  const first = result.gate === undefined ? compared : `${compared}; ${result.gate}`;
+  return improvements === '' ? first : `${first}\nimprovements: ${improvements}`;
+}
+
+function table(result: ComparedSearches, io: CliIo): string {
+  const { rows } = result;
+  const paint = createPaint(io, io.stdout);
+  const styles = { worse: 'red', better: 'green', same: 'gray' } as const;
+  const grid = plainTable({ head: HEADINGS, colAligns: ['left', 'right', 'right', 'right', 'right', 'left'] });
+  for (const row of rows)
+    grid.push([...cellsOf(row).slice(0, -1), paint(styles[row.change], CHANGE_LABELS[row.change])]);
+  const heading = `${plural(result.trials, 'trial')} of the same plans on both sides`;
+  return [
+    heading,
+    ...(rows.length === 0 ? [] : [grid.toString()]),
+    ...caveatLines(notesOf(result)),
+    conclusion(result),
+    '',
+  ].join('\n');
+}
+
+function markdownOf(result: ComparedSearches): string {
+  const { rows } = result;
+  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  const lines = [line(HEADINGS), '|---|---:|---:|---:|---:|---|', ...rows.map((row) => line(cellsOf(row)))];
+  const notes = notesOf(result)
+    .map((text) => `\nnote: ${markdownText(text)}\n`)
+    .join('');
+  return `**${conclusion(result).replace('\n', '. ')}**\n\n${lines.join('\n')}\n${notes}\n${FOOTER}\n`;
+}

@@ -1,0 +1,130 @@
+/** The flags of `hearsay explore` for real systems, and checks for incompatible flags. */
+
+import type { Command } from '@commander-js/extra-typings';
+import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
+import { flagOf } from '../../../harness/app/options/aliases.ts';
+import type { PlanOptions } from '../../../harness/app/options/plan-from-options.ts';
+import { once } from '../../../harness/cli/common/flags.ts';
+import { setOption } from '../../../harness/cli/common/load-flags.ts';
+import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../../../harness/cli/common/system-flags.ts';
+import { UserError } from '../../../harness/model/errors.ts';
+import type { ScopedExpectation } from '../../../harness/model/expectation.ts';
+import type { SystemFlags } from '../../systems/subject/real-system.ts';
+import { checkKinds, EXPLORE_PARSERS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
+import { SAMPLED_KINDS, SIMULATED_SYSTEM_KINDS } from '../generate/weighted-faults.ts';
+
+type SearchLoadOptions = Pick<PlanOptions, 'set' | 'rate' | 'seed'>;
+
+export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
+  readonly cluster?: ClusterName | undefined;
+  readonly upgradeTo?: readonly string[] | undefined;
+  readonly for?: number | undefined;
+  readonly faults?: FaultSelection | undefined;
+  readonly profile?: 'quick' | 'production' | 'random' | undefined;
+  readonly parallel?: number | undefined;
+  readonly members?: readonly [number, number] | undefined;
+  readonly time?: readonly [number, number] | undefined;
+  readonly keepGoing?: true | undefined;
+  /** The expected failures of hearsay.yaml. */
+  readonly expect?: readonly ScopedExpectation[] | undefined;
+  readonly out?: string | undefined;
+  readonly json?: true | undefined;
+}
+
+const MAX_CLUSTERS = 32;
+
+export function addSystemSearchFlags(command: Command): void {
+  command
+    .optionsGroup('With --system:')
+    .option(...BINARY_OPTION)
+    .option(...imageOption('run members in this container image; with --job, the image of its pods'))
+    .option(...STRICT_OPTION)
+    .option(
+      UPGRADE_OPTION[0],
+      'in sim, every plan has a rollout to this Go build, or to the configuration file or NAME=VALUE of a system',
+      UPGRADE_OPTION[2],
+    )
+    .option(
+      '--cluster <kind>',
+      'netns, docker, kubernetes with --image, or sim for a Go service (default: netns; docker with --image)',
+      once('--cluster', EXPLORE_PARSERS.cluster),
+    )
+    .optionsGroup('Plans:')
+    .option(
+      '--faults <kinds>',
+      `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all); all,-kill excludes one`,
+      once('--faults', EXPLORE_PARSERS.faults),
+    )
+    .option(...setOption('override a setting; repeatable'));
+}
+
+const SYSTEM_ONLY_FLAGS = ['image', 'strict', 'cluster'];
+const PROTOCOL_ONLY_FLAGS = ['protocol', 'program', 'workload', 'job'];
+const SIMULATOR_ONLY_FLAGS = ['runs', 'shard', 'upgradeTo', 'against'];
+const REAL_ONLY_FLAGS = ['image'];
+/** Flags that a Kubernetes Job determines itself. */
+const NON_JOB_FLAGS = ['program', 'binary', 'upgradeTo', 'parallel', 'shard', 'out', 'json'];
+
+const OWN_SEEDS = 'run a search with another --seed on each machine';
+/** The flags that `--against` refuses, with what to do instead. */
+const NOT_DIFFERENTIAL = {
+  shard: OWN_SEEDS,
+  job: OWN_SEEDS,
+  upgradeTo: 'name the new build with --binary: some plans then upgrade to it',
+  program: 'use nemesis --against',
+};
+
+/** Throws a UserError for any flag that this kind of search would ignore. */
+export function rejectIncompatibleFlags(options: object): void {
+  const given: Readonly<Record<string, unknown>> = { ...options };
+  const isSystem = given.system !== undefined;
+  for (const [flag, hint] of Object.entries(NOT_DIFFERENTIAL)) {
+    if (given.against !== undefined && given[flag] !== undefined)
+      throw new UserError('--against cannot be combined with this flag', flagOf(flag), hint);
+  }
+  if (given.minChange !== undefined && given.against === undefined)
+    throw new UserError('--min-change needs --against', undefined, 'add --against BUILD, or leave it out');
+  if (given.program !== undefined && given.protocol !== undefined) {
+    throw new UserError('--program cannot be combined with this flag', '--protocol', 'leave one of them out');
+  }
+  if (given.workload !== undefined && given.program === undefined && !isSystem) {
+    throw new UserError(
+      '--workload needs --program',
+      String(given.workload),
+      'add --program ./PROGRAM, or leave it out',
+    );
+  }
+  const isJob = given.job !== undefined && !isSystem;
+  const jobConflict = isJob ? NON_JOB_FLAGS.find((flag) => given[flag] !== undefined) : undefined;
+  if (jobConflict !== undefined)
+    throw new UserError('--job cannot be combined with this flag', `--${jobConflict}`, 'leave it out');
+  const { kinds, excluded } = (given.faults ?? {}) as FaultSelection;
+  if (given.upgradeTo !== undefined && excluded?.includes('rollout'))
+    throw new UserError('--upgrade-to needs rollouts', '--faults -rollout', 'leave one of them out');
+  const ofSystem = given.cluster === 'sim' ? SIMULATED_SYSTEM_KINDS : SAMPLED_KINDS;
+  if (kinds !== undefined && given.program === undefined) checkKinds(kinds, isSystem ? ofSystem : SIMULATED_KINDS);
+  const isSimulated = given.cluster === 'sim';
+  const misplaced = (isSimulated ? REAL_ONLY_FLAGS : SIMULATOR_ONLY_FLAGS).find((flag) => given[flag] !== undefined);
+  if (isSystem && misplaced !== undefined) {
+    throw isSimulated
+      ? new UserError('--cluster sim cannot be combined with this flag', flagOf(misplaced), 'leave one of them out')
+      : new UserError('with --system, this flag needs --cluster sim', flagOf(misplaced), 'add that, or leave it out');
+  }
+  if (isSystem && !isSimulated && Number(given.parallel) > MAX_CLUSTERS) {
+    throw new UserError('--parallel is too high for --system', String(given.parallel), `use at most ${MAX_CLUSTERS}`);
+  }
+  if (isSystem && given.profile === 'random') {
+    throw new UserError('--profile random cannot be combined with --system', undefined, 'use quick or production');
+  }
+  const allowed = isJob ? ['image'] : [];
+  const disallowed = isSystem ? PROTOCOL_ONLY_FLAGS : SYSTEM_ONLY_FLAGS.filter((flag) => !allowed.includes(flag));
+  const conflict = disallowed.find((flag) => given[flag] !== undefined);
+  if (conflict === undefined) return;
+  if (!isSystem)
+    throw new UserError('this flag needs --system', flagOf(conflict), 'add --system NAME, or leave it out');
+  throw new UserError('--system cannot be combined with this flag', `--${conflict}`, 'leave one of them out');
+}
+
+/** Returns the flags whose values a search of a service may choose for each trial. */
+export const omittedFlags = (flags: SystemSearchFlags) =>
+  (['members', 'time', 'profile'] as const).filter((flag) => flags[flag] === undefined);

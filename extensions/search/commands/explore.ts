@@ -1,0 +1,261 @@
+/** `hearsay explore`: generates random plans, simulates them on all cores, and collects the failures. */
+
+import { availableParallelism } from 'node:os';
+import type { Command } from '@commander-js/extra-typings';
+import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
+import { generateSeed, parseLoadRate, parseProtocols, parseSeed } from '../../../harness/app/options/parse-options.ts';
+import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
+import { addFileFlags, withFile } from '../../../harness/cli/common/file-flags.ts';
+import { createOutDirectory, fractionFlag, integerFlag, once, textFlag } from '../../../harness/cli/common/flags.ts';
+import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
+import { protocolOption } from '../../../harness/cli/common/load-flags.ts';
+import { programOption, systemOption } from '../../../harness/cli/common/system-flags.ts';
+import { UserError, unknownName } from '../../../harness/model/errors.ts';
+import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
+import { isGoProtocol } from '../../go/services/service-protocol.ts';
+import { withGoBuilds } from '../../go/subject/go-builds.ts';
+import { nodes } from '../../maelstrom/declaration.ts';
+import { withProgram } from '../../maelstrom/subject/program-as-protocol.ts';
+import { discoverApi } from '../api/discover.ts';
+import { DEFAULT_MIN_CHANGE } from '../differential/differential-search.ts';
+import { protocolBuilds, protocolsOf, systemBuilds } from '../explore/differential/builds.ts';
+import { EXPLORE_PARSERS } from '../explore/parse-options.ts';
+import { prepareLibraries } from '../explore/pool.ts';
+import type { Shard } from '../explore.ts';
+import { checkSpace, DEFAULT_SPACE } from '../generate/generate-trial.ts';
+import type { TrialSpace } from '../generate/trial-space.ts';
+import { exploreAgainst } from './explore-against.ts';
+import { simulatedSystemSpace } from './explore-simulated-system.ts';
+import { exploreSystem } from './explore-system.ts';
+import {
+  addSystemSearchFlags,
+  omittedFlags,
+  rejectIncompatibleFlags,
+  type SystemSearchFlags,
+} from './explore-system-flags.ts';
+import { exploreAndShow } from './explore-trials.ts';
+
+const MAX_PODS = 10_000;
+/** Default image for the pods of `--job`. */
+const NODE_IMAGE = 'node:22-slim';
+
+/** With `--against`, each plan runs at least twice, and few regressions need more members. */
+const DIFFERENTIAL_MEMBERS = [3, 5] as const;
+
+const HELP: CommandHelp = {
+  summary: 'search for bugs with random plans',
+  description:
+    'Search for bugs with random plans: in protocols, programs and Go services in the simulator, on all CPUs, or in a real system. Stops at the first failure; on real clusters, at the first that recurs.',
+  examples: [
+    ['explore --protocol textbook/swim', 'finds a bug within seconds'],
+    ['explore --runs 100000 --keep-going --out found', 'saves a plan for each kind of failure'],
+    ['explore --protocol memberlist --keep-going --for 10m'],
+    ['explore --protocol memberlist --binary ./checkout --against v0.7.0 --for 10m'],
+    ['explore --protocol dskit --faults all,-discovery', 'every kind of fault but one'],
+    ['explore --program ./my-broadcast', 'your Go program'],
+    ['explore --system redis --for 30m', 'a real system'],
+    ['explore --system alertmanager --cluster sim --for 10m', 'a Go service in the simulator'],
+    ['explore --system ./my-system.mjs --for 2h --keep-going --faults partition,kill'],
+  ],
+  notes: {
+    Terms:
+      'A trial is one random plan and its run. "pairs" are kinds of fault that were active together; "sometimes" are branches of a protocol that a search should reach.',
+    Metrics:
+      "With --keep-going and --out, each trial's metrics are stored. hearsay compare finds regressions between two searches with the same --seed.",
+    'With --against':
+      'Each plan runs with both builds, and some with both side by side. Failures that both have are listed and pass. A new failure gives exit code 1, and a worse metric 3, once further schedules confirm it.',
+    'Exit codes': [
+      '0 no violation',
+      '1 violation',
+      '2 a verdict is unknown, or no trial tested a claim that the flags allow',
+      EXIT_HELP.usage,
+      EXIT_HELP.interrupted,
+    ],
+  },
+};
+
+export function addExploreCommand(program: Command, io: CliIo, finish: Finish, known: ProtocolSet): void {
+  const command = addCommand(program, 'explore', HELP)
+    .optionsGroup('What to search (default: --protocol suite):')
+    .option(...protocolOption())
+    .option(...systemOption('a real system, or your adapter'))
+    .option(...programOption('a Maelstrom program for the simulator: Go, Rust or JavaScript source'))
+    .optionsGroup('Plans:')
+    .option(
+      '--workload <name>',
+      'with --program: broadcast (default), g-set, g-counter, ...',
+      once('--workload', EXPLORE_PARSERS.workload),
+    )
+    .option(
+      '--members <n|range>',
+      'cluster size: 7, or a range (default: 4-9; a simulated system: 3-4; otherwise with --against: 3-5)',
+      once('--members', EXPLORE_PARSERS.members),
+    )
+    .option(
+      '--time <duration|range>',
+      'duration of a run: 20s, or a range (default: 5s-30s, mostly short); a few plans need longer',
+      once('--time', EXPLORE_PARSERS.time),
+    )
+    .option(
+      '--profile <name>',
+      'quick, production or random settings (default: random for protocols, otherwise quick). On real clusters, quick retries a failure with production timeouts',
+      once('--profile', EXPLORE_PARSERS.profile),
+    )
+    .option(
+      '--rate <rate>',
+      'operations per workload, cluster-wide: 20/s (default: random)',
+      once('--rate', parseLoadRate),
+    )
+    .option('--seed <text>', 'same seed, same plans (default: random)', once('--seed', parseSeed))
+    .optionsGroup('Compare with an older build:')
+    .option(
+      '--against <build>',
+      "fail only on regressions from this Go checkout or version, or your protocol's old module",
+      textFlag('--against'),
+    )
+    .option(
+      '--min-change <p>',
+      `ignore smaller changes of metrics (default: ${100 * DEFAULT_MIN_CHANGE}%)`,
+      fractionFlag('--min-change'),
+    )
+    .optionsGroup('Search and output:')
+    .option(
+      '--runs <n>',
+      'trials in the simulator (default: 1000; with --for, no limit)',
+      once('--runs', EXPLORE_PARSERS.runs),
+    )
+    .option(
+      '--for <duration>',
+      'how long to search (default: 30m on real clusters)',
+      once('--for', EXPLORE_PARSERS.for),
+    )
+    .option('--keep-going', 'collect all failures')
+    .option(
+      '--parallel <n>',
+      'worker threads, or maximum concurrent clusters of a system (default: 1 per CPU)',
+      once('--parallel', EXPLORE_PARSERS.parallel),
+    )
+    .option(
+      '--shard <i/n>',
+      'run one part of the search, such as 2/4; hearsay merge combines the parts',
+      once('--shard', parseShard),
+    )
+    .option(
+      '--job <pods>',
+      'print a Kubernetes Job that shards the search over this many pods, for kubectl create --filename -',
+      integerFlag('--job', 1, MAX_PODS),
+    )
+    .option('--out <dir>', 'output directory (default: runs/TIME-SEED, only if something failed)', textFlag('--out'))
+    .option(...JSON_OPTION);
+  addSystemSearchFlags(command);
+  addFileFlags(command);
+  command.action(async (flags) => {
+    const { options, protocols: loaded } = await withFile(command, { options: flags, protocols: known }, io);
+    rejectIncompatibleFlags(options);
+    const { system, ...systemFlags }: SystemSearchFlags & { readonly system?: string } = options;
+    if (system !== undefined && systemFlags.cluster !== 'sim')
+      return finish(await exploreSystem(system, systemFlags, io));
+    const { program: node, workload = 'broadcast' } = options;
+    const names =
+      node === undefined ? checkProtocolNames(options.protocol ?? parseProtocols('suite'), loaded) : [nodes.name];
+    const builds = system === undefined && { binary: systemFlags.binary, upgradeTo: systemFlags.upgradeTo?.join(',') };
+    const current = withGoBuilds(withProgram(loaded, node), { protocols: names, ...builds });
+    const { against, minChange = DEFAULT_MIN_CHANGE } = options;
+    const compared =
+      against === undefined
+        ? undefined
+        : await (system === undefined
+            ? protocolBuilds(against, names, current)
+            : systemBuilds(against, { system, binary: systemFlags.binary }));
+    // A differential search takes its plans from the old build, which is known to start.
+    const protocols = compared && system === undefined ? await protocolsOf(compared.old, names) : current;
+    const { kinds: faults, excluded } = systemFlags.faults ?? {};
+    const protocolSpace = (): TrialSpace => ({
+      protocols: names,
+      ...protocols.sources.builds,
+      nodes: options.members ?? (compared ? DIFFERENTIAL_MEMBERS : DEFAULT_SPACE.nodes),
+      timeMs: options.time ?? DEFAULT_SPACE.timeMs,
+      settings: settingsOf(options.profile) ?? (node === undefined ? DEFAULT_SPACE.settings : 'quick'),
+      ...(node === undefined && (faults === undefined ? { deploys: true } : { faults })),
+      ...(excluded !== undefined && { excludedFaults: excluded }),
+      ...(node === undefined ? {} : { program: { workload, faults, overrides: systemFlags.set } }),
+      ...(node === undefined && systemFlags.set !== undefined && { overrides: systemFlags.set }),
+      ...(options.rate === undefined ? {} : { ratePerSecond: options.rate }),
+    });
+    const budgetMs = options.for;
+    const seeds = options.runs ?? (budgetMs === undefined ? 1000 : undefined);
+    const shard = options.shard ?? { index: 1, of: 1 };
+    checkShard(shard, seeds, options.seed);
+    const seed = options.seed ?? generateSeed();
+    const searched =
+      system === undefined
+        ? prepared(protocolSpace(), protocols, systemFlags)
+        : await simulatedSystemSpace(system, { ...systemFlags, binary: (compared?.old ?? systemFlags).binary }, seed);
+    const { expect = [] } = systemFlags;
+    const space = expect.length === 0 ? searched : { ...searched, expect };
+    const all = options.keepGoing === true;
+    if (options.job !== undefined) {
+      const { jobName, jobManifest } = await import('../explore/search-job.ts');
+      const search = { space, seed, seeds, budgetMs, all, of: options.job, hearsay: HEARSAY_VERSION };
+      io.stdout.write(await jobManifest(search, systemFlags.image ?? NODE_IMAGE, protocols));
+      io.stderr.write(
+        `seed ${seed}; when the Job has finished: ${formatCommand(`merge ${jobName(seed)}`, protocols)}\n`,
+      );
+      return;
+    }
+    const outDir = createOutDirectory(options.out);
+    const threads = options.parallel ?? availableParallelism();
+    const json = options.json === true;
+    const search = { protocols, space, seed, seeds, budgetMs, shard, all, threads, json, outDir };
+    finish(
+      await (compared ? exploreAgainst({ ...search, builds: compared }, minChange, io) : exploreAndShow(search, io)),
+    );
+  });
+}
+
+/** Stored searches call the random profile `drawn`. */
+function settingsOf(profile: SystemSearchFlags['profile']): TrialSpace['settings'] | undefined {
+  return profile === 'random' ? 'drawn' : profile;
+}
+
+/** Returns the space, once it is checked, its programs are built, and its custom Go services have started. */
+function prepared(
+  space: TrialSpace,
+  { catalog, byName, analyzerDeps }: ProtocolSet,
+  flags: SystemSearchFlags,
+): TrialSpace {
+  const faultFree = checkSpace(space, catalog);
+  prepareLibraries(space.protocols, catalog.protocols);
+  // A trial's first fault may precede the exits, which would then count as crashes.
+  if (![...byName.values()].some((one) => space.protocols.includes(one.name) && isGoProtocol(one))) return space;
+  const api = discoverApi(faultFree, analyzerDeps);
+  return { ...space, omitted: omittedFlags(flags), ...(api && { api }) };
+}
+
+function checkProtocolNames(names: readonly string[], protocols: ProtocolSet): readonly string[] {
+  const all = [...protocols.byName.keys()];
+  const unknown = names.find((name) => !all.includes(name));
+  if (unknown === undefined) return names;
+  throw unknownName('unknown --protocol', unknown, all, `use one or more of ${all.join(', ')}, or suite`);
+}
+
+function parseShard(text: string): Shard {
+  const match = /^(\d{1,6})\/(\d{1,6})$/.exec(text.trim());
+  const index = Number(match?.[1]);
+  const count = Number(match?.[2]);
+  if (match !== null && index >= 1 && index <= count) return { index, of: count };
+  throw new UserError('--shard must be I/N, with I from 1 to N', text, 'for example: --shard 2/4');
+}
+
+/** Throws a UserError unless the shards have an explicit shared seed and this shard has at least one trial. */
+function checkShard({ index, of: count }: Shard, seeds: number | undefined, seed: string | undefined): void {
+  const given = `${index}/${count}`;
+  if (count > 1 && seed === undefined) {
+    throw new UserError('--shard needs --seed', given, 'use the same --seed for all shards');
+  }
+  if (seeds !== undefined && index > seeds) {
+    const hint = `use at most ${seeds} shards`;
+    throw new UserError(`--shard has more shards than there are trials (${seeds})`, given, hint);
+  }
+}

@@ -1,0 +1,59 @@
+/** The failures of one run, by signatures that are fine enough that a known failure hides no other, and that survive edits of the code. */
+import { describeExitReason, parseExitReason } from '../../../harness/model/exit-reason.ts';
+import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { formatTimestamp } from '../../../harness/util/format.ts';
+import { undecidedProperties } from '../tally.ts';
+import { violatedProperties } from '../trial.ts';
+import { type MemberLogs, templateOf, withoutClosures } from './member-logs.ts';
+import type { RunFailure } from './pair.ts';
+
+const NO_CRASH = 'no-crash';
+
+type Entry = readonly [signature: string, failure: RunFailure];
+
+const nameOf = ({ channel, name }: PropertyResult): string => (channel === undefined ? name : `${channel}/${name}`);
+
+export class RunFailures {
+  readonly #logs: MemberLogs;
+  /** A checker keeps only one witness of each form. */
+  readonly #crashes: Entry[] = [];
+
+  constructor(logs: MemberLogs) {
+    this.#logs = logs;
+  }
+
+  line(line: HistoryLine): void {
+    if (line.type !== 'member' || line.event !== 'crash') return;
+    const { isUnexpected, cause, detail } = parseExitReason(line.reason);
+    const panic = this.#logs.takePanic(line.member);
+    if ((!isUnexpected && cause !== 'timeout') || cause === 'downed') return;
+    const summary = `${line.member} crashed at ${formatTimestamp(line.time)}: ${describeExitReason(line.reason ?? '')}`;
+    const signature = `${NO_CRASH}: ${panic ?? templateOf(describeExitReason(detail))}`;
+    this.#crashes.push([signature, { verdict: 'invalid', property: NO_CRASH, summary }]);
+  }
+
+  /** Crashes come first, since other failures follow from them. */
+  end(properties: readonly PropertyResult[]): Map<string, RunFailure> {
+    const violated = violatedProperties(properties);
+    const crashes = violated.some(({ name }) => name === NO_CRASH) ? this.#crashes : [];
+    const others = violated.filter(({ name }) => name !== NO_CRASH || crashes.length === 0).flatMap(violationsOf);
+    const undecided = undecidedProperties(properties).map((result): Entry => {
+      const property = nameOf(result);
+      return [`${property} is unknown`, { verdict: 'unknown', property, summary: result.reason }];
+    });
+    return new Map([...crashes, ...others, ...undecided]);
+  }
+}
+
+export function violationsOf(result: PropertyResult): Entry[] {
+  const property = nameOf(result);
+  const causes = (result.details?.causes ?? []) as readonly string[];
+  const forms = result.forms?.length ? result.forms : [{ form: undefined, witness: result.witness }];
+  return forms.flatMap(({ form, witness }) => {
+    const kind = form === undefined ? property : `${property} (${form})`;
+    const failure = { verdict: 'invalid', property, summary: witness?.summary ?? result.reason } as const;
+    const signatures = causes.length === 0 ? [kind] : causes.map((cause) => `${kind}: ${withoutClosures(cause)}`);
+    return signatures.map((signature): Entry => [signature, failure]);
+  });
+}

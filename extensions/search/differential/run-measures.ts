@@ -1,0 +1,154 @@
+/**
+ * What a differential search compares between two runs: declared metrics, and counts from the history and the logs. Traffic and logs are
+ * counted until the heal, because a run's length after it depends on the build.
+ */
+import { metricSpec } from '../../../harness/facts/metrics/catalogue.ts';
+import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
+import { readMetric } from '../../../harness/model/measurements.ts';
+import { excusedViolations } from '../../../harness/model/verdict-display.ts';
+import type { TrialResult } from '../trial.ts';
+import type { LogCounts, MemberLogs } from './member-logs.ts';
+import type { Measure } from './pair.ts';
+
+type Scale = Omit<Measure, 'value'>;
+
+interface Send {
+  readonly topic: string;
+  readonly member: string;
+  readonly time: number;
+  arrivedAt?: number;
+}
+
+const count = (least: number, margin: number, unit = 'count'): Scale => ({ type: 'count', unit, least, margin });
+/** A delay of a millisecond can make an event miss a round of gossip, or a poll. */
+const TIME: Scale = { type: 'sample', unit: 'ms', least: 100, margin: 1 };
+/** A call may repeat such a delay for each of a thousand items. */
+const CALL_TIME: Scale = { ...TIME, least: 2000, margin: 2 };
+const EVENTS = count(0.5, 2);
+const BYTES = count(500, 1, 'bytes');
+/** Timing moves traffic between kinds, and decides how many messages share a packet. */
+const BYTES_OF_KIND = count(300, 2, 'bytes');
+const MESSAGES = count(3, 2);
+const WARNINGS: Scale = { ...count(1.5, 5), type: 'log' };
+/** Only a flood counts, and not a new line for each packet. */
+const LOG_LINES = count(50_000, 200);
+
+/** The declared metrics that are compared, with the smallest change that counts. */
+const LEAST: Readonly<Record<string, number>> = {
+  detection_ms: TIME.least,
+  first_detection_ms: TIME.least,
+  partition_detection_ms: TIME.least,
+  unnoticed_death_ms: 1000,
+  return_ms: TIME.least,
+  refutation_ms: TIME.least,
+  merge_ms: TIME.least,
+  convergence_ms: TIME.least,
+  forming_ms: TIME.least,
+  write_all_ms: TIME.least,
+  delivery_ms: TIME.least,
+  operation_ms: TIME.least,
+  false_suspicions_per_member_hour: 0.5,
+  false_deaths_per_member_hour: 0.5,
+  partitions_unmerged: 0.5,
+  ghost_entries: 0.5,
+  broadcasts_missing: 0.5,
+};
+
+export class RunMeasures {
+  readonly #logs: MemberLogs;
+  readonly #sums = new Map<string, { readonly scale: Scale; sum: number; samples: number }>();
+  /** When each member last started, and when it was told to leave or stop since, ns. */
+  readonly #startedAt = new Map<string, number>();
+  readonly #endingAt = new Map<string, number>();
+  readonly #calls = new Map<number, { readonly action: string; readonly time: number }>();
+  /** By topic and payload. */
+  readonly #sends = new Map<string, Send>();
+  #errorsBeforeFaults: number | undefined;
+  #logsAtHeal: LogCounts | undefined;
+
+  constructor(logs: MemberLogs) {
+    this.#logs = logs;
+  }
+
+  line(line: HistoryLine): void {
+    if (line.type === 'observe') this.#observed(line);
+    else if (line.type === 'member') this.#memberEvent(line);
+    else if (line.type === 'fault') this.#errorsBeforeFaults ??= this.#logs.snapshot().errors;
+    else if (line.type === 'phase' && line.phase === 'heal') this.#logsAtHeal = this.#logs.snapshot();
+    else if ((line.type === 'fail' || line.type === 'info') && line.error !== MEMBER_DOWN)
+      this.#add(`failed ${line.f} operations`, EVENTS, 1);
+    else if (line.type === 'traffic' && this.#logsAtHeal === undefined) {
+      for (const [kind, [messages, bytes]] of Object.entries(line.sent)) {
+        this.#add('bytes sent', BYTES, bytes);
+        this.#add('messages sent', MESSAGES, messages);
+        this.#add(`bytes of ${kind}`, BYTES_OF_KIND, bytes);
+        this.#add(`messages of ${kind}`, MESSAGES, messages);
+      }
+    }
+  }
+
+  end(result: TrialResult): Map<string, Measure> {
+    for (const [key, least] of Object.entries(LEAST)) {
+      const { title = key, unit = '', shape } = metricSpec(key) ?? {};
+      // An event that never completed counts with the time for which it was watched.
+      const reading = readMetric(result, shape === 'distribution' ? `${key}.mean` : key);
+      if (reading !== undefined)
+        this.#add(title, { ...TIME, unit, least, margin: unit === 'ms' ? 1 : 2 }, reading.value);
+    }
+    for (const { topic, time, arrivedAt } of new Set(this.#sends.values())) {
+      if (arrivedAt === undefined) this.#add(`sends of ${topic} that reached nobody`, EVENTS, 1);
+      else this.#addTime(`first arrival of ${topic}`, CALL_TIME, time, arrivedAt);
+    }
+    for (const property of result.properties) {
+      const excused = excusedViolations([property]);
+      if (excused > 0) this.#add(`excused violations of ${property.name}`, EVENTS, excused);
+    }
+    const { lines, errors, warnings } = this.#logsAtHeal ?? this.#logs.snapshot();
+    this.#add('log lines', LOG_LINES, lines);
+    this.#add('errors logged before any fault', { ...WARNINGS, type: 'count' }, this.#errorsBeforeFaults ?? errors);
+    for (const [template, times] of warnings) this.#add(`log lines like '${template}'`, WARNINGS, times);
+    return new Map(
+      [...this.#sums].map(([title, { scale, sum, samples }]) => [
+        title,
+        { ...scale, value: scale.type === 'sample' ? sum / samples : sum },
+      ]),
+    );
+  }
+
+  #memberEvent({ member, event, time }: MemberLine): void {
+    if (event === 'up') {
+      this.#startedAt.set(member, time);
+      this.#endingAt.delete(member);
+    } else if (event === 'ready') this.#addTime('time until ready', TIME, this.#startedAt.get(member), time);
+    else if (event === 'leave' || event === 'terminate') this.#endingAt.set(member, time);
+    else if (event === 'stop' || event === 'crash') this.#addTime('shutdown', TIME, this.#endingAt.get(member), time);
+  }
+
+  #observed(line: ObserveLine): void {
+    if (line.kind === 'status' && (line.status === 'left' || line.status === 'dead'))
+      this.#addTime('leave propagation', TIME, this.#endingAt.get(line.subject), line.time);
+    else if (line.kind === 'call') this.#calls.set(line.call, line);
+    else if (line.kind === 'send') {
+      const send = { topic: line.topic, member: line.member, time: line.time };
+      for (const payload of line.payloads) this.#sends.set(`${line.topic} ${payload}`, send);
+    } else if (line.kind === 'receive') {
+      const send = this.#sends.get(`${line.topic} ${line.payload}`);
+      if (send !== undefined && send.member !== line.member) send.arrivedAt ??= line.time;
+    } else if (line.kind === 'return') {
+      const { action, time } = this.#calls.get(line.call) ?? {};
+      if (line.outcome === 'ok') this.#addTime(`duration of ${action}`, CALL_TIME, time, line.time);
+      else this.#add(`failed or rejected calls of ${action}`, EVENTS, 1);
+    }
+  }
+
+  #addTime(title: string, scale: Scale, from: number | undefined, until: number): void {
+    if (from !== undefined) this.#add(title, scale, (until - from) / 1e6);
+  }
+
+  #add(title: string, scale: Scale, value: number): void {
+    const entry = this.#sums.get(title) ?? { scale, sum: 0, samples: 0 };
+    entry.sum += value;
+    entry.samples++;
+    this.#sums.set(title, entry);
+  }
+}

@@ -1,0 +1,33 @@
+/** The last step of every generated plan, whatever its subject and strategy: what a search adds once the faults are chosen. */
+
+import { isProgram, isSystem } from '../../../harness/model/declarations.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
+import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
+import type { AnyDeclaration } from '../../../impl/protocol.ts';
+import { withApiCalls } from '../api/sample-calls.ts';
+import { withEndAfterDetection } from './after-detection.ts';
+import { withIdleCheck } from './idle-check.ts';
+import type { TrialSpace } from './trial-space.ts';
+
+export interface FinishContext {
+  /** The protocols or the system that the members run. */
+  readonly subjects: readonly AnyDeclaration[];
+  readonly catalog: PlanCatalog;
+  readonly isSimulated: boolean;
+  /** Empty in a search of real processes. */
+  readonly space: Partial<TrialSpace>;
+}
+
+/** Whether members run a library or a system in the simulator. */
+export const isService = ({ subjects, isSimulated, space }: FinishContext): boolean =>
+  isSimulated && space.program === undefined && subjects.some((one) => isProgram(one) || isSystem(one));
+
+/** Applied in order. Each draws from a random stream of its own. */
+const STEPS: readonly ((plan: Plan, context: FinishContext) => Plan)[] = [
+  (plan, { space, catalog }) => withApiCalls(plan, space.api, catalog),
+  (plan, context) => (isService(context) ? withEndAfterDetection(plan) : plan),
+  (plan, context) => withIdleCheck(plan, context, isService(context)),
+];
+
+export const finishPlan = (plan: Plan, context: FinishContext): Plan =>
+  STEPS.reduce((current, step) => step(current, context), plan);

@@ -1,0 +1,127 @@
+/** Executes the missing runs, round-robin over the systems, so that a slow period on the host affects all of them equally. */
+import { join } from 'node:path';
+import { storeSummary, summaryOf } from '../../../harness/app/execution/run-summary.ts';
+import { type CheckedRun, concurrencyOf } from '../../../harness/gates/runner/arm.ts';
+import type { RunObserver, RunRecords } from '../../../harness/gates/runner/capabilities.ts';
+import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
+import { buildStateOf, otherBuildError } from '../../../harness/gates/runner/finished-runs.ts';
+import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
+import { machineText } from '../../../harness/run/run-and-store.ts';
+import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
+import { SUMMARY_FILE, type Summary } from '../../../harness/slo/summary.ts';
+import { type CellArm, cellArm } from './cell-arm.ts';
+import {
+  type BenchmarkCell,
+  type ContenderSetup,
+  cellDirectory,
+  cellsOf,
+  recordDiscardReason,
+  storedRuns,
+  summaryIn,
+} from './cells.ts';
+import { readStoredDefinitions } from './corpus.ts';
+import type { Contender } from './definitions.ts';
+import { ineffectiveFaultReason } from './ineffective-faults.ts';
+import { summarizeForBenchmark } from './run-figures.ts';
+
+export interface BenchmarkRuns {
+  readonly cells: readonly BenchmarkCell[];
+  readonly setups: ReadonlyMap<Contender, ContenderSetup>;
+  /** Runs per combination of system, settings and scenario. */
+  readonly runs: number;
+  /** Time budget. No run starts after it has elapsed. */
+  readonly budgetMs: number;
+  /** Maximum number of concurrent clusters. */
+  readonly parallel: number | undefined;
+  /** Output directory, which may contain runs of an earlier invocation. */
+  readonly out: string;
+  log(line: string): void;
+}
+
+/** A run's summary stands for it. The stored definitions vouch for its plan, whose fault times may be those of another `--runs`. */
+const RECORDS: RunRecords<Summary> = {
+  resultIn: summaryIn,
+  legacyMarkerIn(directory) {
+    const summary = summaryIn(directory);
+    return summary && { file: join(directory, SUMMARY_FILE), version: summary.subject?.version };
+  },
+};
+
+/**
+ * Returns the run numbers in van der Corput order: 1, 9, 5, 3, 7, ... A run's number decides its fault times, so in ascending order a
+ * benchmark that stops early would have only the earliest.
+ */
+export function spreadOrder(runs: readonly number[]): number[] {
+  const reversed = (index: number): number => (index === 0 ? 0 : ((index % 2) + reversed(Math.floor(index / 2))) / 2);
+  return runs.toSorted((a, b) => reversed(a - 1) - reversed(b - 1));
+}
+
+/** Rejects with a UserError, before any run, if the directory has runs of another build of one of the systems. */
+export async function runBenchmark(benchmark: BenchmarkRuns): Promise<StopReason> {
+  const { runs, budgetMs, parallel, log } = benchmark;
+  const lastStartMs = performance.now() + budgetMs;
+  const arms = await checkedArms(benchmark);
+  const real = arms.filter(({ target }) => target.cluster !== 'sim');
+  const exclusive = real.filter(({ target }) => concurrencyOf(target, undefined) === 1);
+  // The cheapest first. Mixed with the others, a system that runs alone would make each round wait for its slowest run.
+  const groups = [
+    { arms: arms.filter((arm) => !real.includes(arm)) },
+    { arms: real.filter((arm) => !exclusive.includes(arm)), parallel },
+    { arms: exclusive },
+  ];
+  const observer = createRecorder(benchmark);
+  for (const group of groups.filter((each) => each.arms.length > 0)) {
+    const ended = await runExperiment({
+      ...group,
+      ...{ runs, lastStartMs, measure, observer, log },
+      order: spreadOrder,
+      records: RECORDS,
+      // Systems are compared by their times.
+      isConclusive: () => false,
+      onError: (error) => log(`discarded a run that failed: ${error instanceof Error ? error.message : error}`),
+    });
+    if (ended !== 'all') return ended;
+  }
+  return 'all';
+}
+
+/** The report shows every stored run, so the builds of other cases, settings and run numbers than this call's are checked too. */
+async function checkedArms({ cells, setups, runs, out }: BenchmarkRuns): Promise<CellArm[]> {
+  const requested = new Set(cells.map(cellDirectory));
+  const others = cellsOf([...setups.keys()], (await readStoredDefinitions(out)).scenarios).filter(
+    (cell) => !requested.has(cellDirectory(cell)) && storedRuns(out, cell).length > 0,
+  );
+  const arms: CellArm[] = [];
+  for (const cell of [...cells, ...others]) {
+    const setup = setups.get(cell.contender);
+    if (setup === undefined) continue;
+    const arm = await cellArm(cell, setup, runs, out);
+    for (const directory of storedRuns(out, cell).map(({ folder }) => join(out, folder))) {
+      if ((await buildStateOf(arm, directory, RECORDS)) === 'other-build') throw otherBuildError(directory);
+    }
+    if (cells.includes(cell)) arms.push(arm);
+  }
+  return arms;
+}
+
+/** Throws if a fault had no observed effect, since the metrics would not describe the scenario. */
+function measure({ plan, verdict, context }: CheckedRun, { cell, target, tested }: CellArm): Summary {
+  const noEffect = ineffectiveFaultReason(verdict.properties);
+  if (noEffect !== undefined && verdict.isOverloaded !== true) throw new Error(noEffect);
+  const runs = [summarizeForBenchmark(verdict, context, cell.scenario)];
+  return summaryOf(plan, { cluster: target.cluster, version: tested?.version, build: tested?.build, runs });
+}
+
+function createRecorder({ cells, runs, out, log }: BenchmarkRuns): RunObserver<CellArm, Summary> {
+  let done = cells.reduce((sum, cell) => sum + Math.min(runs, storedRuns(out, cell).length), 0);
+  return {
+    finished(summary, { cell, directoryOf }, run) {
+      const directory = directoryOf(run);
+      writeAtomically(join(directory, MARKERS.machine), `${machineText()}, ${new Date().toISOString().slice(0, 10)}\n`);
+      storeSummary(directory, summary);
+      recordDiscardReason(out, cell, undefined);
+      log(`${++done} of ${cells.length * runs} runs: ${cellDirectory(cell)}, run ${run}, ${summary.runs[0]?.verdict}`);
+    },
+    discarded: (reason, { cell }) => recordDiscardReason(out, cell, reason),
+  };
+}

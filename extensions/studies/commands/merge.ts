@@ -1,0 +1,67 @@
+/** `hearsay merge`: combines the results of `hearsay explore --shard` or `hearsay benchmark` from several machines. */
+
+import { join } from 'node:path';
+import type { Command } from '@commander-js/extra-typings';
+import { isDirectory, readText } from '../../../harness/app/execution/files.ts';
+import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
+import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
+import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
+import { addCommand, type CommandHelp, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
+import { EXIT } from '../../../harness/model/verdict.ts';
+import { plural } from '../../../harness/util/format.ts';
+import { EXPLORE_FILE, showExploration } from '../../search/commands/explore-trials.ts';
+import { isJob, readJob } from '../../search/explore/search-job.ts';
+import { exploreExitCode, mergeExploreFiles, parseExploreFile } from '../../search/explore-file.ts';
+import { isBenchmark, mergeBenchmarks } from '../benchmark/merge-benchmarks.ts';
+import { showBenchmark } from '../benchmark/show-benchmark.ts';
+
+const HELP: CommandHelp = {
+  summary: 'combine the shards of a search, or the parts of a benchmark',
+  description: 'Combine the shards of a search, or the parts of a benchmark, from several machines.',
+  examples: [
+    ['explore --runs 100000 --keep-going --seed x --shard 1/2 --out part1', 'on one machine'],
+    ['explore --runs 100000 --keep-going --seed x --shard 2/2 --out part2', 'on another'],
+    ['merge part1 part2 --out merged'],
+  ],
+  notes: { 'Exit codes': 'as for explore' },
+};
+
+export function addMergeCommand(program: Command, io: CliIo, finish: Finish, protocols: ProtocolSet): void {
+  addCommand(program, 'merge', HELP)
+    .argument('<parts...>', 'directories, explore.json files, or the Job of explore --job: job/NAME')
+    .option('--out <dir>', 'output directory (default: runs/TIME-SEED; a search needs one only if it failed)')
+    .option(...JSON_OPTION)
+    .action(async (paths, options) => {
+      if (paths.every(isBenchmark)) {
+        const merged = createRunDirectory(options.out, 'benchmark', new Date());
+        try {
+          io.stderr.write(`merged ${plural(await mergeBenchmarks(paths, merged.path), 'run')}\n`);
+          io.stdout.write(await showBenchmark(merged.path));
+        } catch (error) {
+          // A partial merge would look complete.
+          merged.discard();
+          throw error;
+        }
+        return finish(EXIT.ok);
+      }
+      const files = [];
+      for (const path of paths) {
+        const file = isDirectory(path) ? join(path, EXPLORE_FILE) : path;
+        if (isJob(file)) files.push(...(await readJob(file)));
+        else files.push({ path: file, file: await parseExploreFile(readText(file, 'the search result'), file) });
+      }
+      const combined = mergeExploreFiles(files);
+      const outDir = createOutDirectory(options.out);
+      try {
+        const hasFailures = combined.tally.groups.length > 0;
+        const resultDir =
+          outDir ?? (hasFailures ? createRunDirectory(undefined, combined.seed, new Date()) : undefined);
+        showExploration(combined, resultDir, options.json === true, io, protocols);
+      } catch (error) {
+        outDir?.discard();
+        throw error;
+      }
+      finish(exploreExitCode(combined.tally));
+    });
+}

@@ -1,0 +1,33 @@
+/** Returns the program and install command of an unpackaged JVM system. The installer downloads the jars and writes a start script. */
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { UnavailableError } from '../../../../harness/model/errors.ts';
+import type { System } from '../../../../harness/model/system.ts';
+
+export function jvmProgramOf(name: string): Pick<System, 'program' | 'install'> {
+  return { program: join(installDirOf(name), 'member'), install: `sh ${installerOf(name)}` };
+}
+
+function installDirOf(name: string): string {
+  return join(homedir(), '.hearsay', name);
+}
+
+/** Returns the path of a Java agent, which is needed even if the system runs from an image. `why` is the error if it is missing. */
+export function javaAgentPath(name: string, agent: string, why: string): string {
+  const file = join(installDirOf(name), 'agents', `${agent}.jar`);
+  if (existsSync(file)) return file;
+  throw new UnavailableError(why, file, `run sh ${installerOf(name)} --agent`);
+}
+
+/** Locates the system's install.sh in this package, from both the source tree and the build. */
+function installerOf(name: string): string {
+  const file = join('examples', name, 'install.sh');
+  for (let dir = dirname(fileURLToPath(import.meta.url)); dir !== dirname(dir); dir = dirname(dir)) {
+    if (!existsSync(join(dir, file))) continue;
+    const path = relative(process.cwd(), join(dir, file));
+    return path.startsWith('..') ? join(dir, file) : path;
+  }
+  return file;
+}

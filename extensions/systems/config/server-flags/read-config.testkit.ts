@@ -1,0 +1,59 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { stringify } from 'yaml';
+import { readSystemConfig } from '../../../../harness/app/options/system-config.ts';
+import type { Subject } from '../../../../harness/app/subjects/subject.ts';
+import type { PlannedConfig } from '../../../../harness/model/plan.ts';
+import { alertmanager } from '../../adapters/alertmanager/alertmanager.ts';
+import { consul } from '../../adapters/consul/consul.ts';
+import { redis } from '../../adapters/redis/redis.ts';
+import { serf } from '../../adapters/serf/serf.ts';
+
+const SYSTEMS = { alertmanager, consul, redis, serf };
+
+export type SystemName = keyof typeof SYSTEMS;
+/** Texts by path. The first is the one for `--config`. */
+export type Files = Readonly<Record<string, string>>;
+
+/** Returns the path of the first file. */
+export function writeFiles(root: string, files: Files): string {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+  return join(root, Object.keys(files)[0] ?? '');
+}
+
+export function readConfigOf(name: SystemName, files: Files, selector = ''): PlannedConfig {
+  const root = mkdtempSync(join(tmpdir(), 'hearsay-flags-'));
+  const subject = { ...SYSTEMS[name], only: SYSTEMS[name] } as unknown as Subject;
+  try {
+    return readSystemConfig(writeFiles(root, files) + selector, subject).planned;
+  } finally {
+    rmSync(root, { recursive: true, force: true });
+  }
+}
+
+/** A pod `p` whose container `main` has the ConfigMap with `data` at /conf, and an empty volume at /scratch. */
+export function manifestOf(container: object, data: Files = {}, init?: object): string {
+  const volumeMounts = [
+    { name: 'conf', mountPath: '/conf' },
+    { name: 'scratch', mountPath: '/scratch' },
+  ];
+  const spec = {
+    initContainers: init && [{ name: 'init', volumeMounts, ...init }],
+    containers: [
+      { name: 'exporter', image: 'redis-exporter', args: ['--hz', '1'] },
+      { name: 'main', volumeMounts, ...container },
+    ],
+    volumes: [
+      { name: 'conf', configMap: { name: 'c' } },
+      { name: 'scratch', emptyDir: {} },
+    ],
+  };
+  return [
+    stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c' }, data }),
+    stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec }),
+  ].join('---\n');
+}

@@ -1,0 +1,84 @@
+/** Runs the negative controls of an adapter. A run ends as soon as all its controls are decided. */
+
+import type { BatchRunOptions } from '../../../harness/app/execution/run-once.ts';
+import { openerOf } from '../../../harness/app/subjects/choose-subject.ts';
+import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
+import { UnavailableError } from '../../../harness/model/errors.ts';
+import type { HistorySink } from '../../../harness/model/history.ts';
+import { runPlan } from '../../../harness/run/run-plan.ts';
+import { type ControlRun, controlRuns } from './control-plans.ts';
+import type { Decision } from './controls.ts';
+import { ControlEvidence } from './evidence.ts';
+
+export interface AdapterCheck extends Decision {
+  readonly check: string;
+}
+
+async function execute(
+  { subject, cluster, plan, signal: interrupt, onLine }: BatchRunOptions,
+  controls: ControlRun['controls'],
+) {
+  const evidence = new ControlEvidence();
+  const decisions = new Map<string, Decision>();
+  const decided = new AbortController();
+  let hasTimedOut = false;
+  const decide = (isOver: boolean): void => {
+    hasTimedOut ||= isOver && decisions.size < controls.size;
+    for (const [check, control] of controls) {
+      const decision = decisions.get(check) ?? control(evidence, isOver);
+      if (decision !== undefined) decisions.set(check, decision);
+    }
+    // Deferred, because ending a run records lines.
+    if (decisions.size === controls.size) queueMicrotask(() => decided.abort());
+  };
+  const record: HistorySink = (line) => {
+    onLine?.(line);
+    evidence.add(line);
+    decide(line.type === 'fault' && line.event === 'end');
+  };
+  let undecided: Decision = { verdict: 'unknown', reason: 'the run ended before its fault did' };
+  let isOverloaded: true | undefined;
+  decide(false);
+  if (decisions.size < controls.size) {
+    const signal = AbortSignal.any([interrupt, decided.signal]);
+    try {
+      const open = await openerOf(plan, cluster, subject, {});
+      ({ isOverloaded } = await runPlan({
+        plan,
+        cluster,
+        open,
+        deps: subject.registry.analyzerDeps,
+        signal,
+        record,
+        pollLoad: true,
+      }));
+    } catch (error) {
+      if (!(error instanceof UnavailableError)) throw error;
+      undecided = { verdict: 'unknown', reason: error.message };
+    }
+  }
+  const checks = [...controls.keys()].map((check) => ({ check, ...(decisions.get(check) ?? undecided) }));
+  return interrupt.aborted ? undefined : { result: { checks, hasTimedOut }, isOverloaded };
+}
+
+/** Resolves to undefined if interrupted. A run that times out on an overloaded host is repeated. */
+export async function runControls(
+  subject: SystemSubject,
+  log: (line: string) => void,
+): Promise<AdapterCheck[] | undefined> {
+  let checks: AdapterCheck[] | undefined;
+  const target = { cluster: subject.defaults.cluster, subject };
+  await runExperiment({
+    arms: controlRuns(subject).map(({ plan, controls }) => ({ target, planOf: () => plan, controls })),
+    runs: 1,
+    parallel: 2,
+    log,
+    executor: { execute: (options, { arm }) => execute(options, arm.controls) },
+    isConclusive: ({ hasTimedOut }) => !hasTimedOut,
+    onRound(results) {
+      checks = results.flatMap(({ result }) => result.checks);
+    },
+  });
+  return checks;
+}

@@ -1,0 +1,49 @@
+/** Refuses a plan that a system cannot run. The simulator refuses the same, so that real processes can repeat each of its runs. */
+
+import { conditionsOf } from '../../../harness/model/conditions.ts';
+import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
+import type { Plan, PlannedConfig } from '../../../harness/model/plan.ts';
+import type { AnySystem } from '../../../harness/model/system.ts';
+import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
+import { hitsColdStart } from '../../../nemesis/discovery.ts';
+
+/** Throws a UserError. `where` is undefined for real processes. */
+export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): void {
+  checkPreload(plan);
+  const channel = plan.channels.find(({ protocol }) => protocol === system.name);
+  for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
+  if (channel === undefined) return;
+  checkKeys(system.name, 'bounds()', system.bounds(channel.settings, conditionsOf(plan, where ?? 'local')), 'warn');
+}
+
+/** What kingpin, Go's flag package and mapstructure say about an option that the program lacks. */
+const UNKNOWN_OPTION = /unknown long flag|flag provided but not defined|has invalid keys/;
+
+export function startFailure({ name }: AnySystem, reason: string, knownHint?: string): UnavailableError {
+  const hint = UNKNOWN_OPTION.test(reason)
+    ? 'this version lacks that option: choose another with --binary or --image, or remove the option'
+    : 'fix that, then retry';
+  return new UnavailableError(`${name} failed to start: ${reason}`, undefined, knownHint ?? hint);
+}
+
+/** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */
+function checkConfig(config: PlannedConfig | undefined, system: AnySystem): void {
+  if (config === undefined) return;
+  let allowed: readonly string[] = [];
+  try {
+    allowed = system.readConfig?.(config.lines.join('\n')).lines ?? [];
+  } catch {
+    // No line is allowed, so the error below names the first one.
+  }
+  const forbidden = config.lines.find((line) => !allowed.includes(line));
+  if (forbidden === undefined) return;
+  const what = `the plan has a ${config.file} line that hearsay does not allow for ${system.name}`;
+  throw new UserError(what, forbidden, 'remove it from the plan');
+}
+
+function checkPreload({ faults, preload }: Plan): void {
+  if (preload !== undefined && faults.some(hitsColdStart)) {
+    const hint = 'add the option restarts to --discovery, or leave one of them out';
+    throw new UserError('--preload needs a cluster that has formed before the run', '--discovery', hint);
+  }
+}

@@ -1,0 +1,30 @@
+/** Explains to the user why a member does not respond. The hint comes first, because long messages are truncated. */
+import { rewordClientError } from '../../../harness/model/client-error.ts';
+import type { Member } from '../../../harness/model/system.ts';
+
+/** The systems' errors for missing or wrong credentials, each with what to do. Consul and Serf have tokens, but no users. */
+const ACCESS_HINTS: readonly (readonly [error: RegExp, hint: string])[] = [
+  [/\bNOPERM\b|has no \w+ permission/, 'set HEARSAY_USERNAME to a user with this permission'],
+  [/^(consul|serf)\b.*(\b40[13]\b|[Aa]uthentication)/, 'set HEARSAY_PASSWORD'],
+  [
+    /\bNOAUTH\b|\bWRONGPASS\b|(?:answered|returned) 40[13]\b|[Aa]uthentication|password are incorrect/,
+    'set HEARSAY_USERNAME or HEARSAY_PASSWORD',
+  ],
+];
+
+export const accessHintOf = (message: string): string | undefined =>
+  ACCESS_HINTS.find(([error]) => error.test(message))?.[1];
+
+export function errorMessageOf(error: unknown): string {
+  // The cause of a fetch error contains the real reason.
+  const { cause = error } = error instanceof Error ? error : {};
+  return rewordClientError(cause instanceof Error ? cause.message : String(cause));
+}
+
+/** Formats an error thrown by an adapter call. `ifRefused` is the message to show instead if the connection was refused. */
+export function describeMemberError(error: unknown, { ifRefused }: Pick<Member, 'ifRefused'> = {}): string {
+  const message = errorMessageOf(error);
+  const hint = accessHintOf(message);
+  if (hint !== undefined) return `${hint}: ${message}`;
+  return ifRefused !== undefined && /ECONNREFUSED|no connection/.test(message) ? ifRefused : message;
+}

@@ -1,0 +1,194 @@
+/**
+ * The driver (dist/driver.js): one process in a run's network that talks to all members of a system, from an address that no fault
+ * affects. It exchanges JSON lines on stdin and stdout, and exits when stdin closes. Arguments: the system (as in `--system`, or the
+ * socket of an in-process adapter) and an optional mode. Without a mode, the cluster ends with the run.
+ * - `remote`: members' packets bypass the driver's network, so it cannot count them.
+ * - `attached`: like `remote`, for an existing cluster. `anyway`: like `attached`, but the members need not agree at the start.
+ * - `reusable`: later runs will reuse the cluster. `reused`: this is such a later run.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { format } from 'node:util';
+import type { ProxyCommand } from '../../../harness/clusters/common/backend.ts';
+import { NO_TRAFFIC, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
+import { StallMonitor } from '../../../harness/clusters/common/stall-monitor.ts';
+import { HUB } from '../../../harness/clusters/netns/star-topology.ts';
+import type { Member } from '../../../harness/model/system.ts';
+import { connectRemoteAdapter } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
+import { listenTcpProxy } from '../../../harness/subjects/adapter/tcp-proxy.ts';
+import { sendConsoleToStderr } from '../../../harness/subjects/protocols/console-to-stderr.ts';
+import { LineSplitter } from '../../../harness/util/line-splitter.ts';
+import { localShell } from '../../../nemesis/linux/shell.ts';
+import { loadSystem, systems } from '../registry.ts';
+import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
+import { keyPrefixOf } from './member-proxy.ts';
+import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
+import type { PreloadCommand, PreloadResponse } from './preload.ts';
+import { readAllSettings, type SettingsReport } from './read-settings.ts';
+import { type RejoinCommand, type RejoinResponse, rejoinMembers } from './rejoin.ts';
+import { type DriverCommand, type DriverReport, RunDriver } from './run-driver.ts';
+import { watchMembers } from './watch-members.ts';
+
+/** Requests read-only polling of these members' views. */
+export interface WatchCommand {
+  readonly watch: readonly Member[];
+}
+
+/** Requests the settings of members that are already running. */
+export interface SettingsCommand {
+  readonly settingsOf: readonly Member[];
+}
+
+/** Requests the data directories of members that are already running. */
+export interface DataDirectoriesCommand {
+  readonly dataDirectoriesOf: readonly Member[];
+}
+
+export interface DataDirectoriesResponse {
+  /** Keyed by member. Members that do not report a directory are omitted. */
+  readonly dataDirectories: { readonly [member: string]: string | undefined };
+}
+
+export interface SettingsResponse {
+  /** One for each member. */
+  readonly settings: readonly SettingsReport[];
+}
+
+type ClusterCommand =
+  | WatchCommand
+  | SettingsCommand
+  | DataDirectoriesCommand
+  | ClientCheckCommand
+  | ProxyCommand
+  | RejoinCommand
+  | NameServerCommand
+  | PreloadCommand;
+
+/** Console output of an adapter. */
+export interface AdapterOutput {
+  readonly printed: string;
+}
+
+const COUNT_EVERY_MS = 1000;
+
+// Stdout carries JSON reports, so wrap console output.
+for (const level of ['log', 'info', 'debug', 'warn', 'error'] as const) {
+  console[level] = (...texts: unknown[]) => send({ printed: format(...texts) });
+}
+// Covers console.dir, which then goes through the replacement above.
+sendConsoleToStderr();
+
+const [, , systemArg = '', mode] = process.argv;
+const isRemoteAdapter = statSync(systemArg, { throwIfNoEntry: false })?.isSocket() === true;
+const system = isRemoteAdapter ? await connectRemoteAdapter(systemArg) : await loadSystem(systemArg);
+const isCustomAdapter = !systems.has(system.name);
+const isAttached = mode === 'attached' || mode === 'anyway';
+const hasFormed = isAttached || mode === 'reused';
+/** Whether other runs or users have data in the cluster too. */
+const isShared = hasFormed || mode === 'reusable';
+const runId = randomUUID().slice(0, 8);
+const driver = new RunDriver({
+  system,
+  isCustomAdapter,
+  send,
+  existing: hasFormed ? { isAttached, isAnyway: mode === 'anyway' } : undefined,
+  keyPrefix: keyPrefixOf(runId, isAttached ? 'attached' : isShared ? 'reused' : 'single-run'),
+  firstNumber: isShared ? firstUnusedNumber() : 0,
+  onStart: (originNs) => void countTraffic(originNs),
+  onAddressReused: (address) => void trafficCounter?.discard(address),
+});
+const nameServer = new NameServer((lookedUp, fault) => send({ lookedUp, fault }));
+let trafficCounter: TrafficCounter | undefined;
+
+/** Returns a 32-bit base for the g-set's elements that no earlier run has reached. A run adds fewer than 1,000 elements per second. */
+function firstUnusedNumber(): number {
+  return (Math.floor(Date.now() / 1000) % 1_000_000) * 1000;
+}
+
+function send(
+  line:
+    | DriverReport
+    | AdapterOutput
+    | SettingsResponse
+    | DataDirectoriesResponse
+    | ClientCheckResponse
+    | RejoinResponse
+    | PreloadResponse
+    | NameServerReport,
+): void {
+  process.stdout.write(`${JSON.stringify(line)}\n`);
+}
+
+if (isCustomAdapter) process.on('uncaughtException', (error) => driver.reportUncaught(error));
+
+/** Time allowed for `removeKeys` at shutdown. Must be shorter than the time that the controller waits for the driver to exit. */
+const CLEANUP_TIMEOUT_MS = 1500;
+
+async function reportSettings(all: readonly Member[]): Promise<void> {
+  send({ settings: await readAllSettings(system, all) });
+}
+
+async function reportDataDirectories(all: readonly Member[]): Promise<void> {
+  const read = async (member: Member) => [member.name, await system.readDataDirectory?.(member).catch(() => undefined)];
+  send({ dataDirectories: Object.fromEntries(await Promise.all(all.map(read))) });
+}
+
+async function rejoinAndReport(all: readonly Member[]): Promise<void> {
+  driver.hasMoved = false;
+  send({ rejoined: true, failure: await rejoinMembers(system, all) });
+}
+
+const MAX_COUNTER_QUERIES = 4;
+
+/** Reports the traffic between members, from the start of the run (`originNs`) until the driver exits. */
+async function countTraffic(originNs: bigint): Promise<void> {
+  const isCounted = mode !== 'remote' && !isAttached;
+  if (isCounted) trafficCounter = new TrafficCounter(localShell(), 'hub', HUB);
+  const counter = trafficCounter ?? {
+    take: async () => ({ trafficOf: () => NO_TRAFFIC, atNs: process.hrtime.bigint() }),
+  };
+  const stalls = new StallMonitor({ now: () => Number(process.hrtime.bigint()) });
+  let since: number | undefined;
+  for (;;) {
+    const counted = await counter.take(MAX_COUNTER_QUERIES);
+    if (counted === undefined) return stalls.close();
+    const { trafficOf, atNs } = counted;
+    // Nothing is reported for the first reading, so its wait counts towards the second.
+    const cpuWaitMs = isCounted && since === undefined ? 0 : stalls.take();
+    const time = Number(atNs - originNs);
+    for (const proxy of driver.proxies.values()) {
+      if (!isCounted) proxy.reportTraffic(trafficOf, cpuWaitMs);
+      // The first reading installs the counters, so nothing is known about the time before it.
+      else if (since !== undefined) proxy.reportTraffic(trafficOf, cpuWaitMs, { since, time });
+    }
+    since = time;
+    await new Promise((resolve) => setTimeout(resolve, COUNT_EVERY_MS));
+  }
+}
+
+const splitter = new LineSplitter();
+process.stdin.setEncoding('utf8');
+process.stdin.on('data', (chunk: string) => {
+  for (const line of splitter.push(chunk)) {
+    const command = JSON.parse(line) as DriverCommand | ClusterCommand;
+    if ('proxySocket' in command) listenTcpProxy(command.proxySocket);
+    else if ('settingsOf' in command) void reportSettings(command.settingsOf);
+    else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);
+    else if ('rejoin' in command) void rejoinAndReport(command.rejoin);
+    else if ('checkClients' in command) void driver.checkClients(command.checkClients).then(send);
+    else if ('preload' in command) void driver.preload(command.preload);
+    else if ('seedRecords' in command) nameServer.records = command.seedRecords;
+    else if ('serveNamesAt' in command)
+      void nameServer.listen(command.serveNamesAt).then(() => send({ servesNames: true }));
+    else if ('watch' in command) watchMembers(system, command.watch);
+    else driver.handle(command);
+  }
+});
+process.stdin.on('end', async () => {
+  if (isShared)
+    await Promise.race([driver.removeKeys(), new Promise((resolve) => setTimeout(resolve, CLEANUP_TIMEOUT_MS))]);
+  // The controller must have died, or it would have requested the rejoin.
+  if (isAttached && driver.hasMoved) await rejoinMembers(system, [...driver.lists.members.values()]);
+  process.exit(0);
+});

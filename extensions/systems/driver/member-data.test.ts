@@ -1,0 +1,164 @@
+/** Polls and read-back on fake stores, in virtual time. */
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import type { Data, Outcome } from '../../../impl/protocol.ts';
+import { createDataChecks, MemberData } from './member-data.ts';
+
+beforeEach(() => void vi.useFakeTimers({ now: 1 }));
+afterEach(() => void vi.useRealTimers());
+
+const RATE = 300;
+const now = (): number => Date.now() * 1e6;
+const pass = (ms: number) => vi.advanceTimersByTimeAsync(ms);
+const FOREIGN: Outcome = { type: 'fail', error: 'not my key' };
+
+interface Flaws {
+  readonly lagMs?: number;
+  readonly ackMs?: number;
+  readonly isCompared?: boolean;
+  readonly healAtMs?: number;
+  readonly read?: (member: number) => Outcome | Promise<Outcome> | undefined;
+}
+
+/** Three members of a last-write-wins store. */
+function createStore({ lagMs = 0, ackMs = 0, isCompared = true, healAtMs = 0, read }: Flaws) {
+  const checks = createDataChecks({ isCompared, readsPerSecond: RATE, healAtMs }, now);
+  const written = { keys: new Set<string>(), hasNumbers: false, firstNumber: 0 };
+  const tables = [0, 1, 2].map(() => new Map<string, { value: Data; stamp: number }>());
+  const arrivals = new Map<string, readonly [low: number, high: number]>();
+  const counts = { reads: 0, stamps: 0, operations: 0, rounds: 0 };
+  const members = tables.map((own, index) => {
+    const operate = async (f: string, argument: Data): Promise<Outcome> => {
+      const { key, value = null } = (f === 'add' ? { key: `#${argument}`, value: argument } : argument) as {
+        key: string;
+        value?: Data;
+      };
+      if (f === 'read') {
+        counts.reads++;
+        return read?.(index) ?? { type: 'ok', value: { value: own.get(key)?.value ?? null } };
+      }
+      const stamp = ++counts.stamps;
+      own.set(key, { value, stamp });
+      for (const table of tables)
+        setTimeout(() => (table.get(key)?.stamp ?? 0) < stamp && table.set(key, { value, stamp }), lagMs);
+      if (ackMs > 0) await new Promise((resolve) => setTimeout(resolve, ackMs));
+      return { type: 'ok' };
+    };
+    const numbers = async () =>
+      [...own.values()].map(({ value }) => value).filter((value) => typeof value === 'number');
+    return new MemberData({
+      ...{ member: `n${index}`, client: { numbers }, written, keyPrefix: 'run-', checks, now, operate },
+      observe(line) {
+        if (line.kind === 'read-back')
+          arrivals.set(`${line.operation} ${index}`, [(line.after ?? 0) / 1e6, line.found ? Date.now() : Infinity]);
+      },
+    });
+  });
+  for (const member of members) member.start();
+  const poll = (isFull = false) => {
+    const round = ++counts.rounds;
+    return Promise.all(members.map((member) => member.poll(round, isFull)));
+  };
+  return {
+    counts,
+    arrivals,
+    poll,
+    send: (member: number, f: string, argument: Data) =>
+      void members[member]?.operate(counts.operations++, f, argument),
+    isEqual: async () => new Set((await poll()).map((data) => JSON.stringify(data?.compared))).size === 1,
+    /** Expects bounds that contain the true time, and are at most about a quarter of it apart. */
+    expectArrival(operation: number, member: number, atMs: number) {
+      const [low = Number.NaN, high = Number.NaN] = arrivals.get(`${operation} ${member}`) ?? [];
+      expect(low).toBeLessThanOrEqual(1 + atMs);
+      expect(high).toBeGreaterThanOrEqual(1 + atMs);
+      expect(high - low).toBeLessThanOrEqual(5 + atMs / 4);
+    },
+  };
+}
+
+describe('read-back', () => {
+  it.each([12, 36, 200, 600, 3000])('bounds a lag of %i ms, of keys and of a set, and then stops', async (lagMs) => {
+    const store = createStore({ lagMs });
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    store.send(0, 'add', 7);
+    await pass(4000);
+    for (const operation of [0, 1]) store.expectArrival(operation, 2, lagMs);
+    expect(vi.getTimerCount()).toBe(0);
+  });
+
+  it('times a write that spreads before it is acknowledged', async () => {
+    const store = createStore({ lagMs: 200, ackMs: 1000 });
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(2000);
+    store.expectArrival(0, 1, 200);
+  });
+
+  it('does not take an empty key for a delete that has yet to arrive', async () => {
+    const store = createStore({ lagMs: 3000 });
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(2000);
+    store.send(0, 'delete', { key: 'k' });
+    await pass(4000);
+    store.expectArrival(0, 1, 3000);
+    store.expectArrival(1, 1, 5000);
+  });
+
+  it('counts the winner of concurrent writes for both, and the loser only for itself', async () => {
+    const store = createStore({ lagMs: 500 });
+    store.send(0, 'write', { key: 'k', value: 'loser' });
+    store.send(1, 'write', { key: 'k', value: 'winner' });
+    await pass(2000);
+    store.expectArrival(0, 2, 500);
+    store.expectArrival(1, 0, 500);
+  });
+
+  it('never finds a garbled value, and reports nothing of a member that refuses the key', async () => {
+    const garbage: Outcome = { type: 'ok', value: { value: 'garbage' } };
+    const store = createStore({ read: (member) => [undefined, garbage, FOREIGN][member] });
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(2000);
+    expect([store.arrivals.get('0 1'), store.arrivals.get('0 2')]).toEqual([[0, Infinity], undefined]);
+  });
+
+  it.each<[string, Flaws, number]>([
+    ['in rate', { lagMs: 1e6 }, 5.1 * RATE],
+    ['in flight', { read: () => new Promise(() => undefined) }, 3 * 4],
+  ])('is bounded %s', async (_, flaws, maxReads) => {
+    const store = createStore(flaws);
+    for (let i = 0; i < 500; i++) {
+      store.send(0, 'write', { key: `k${i}`, value: `v${i}` });
+      await pass(10);
+    }
+    expect(store.counts.reads).toBeLessThanOrEqual(maxReads);
+    expect(store.counts.reads).toBeGreaterThan(maxReads / 2);
+  });
+});
+
+describe('polls', () => {
+  it.each<[string, Flaws, boolean]>([
+    ['differ until a write has arrived', {}, false],
+    ['compare the replicas of a sharded store', { read: (member) => (member === 1 ? FOREIGN : undefined) }, false],
+    ['ignore members that refuse a foreign key', { read: (member) => (member > 0 ? FOREIGN : undefined) }, true],
+    ['ignore the data if the adapter opts out', { isCompared: false }, true],
+    ['read no data during the load', { healAtMs: 5000 }, true],
+  ])('%s', async (_, flaws, isEqualAtFirst) => {
+    const store = createStore({ lagMs: 1000, ...flaws });
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(10);
+    for (let round = 0; round < 3; round++) expect(await store.isEqual()).toBe(isEqualAtFirst);
+    await pass(1000);
+    expect(await store.isEqual()).toBe(true);
+  });
+
+  it('read keys and a set together, in whatever order a member lists it', async () => {
+    const store = createStore({ lagMs: 100 });
+    store.send(0, 'write', { key: 'k', value: 'a' });
+    await pass(200);
+    store.send(0, 'add', 1);
+    store.send(1, 'add', 2);
+    expect(await store.isEqual()).toBe(false);
+    await pass(200);
+    expect(await store.poll(true)).toEqual(
+      Array(3).fill({ compared: {}, full: { values: { k: 'a' }, numbers: [1, 2] } }),
+    );
+  });
+});

@@ -1,0 +1,148 @@
+/** Writes and reads the keys and the set of one process, for clients, polls and read-back. Times are in ns. */
+
+import type { PlannedSystemData } from '../../../harness/model/plan.ts';
+import type { MemberClient } from '../../../harness/model/system.ts';
+import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
+import { DataRounds } from './data-rounds.ts';
+import { ReadBack } from './read-back.ts';
+import { SET, type Write } from './write-tracker.ts';
+
+/** The poll at the heal may come a little before its planned time. */
+const HEAL_MARGIN_MS = 50;
+
+type Fields = { readonly [field: string]: Data | undefined };
+
+export interface WrittenData {
+  /** The last written comes last. */
+  readonly keys: Set<string>;
+  /** Whether any `add` was attempted, so that the set may be non-empty. */
+  hasNumbers: boolean;
+  /** Offset added to this run's g-set elements. Smaller ones belong to earlier runs. */
+  readonly firstNumber: number;
+}
+
+export type DataPlan = PlannedSystemData & { readonly healAtMs: number };
+
+/** What all members share in a plan with `systemData`. */
+export interface DataChecks {
+  readonly rounds: DataRounds | undefined;
+  readonly readBack: ReadBack | undefined;
+  /** Earlier polls read no data: the load keeps it apart anyway, and the reads might add to the bandwidth. */
+  comparesFrom: number;
+}
+
+export const createDataChecks = (
+  { isCompared, readsPerSecond, healAtMs }: DataPlan,
+  now: () => number,
+): DataChecks => ({
+  rounds: isCompared ? new DataRounds() : undefined,
+  readBack: readsPerSecond === undefined ? undefined : new ReadBack(readsPerSecond, now),
+  comparesFrom: (healAtMs - HEAL_MARGIN_MS) * 1e6,
+});
+
+interface MemberDataOptions {
+  readonly member: string;
+  readonly client: Pick<MemberClient, 'numbers' | 'holdsAllData'>;
+  readonly written: WrittenData;
+  readonly keyPrefix: string;
+  readonly checks?: DataChecks | undefined;
+  /** Never rejects. */
+  operate(f: string, value: Data): Promise<Outcome>;
+  observe(observation: Observation): void;
+  now(): number;
+}
+
+export class MemberData {
+  readonly #options: MemberDataOptions;
+  #isStopped = false;
+
+  constructor(options: MemberDataOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    const { checks, member } = this.#options;
+    checks?.rounds?.change();
+    checks?.readBack?.start(member, this);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#options.checks?.readBack?.stop(this.#options.member, this);
+  }
+
+  /** Runs a client's operation, with the keys and numbers of this run. */
+  async operate(operation: number, f: string, argument: Data): Promise<Outcome> {
+    const { written, keyPrefix, checks, operate, now } = this.#options;
+    const { key, value = null } = (f === 'add' ? { key: SET, value: argument } : argument) as {
+      key?: string;
+      value?: Data;
+    };
+    if (key === undefined) return operate(f, argument);
+    const mapped =
+      key === SET ? (value as number) + written.firstNumber : { ...(argument as object), key: keyPrefix + key };
+    if (f === 'read') return operate(f, mapped);
+    written.keys.delete(key);
+    if (key === SET) written.hasNumbers = true;
+    else written.keys.add(key);
+    const write: Write = { operation, key, value, invokedAt: now(), endedAt: Infinity };
+    const end = checks?.readBack?.begin(write);
+    const outcome = await operate(f, mapped);
+    write.endedAt = { ok: now(), fail: -Infinity, info: Infinity }[outcome.type];
+    checks?.rounds?.change();
+    end?.();
+    return outcome;
+  }
+
+  /** Returns a key's value, or undefined if it cannot be read. */
+  async read(key: string): Promise<Data | undefined> {
+    const { member, checks, observe, now } = this.#options;
+    const startedAt = now();
+    const value = await (key === SET ? this.#numbers().catch(() => undefined) : this.#value(key));
+    if (value !== undefined && !this.#isStopped)
+      for (const change of checks?.readBack?.tracker.read(member, key, value, startedAt) ?? []) observe(change);
+    return value;
+  }
+
+  async #value(key: string): Promise<Data | undefined> {
+    const outcome = await this.#options.operate('read', { key: this.#options.keyPrefix + key });
+    return outcome.type === 'ok' ? (outcome.value as Fields).value : undefined;
+  }
+
+  async #numbers(): Promise<Data | undefined> {
+    const { client, written } = this.#options;
+    const numbers = await client.numbers?.();
+    // Without earlier runs every number counts, even one that no client can have added.
+    const ofThisRun = written.firstNumber === 0 ? numbers : numbers?.filter((number) => number >= written.firstNumber);
+    return ofThisRun?.map((number) => number - written.firstNumber).sort((a, b) => a - b);
+  }
+
+  /** Reads the data for a poll. Returns the fields to add to its digest and to its full view, or undefined if it has none. */
+  poll(number: number, isFull: boolean): Promise<{ readonly compared: Fields; readonly full: Fields }> | undefined {
+    const { client, written, checks, now } = this.#options;
+    const hasKeys = written.keys.size > 0 && (checks !== undefined || !written.hasNumbers);
+    const keys = [...(hasKeys ? written.keys : []), ...(written.hasNumbers ? [SET] : [])];
+    if (keys.length === 0) return undefined;
+    // An interactive run heals before its planned time.
+    if (isFull && checks !== undefined) checks.comparesFrom = 0;
+    const isWhole = client.holdsAllData === true && (checks === undefined || checks.rounds !== undefined);
+    const isCompared = !isWhole && checks !== undefined && now() >= checks.comparesFrom;
+    const round = isCompared ? checks.rounds?.roundOf(number, keys, isFull, now()) : undefined;
+    if (!isFull && !isWhole && round === undefined) return undefined;
+    return this.#readAll(round?.keys ?? keys).then((read) => {
+      const { [SET]: numbers, ...values } = Object.fromEntries(read);
+      const full = hasKeys ? { values, ...(numbers !== undefined && { numbers }) } : { values: numbers };
+      const differences = round?.differences(read) ?? [];
+      return { full, compared: isWhole ? full : differences.length === 0 ? {} : { differences } };
+    });
+  }
+
+  /** Reads the keys concurrently, so that an adapter can batch them, and omits what cannot be read. */
+  async #readAll(keys: readonly string[]): Promise<ReadonlyMap<string, Data>> {
+    const reads = keys.toSorted().map(async (key) => {
+      const value = await this.read(key);
+      return value === undefined ? [] : [[key, value] as const];
+    });
+    return new Map((await Promise.all(reads)).flat());
+  }
+}

@@ -1,0 +1,35 @@
+/** Keeps the `others` of the driver's members current as members move, are added and are removed. */
+import type { Member } from '../../../harness/model/system.ts';
+import { registerAlias, updateAddress } from '../adapters/shared/names-by-address.ts';
+
+export class MemberLists {
+  /** The latest boot of each member, by name. Its `others` are the members that exist. */
+  readonly members = new Map<string, Member>();
+  /** The names of the members of other clusters. */
+  readonly foreign = new Set<string>();
+  /** The same members as their clients got them. */
+  readonly #forClients = new Map<string, Member>();
+
+  /** Registers a boot, at which the `absent` members do not exist. Returns the member for `connect`, whose `others` include those. */
+  launched(member: Member, absent: Member['others'] = []): Member {
+    const { name, address, others } = member;
+    if (member.isForeign === true) {
+      this.foreign.add(name);
+      // Its address keeps the name of the member that had it: an entry that only has that address is a stale one, and no merge.
+      registerAlias(name, name);
+      return member;
+    }
+    const forClient = { ...member, others: [...others, ...absent] };
+    const exists = (other: Pick<Member, 'name'>): boolean => absent.every((gone) => gone.name !== other.name);
+    this.members.set(name, member);
+    this.#forClients.set(name, forClient);
+    for (const known of this.members.values()) {
+      const isNew = known !== member && known.others.every((other) => other.name !== name);
+      if (!isNew && known.others.every(exists)) continue;
+      const current = [...known.others.filter(exists), ...(isNew ? [{ name, address }] : [])];
+      this.members.set(known.name, { ...known, others: current });
+    }
+    updateAddress(member, [...this.members.values(), ...this.#forClients.values()]);
+    return forClient;
+  }
+}

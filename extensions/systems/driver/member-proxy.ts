@@ -1,0 +1,447 @@
+/** Stands in for a member that knows nothing of hearsay: handles the controller's commands, polls its view, and reports changes. */
+
+import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
+import { type MemberTraffic, toHistoryCounts } from '../../../harness/clusters/common/member-traffic.ts';
+import { CALL_API, DESCRIBE_API } from '../../../harness/model/api.ts';
+import { digestOf } from '../../../harness/model/canonical-json.ts';
+import { excerpt } from '../../../harness/model/errors.ts';
+import type { TrafficLine } from '../../../harness/model/history.ts';
+import type { StepResult } from '../../../harness/model/operator-steps.ts';
+import type { MemberClient, MemberView } from '../../../harness/model/system.ts';
+import { names } from '../../../harness/util/format.ts';
+import { probeArgument } from '../../../impl/member/dry-run.ts';
+import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
+import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
+import type { ApiCaller } from './api-caller.ts';
+import type { DeliveryReporter } from './delivery-reporter.ts';
+import { describeMemberError } from './describe-error.ts';
+import type { ConfigObservation } from './effective-config.ts';
+import { areEntries, type EntryReporter } from './entry-reporter.ts';
+import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
+import type { PreloadResult } from './preload.ts';
+import type { ProbeKeys } from './probe-keys.ts';
+import { setStallAwareTimeout } from './timeouts.ts';
+
+const READ_EVERY_MS = 100;
+/** A member is not ready after this many failed reads in a row, which is the default `failureThreshold` of Kubernetes. */
+const FAILURE_THRESHOLD = 3;
+/** After this long without a response, the connection is closed and the poll is retried on a new one. */
+const READ_TIMEOUT_MS = 2000;
+/** Unchanged availability is reported again at this interval, so that gaps show up in the history. */
+const AVAILABILITY_REPEAT_NS = 1e9;
+/** A probed member counts as unresponsive if it returns no view within this time. */
+const PROBE_TIMEOUT_MS = 300;
+const MAX_ERROR_LENGTH = 200;
+const STATUSES: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left'];
+
+export interface StatusChange {
+  readonly subject: string;
+  readonly status: MemberStatus;
+}
+
+/** Lists the changes of status between two views. A member that is no longer listed counts as dead, unless it was dead or had left. */
+export function changesBetween(before: MemberView, after: MemberView): StatusChange[] {
+  const changed = Object.entries(after).filter(([subject, status]) => before[subject] !== status);
+  const removed = Object.entries(before)
+    .filter(([subject, status]) => after[subject] === undefined && (status === 'alive' || status === 'suspect'))
+    .map(([subject]) => [subject, 'dead'] as const);
+  return [...changed, ...removed].map(([subject, status]) => ({ subject, status }));
+}
+
+/** Returns the part of a view that members must agree on: the sorted names of alive and of suspect members. */
+export function comparableView(view: MemberView): { readonly [key: string]: Data } {
+  const sorted = Object.keys(view).sort();
+  const named = (status: MemberStatus): string[] => sorted.filter((name) => view[name] === status);
+  return { alive: named('alive'), suspect: named('suspect') };
+}
+
+/**
+ * Returns an error message if a view has an unknown name and lacks the polled member, `members[0]`. Anything else is acceptable: other
+ * members may appear later, and a view may list nodes outside the plan.
+ */
+export function nameProblem(view: MemberView, members: readonly string[]): string | undefined {
+  const unknownName = Object.keys(view).find((name) => !members.includes(name));
+  const missingName = members.find((name) => view[name] === undefined);
+  if (unknownName === undefined || missingName === undefined || missingName !== members[0]) return undefined;
+  const sorted = [...members].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return `the view of ${members[0]} contains ${unknownName}, which is not a member: the adapter's view() must use the names passed to connect() (${names(sorted)})`;
+}
+
+/**
+ * Returns the prefix that separates a run's keys from other data in the cluster. In an attached cluster it names hearsay, without a colon:
+ * Consul 1.21.5 allows only letters, digits and ,_./-?&= in keys. Otherwise it is alphanumeric, like the keys.
+ */
+export function keyPrefixOf(run: string, cluster: 'attached' | 'reused' | 'single-run'): string {
+  return { attached: `hearsay-${run}-`, reused: `r${run}`, 'single-run': '' }[cluster];
+}
+
+export interface MemberProxyOptions {
+  readonly api?: ApiCaller | undefined;
+  readonly member: string;
+  readonly address: string;
+  readonly life: number;
+  readonly channel: string;
+  readonly client: MemberClient;
+  /** Overrides the interval between reads of the view. A poll then waits for the next read, so that it does not wake all members at once. */
+  readonly viewEveryMs?: number | undefined;
+  /** The message to show if the member refuses connections; see `Member.ifRefused`. */
+  readonly ifRefused?: string | undefined;
+  readonly report: (report: MemberReport) => void;
+  /** Called for a bug in the adapter, as opposed to a failure of the system. */
+  readonly onAdapterProblem: (problem: AdapterProblem) => void;
+  /** Called after each successful read of the view. */
+  readonly onView: () => void;
+  /** What clients have written through any member, for the final reads. */
+  readonly written: WrittenData;
+  readonly checks?: DataChecks | undefined;
+  /** Prepended to each key, so that a run never touches existing data in the cluster. */
+  readonly keyPrefix: string;
+  readonly probeKeys: ProbeKeys;
+  readonly entries?: EntryReporter | undefined;
+  /** Set if the plan has broadcasts. */
+  readonly deliveries?: DeliveryReporter | undefined;
+  /** Members of other clusters. Their statuses are reported, but they count neither for agreement nor for readiness. */
+  readonly foreign?: ReadonlySet<string> | undefined;
+  /** For a foreign member: the previous holder of its address, which adapters that identify members by address take it for. */
+  readonly alias?: string | undefined;
+}
+
+type ViewRequest = Extract<ControllerCommand, { type: 'poll' | 'operation' }>;
+
+export class MemberProxy {
+  readonly member: string;
+  readonly #options: MemberProxyOptions;
+  readonly #data: MemberData;
+  /** The last view that was read. */
+  view: MemberView | undefined;
+  /** Why the last attempt to read a view failed. */
+  problem = 'not polled yet';
+  /** The last reported view. Undefined until this member has been started. */
+  #reportedView: MemberView | undefined;
+  /** The last reported owner of each shard. */
+  readonly #owners = new Map<string, string>();
+  /** The last reported roles. */
+  #roles = '';
+  /** The last reported availability with its time, and the number of responses since. */
+  #availability: { readonly serves: boolean; readonly time: number } | undefined;
+  #responseCount = 0;
+  /** The last reported result of the readiness probe. */
+  #wasReady: boolean | undefined;
+  /** The adapter's `join` is not done with this member, which is therefore not ready. */
+  isJoining = false;
+  #originNs = 0n;
+  /** End of the last reported traffic interval, in ns. Undefined until this member has been started. */
+  #countedUntil: number | undefined;
+  /** Polls and membership reads that are waiting for the next view. */
+  #requests: ViewRequest[] = [];
+  /** Cuts short the sleep between two reads. */
+  #wake: () => void = () => undefined;
+  #isClosed = false;
+  /** The number of view reads started, and the sequence number of the last one that succeeded. */
+  #reads = 0;
+  #lastSuccessfulRead = 0;
+
+  constructor(options: MemberProxyOptions) {
+    this.member = options.member;
+    this.#options = options;
+    this.#data = new MemberData({
+      ...options,
+      operate: (f, value) => runOperation(options, f, value),
+      observe: (observation) => this.#observe(this.#now(), observation),
+      now: () => this.#now(),
+    });
+    void this.#pollLoop();
+  }
+
+  /** Whether the member has been started and has responded. */
+  get isUp(): boolean {
+    return this.#countedUntil !== undefined && this.view !== undefined;
+  }
+
+  handleCommand(command: ControllerCommand): void {
+    switch (command.type) {
+      case 'start':
+        this.#originNs = BigInt(command.originNs);
+        this.#reportedView = {};
+        this.#countedUntil = this.#now();
+        this.#options.report({ type: 'up', time: this.#countedUntil });
+        this.#reportReadiness();
+        this.#reportChanges();
+        if (this.#options.foreign?.has(this.member) !== true) this.#data.start();
+        this.#options.deliveries?.start({
+          now: () => this.#now(),
+          observe: (time, observation) => this.#observe(time, observation),
+        });
+        break;
+      case 'operation':
+      case 'poll':
+        if (command.type === 'operation' && command.f !== 'members') void this.#operate(command);
+        else {
+          this.#requests.push(command);
+          if (command.type === 'operation' || this.#options.viewEveryMs === undefined) this.#wake();
+        }
+        break;
+      case 'probes':
+        for (const probe of command.probes) void this.#probe(probe);
+        break;
+      case 'leave':
+        this.#leave();
+        break;
+      case 'stop':
+        this.#isClosed = true;
+        this.#data.stop();
+        this.#options.deliveries?.close();
+        this.#options.client.close();
+        break;
+    }
+  }
+
+  /**
+   * Reports traffic since the last call; `trafficOf` returns it by address. `cpuWaitMs` is how long the driver waited for a CPU in that
+   * time. It is attributed to the member, because all observations of the member pass through the driver.
+   *
+   * `counted` is the interval of the counts, if the driver takes them itself. A restarted member's traffic is then reported even before
+   * the member is up, because it contacts its peers before it responds. Such lines have no CPU wait.
+   */
+  reportTraffic(
+    trafficOf: (address: string) => MemberTraffic,
+    cpuWaitMs: number,
+    counted?: Pick<TrafficLine, 'since' | 'time'>,
+  ): void {
+    const { since, time } = counted ?? { since: this.#countedUntil, time: this.#now() };
+    if (since === undefined) return;
+    const isUp = this.#countedUntil !== undefined;
+    if (isUp) this.#countedUntil = time;
+    const { member, address, life, channel, report } = this.#options;
+    const clocks = { wallAheadMs: 0, monotonicMs: (time - since) / 1e6, ...(isUp && { lateMs: cpuWaitMs }) };
+    const counts = { ...toHistoryCounts(trafficOf(address), channel), dropped: {} };
+    report({ type: 'traffic', line: { type: 'traffic', time, member, life, since, ...counts, ...clocks } });
+  }
+
+  /** Probes the member. Reads that started earlier do not count, because their responses may already have been in flight. */
+  async isSilent(): Promise<boolean> {
+    const earlier = this.#reads;
+    this.#wake();
+    await new Promise<void>((resolve) => setStallAwareTimeout(PROBE_TIMEOUT_MS, resolve));
+    return this.#lastSuccessfulRead <= earlier;
+  }
+
+  /** Reports the result of an operator action, such as force-leave, on any member. The counts are [attempted, succeeded]. */
+  reportStep(result: StepResult): void {
+    this.#observe(this.#now(), { kind: 'operator', ...result });
+    this.#options.report({ type: 'effects', counts: { [result.fault]: [1, result.refused === undefined ? 1 : 0] } });
+  }
+
+  /** Reports a failed leave or join, unless the member no longer responds: a request also fails when its member exits or is killed. */
+  async reportRefusal(action: 'leave' | 'join', error: unknown): Promise<void> {
+    const time = this.#now();
+    if ((await this.isSilent()) || this.#isClosed) return;
+    const text = error instanceof Error ? error.message : String(error);
+    this.#observe(time, { kind: 'refusal', action, error: text.slice(0, MAX_ERROR_LENGTH) });
+  }
+
+  reportConfig(result: ConfigObservation | undefined): void {
+    if (result !== undefined && !this.#isClosed) this.#observe(this.#now(), result);
+  }
+
+  reportPreload(result: PreloadResult): void {
+    this.#observe(this.#now(), result);
+  }
+
+  /** Asks the member to leave, and stops reporting its view: only the other members' views show whether it left. */
+  #leave(): void {
+    this.#reportedView = undefined;
+    this.#data.stop();
+    const { client, report } = this.#options;
+    if (client.leave !== undefined) client.leave().catch((error) => this.reportRefusal('leave', error));
+    else report({ type: 'failed', reason: 'its adapter has neither leaveSignal nor leave(), so it cannot leave' });
+  }
+
+  #now(): number {
+    return Number(process.hrtime.bigint() - this.#originNs);
+  }
+
+  async #pollLoop(): Promise<void> {
+    while (!this.#isClosed) {
+      const requests = this.#requests;
+      this.#requests = [];
+      const read = ++this.#reads;
+      const view = await this.#read();
+      if (view === undefined) {
+        this.#requests = [...requests, ...this.#requests];
+        if (read - this.#lastSuccessfulRead >= FAILURE_THRESHOLD && !this.#isClosed) this.#reportReadiness(false);
+      } else {
+        this.view = view;
+        this.#lastSuccessfulRead = read;
+        this.#reportChanges();
+        this.#reportAvailability();
+        this.#reportReadiness();
+        for (const request of requests) void this.#respond(request, comparableView(this.#ours(view)));
+        this.#options.onView();
+      }
+      // Poll again immediately if requests are waiting, but back off after a failed read.
+      const hasWaiters = view !== undefined && this.#requests.length > 0;
+      if (!hasWaiters) await this.#sleep();
+    }
+  }
+
+  #sleep(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, this.#options.viewEveryMs ?? READ_EVERY_MS);
+      this.#wake = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  /** Reads the view. Returns undefined if the member does not respond because it is starting, paused or down. */
+  async #read(): Promise<MemberView | undefined> {
+    const { client, deliveries } = this.#options;
+    const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => deliveries?.isSubscribed || client.close());
+    try {
+      const view = await client.view();
+      if (deliveries !== undefined) await deliveries.open();
+      const invalid = Object.entries(view).find(([, status]) => !STATUSES.includes(status));
+      if (invalid !== undefined)
+        throw new Error(`${invalid[0]} is listed as ${invalid[1]}, which is none of ${STATUSES.join(', ')}`);
+      const { roles = [], entries = [] } = client;
+      if (!areEntries(entries, STATUSES)) {
+        const hint = "set this.entries = [{ id: 'n1-3f9a', member: 'n1', status: 'alive' }] in view()";
+        this.#options.onAdapterProblem({ what: "the adapter's entries are not a list of view entries", hint });
+        return undefined;
+      }
+      if (Array.isArray(roles)) return view;
+      const hint = "set this.roles = ['leader'] in view()";
+      this.#options.onAdapterProblem({ what: "the adapter's roles are not an array", hint });
+      return undefined;
+    } catch (error) {
+      // No response from a member can cause a ReferenceError, so it is a bug in the adapter.
+      if (error instanceof ReferenceError) this.#options.onAdapterProblem(adapterProblemOf('view()', error));
+      this.problem = describeMemberError(error, this.#options);
+      return undefined;
+    } finally {
+      cancelTimeout();
+    }
+  }
+
+  #ours(view: MemberView): MemberView {
+    const { foreign } = this.#options;
+    return foreign?.size ? Object.fromEntries(Object.entries(view).filter(([name]) => !foreign.has(name))) : view;
+  }
+
+  #observe(time: number, observation: Observation): void {
+    this.#options.report({ type: 'observe', time, channel: this.#options.channel, observation });
+  }
+
+  #reportChanges(): void {
+    if (this.#reportedView === undefined || this.view === undefined) return;
+    const time = this.#now();
+    for (const { subject, status } of changesBetween(this.#reportedView, this.view)) {
+      if (subject === this.member || subject === this.#options.alias) continue;
+      const incarnation = this.#options.client.incarnations?.[subject] ?? 0;
+      this.#observe(time, { kind: 'status', subject, subjectLife: 0, status, incarnation });
+    }
+    this.#reportedView = this.view;
+    const { entries, client } = this.#options;
+    for (const change of entries?.changes(this.view, client.entries) ?? []) this.#observe(time, change);
+    for (const [shard, owner] of Object.entries(this.#options.client.owners ?? {})) {
+      if (this.#owners.get(shard) === owner) continue;
+      this.#owners.set(shard, owner);
+      this.#observe(time, { kind: 'owner', part: shard, owner });
+    }
+    const roles = [...(this.#options.client.roles ?? [])].sort();
+    if (roles.join() === this.#roles) return;
+    this.#roles = roles.join();
+    this.#observe(time, { kind: 'roles', roles });
+  }
+
+  #reportReadiness(isResponding = true): void {
+    if (this.#reportedView === undefined) return;
+    const { client, report } = this.#options;
+    const hasPeer = Object.entries(this.#ours(this.view ?? {})).some(
+      ([name, status]) => name !== this.member && status === 'alive',
+    );
+    const isReady = isResponding && !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));
+    if (isReady !== this.#wasReady) report({ type: 'readiness', time: this.#now(), isReady });
+    this.#wasReady = isReady;
+  }
+
+  #reportAvailability(): void {
+    const { serves } = this.#options.client;
+    if (this.#reportedView === undefined || typeof serves !== 'boolean') return;
+    this.#responseCount++;
+    const time = this.#now();
+    const last = this.#availability;
+    if (last?.serves === serves && time - last.time < AVAILABILITY_REPEAT_NS) return;
+    this.#observe(time, { kind: 'serves', serves, answers: this.#responseCount });
+    this.#availability = { serves, time };
+    this.#responseCount = 0;
+  }
+
+  async #operate({ id, f, value }: Extract<ControllerCommand, { type: 'operation' }>): Promise<void> {
+    const { report, deliveries, api } = this.#options;
+    if (f === CALL_API || f === DESCRIBE_API)
+      return api?.handle(f, value, (observation) => this.#observe(this.#now(), observation));
+    const outcome = await (f === 'broadcast' && deliveries !== undefined
+      ? deliveries.publish(id, value, (payload) => runOperation(this.#options, f, payload))
+      : this.#data.operate(id, f, value));
+    report({ type: 'reply', time: this.#now(), id, outcome });
+  }
+
+  async #probe({ id, f, key: number }: Probe): Promise<void> {
+    const { client, probeKeys, keyPrefix, report } = this.#options;
+    const name = probeKeys.nameOf(number, client);
+    const key = keyPrefix + name;
+    const dryWrite = f === 'write' ? client.probeWrite?.(key) : undefined;
+    if (f === 'write' && dryWrite === undefined) probeKeys.written.add(name);
+    const outcome = await (dryWrite?.catch((error): Outcome => ({ type: 'info', error: String(error) })) ??
+      runOperation(this.#options, f, probeArgument(f, key)));
+    report({ type: 'reply', time: this.#now(), id, outcome });
+  }
+
+  async #respond(request: ViewRequest, view: { readonly [key: string]: Data }): Promise<void> {
+    const { channel, report } = this.#options;
+    const time = this.#now();
+    if (request.type === 'operation') {
+      report({ type: 'reply', time, id: request.id, outcome: { type: 'ok', value: view } });
+      return;
+    }
+    const { round, full } = request;
+    const reading = this.#data.poll(round, full);
+    const data = reading && (await reading);
+    const digest = digestOf({ ...view, ...data?.compared });
+    report({ type: 'view', time, round, channel, digest, ...(full ? { view: { ...view, ...data?.full } } : {}) });
+  }
+}
+
+async function runOperation(options: MemberProxyOptions, f: string, value: Data): Promise<Outcome> {
+  const { client, onAdapterProblem } = options;
+  if (client.operate === undefined) return { type: 'fail', error: `the adapter has no operation ${f}` };
+  if (f === 'write' || f === 'add') options.deliveries?.ignore((value as { readonly value?: Data }).value ?? value);
+  try {
+    const outcome = await client.operate(f, value);
+    const isRead = f === 'read' && (value as { readonly key?: string }).key !== undefined;
+    const problem = outcomeProblem(f, isRead, outcome);
+    if (problem !== undefined) {
+      onAdapterProblem(problem);
+      return { type: 'info', error: problem.what };
+    }
+    if (!isRead || outcome.type !== 'ok') return outcome;
+    const found = outcome.value as { readonly value?: Data };
+    return { type: 'ok', value: { ...found, value: found.value ?? null } };
+  } catch (error) {
+    return { type: 'info', error: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+function outcomeProblem(f: string, isRead: boolean, outcome: unknown): AdapterProblem | undefined {
+  const { type, value } = (outcome ?? {}) as { readonly type?: string; readonly value?: Data };
+  const isWellFormed = type === 'fail' || type === 'info' || (type === 'ok' && (!isRead || isObject(value)));
+  if (isWellFormed) return undefined;
+  const actual = excerpt(JSON.stringify(outcome) ?? 'nothing');
+  const expected = isRead ? "{ type: 'ok', value: { value } }, with null where nothing is stored" : "{ type: 'ok' }";
+  return { what: `the adapter's operate() returned ${actual} for ${f}`, hint: `return ${expected}` };
+}
+
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null;

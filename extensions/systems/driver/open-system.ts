@@ -1,0 +1,108 @@
+/** Opens a cluster that runs an unmodified real system. The run's clock starts when all members list each other as alive. */
+
+import type { Backend, NewBuild, OpenBackend } from '../../../harness/clusters/common/backend.ts';
+import { createOpenReal } from '../../../harness/clusters/common/open-real.ts';
+import { netnsBackend } from '../../../harness/clusters/netns/netns.ts';
+import { hasProgram } from '../../../harness/clusters/requirements.ts';
+import { programPath } from '../../../harness/host/program-path.ts';
+import type { OpenCluster } from '../../../harness/model/cluster.ts';
+import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
+import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import { isDiscovery } from '../../../nemesis/discovery.ts';
+import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { commandOf } from '../member-command.ts';
+import { checkSystemPlan, startFailure } from './check-system-plan.ts';
+import { SystemLauncher } from './system-programs.ts';
+import { formTimeoutMs } from './timeouts.ts';
+
+/** Added to the driver's own deadline, so that the driver times out first and can report the reason. */
+const DRIVER_GRACE_MS = 20_000;
+
+export interface SystemOptions {
+  /** Whether members run the program from an image. Otherwise it must be installed on this machine. */
+  readonly hasImages?: boolean;
+  readonly newBuild?: NewBuild | undefined;
+  /** Set if the members are already running. With `anyway`, they need not agree before the run. */
+  readonly attached?: {
+    readonly anyway: boolean;
+    readonly access: Access;
+    readonly selectionHint?: string | undefined;
+  };
+}
+
+/** `systemArg` is the value of `--system`. The returned function throws a UserError for a plan that the system does not support. */
+export function createOpenSystem(
+  system: AnySystem,
+  systemArg: string,
+  openBackend: OpenBackend = netnsBackend(),
+  { hasImages = false, attached, newBuild }: SystemOptions = {},
+): OpenCluster {
+  const { name, program, otherPrograms, install, dataFolders } = system;
+  const open = createOpenReal(openBackend, {
+    startDeadlineMs: formTimeoutMs(system) + DRIVER_GRACE_MS,
+    // By default members start one at a time, so that each can join the earlier ones.
+    startConcurrency: system.startsTogether === true && attached === undefined ? Number.POSITIVE_INFINITY : 1,
+    system: {
+      name,
+      program,
+      otherPrograms,
+      install,
+      dataFolders,
+      newBuild,
+      command: (member) => commandOf(system, member),
+    },
+    async createLauncher(backend, { plan, directory }) {
+      checkInjectable(plan.faults, backend);
+      const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);
+      const stateDirectory = backend.stateDirectory ?? directory;
+      const launcher = new SystemLauncher({
+        plan,
+        system,
+        backend,
+        directory: stateDirectory,
+        driver,
+        newBuild,
+        access: attached?.access,
+      });
+      await launcher.serveNames();
+      return launcher;
+    },
+  });
+  return async (options) => {
+    checkSystemPlan(options.plan, system);
+    if (!hasImages && attached === undefined && !hasProgram(process.env, system.program)) {
+      throw new UnavailableError(`the program ${system.program} is not installed`, undefined, system.install);
+    }
+    try {
+      return await open(options);
+    } catch (error) {
+      if (!(error instanceof StartError)) throw error;
+      if (attached !== undefined) {
+        const advice = attached.anyway
+          ? 'every member must respond'
+          : 'fix the cluster first, or add --allow-unconverged';
+        const hint = [attached.selectionHint ?? [], advice].flat().join('; otherwise ');
+        throw new UnavailableError(`the members' views differ before the run: ${error.message}`, undefined, hint);
+      }
+      throw startFailure(system, error.message, error.hint);
+    }
+  };
+}
+
+/** Starts a local driver. It counts no traffic, because that would modify this machine's network. */
+const startLocalDriver = (systemArg: string): RunningProgram =>
+  localShell().start([process.execPath, programPath('driver.js'), systemArg, 'remote']);
+
+/** Throws UnavailableError for a fault that the backend declares, but cannot inject on this machine. */
+function checkInjectable(faults: readonly PlannedFault[], backend: Backend): void {
+  const isInjectable = (fault: PlannedFault): boolean =>
+    processOf(fault) !== undefined ||
+    operatorStepOf(fault) !== undefined ||
+    (isDiscovery(fault) && backend.nameServer !== undefined) ||
+    backend.faults?.handles(fault) === true;
+  const unsupported = faults.find((fault) => !isInjectable(fault));
+  if (unsupported === undefined) return;
+  const what = `--cluster ${backend.kind} cannot inject this fault into a real system`;
+  throw new UnavailableError(what, `--${unsupported.type}`, 'remove it, or use another --cluster');
+}

@@ -1,0 +1,142 @@
+/** What a system's members are started with, on a real backend and in the simulator: versions, settings, seeds, peers and commands. */
+
+import type { Backend } from '../../../harness/clusters/common/backend.ts';
+import type { Launch } from '../../../harness/clusters/common/deployment.ts';
+import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
+import { addedMembers } from '../../../harness/model/added-members.ts';
+import { BROADCAST_WORKLOADS } from '../../../harness/model/broadcast-claims.ts';
+import { SEEDS } from '../../../harness/model/conditions.ts';
+import { formatExitReason } from '../../../harness/model/exit-reason.ts';
+import { foreignNamesOf } from '../../../harness/model/foreign-members.ts';
+import type { Version } from '../../../harness/model/nemesis.ts';
+import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
+import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
+import { channelAt } from '../../../harness/model/upgrade.ts';
+import type { AddedMember } from '../../../impl/protocol.ts';
+import { hitsColdStart } from '../../../nemesis/discovery.ts';
+import { commandOf } from '../member-command.ts';
+import type { DriverCommand } from './run-driver.ts';
+import { StartSteps } from './start-steps.ts';
+import { SystemSeeds } from './system-seeds.ts';
+import { toAdapterMember } from './watch-members.ts';
+
+/** Default time for a leaving member to exit by itself before it is killed. */
+export const DEFAULT_LEAVE_MS = 5000;
+const MAX_LINE_LENGTH = 200;
+
+type Addresses = Pick<Backend, 'addressOf' | 'replace'>;
+
+export interface MemberStart {
+  readonly member: Member;
+  readonly command: MemberCommand;
+  /** The `discovery` fault that changed the member's seeds. It has an effect only if the adapter made another command of them. */
+  readonly seedFault?: { readonly id: string; readonly isAffected: boolean } | undefined;
+  /** Returns the driver's first command for this boot, with the addresses that members have by then. */
+  registration(): Omit<DriverCommand, 'boot'>;
+}
+
+export class SystemMembers {
+  readonly seeds: SystemSeeds;
+  readonly #plan: Plan;
+  readonly #system: AnySystem;
+  readonly #addresses: Addresses;
+  readonly #access: Access | undefined;
+  readonly #startSteps: StartSteps;
+  readonly #added: readonly AddedMember[];
+  /** The members that did not exist at the latest launch. */
+  #absent: ReadonlySet<string>;
+  /** The version of each member's latest process. */
+  readonly #versions = new Map<string, Version>();
+
+  constructor(plan: Plan, system: AnySystem, addresses: Addresses, access?: Access) {
+    this.#plan = plan;
+    this.#system = system;
+    this.#addresses = addresses;
+    this.#access = access;
+    this.#added = addedMembers(plan);
+    this.#absent = new Set(this.#added.map(({ name }) => name));
+    this.#startSteps = new StartSteps(system);
+    this.seeds = new SystemSeeds(plan, system, (name) => addresses.addressOf(name).host);
+  }
+
+  /** Call once for each process, before it starts. Throws a UserError if the adapter's `command` fails. */
+  launch({ member: name, life, restore, version = 'old', options, activeFaults }: Launch): MemberStart {
+    this.#absent = new Set(options?.absent ?? this.#absent);
+    this.#versions.set(name, version);
+    if (restore && options?.address === undefined && this.#channelOf(name)?.settings.newAddressAtReturn === true)
+      this.#addresses.replace?.(name, undefined);
+    const plain = this.memberOf(name, restore);
+    const step = this.#startSteps.of(plain, activeFaults);
+    const member = { ...plain, step };
+    this.seeds.launched(name);
+    const registration: MemberStart['registration'] = () => ({
+      member: { ...this.memberOf(name, restore), step },
+      absent: [...this.#absent].map((other) => ({ name: other, address: this.#addresses.addressOf(other).host })),
+      life,
+      viewEveryMs: this.#plan.viewEveryMs,
+      data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
+      ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
+      isColdStart: this.#plan.faults.some(hitsColdStart),
+    });
+    return { member, ...this.#commandOf(member), registration };
+  }
+
+  #commandOf(healthy: Member): Pick<MemberStart, 'command' | 'seedFault'> {
+    const system = this.#system;
+    if (healthy.isForeign === true) return { command: commandOf(system, { ...healthy, seeds: [] }) };
+    const { member, fault } = this.seeds.atStart(healthy);
+    const command = commandOf(system, member);
+    if (fault === undefined) return { command };
+    const unaffected = commandOf(system, { ...healthy, seeds: healthy.others.slice(0, SEEDS) });
+    return { command, seedFault: { id: fault, isAffected: JSON.stringify(command) !== JSON.stringify(unaffected) } };
+  }
+
+  /** Returns the system's channel with the settings and the configuration of the member's version. */
+  #channelOf(member: string): PlannedChannel | undefined {
+    const channel = this.#plan.channels.find(({ protocol }) => protocol === this.#system.name);
+    return channel && channelAt(channel, this.#versions.get(member) ?? 'old');
+  }
+
+  /** Builds the adapter's `Member`, with the current addresses of the members that exist. */
+  memberOf(name: string, isRestart: boolean): Member {
+    const [plan, access] = [this.#plan, this.#access];
+    const members = plan.members.map((member) => {
+      const { host: address, remote } = this.#addresses.addressOf(member.name);
+      return { name: member.name, address, ...remote };
+    });
+    const { settings, config, options } = this.#channelOf(name) ?? {};
+    if (foreignNamesOf(plan).includes(name)) {
+      const alone = { members: [{ name, address: this.#addresses.addressOf(name).host }] };
+      return {
+        ...toAdapterMember(alone, name, settings, access),
+        config: config?.lines,
+        isBack: false,
+        isForeign: true,
+      };
+    }
+    const member = toAdapterMember({ members }, name, settings, access);
+    const added = this.#added.find((candidate) => candidate.name === name);
+    return {
+      ...member,
+      others: member.others.filter((other) => !this.#absent.has(other.name)),
+      config: config?.lines,
+      ...(options && { options }),
+      isBack: isRestart,
+      ...(added && { isAdded: true, replaces: added.replaces }),
+    };
+  }
+}
+
+/** Returns the reason of an exit for the history. `output` is what the process wrote, if that is known. */
+export function explainExit({ endsOnPurpose }: AnySystem, exitStatus: string, output: string | undefined): string {
+  const shutdownLine = endsOnPurpose === undefined ? undefined : findLine(output ?? '', endsOnPurpose);
+  if (shutdownLine !== undefined) return formatExitReason({ cause: 'downed', detail: shutdownLine });
+  const line = output === undefined ? 'nothing, because its log is gone' : errorLineOf(output);
+  return `${exitStatus}; its log says: ${line}`;
+}
+
+/** Returns the first line that matches `pattern`, without the prefix (time, source location) before the match. */
+function findLine(output: string, pattern: RegExp): string | undefined {
+  const found = output.split('\n').find((line) => pattern.test(line));
+  return found?.slice(found.search(pattern)).slice(0, MAX_LINE_LENGTH);
+}

@@ -1,0 +1,310 @@
+/** The launcher for a real system: starts its processes, and routes commands and reports through the driver. */
+
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Backend, Launcher, NewBuild } from '../../../harness/clusters/common/backend.ts';
+import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
+import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
+import { diskErrorsIn, exitedOnDiskError } from '../../../harness/clusters/common/disk-errors.ts';
+import { RunQueueMonitor } from '../../../harness/clusters/common/run-queue-monitor.ts';
+import type { Termination } from '../../../harness/model/cluster.ts';
+import { excerpt, UnavailableError, type UserError } from '../../../harness/model/errors.ts';
+import { formatExitReason } from '../../../harness/model/exit-reason.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
+import type { Discovery } from '../../../harness/model/seeds.ts';
+import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import { names } from '../../../harness/util/format.ts';
+import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
+import { toUserError } from '../adapter-errors.ts';
+import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
+import { accessHintOf } from './describe-error.ts';
+import { onReport } from './driver-lines.ts';
+import type { NameServerCommand, NameServerReport } from './name-server.ts';
+import type { PreloadCommand, PreloadResponse } from './preload.ts';
+import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
+import type { DriverCommand, DriverReport } from './run-driver.ts';
+import { DEFAULT_LEAVE_MS, explainExit, SystemMembers } from './system-members.ts';
+
+interface SystemLauncherContext {
+  readonly plan: Plan;
+  readonly system: AnySystem;
+  readonly backend: Backend;
+  /** Holds the members' logs and state. */
+  readonly directory: string;
+  /** The driver process, which can reach every member. */
+  readonly driver: RunningProgram;
+  /** Credentials for members that hearsay did not start. */
+  readonly access?: Access | undefined;
+  readonly newBuild?: NewBuild | undefined;
+}
+
+interface BootListener extends Pick<MemberEvents, 'report' | 'lost'> {
+  /** Called for a bug in the adapter rather than in its system. The run cannot continue. */
+  adapterFailed(refusal: UserError): void;
+  probed(isSilent: boolean): void;
+}
+
+export class SystemLauncher implements Launcher {
+  readonly #context: SystemLauncherContext;
+  readonly #driver: RunningProgram;
+  /** Listeners for the driver's reports, by boot. */
+  readonly #listeners = new Map<string, BootListener>();
+  readonly #members: SystemMembers;
+  /** The events of each member's latest boot. */
+  readonly #latestEvents = new Map<string, MemberEvents>();
+  #onServingNames: () => void = () => undefined;
+  #onPreloaded: () => void = () => undefined;
+  #onClientsChecked: (response: ClientCheckResponse) => void = () => undefined;
+  #onAdapterError: (error: UserError) => void = () => undefined;
+  #isClosing = false;
+
+  constructor(context: SystemLauncherContext) {
+    this.#context = context;
+    this.#driver = context.driver;
+    this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access);
+    onReport(this.#driver, (message: DriverReport | PreloadResponse | NameServerReport | ClientCheckResponse) => {
+      if ('servesNames' in message) return this.#onServingNames();
+      if ('lookedUp' in message)
+        return this.#countLookup(this.#members.seeds.memberNamed(message.lookedUp), message.fault, true);
+      if ('clientFailures' in message) return this.#onClientsChecked(message);
+      if ('isPreloaded' in message) return this.#onPreloaded();
+      const listener = this.#listeners.get(message.boot);
+      if ('adapterProblem' in message)
+        listener?.adapterFailed(toUserError(context.system.name, message.adapterProblem));
+      else if ('isSilent' in message) listener?.probed(message.isSilent);
+      else listener?.report(message.report);
+    });
+    void this.#driver.ended.then((output) => {
+      if (this.#isClosing) return;
+      const hint = 'check that Docker or Kubernetes is responding, then retry';
+      const fatalError = new UnavailableError('lost the connection to the members', excerpt(output ?? ''), hint);
+      for (const events of this.#listeners.values()) events.lost?.(fatalError);
+    });
+  }
+
+  launch(launch: Launch, events: MemberEvents): MemberHandle {
+    const { system, backend, directory } = this.#context;
+    const { member: name, life, boot } = launch;
+    const newBuild = launch.version === 'new' ? this.#context.newBuild : undefined;
+    const { member, command, seedFault, registration } = this.#members.launch(launch);
+    const log = join(directory, 'members', `${name}.log`);
+    // A restarted member appends to the same log.
+    const offset = existsSync(log) ? statSync(log).size : 0;
+    const id = `${name}/${life}/${boot}`;
+    const sendToDriver = (command: Omit<DriverCommand, 'boot'>): void => {
+      this.#driver.write(JSON.stringify({ boot: id, ...command } satisfies DriverCommand));
+    };
+    let fatalError: UserError | undefined;
+    const wrappedEvents: MemberEvents = {
+      ...events,
+      ended: (exitReason, details) => {
+        sendToDriver({ command: { type: 'stop' } });
+        this.#listeners.delete(id);
+        // A run that is interrupted during startup removes its directory before the members have exited.
+        const output = existsSync(log) ? readFileSync(log).subarray(offset).toString() : undefined;
+        const isByDisk = backend.hadFullDisk?.(name) === true && exitedOnDiskError(exitReason, output ?? '');
+        const detail = explainExit(system, exitReason, isByDisk ? diskErrorsIn(output ?? '').at(-1) : output);
+        const why = isByDisk ? formatExitReason({ cause: 'disk', detail }) : detail;
+        events.ended(
+          exitReason === 'SIGKILL' ? exitReason : why,
+          fatalError === undefined ? details : { infraError: fatalError },
+        );
+      },
+    };
+    this.#latestEvents.set(name, events);
+    if (seedFault !== undefined) this.#countLookup(name, seedFault.id, seedFault.isAffected);
+    this.#publishSeeds();
+    const state = join(directory, 'state', name);
+    const systemLaunch = { member, command, directory: state, newBuild };
+    const program = newBuild?.program ?? system.program;
+    const started = backend.start({ ...launch, program, log, system: systemLaunch }, wrappedEvents);
+    const cpuWait = new RunQueueMonitor(started.pid);
+    const probes: ((isSilent: boolean) => void)[] = [];
+    const isSilent = (): Promise<boolean> => {
+      sendToDriver({ probe: true });
+      return new Promise((resolve) => probes.push(resolve));
+    };
+    this.#listeners.set(id, {
+      ...events,
+      probed: (result) => probes.shift()?.(result),
+      report: (report) => {
+        const withCpu = withCpuWait(report, cpuWait);
+        const completed = backend.enrichReport === undefined ? withCpu : backend.enrichReport(name, withCpu);
+        if (completed !== undefined) events.report(completed);
+        if (report.type === 'failed') killOrRelease(started);
+      },
+      adapterFailed: (error) => {
+        fatalError = error;
+        this.#onAdapterError(error);
+        killOrRelease(started);
+      },
+    });
+    const register = (): void => {
+      // The process may have exited before the backend located it.
+      if (this.#listeners.has(id)) sendToDriver(registration());
+    };
+    if (started.addressKnown === undefined) register();
+    else void started.addressKnown.then(register);
+    const sendCommand = (command: ControllerCommand): void => sendToDriver({ command });
+    return new SystemMember(started, sendCommand, system, started.needsPauseProbe && isSilent);
+  }
+
+  /** Resolves once the driver answers the members' name lookups, if they make any. */
+  async serveNames(): Promise<void> {
+    const { nameServer } = this.#context.backend;
+    if (nameServer === undefined) return;
+    const response = new Promise<void>((resolve) => (this.#onServingNames = resolve));
+    this.#driver.write(JSON.stringify({ serveNamesAt: nameServer } satisfies NameServerCommand));
+    await Promise.race([response, this.#driver.ended]);
+  }
+
+  setDiscovery(discovery: Discovery): void {
+    this.#members.seeds.discovery = discovery;
+    this.#publishSeeds();
+  }
+
+  #publishSeeds(): void {
+    if (this.#members.seeds.isByName)
+      this.#driver.write(JSON.stringify({ seedRecords: this.#members.seeds.records() } satisfies NameServerCommand));
+  }
+
+  #countLookup(member: string | undefined, fault: string, isAffected: boolean): void {
+    const events = this.#latestEvents.get(member ?? '');
+    // A launch must return before its first report.
+    queueMicrotask(() => events?.report({ type: 'effects', counts: { [fault]: [1, Number(isAffected)] } }));
+  }
+
+  /** Rejects with an UnavailableError if clients fail before any fault. In a cold start there are no members to try yet. */
+  async #checkClients(): Promise<void> {
+    const { plan, system, access } = this.#context;
+    if (!plan.workloads.some(({ name }) => name === 'register')) return;
+    const mayWrite = system.hasKeyPerMember !== true && (plan.probes !== undefined || access !== undefined);
+    const response = new Promise<ClientCheckResponse>((resolve, reject) => {
+      this.#onClientsChecked = resolve;
+      this.#onAdapterError = reject;
+      void this.#driver.ended.then(() => resolve({ clientFailures: [] }));
+    });
+    this.#driver.write(JSON.stringify({ checkClients: { mayWrite } } satisfies ClientCheckCommand));
+    const { clientFailures: failures } = await response;
+    if (failures[0] === undefined) return;
+    const { f, error } = failures[0];
+    const members = names(failures.filter((failure) => failure.f === f).map(({ member }) => member));
+    const hint = (access && accessHintOf(error)) ?? 'fix the setup, or use --workload membership';
+    throw new UnavailableError(
+      `clients cannot ${f} through ${members} before any fault: ${excerpt(error)}`,
+      undefined,
+      hint,
+    );
+  }
+
+  async beforeRun(): Promise<void> {
+    await this.#checkClients();
+    const { preload } = this.#context.plan;
+    if (preload === undefined) return;
+    const response = new Promise<void>((resolve) => (this.#onPreloaded = resolve));
+    this.#driver.write(JSON.stringify({ preload: preload.keys } satisfies PreloadCommand));
+    await Promise.race([response, this.#driver.ended]);
+  }
+
+  /** Call only after all members have exited. */
+  async close(): Promise<void> {
+    this.#isClosing = true;
+    await this.#rejoin();
+    await this.#driver.stop();
+  }
+
+  /** Runs the adapter's rejoin hook (`reunite`) for replaced members, so that their new addresses do not leave an attached cluster broken. */
+  async #rejoin(): Promise<void> {
+    const { backend, plan, system } = this.#context;
+    if (system.reunite === undefined || (await backend.awaitMoved?.()) !== true) return;
+    const response = new Promise<string | undefined>((resolve) => {
+      onReport<DriverReport | RejoinResponse>(this.#driver, (line) => 'rejoined' in line && resolve(line.failure));
+    });
+    const members = plan.members.map(({ name }) => this.#members.memberOf(name, true));
+    this.#driver.write(JSON.stringify({ rejoin: members } satisfies RejoinCommand));
+    const lost = this.#driver.ended.then(() => 'not verified: lost the connection to them');
+    const failure = await Promise.race([response, lost]);
+    if (failure !== undefined) backend.rejoinFailed?.(failure);
+  }
+}
+
+/** Adds the CPU wait of the member's process to a traffic report. The driver knows only its own wait. */
+export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor, 'take'>): MemberReport {
+  // Discard the wait accumulated during startup.
+  if (report.type === 'up') cpuWait.take(0);
+  if (report.type !== 'traffic' || report.line.lateMs === undefined) return report;
+  const { since, time } = report.line;
+  const programLateMs = cpuWait.take((time - since) / 1e6);
+  return programLateMs === undefined ? report : { ...report, line: { ...report.line, programLateMs } };
+}
+
+function killOrRelease(handle: MemberHandle): void {
+  if (handle.release === undefined) handle.signal('SIGKILL');
+  else handle.release();
+}
+
+/** A member handle that sends signals to the process and commands to the driver. */
+class SystemMember implements MemberHandle {
+  readonly #process: MemberHandle;
+  readonly #sendToDriver: (command: ControllerCommand) => void;
+  readonly ended: Promise<void>;
+  readonly isSilent: MemberHandle['isSilent'];
+  readonly #leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs' | 'stopSignal'>;
+  #isLeaving = false;
+
+  constructor(
+    started: MemberHandle,
+    sendToDriver: (command: ControllerCommand) => void,
+    leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs' | 'stopSignal'>,
+    isSilent: MemberHandle['isSilent'],
+  ) {
+    this.isSilent = isSilent;
+    this.#process = started;
+    this.#sendToDriver = sendToDriver;
+    this.#leaveOptions = leaveOptions;
+    this.ended = started.ended;
+  }
+
+  get pid(): number | undefined {
+    return this.#process.pid;
+  }
+
+  send(command: ControllerCommand): void {
+    if (command.type === 'leave') this.#isLeaving = true;
+    if (command.type === 'stop') this.#stop();
+    // A leave signal makes the process exit immediately, which must not count as a crash. So it is sent only on `stop`.
+    else if (command.type !== 'leave' || this.#leaveOptions.leaveSignal === undefined) this.#sendToDriver(command);
+  }
+
+  get release(): (() => void) | undefined {
+    return this.#process.release === undefined ? undefined : () => this.#process.release?.();
+  }
+
+  #stop(): void {
+    if (!this.#isLeaving) {
+      killOrRelease(this.#process);
+      return;
+    }
+    const { leaveSignal, leaveMs = DEFAULT_LEAVE_MS } = this.#leaveOptions;
+    if (leaveSignal !== undefined) this.#process.signal(leaveSignal);
+    setTimeout(() => this.signal('SIGKILL'), leaveMs).unref();
+  }
+
+  terminate(termination: Termination): void {
+    const { stopSignal: signal = 'SIGTERM' } = this.#leaveOptions;
+    if (this.#process.terminate === undefined) this.#process.signal(signal);
+    else this.#process.terminate({ ...termination, signal });
+  }
+
+  get watchProbes(): MemberHandle['watchProbes'] {
+    return this.#process.watchProbes;
+  }
+
+  signal(signal: Signal): void {
+    this.#process.signal(signal);
+  }
+
+  isStopped(): Promise<boolean> {
+    return this.#process.isStopped();
+  }
+}

@@ -1,0 +1,73 @@
+/** Polls the views of members that are already running, and writes one JSON line per poll. Never modifies a member. */
+import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
+import type { Access, AnySystem, Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
+import { describeMemberError } from './describe-error.ts';
+import { setStallAwareTimeout } from './timeouts.ts';
+
+const READ_EVERY_MS = 500;
+/** After this long without a response, the connection is closed and the poll is retried on a new one. */
+const READ_TIMEOUT_MS = 2000;
+
+/**
+ * Builds the `Member` that the driver passes to the adapter. `place` is its index, `among` the address at which peers reach it, and
+ * `isBack` means that it has its state from before.
+ */
+export function toAdapterMember(
+  { members }: Pick<WatchedCluster, 'members'>,
+  name: string,
+  settings: Member['settings'],
+  access: Access | undefined,
+): Member {
+  const index = members.findIndex((member) => member.name === name);
+  const self = members[index];
+  // Members may list each other under any of their addresses.
+  const others = members
+    .filter((member) => member !== self)
+    .flatMap(({ addresses, ...other }) => (addresses ?? [other.address]).map((address) => ({ ...other, address })));
+  const { address = '', port, prefix, ifRefused, among } = self ?? {};
+  return { name, place: index, address, port, prefix, ifRefused, among, others, settings, ...access, isBack: true };
+}
+
+/** The result of one poll of a member. Every poll counts as evidence, even if nothing changed. */
+export interface MemberPollResult {
+  readonly member: string;
+  /** Undefined if the member did not respond. */
+  readonly view?: MemberView | undefined;
+  readonly owners?: MemberReader['owners'];
+  readonly roles?: MemberReader['roles'];
+  readonly serves?: MemberReader['serves'];
+  /** Why the poll failed. */
+  readonly problem?: string | undefined;
+}
+
+export function watchMembers(system: AnySystem, members: readonly Member[]): void {
+  const names = new Set(members.map(({ name }) => name));
+  for (const member of members) void watchMember(member, names, system.connect(member));
+}
+
+async function watchMember(member: Member, names: ReadonlySet<string>, reader: MemberReader): Promise<never> {
+  for (let isFirst = true; ; isFirst = false) {
+    const result = { member: member.name, ...(await read(member, reader)) } satisfies MemberPollResult;
+    // Skip a first view with unknown names: the adapter may still have to learn them by polling the other members.
+    const isPremature = isFirst && Object.keys(result.view ?? {}).some((name) => !names.has(name));
+    if (!isPremature) process.stdout.write(`${JSON.stringify(result)}\n`);
+    await new Promise((resolve) => setTimeout(resolve, READ_EVERY_MS));
+  }
+}
+
+async function read(member: Member, reader: MemberReader): Promise<Omit<MemberPollResult, 'member'>> {
+  const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => reader.close());
+  try {
+    const view = await reader.view();
+    const owners = reader.owners === undefined ? undefined : sortByKey(reader.owners);
+    return { view: sortByKey(view), owners, roles: reader.roles, serves: reader.serves };
+  } catch (error) {
+    return { problem: describeMemberError(error, member) };
+  } finally {
+    cancelTimeout();
+  }
+}
+
+function sortByKey<T>(entries: { readonly [name: string]: T }): { readonly [name: string]: T } {
+  return Object.fromEntries(Object.entries(entries).sort(([a], [b]) => (a < b ? -1 : 1)));
+}

@@ -1,0 +1,48 @@
+/** Gets a member's start command from its adapter. Adapters may be user code, so the result is validated before anything starts. */
+import { existsSync, statSync } from 'node:fs';
+import { isAbsolute, normalize } from 'node:path';
+import { isUint8Array } from 'node:util/types';
+import { UserError } from '../../harness/model/errors.ts';
+import type { AnySystem, Member, MemberCommand } from '../../harness/model/system.ts';
+import { checkKeys } from '../../harness/subjects/unknown-keys.ts';
+import { adapterProblemOf, toUserError } from './adapter-errors.ts';
+
+/** Calls the `command` of an adapter, or of a protocol that is a Go service. Throws a UserError if it fails or returns something invalid. */
+export function commandOf(
+  system: Pick<AnySystem, 'name' | 'command'>,
+  member: Member,
+  owner: 'adapter' | 'protocol' = 'adapter',
+): MemberCommand {
+  let command: MemberCommand;
+  try {
+    command = system.command(member);
+  } catch (error) {
+    throw error instanceof UserError ? error : toUserError(system.name, adapterProblemOf('command()', error, owner));
+  }
+  const [what, given, hint] = commandProblem(command) ?? [];
+  if (what !== undefined && hint !== undefined)
+    throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
+  checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
+  return command;
+}
+
+function commandProblem(command: unknown): [what: string, given: string | undefined, hint: string] | undefined {
+  if (command instanceof Promise) return ['returns a Promise', undefined, 'make it synchronous'];
+  const { args, files = {}, copies = {} } = (command ?? {}) as Partial<MemberCommand>;
+  if (!Array.isArray(args) || !args.every((arg) => ['string', 'number', 'boolean'].includes(typeof arg))) {
+    const given = JSON.stringify(args) ?? 'nothing';
+    return ['must return an array of strings as args', given, "for example, args: ['--flag', 'value']"];
+  }
+  const invalidFile = Object.entries(files).find(([, text]) => typeof text !== 'string' && !isUint8Array(text));
+  if (invalidFile !== undefined)
+    return ['returns a file whose content is not a string', invalidFile[0], 'use JSON.stringify(...)'];
+  const missing = Object.values(copies)
+    .map(String)
+    .find((path) => !(existsSync(path) && statSync(path).isFile()));
+  if (missing !== undefined) return ['copies a file that does not exist', missing, 'give the absolute path of a file'];
+  const outside = [...Object.keys(files), ...Object.keys(copies)].find((name) => !isInside(name));
+  if (outside === undefined) return undefined;
+  return ["returns a file outside the member's directory", outside, 'use a relative path such as data/settings.json'];
+}
+
+const isInside = (name: string): boolean => !isAbsolute(name) && !/^(\.\.?(\/|$)|$)/.test(normalize(name));

@@ -1,0 +1,293 @@
+/** The subject for a real system: members run its actual binary, started through an adapter. */
+import { spawnSync } from 'node:child_process';
+import { resolve } from 'node:path';
+import { type ClusterName, clusterOf, clustersFor } from '../../../harness/app/cluster-registry.ts';
+import type { UpgradeRequest } from '../../../harness/app/options/parse-upgrade.ts';
+import { createRegistry } from '../../../harness/app/registry.ts';
+import {
+  adapterInputs,
+  binaryInputs,
+  commandInputs,
+  containerInputs,
+  pulledImage,
+  unidentified,
+} from '../../../harness/app/subjects/identity/build-inputs.ts';
+import { resolveNewBuild } from '../../../harness/app/subjects/new-build.ts';
+import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
+import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import { runsKind } from '../../../harness/clusters/capabilities.ts';
+import type { NewBuild } from '../../../harness/clusters/common/backend.ts';
+import { findProgram } from '../../../harness/clusters/requirements.ts';
+import { environmentFor } from '../../../harness/host/environment.ts';
+import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/channel-claims.ts';
+import { UserError } from '../../../harness/model/errors.ts';
+import type { AnySystem } from '../../../harness/model/system.ts';
+import type { Claim } from '../../../impl/protocol.ts';
+import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
+import { requireHearsayImage } from '../../deployments/subject/attach-target.ts';
+import type { AttachSwitches } from '../../deployments/subject/attached-system.ts';
+import { managedPods, type PodFlags } from '../../deployments/subject/managed-pods.ts';
+import { simulatedSystem, withoutSource } from '../../go/subject/simulated-system.ts';
+import { loadSystem, systems } from '../registry.ts';
+
+/** The default backend for real systems. */
+export const SYSTEMS_CLUSTER: ClusterName = 'netns';
+
+export interface SystemFlags extends AttachSwitches {
+  /** An in-process adapter object. Other processes on this host reach it through the path in `--system`. */
+  readonly inProcessAdapter?: AnySystem | undefined;
+  readonly binary?: string | undefined;
+  readonly upgrade?: UpgradeRequest | undefined;
+  readonly image?: string | undefined;
+  readonly attach?: string | undefined;
+  readonly dockerHost?: readonly string[] | undefined;
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
+  readonly strict?: true | undefined;
+  /** With `strict`: departed members may still stay listed for the system's own retention time. */
+  readonly keepsRetention?: boolean | undefined;
+  readonly cluster?: ClusterName | 'auto' | undefined;
+}
+
+const ADAPTER_FILE_HINT = "pass the adapter's file: system: new URL('./my-system.mjs', import.meta.url)";
+
+/** Resolves the real system that `name`, the `--system` argument, refers to. Rejects with a UserError. */
+export async function resolveSystem(name: string, options: SystemFlags = {}): Promise<SystemSubject> {
+  const { inProcessAdapter, binary, image, attach, partitionClients, dockerHost, context, strict, cluster } = options;
+  const remoteFlag = Object.entries({ image, attach }).find(([, value]) => value !== undefined);
+  if (inProcessAdapter !== undefined && remoteFlag !== undefined) {
+    const what = `an adapter given as an object cannot be used with ${remoteFlag[0]}`;
+    throw new UserError(what, remoteFlag[1], ADAPTER_FILE_HINT);
+  }
+  let adapter = inProcessAdapter ?? (await loadSystem(name));
+  // Make an adapter's path absolute, since the run's processes may have other working directories.
+  const systemSpec = systems.has(name) ? name : resolve(name);
+  const flags = ['--system', systemSpec];
+  if (strict === true) {
+    adapter = withOverrides(adapter, {
+      claims: adapter.claims.map(withoutFaultModel),
+      ...(options.keepsRetention !== true && { retentionMs: strictRetention(adapter) }),
+    });
+    flags.push('--strict');
+  }
+  if (cluster === 'sim' && remoteFlag === undefined && partitionClients !== true) {
+    if (inProcessAdapter !== undefined)
+      throw new UserError('an adapter given as an object cannot run in the simulator', undefined, ADAPTER_FILE_HINT);
+    const otherBuilds = { binary, upgradeTo: options.upgrade?.build };
+    const real = managedSystem(adapter, systemSpec, flags);
+    // Without a source it is refused later, together with the obstacles of its plan.
+    return adapter.go === undefined ? real : simulatedSystem(real, systemSpec, otherBuilds);
+  }
+  if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, adapter.inImage ?? {});
+  if (binary !== undefined) {
+    // With an image, the binary is a name or path inside the image, so it is not resolved here.
+    const program = image === undefined ? findBinary(binary) : binary;
+    adapter = withOverrides(adapter, { program });
+    flags.push('--binary', program);
+  }
+  if (attach !== undefined) {
+    if (binary !== undefined)
+      throw new UserError('--binary cannot be combined with --attach', binary, 'leave one of them out');
+    const { attachedSystem } = await import('../../deployments/subject/attached-system.ts');
+    return attachedSystem(adapter, systemSpec, attach, { ...options, flags, host: dockerHost?.[0] });
+  }
+  if (partitionClients === true)
+    throw new UserError('--partition-clients needs --attach', undefined, 'add --attach PROJECT');
+  const given = options.upgrade?.build;
+  const newBuild = given === undefined ? undefined : resolveNewBuild(given, adapter.program, image);
+  if (newBuild !== undefined) flags.push('--upgrade-to', newBuild.program ?? newBuild.image ?? '');
+  if (image === undefined) {
+    const subject = managedSystem(adapter, systemSpec, flags, undefined, newBuild);
+    return inProcessAdapter === undefined ? subject : { ...subject, ...IN_PROCESS_OVERRIDES };
+  }
+  flags.push('--image', image);
+  if (cluster === 'kubernetes') return systemInPods(adapter, systemSpec, flags, { image, context }, newBuild);
+  return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0] }, newBuild);
+}
+
+/** Resolves `--binary`. A file in the working directory takes precedence over a program on the PATH. */
+function findBinary(binary: string): string {
+  const program = findProgram(process.env, resolve(binary)) ?? findProgram(process.env, binary);
+  if (program !== undefined) return program;
+  throw new UserError('--binary is not an executable', binary, 'pass an executable file, or a program on the PATH');
+}
+
+/** Subject overrides for an in-process adapter, which only its own process can run, and only on this host. */
+const IN_PROCESS_OVERRIDES = {
+  clusters: [SYSTEMS_CLUSTER],
+  buildInputs: () => [unidentified('adapter', 'object')],
+  repeat: (plan: string) => `run({ system: yourAdapter, plan: '${plan}' })`,
+};
+
+const DEFAULT_MEMBERS = 6;
+
+interface ImageLocation {
+  readonly image: string;
+  /** Docker engine address, as in DOCKER_HOST. */
+  readonly host: string | undefined;
+}
+
+const imagesOf = (image: string, newBuild: NewBuild | undefined): string[] => [image, newBuild?.image ?? []].flat();
+
+export function managedSystem(
+  system: AnySystem,
+  systemSpec: string,
+  flags: readonly string[],
+  location?: ImageLocation,
+  newBuild?: NewBuild,
+): SystemSubject {
+  const image = location?.image;
+  const defaultCluster = image === undefined ? SYSTEMS_CLUSTER : 'docker';
+  const registry = createRegistry(system);
+  let cachedVersion: Promise<string | undefined> | undefined;
+  const version = (): Promise<string | undefined> => {
+    cachedVersion ??= versionsOf(system, location, newBuild);
+    return cachedVersion;
+  };
+  const kind = image === undefined ? 'system' : 'image';
+  const subject: SystemSubject = {
+    kind,
+    only: system,
+    choices: registry.catalog,
+    registry,
+    clusters: clustersFor(kind, defaultCluster),
+    isSimulated: false,
+    whyNotSimulated: system.go === undefined ? withoutSource(system.name, systemSpec) : undefined,
+    simulated: image === undefined ? () => simulatedSystem(subject, systemSpec) : undefined,
+    flags,
+    readConfig: system.readConfig?.bind(system),
+    configFile: system.configFile,
+    commandLine: system.commandLine,
+    ownFlag: system.ownFlag,
+    version,
+    buildInputs: (plan) => [
+      ...(location === undefined
+        ? [...commandInputs(system, plan), ...binaryInputs(system, newBuild)]
+        : [
+            ...imagesOf(location.image, newBuild).map((name) => ({
+              type: 'image' as const,
+              name,
+              host: location.host,
+            })),
+            ...containerInputs(system, plan),
+          ]),
+      ...adapterInputs(systemSpec),
+    ],
+    describe: async (plan) => settingsText(plan, system, await version()),
+    defaults: {
+      nodes: system.usualMembers ?? DEFAULT_MEMBERS,
+      timeMs: system.usualTimeMs,
+      // Test a real system with its default settings, as it is deployed.
+      profile: 'default',
+      cluster: defaultCluster,
+    },
+    startMs: system.startMs,
+    async open(cluster, flags) {
+      const { createOpenSystem } = await import('../driver/open-system.ts');
+      const { loadBackend } = clusterOf(cluster);
+      if (loadBackend === undefined) throw new RangeError(`no real system runs on ${cluster}`);
+      const backend = await loadBackend({ ...flags, image });
+      return createOpenSystem(system, systemSpec, backend, { hasImages: runsKind(cluster, 'image'), newBuild });
+    },
+  };
+  return subject;
+}
+
+/** Returns a subject whose members run `image` in pods that hearsay manages. */
+function systemInPods(
+  system: AnySystem,
+  systemSpec: string,
+  flags: readonly string[],
+  podFlags: PodFlags,
+  newBuild: NewBuild | undefined,
+): SystemSubject {
+  const { image, context } = podFlags;
+  const pods = managedPods(context);
+  const subject = managedSystem(system, systemSpec, [...flags, ...pods.flags]);
+  const version = imagesOf(image, newBuild)
+    .map((name) => withImage(system.name, name))
+    .join(UPGRADE_ARROW);
+  return {
+    ...subject,
+    kind: 'image',
+    clusters: ['kubernetes'],
+    simulated: undefined,
+    version: async () => version,
+    buildInputs: (plan) => [
+      ...imagesOf(image, newBuild).map(pulledImage),
+      ...containerInputs(system, plan),
+      ...adapterInputs(systemSpec),
+    ],
+    describe: async (plan) => `${settingsText(plan, system, version)}; ${await pods.describe()}`,
+    defaults: { ...subject.defaults, cluster: 'kubernetes' },
+    async open() {
+      const { createOpenSystem } = await import('../driver/open-system.ts');
+      const { kubernetesSystemBackend } = await import('../../deployments/kubernetes/systems-backend.ts');
+      const backend = kubernetesSystemBackend(await pods.kubectl(), { image, hearsayImage: requireHearsayImage() });
+      return createOpenSystem(system, systemSpec, backend, { hasImages: true, newBuild });
+    },
+  };
+}
+
+const VERSION_TIMEOUT_MS = 5000;
+const MAX_VERSION_LENGTH = 80;
+
+/** Queries the version that members start with and, in an upgrade, the one that they move to. */
+async function versionsOf(system: AnySystem, location: ImageLocation | undefined, newBuild: NewBuild | undefined) {
+  const old = await (location === undefined ? localVersion(system) : imageVersion(system, location));
+  if (newBuild === undefined) return old;
+  const { program = system.program, image = '' } = newBuild;
+  if (location !== undefined) return [old, await imageVersion(system, { ...location, image })].join(UPGRADE_ARROW);
+  const next = await localVersion(withOverrides(system, { program }));
+  // Prefer the shortest names that tell the two apart.
+  const names = [
+    [versionOf(old), versionOf(next)],
+    [old, next],
+  ].find(([a, b]) => a && b && a !== b);
+  return (names ?? [old ?? system.program, program]).join(UPGRADE_ARROW);
+}
+
+/** Queries the version of the locally installed program. An image that hearsay builds contains the same program. */
+async function localVersion({ name, program, versionFlag }: AnySystem): Promise<string | undefined> {
+  if (versionFlag === undefined) return undefined;
+  const { stdout } = spawnSync(program, [versionFlag], {
+    encoding: 'utf8',
+    timeout: VERSION_TIMEOUT_MS,
+    ...environmentFor('member'),
+  });
+  return versionIn(stdout ?? '', name);
+}
+
+/** Queries the version of the program in an image. Errors are ignored: a missing program is reported when the run starts. */
+async function imageVersion(system: AnySystem, { image, host }: ImageLocation): Promise<string> {
+  const { readImageVersion } = await import('../../../harness/clusters/docker/image/system-version.ts');
+  const text = await readImageVersion(system, image, host).catch(() => '');
+  return withImage(versionIn(text, system.name) ?? system.name, image);
+}
+
+/** Returns the first line of a program's version output, without control characters and truncated, since it is untrusted. */
+function versionIn(text: string, name: string): string | undefined {
+  const [firstLine = ''] = text.split('\n');
+  const printable = firstLine.replace(/\p{Cc}/gu, '');
+  const version = printable.trim().slice(0, MAX_VERSION_LENGTH);
+  if (version === '') return undefined;
+  return version.toLowerCase().includes(name) ? version : `${name} ${version}`;
+}
+
+/** Overrides some fields of an adapter. Delegates by prototype rather than copying, because the adapter may be a class instance. */
+function withOverrides(system: AnySystem, overrides: Partial<AnySystem>): AnySystem {
+  return Object.assign(Object.create(system), overrides);
+}
+
+/** Returns the system's retention time, but 0 where a run cannot wait for it: such entries must be gone once views have converged. */
+function strictRetention(system: AnySystem): NonNullable<AnySystem['retentionMs']> {
+  return (...args) => {
+    const retentionMs = retentionOf(system, ...args);
+    return retentionMs > MAX_RETENTION_MS ? 0 : retentionMs;
+  };
+}
+
+/** Removes a claim's fault model (`beyond`) and exceptions, so that it is checked unconditionally. */
+function withoutFaultModel({ beyond: _, except: __, exemptions: ___, ...claim }: Claim<unknown>): Claim<unknown> {
+  return claim;
+}

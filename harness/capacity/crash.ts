@@ -1,0 +1,17 @@
+/** The crash of a capacity run. It is a host failure, because a closed connection would hide the failure detector's timeouts. */
+import type { Plan } from '../model/plan.ts';
+
+/** Returns the plan with a crash of its last member, which restarts with its state at `untilMs`. */
+export function withCrash(plan: Plan, atMs: number, untilMs: number): Plan {
+  const targets = plan.members.slice(-1).map(({ name }) => name);
+  const crash = { id: 'host-failure-1', type: 'host-failure', restart: 'with-state', targets, atMs, untilMs } as const;
+  return { ...plan, faults: [...plan.faults, crash] };
+}
+
+/** Returns the plan with a kill as its crash, which is what runs stored by earlier releases have. */
+export const withKillInstead = (plan: Plan): Plan => ({
+  ...plan,
+  faults: plan.faults.map((fault) =>
+    fault.type === 'host-failure' ? { ...fault, id: 'kill-1', type: 'kill' } : fault,
+  ),
+});

@@ -1,0 +1,100 @@
+/** Formats capacity results as CSV: a line per metric at each size that was run, and one per extrapolated value. */
+import { csvLine } from '../util/csv.ts';
+import { type Estimates, MEAN, payloadOf } from './estimates.ts';
+import { type CapacityRequest, crossRegionMembers } from './request.ts';
+import { type Basis, type CapacityRow, isCensored, type RowStatistic, rowsOf } from './rows.ts';
+import { verdictOn } from './validation.ts';
+
+interface CsvRow extends Pick<CapacityRow, 'members' | 'scope' | 'figure' | 'unit' | 'runs' | 'censored' | 'expected'> {
+  readonly basis: Basis | 'declined';
+  readonly median?: number;
+  readonly min?: number;
+  readonly max?: number;
+  /** The metric whose validation applies. Defaults to `figure`. */
+  readonly source?: string;
+  readonly note?: string;
+}
+
+const INTERVALS = {
+  measured: 'range',
+  simulated: 'range',
+  extrapolated: '95% prediction',
+  declined: 'bounds',
+} as const;
+
+/** A lower bound is written as `>12000`, so that nothing reads it as an exact number. */
+function cellOf(row: CsvRow, statistic: RowStatistic): string | number | null {
+  const value = row[statistic] ?? null;
+  return isCensored(row, statistic) ? `>${rounded(value)}` : value;
+}
+
+/** Returns the traffic of the whole cluster and between regions. */
+function totalsOf({ regions }: CapacityRequest, estimates: Estimates, members: number): CsvRow[] {
+  const senders = { of_all: members, ...(regions && { between_regions: crossRegionMembers(regions, members) }) };
+  return [payloadOf(MEAN.sent), MEAN.sent].flatMap((source) => {
+    const mean = estimates.valueAt(members, source);
+    if (mean === undefined) return [];
+    return Object.entries(senders).map(([name, count]) => ({
+      ...{ members, scope: '', unit: 'bytes/s', runs: 0, expected: null, basis: mean.basis, source },
+      figure: source.replace('_member_second', `_second_${name}`),
+      median: count * mean.value,
+      min: count * mean.between[0],
+      max: count * mean.between[1],
+    }));
+  });
+}
+
+/** `sizes` are those to extrapolate to, if they were not run, and to give totals for. */
+export function capacityCsv(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): string {
+  const { capacity } = estimates;
+  const columns: readonly (readonly [string, (line: CsvRow) => string | number | null])[] = [
+    ['members', (row) => row.members],
+    ['scope', (row) => (row.scope === '' ? 'all' : row.scope)],
+    ['figure', (row) => row.figure],
+    ['unit', (row) => row.unit],
+    ['runs', (row) => row.runs],
+    ['median', (row) => cellOf(row, 'median')],
+    ['min', (row) => cellOf(row, 'min')],
+    ['max', (row) => cellOf(row, 'max')],
+    ['expected', (row) => row.expected],
+    ['origin', (row) => (row.runs === 0 ? 'computed' : row.basis)],
+    ['basis', (row) => row.basis],
+    ['interval', (row) => (row.min === undefined ? null : INTERVALS[row.basis])],
+    [
+      'validation',
+      (row) => verdictOn(request, estimates, { ...row, figure: row.source ?? row.figure })?.status ?? null,
+    ],
+    ['note', (row) => [row.note ?? [], request.system?.caveats ?? []].flat().join('; ') || null],
+  ];
+  const extrapolated = estimates
+    .all(sizes.filter((members) => !estimates.isRun(members)))
+    .flatMap((estimate): CsvRow | CsvRow[] => {
+      const { members, scope, figure } = estimate;
+      if ('basis' in estimate && estimate.basis !== 'extrapolated')
+        return rowsOf({ rows: capacity.preformedRows }, figure, scope).filter((row) => row.members === members);
+      const line = {
+        members,
+        scope,
+        figure,
+        unit: rowsOf(capacity, figure, scope)[0]?.unit ?? '',
+        runs: 0,
+        expected: null,
+        ...(estimate.between && { min: estimate.between[0], max: estimate.between[1] }),
+      };
+      if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
+      return { ...line, basis: estimate.basis, median: estimate.value };
+    });
+  const rows = [
+    ...capacity.rows,
+    ...extrapolated,
+    ...sizes.flatMap((members) => totalsOf(request, estimates, members)),
+  ];
+  return [columns.map(([name]) => name), ...rows.map((row) => columns.map(([, read]) => rounded(read(row))))]
+    .map(csvLine)
+    .join('');
+}
+
+/** Rounds to six significant digits; more would overstate the precision. */
+function rounded(value: string | number | null): string | number | null {
+  return typeof value === 'number' ? Number(value.toPrecision(6)) : value;
+}

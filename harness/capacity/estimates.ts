@@ -1,0 +1,231 @@
+/** The value of each metric at any cluster size: from the runs of that size, or extrapolated where the fit passed its test. */
+import { entryOf } from '../../impl/primitives/entries.ts';
+import { channelOf } from '../facts/traffic.ts';
+import { STATISTICS, splitStatistic } from '../model/measurements.ts';
+import { formatChange, formatNumber } from '../util/format.ts';
+import { MIN_SIZES } from './extrapolation.ts';
+import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales } from './growth.ts';
+import { knownErrorOf } from './known-errors.ts';
+import { MAX_SIZE } from './request.ts';
+import {
+  type Basis,
+  type Capacity,
+  isCensored,
+  PEAK_EVENTS,
+  type PeakEvent,
+  PHASE_SCOPES,
+  rowsOf,
+  scopedName,
+} from './rows.ts';
+
+export const MEAN = {
+  sent: 'wire_bytes_per_member_second',
+  received: 'received_wire_bytes_per_member_second',
+} as const;
+export const PEAK = { sent: 'peak_wire_bytes_per_second', received: 'peak_received_wire_bytes_per_second' } as const;
+export const DETECTION = 'detection_ms.max';
+export const HEADLINE_LATENCIES = [DETECTION, 'write_all_ms.p50', 'broadcast_all_ms.p50'];
+export const HEADLINE_METRICS = [MEAN.sent, PEAK.sent, ...HEADLINE_LATENCIES];
+
+/** Returns the key of the same metric without headers. */
+export const payloadOf = (wireMetric: string): string => wireMetric.replace('wire_', '');
+
+/** Returns the key of the mean for that of the busiest member, and any other key unchanged. */
+const meanOf = (figure: string): string => figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second');
+
+/** Returns the metrics that a metric cannot be below: its payload, and for the busiest member the mean. */
+const floorsOf = (figure: string): string[] => [payloadOf(figure), meanOf(figure)].filter((name) => name !== figure);
+
+/** A real system is not extrapolated beyond this multiple of its largest measured size. */
+const MAX_REACH = 25;
+/**
+ * Beyond this multiple of the largest size, a peak has only an interval. Real systems' fits held over one doubling. In the simulator, fits
+ * that passed their test were 1.7 times too low at 2.2 times the size (`akka`), and 4 times too high at 3 times (`aggregation`).
+ */
+const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
+
+type Interval = readonly [min: number, max: number];
+
+interface EstimateKey {
+  readonly members: number;
+  readonly figure: string;
+  readonly scope: string;
+}
+
+export interface CapacityEstimate extends EstimateKey {
+  readonly basis: Basis;
+  readonly value: number;
+  /** The value is only a lower bound, because the event never completed. */
+  readonly isCensored?: true;
+  /** The range of the runs or, if extrapolated, the prediction interval. Its end is Infinity if some event never completed. */
+  readonly between: Interval;
+  /** How it was extrapolated. */
+  readonly law?: Growth['law'];
+}
+
+export interface DeclinedEstimate extends EstimateKey {
+  /** Why the metric has no value. */
+  readonly declined: string;
+  /** The interval, if the fit supports that much. */
+  readonly between?: Interval;
+}
+
+function estimateOf(row: Capacity['rows'][number]): CapacityEstimate {
+  const { members, figure, scope, basis, median: value } = row;
+  const between = [row.min, isCensored(row, 'max') ? Number.POSITIVE_INFINITY : row.max] as const;
+  return { members, figure, scope, basis, value, between, ...(isCensored(row, 'median') && { isCensored: true }) };
+}
+
+export class Estimates {
+  readonly capacity: Capacity;
+  /** The largest size that was run. */
+  readonly largestRun: number;
+  /** The largest size to which anything is extrapolated. */
+  readonly reach: number;
+  readonly #peakReach: number;
+  readonly #scales: SyncScales;
+  readonly #series = new Map<string, { rows: Capacity['rows']; growth?: { fitted: Growth | undefined } }>();
+
+  constructor(capacity: Capacity, scales: SyncScales) {
+    this.capacity = capacity;
+    this.#scales = scales;
+    this.largestRun = capacity.sizes.at(-1)?.members ?? 0;
+    this.#peakReach = Math.floor(MAX_PEAK_REACH[capacity.rows[0]?.basis ?? 'measured'] * this.largestRun);
+    this.reach = capacity.rows[0]?.basis === 'measured' ? Math.min(MAX_SIZE, MAX_REACH * this.largestRun) : MAX_SIZE;
+  }
+
+  /** Returns the factor by which full-state syncs are less frequent at this size. */
+  readonly syncScaleAt = (members: number): number =>
+    Math.max(1, ...[...this.capacity.sent.keys()].map((kind) => this.#scales(channelOf(kind))?.(members) ?? 1));
+
+  #seriesOf(figure: string, scope: string) {
+    return entryOf(this.#series, scopedName(scope, figure), () => ({ rows: rowsOf(this.capacity, figure, scope) }));
+  }
+
+  /** Undefined if there is no fit, whether or not it passed its test. */
+  growth(figure: string, scope = ''): Growth | undefined {
+    const series = this.#seriesOf(figure, scope);
+    if (series.rows.some((row) => isCensored(row, 'max'))) return undefined;
+    series.growth ??= { fitted: growthOf(this.capacity, figure, scope, this.#scales) };
+    return series.growth.fitted;
+  }
+
+  /** Whether any run measured the metric. */
+  has(figure: string, scope: string): boolean {
+    return this.#seriesOf(figure, scope).rows.length > 0;
+  }
+
+  isRun(members: number): boolean {
+    return this.capacity.sizes.some((size) => size.members === members);
+  }
+
+  /** Undefined if no run measured the metric, or it is of a kind that is never extrapolated. */
+  at(members: number, figure: string, scope = ''): CapacityEstimate | DeclinedEstimate | undefined {
+    const estimateIn = (rows: Capacity['rows']) => rows.filter((row) => row.members === members).map(estimateOf)[0];
+    if (this.isRun(members)) return estimateIn(this.#seriesOf(figure, scope).rows);
+    const fitted = this.#extrapolate({ members, figure, scope });
+    // A fit of the mean that passed its tests scatters less than the short runs.
+    if (kindOfMetric(figure) === 'mean' && fitted !== undefined && 'value' in fitted) return fitted;
+    return estimateIn(this.#preformedRows(figure, scope)) ?? fitted;
+  }
+
+  #extrapolate(key: EstimateKey): CapacityEstimate | DeclinedEstimate | undefined {
+    const { members, figure, scope } = key;
+    const { rows } = this.#seriesOf(figure, scope);
+    if (rows.length === 0 || kindOfMetric(figure) === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
+    const decline = (declined: string): DeclinedEstimate => ({ ...key, declined });
+    if (rows.some((row) => isCensored(row, 'max'))) return decline('in some runs it never reached all members');
+    const growth = this.growth(figure, scope);
+    if (growth === undefined) return decline(`it was measured at fewer than ${MIN_SIZES} sizes`);
+    const { isWithinTolerance, error, members: tested } = growth.holdOut;
+    if (!isWithinTolerance) {
+      const by = Number.isFinite(error) ? ` by ${formatChange(error)}` : '';
+      return decline(`a fit to the smaller sizes misses ${tested} members${by}`);
+    }
+    if (members > this.reach)
+      return decline(`${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`);
+    if (figure.startsWith('peak_') && members > this.#peakReach) {
+      const reason = `above ${formatNumber(this.#peakReach)} members, a fit gives only the peak's interval`;
+      return { ...decline(reason), between: this.#peakInterval(key, growth) };
+    }
+    const mean = { ...key, figure: meanOf(figure) };
+    const knownError =
+      kindOfMetric(mean.figure) === 'mean' &&
+      knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each));
+    if (knownError) return decline(knownError);
+    // Each metric has its own fit, so their order must be enforced.
+    const { value, low, high } = growth.at(members);
+    const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
+    const cap = this.#nextPercentile(members, figure, scope);
+    const ordered = (own: number, of: (other: CapacityEstimate) => number): number =>
+      Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));
+    const between = [ordered(low, (other) => other.between[0]), ordered(high, (other) => other.between[1])] as const;
+    return { ...key, basis: 'extrapolated', value: ordered(value, (other) => other.value), between, law: growth.law };
+  }
+
+  #preformedRows(figure: string, scope: string): Capacity['rows'] {
+    return rowsOf({ rows: this.capacity.preformedRows }, figure, scope);
+  }
+
+  /**
+   * Widens the prediction interval to the growth that small clusters cannot rule out. A peak may level off, unless it consists of full-state
+   * syncs. Linear growth may turn quadratic: each transfer grows with the size, and so may the number of members that contact a restarted one.
+   */
+  #peakInterval({ members, figure, scope }: EstimateKey, growth: Growth): Interval {
+    const { value, low, high } = growth.at(members);
+    const channels = [...this.capacity.sentOnWire.keys()].map(channelOf);
+    const hasSyncs = (channels.includes(scope) ? [scope] : channels).every((name) => this.#scales(name) !== undefined);
+    const level = hasSyncs ? low : growth.at(this.largestRun).low;
+    const near = growth.at(this.#peakReach);
+    const quadratic = near.value > 0 ? near.high * (value / near.value) ** 2 : 0;
+    // The peak lies between those of the smaller and larger clusters that were simulated, and above that of its payload.
+    const simulated = this.#preformedRows(figure, scope);
+    const caps = simulated.flatMap((row) => (row.members > members ? row.max : []));
+    const floors = simulated.flatMap((row) => (row.members < members ? [[row.min, row.max] as const] : []));
+    const payload = floorsOf(figure).map((name) => this.at(members, name, scope)?.between ?? ([0, 0] as const));
+    const atLeast = (own: number, end: 0 | 1): number =>
+      Math.max(own, ...[...floors, ...payload].map((floor) => floor[end]));
+    return [atLeast(Math.min(low, level), 0), atLeast(Math.max(high, Math.min(quadratic, ...caps)), 1)];
+  }
+
+  #nextPercentile(members: number, figure: string, scope: string): CapacityEstimate | undefined {
+    const { key, statistic } = splitStatistic(figure);
+    const higher = statistic === undefined ? [] : STATISTICS.slice(STATISTICS.indexOf(statistic) + 1);
+    const next = higher.find((name) => this.has(`${key}.${name}`, scope));
+    return statistic?.startsWith('p') && next ? this.valueAt(members, `${key}.${next}`, scope) : undefined;
+  }
+
+  /** Like `at`, without the reason for a missing value. */
+  valueAt(members: number, figure: string, scope = ''): CapacityEstimate | undefined {
+    const estimate = this.at(members, figure, scope);
+    return estimate === undefined || 'declined' in estimate ? undefined : estimate;
+  }
+
+  /** Returns where a metric's value or interval at this size comes from. */
+  basisAt(members: number, figure: string = MEAN.sent): Basis {
+    if (this.isRun(members)) return this.capacity.rows[0]?.basis ?? 'measured';
+    return this.valueAt(members, figure)?.basis ?? 'extrapolated';
+  }
+
+  /** Returns the event with the highest median peak. */
+  peakEvent(members: number, figure: string): PeakEvent | undefined {
+    const { basis } = this.valueAt(members, figure) ?? {};
+    if (basis === undefined) return undefined;
+    const peaks =
+      basis !== 'extrapolated'
+        ? PEAK_EVENTS.map((event) => ({ event, peak: this.valueAt(members, figure, PHASE_SCOPES[event])?.value ?? 0 }))
+        : eventPeaks(this.capacity, figure, this.largestRun, () => 1).map(({ event, at }) => ({
+            event,
+            peak: at(members),
+          }));
+    return peaks.toSorted((a, b) => b.peak - a.peak)[0]?.event;
+  }
+
+  /** Returns every metric in every scope at these sizes. */
+  all(sizes: readonly number[]): (CapacityEstimate | DeclinedEstimate)[] {
+    const series = new Map(this.capacity.rows.map((row) => [scopedName(row.scope, row.figure), row]));
+    return sizes.flatMap((members) =>
+      [...series.values()].flatMap(({ figure, scope }) => this.at(members, figure, scope) ?? []),
+    );
+  }
+}

@@ -1,0 +1,53 @@
+import { createOutputDirectory, writeOutputFiles } from '../app/execution/files.ts';
+import { publishDirectory } from '../app/execution/latest-link.ts';
+import { defaultRunDirectory } from '../app/execution/run-directory.ts';
+import { generateSeed } from '../app/options/parse-options.ts';
+import type { ProtocolSet } from '../app/protocol-registry.ts';
+import { Estimates } from './estimates.ts';
+import { figureOf } from './largest-cluster.ts';
+import { type CapacityOptions, requestOf, slosOf } from './options.ts';
+import type { CapacityRequest } from './request.ts';
+import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
+import { type SimulationOptions, simulateCapacity, simulatedPlan } from './simulated-runs.ts';
+
+export async function estimate(
+  request: CapacityRequest,
+  protocols: ProtocolSet,
+  options: SimulationOptions,
+): Promise<Estimates> {
+  return new Estimates(
+    await simulateCapacity(request, protocols, options),
+    (name) => protocols.byName.get(name)?.syncIntervalScale,
+  );
+}
+
+/** Checks the options before the first run. Rejects with a UserError. */
+export async function prepareSimulation(options: CapacityOptions, { protocols, log }: CapacityContext) {
+  const seed = options.seed ?? generateSeed();
+  const request = requestOf(options, seed);
+  const planOf = (nodes = 0) => simulatedPlan(request, nodes, request.seeds[0] ?? seed, protocols);
+  for (const nodes of request.members) planOf(nodes);
+  const slos = await slosOf(options, planOf(request.members[0]), log, { protocols });
+  const out = options.out ?? defaultRunDirectory(seed, new Date());
+  // Validates the directory up front, then removes it again, so that an interrupted command leaves nothing behind.
+  createOutputDirectory(out, OUT_HINT).discard();
+  const write = (files: Readonly<Record<string, string>>): string => {
+    writeOutputFiles(createOutputDirectory(out, OUT_HINT), files);
+    return publishDirectory(out, options.out);
+  };
+  return { seed, request, slos, write };
+}
+
+/** Resolves to undefined if a system's runs were interrupted. */
+export async function measureCapacity(
+  options: CapacityOptions,
+  context: CapacityContext,
+): Promise<CapacityResults | undefined> {
+  if (options.system !== undefined)
+    return (await import('./measure-system.ts')).measureSystem(options.system, options, context);
+  const { protocols, log, signal } = context;
+  const { seed, request, slos, write } = await prepareSimulation(options, context);
+  log(`seed ${seed}\n`);
+  const estimates = await estimate(request, protocols, { log, signal, wanted: slos?.map(figureOf) ?? [] });
+  return { request, estimates, slos, protocols, write };
+}

@@ -1,0 +1,161 @@
+/** What a reader must know to use capacity's tables. */
+import { describeExpectation } from '../model/expectation.ts';
+import { crossRegionFraction } from '../plan/regions.ts';
+import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
+import { type Estimates, MEAN } from './estimates.ts';
+import { type CapacityRequest, loadMs } from './request.ts';
+import { type Capacity, rowsOf } from './rows.ts';
+import { CRASH_SAMPLES } from './simulated-runs.ts';
+import { VIEW_EVERY_MS } from './system-plan.ts';
+import { verdictOf } from './validation.ts';
+
+export interface Note {
+  readonly topic: string;
+  /** Without a full stop. */
+  readonly text: string;
+  /** Only on the page. */
+  readonly isDetail?: true;
+}
+
+type Draft = readonly [topic: string, text: string | false | undefined, isDetail?: true];
+
+export function capacityNotes(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): Note[] {
+  const { regions, seeds, system } = request;
+  const { capacity } = estimates;
+  const failed = capacity.sizes.filter(({ runs, valid }) => valid < runs);
+  const failedCounts = failed.map(({ members, runs, valid }) => `${runs - valid} of ${runs} at ${members} members`);
+  const missing = request.members.filter(
+    (members) => capacity.sizes.find((size) => size.members === members)?.runs !== seeds.length,
+  );
+  const isExtrapolated = sizes.some((members) => !estimates.isRun(members));
+  const drafts: Draft[] = [
+    ...(system?.caveats ?? []).map((text): Draft => ['Configuration', text]),
+    [
+      'Failed runs',
+      failed.length > 0 && `the values include runs that are invalid or unknown: ${failedCounts.join(', ')}`,
+    ],
+    ...(capacity.expectations ?? [])
+      .filter(({ checked }) => checked > 0)
+      .map((each): Draft => ['Known failure', describeExpectation(each)]),
+    [
+      'Discarded runs',
+      missing.length > 0 &&
+        `the machine was overloaded at ${missing.join(', ')} members; repeat the command with the same --out, or choose smaller sizes with --fit`,
+    ],
+    [
+      'Values',
+      seeds.length === 1
+        ? 'one run per size, which gives no interval'
+        : `median of ${seeds.length} runs per size. The interval is their range, which holds the true median with ${percent(1 - 2 ** (1 - seeds.length))} confidence`,
+    ],
+    [
+      'Extrapolated (~)',
+      isExtrapolated &&
+        'the interval is a 95 % prediction interval for one run, and widens with the distance. It cannot cover growth that only begins in larger clusters',
+    ],
+    [
+      'Fit',
+      isExtrapolated &&
+        'each kind of message, event and latency gets the best of a few shapes, such as constant, log n and linear. A metric is declined if a fit without the largest size misses it by more than 15 % (mean), 25 % (latency) or a factor of 1.5 (peak)',
+      true,
+    ],
+    [
+      'Mean and peak',
+      "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart. A burst that straddles two seconds counts as two smaller ones",
+    ],
+    ...(system === undefined ? simulationNotes(request, capacity) : systemNotes(request, system, capacity)),
+    [
+      'Regions',
+      regions &&
+        `${percent(crossRegionFraction(regions))} of a large cluster's traffic crosses regions, both directions together. This is computed for one gossip pool whose members choose peers uniformly`,
+    ],
+    ['Sawtooth', bandwidthDropNote(estimates)],
+  ];
+  return drafts.flatMap(([topic, text, isDetail]) =>
+    typeof text === 'string' ? [{ topic, text, ...(isDetail && { isDetail }) }] : [],
+  );
+}
+
+function simulationNotes(request: CapacityRequest, capacity: Capacity): Draft[] {
+  const hasDetection = rowsOf(capacity, 'detection_ms.max').length > 0;
+  return [
+    ['Wire', 'payload plus modelled IP, UDP and TCP headers, without Ethernet, handshakes and acknowledgements', true],
+    [
+      'Runs',
+      'the steady state is the second half of a run without a crash. In a second run the last member crashes and restarts with its state. Bootstrap, in which all members join at once, is not part of the peak',
+      true,
+    ],
+    [
+      'Large clusters',
+      capacity.preformedRows.length > 0 &&
+        `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of ${CRASH_SAMPLES * request.seeds.length} restarts`,
+    ],
+    [
+      'Failure detection',
+      hasDetection &&
+        `percentiles are over the members that observe one crash; each run adds ${CRASH_SAMPLES} crashes to the interval`,
+      true,
+    ],
+    ['False positives', falsePositiveNote(request, capacity)],
+  ];
+}
+
+function systemNotes(
+  request: CapacityRequest,
+  { phases, cluster }: NonNullable<CapacityRequest['system']>,
+  capacity: Capacity,
+): Draft[] {
+  const span = (phase: keyof (typeof phases)[number]): string => {
+    const times = phases.map((each) => each[phase]);
+    return [...new Set([Math.min(...times), Math.max(...times)])].map(formatDuration).join(' to ');
+  };
+  const isIdle = request.workloads?.every((name) => name === 'membership') ?? true;
+  return [
+    ['Traffic', capacity.sent.size === 0 && 'no packets were counted; install nftables, and check with hearsay doctor'],
+    [
+      'Runs',
+      `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member crashes, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
+      true,
+    ],
+    [
+      'Wire',
+      `all IP packets between members, counted by the ${cluster === 'sim' ? 'simulator' : 'kernel'}, without Ethernet. Clients' packets and hearsay's polling are not counted, and no probes run`,
+      true,
+    ],
+    [
+      'Failure detection',
+      `percentiles are over the members that observe one crash. Views are polled, so times are up to ${formatDuration(VIEW_EVERY_MS)} too long`,
+    ],
+    [
+      'Not measured',
+      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}bootstrap, and the transfer of a large data set to a restarted member`,
+    ],
+  ];
+}
+
+function bandwidthDropNote({ capacity, syncScaleAt }: Estimates): string | undefined {
+  const rows = rowsOf(capacity, MEAN.sent);
+  const drop = rows.find(({ members, median }, index) => {
+    const smaller = rows[index - 1];
+    return smaller !== undefined && median < smaller.median && syncScaleAt(members) > syncScaleAt(smaller.members);
+  });
+  return (
+    drop &&
+    `the mean drops at ${formatNumber(drop.members)} members: above 32, full-state syncs become less frequent, as in memberlist`
+  );
+}
+
+function falsePositiveNote(request: CapacityRequest, capacity: Capacity): string | undefined {
+  const rows = rowsOf(capacity, 'false_deaths_per_member_hour');
+  if (rows.length === 0) return undefined;
+  let [hours, count] = [0, 0];
+  for (const { members, runs, mean } of rows) {
+    const memberHours = (members * runs * loadMs(request, members)) / 3.6e6;
+    hours += memberHours;
+    count += mean * memberHours;
+  }
+  const largest = request.asked.at(-1) ?? 0;
+  const day = `; one day of ${plural(largest, 'member')} is ${formatNumber(24 * largest)} member-hours, so this does not rule them out`;
+  const isTooShort = Math.round(count) === 0 && hours < 24 * largest;
+  return `${formatNumber(Math.round(count))} in ${formatNumber(hours)} member-hours${isTooShort ? day : ''}; model ${verdictOf(request, 'false positives')?.status}`;
+}

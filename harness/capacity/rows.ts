@@ -1,0 +1,277 @@
+/** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
+
+import { addTo } from '../../impl/primitives/entries.ts';
+import { exitCodeFor } from '../model/exit-code.ts';
+import { type ExpectationResult, sumExpectationResults } from '../model/expectation.ts';
+import { type Measurements, type Reading, readMetric, type Statistic, splitStatistic } from '../model/measurements.ts';
+import type { Plan } from '../model/plan.ts';
+import type { ScalingPoint } from './scaling-model.ts';
+
+export interface CapacityRun extends Measurements {
+  /** Where a system ran. */
+  readonly cluster?: string;
+  readonly seed: string;
+  readonly plan: Pick<Plan, 'members' | 'channels' | 'workloads'>;
+  readonly verdict: 'valid' | 'invalid' | 'unknown';
+  readonly expectations?: readonly ExpectationResult[] | undefined;
+  readonly caveats?: readonly string[] | undefined;
+  /** Further runs of this seed with one crash each. If present, each is a sample of failure detection in place of this run. */
+  readonly crashes?: readonly Measurements[] | undefined;
+  /** Further runs of this seed in larger clusters that start formed. Each measures either peaks or means. */
+  readonly preformed?: readonly (Measurements & { readonly members: number })[] | undefined;
+}
+
+/** Where a number comes from: a real cluster, a simulation of that size, or a fit to smaller sizes. */
+export type Basis = 'measured' | 'simulated' | 'extrapolated';
+
+/** The scope of each phase of a run. */
+export const PHASE_SCOPES = {
+  steady: 'during:steady',
+  crash: 'during:kill',
+  restart: 'after:kill',
+  bootstrap: 'during:bootstrap',
+} as const;
+export type Phase = keyof typeof PHASE_SCOPES;
+
+/** The peak is the highest of these phases. Bootstrap is left out, since a cluster in production grows gradually. */
+export const PEAK_EVENTS = ['steady', 'crash', 'restart'] as const satisfies readonly Phase[];
+export type PeakEvent = (typeof PEAK_EVENTS)[number];
+
+interface MetricAtSize {
+  readonly members: number;
+  /** A protocol or workload name; empty for the whole run. */
+  readonly scope: string;
+  /** A metric key, such as `delivery_ms.p99` or `bytes_per_member_second`. */
+  readonly figure: string;
+}
+
+/** The theoretical value of one metric at one cluster size. */
+export interface Expectation extends MetricAtSize {
+  /** In the metric's unit. */
+  readonly value: number;
+}
+
+export const ROW_STATISTICS = ['median', 'min', 'max'] as const;
+export type RowStatistic = (typeof ROW_STATISTICS)[number];
+
+export const isCensored = ({ censored }: Pick<CapacityRow, 'censored'>, statistic: RowStatistic): boolean =>
+  censored?.includes(statistic) === true;
+
+export interface CapacityRow extends MetricAtSize {
+  readonly unit: string;
+  readonly basis: Exclude<Basis, 'extrapolated'>;
+  /** The number of runs that measured the metric. */
+  readonly runs: number;
+  /** One value per run. */
+  readonly values: readonly number[];
+  readonly median: number;
+  /** The range of the runs, including the bounds of values that are not exact. */
+  readonly min: number;
+  readonly max: number;
+  readonly mean: number;
+  /** The statistics that are only lower bounds, because the event never completed in some runs. Undefined if there are none. */
+  readonly censored?: readonly RowStatistic[];
+  /** The theoretical value, or null if there is no closed form. */
+  readonly expected: number | null;
+}
+
+export interface CapacitySize {
+  readonly members: number;
+  readonly runs: number;
+  readonly valid: number;
+  readonly invalid: number;
+  readonly unknown: number;
+  /** Planned operations per second over all members, by `protocol/workload`. Rates may differ between sizes. */
+  readonly rates: { readonly [workload: string]: number };
+  /** The median of the runs' peak bytes per second after bootstrap. Undefined if no run measured it. */
+  readonly peakAfterBootstrap?: number;
+}
+
+/** `value` is the mean of `values`, which has one per run. */
+export interface SentAtSize extends ScalingPoint {
+  readonly values: readonly number[];
+}
+
+export interface Capacity {
+  /** By size, smallest first. */
+  readonly sizes: readonly CapacitySize[];
+  /** Sorted by metric, then scope (whole run first), then size. */
+  readonly rows: readonly CapacityRow[];
+  /** Peaks and means beyond `sizes`, from short runs of clusters that start formed. No fit uses them. */
+  readonly preformedRows: readonly CapacityRow[];
+  /** Bytes per member per second at each size, by message type such as `swim.ping`. Each type has its own scaling model. */
+  readonly sent: ReadonlyMap<string, readonly SentAtSize[]>;
+  /** The same, with headers. */
+  readonly sentOnWire: ReadonlyMap<string, readonly SentAtSize[]>;
+  /** Theoretical values, including sizes that were not simulated. */
+  readonly theory: readonly Expectation[];
+  /** How often each expected failure occurred. Undefined if there are none. */
+  readonly expectations?: readonly ExpectationResult[] | undefined;
+}
+
+interface CapacityMetricSpec {
+  readonly metric: string;
+  readonly unit: string;
+  /** Quantiles to show. Empty for a scalar metric. */
+  readonly quantiles: readonly Statistic[];
+  /** Whether the metric is split by the plan's protocols (`channel`) or workloads. */
+  readonly scope: 'channel' | 'workload';
+  /** Left out of the charts of all metrics. */
+  readonly isVariant?: true;
+}
+
+const LATENCY = { unit: 'ms', quantiles: ['p50', 'p99'] } as const;
+const BANDWIDTH = { scope: 'channel', unit: 'bytes/s', quantiles: [] } as const;
+const BANDWIDTH_VARIANTS = [
+  'busiest_bytes_per_second',
+  ...['wire_bytes', 'received_bytes', 'received_wire_bytes'].flatMap((count) => [
+    `${count}_per_member_second`,
+    `busiest_${count}_per_second`,
+    `peak_${count}_per_second`,
+  ]),
+];
+
+/** In display order. */
+export const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
+  { metric: 'detection_ms', scope: 'channel', unit: 'ms', quantiles: ['p50', 'p90', 'max'] },
+  { metric: 'delivery_ms', scope: 'channel', ...LATENCY },
+  { metric: 'broadcast_all_ms', scope: 'channel', ...LATENCY },
+  { metric: 'write_all_ms', scope: 'workload', ...LATENCY },
+  { metric: 'convergence_ms', scope: 'channel', ...LATENCY },
+  { metric: 'operation_ms', scope: 'workload', ...LATENCY },
+  { metric: 'bytes_per_member_second', ...BANDWIDTH },
+  { metric: 'peak_bytes_per_second', ...BANDWIDTH },
+  ...BANDWIDTH_VARIANTS.map((metric) => ({ metric, ...BANDWIDTH, isVariant: true }) as const),
+  { metric: 'messages_per_member_second', scope: 'channel', unit: 'messages/s', quantiles: [] },
+  { metric: 'forming_ms', scope: 'channel', unit: 'ms', quantiles: [] },
+  { metric: 'forming_bytes_per_member', scope: 'channel', unit: 'bytes', quantiles: [] },
+  { metric: 'false_deaths_per_member_hour', scope: 'channel', unit: '1/h', quantiles: [] },
+];
+
+/**
+ * Aggregates runs given in any order. A metric has no row for a size at which no run measured it. `wanted` names further statistics of the
+ * same metrics, such as `detection_ms.p99`.
+ */
+export function aggregateCapacity(
+  runs: readonly CapacityRun[],
+  expectations: readonly Expectation[],
+  wanted: readonly string[] = [],
+): Capacity {
+  const bySize = new Map<number, CapacityRun[]>();
+  for (const run of runs) addTo(bySize, run.plan.members.length, run);
+  const sizes = [...bySize].sort(([a], [b]) => a - b);
+  const expected = new Map(expectations.map((each) => [keyOf(each), each.value]));
+  const systems = runs[0]?.plan.channels.filter(({ system }) => system === true) ?? [];
+  const basis = systems.length > 0 && runs[0]?.cluster !== 'sim' ? 'measured' : 'simulated';
+  const preformed = new Map<number, Measurements[]>();
+  for (const each of runs.flatMap((run) => run.preformed ?? [])) addTo(preformed, each.members, each);
+  const rows: CapacityRow[] = [];
+  for (const { metric, unit, quantiles, scope: kind } of CAPACITY_METRICS) {
+    const scopes = [
+      '',
+      ...new Set(runs.flatMap((run) => scopesOf(run.plan, kind))),
+      ...systems.flatMap(({ name }) => [`${name}.udp`, `${name}.tcp`]),
+      ...(metric.startsWith('peak_') ? Object.values(PHASE_SCOPES) : []),
+    ];
+    const usual = quantiles.length === 0 ? [metric] : quantiles.map((quantile) => `${metric}.${quantile}`);
+    const figures = new Set([...usual, ...wanted.filter((name) => splitStatistic(name).key === metric)]);
+    const samplesOf = (run: CapacityRun) => (metric === 'detection_ms' && run.crashes) || run;
+    const sampled = [
+      ...sizes.map(([members, sizeRuns]) => [members, sizeRuns.flatMap(samplesOf)] as const),
+      ...preformed,
+    ];
+    for (const scope of scopes) {
+      for (const figure of figures) {
+        for (const [members, samples] of sampled) {
+          const readings = samples.flatMap((run) => readMetric(run, scopedName(scope, figure)) ?? []);
+          if (readings.length === 0) continue;
+          const at = { members, scope, figure };
+          rows.push({ ...at, unit, basis, ...summarize(readings), expected: expected.get(keyOf(at)) ?? null });
+        }
+      }
+    }
+  }
+  const failures = sumExpectationResults(runs.flatMap((run) => run.expectations ?? []));
+  return {
+    sizes: sizes.map(([members, sizeRuns]) => sizeOf(members, sizeRuns)),
+    rows: rows.filter(({ members }) => bySize.has(members)),
+    preformedRows: rows.filter(({ members }) => !bySize.has(members)),
+    sent: bandwidthByMessageType(sizes, '/bytes_per_member_second'),
+    sentOnWire: bandwidthByMessageType(sizes, '/wire_bytes_per_member_second'),
+    theory: expectations,
+    ...(failures.length > 0 && { expectations: failures }),
+  };
+}
+
+export const scopedName = (scope: string, figure: string): string => (scope === '' ? figure : `${scope}/${figure}`);
+
+export const rowsOf = ({ rows }: Pick<Capacity, 'rows'>, figure: string, scope = ''): CapacityRow[] =>
+  rows.filter((row) => row.figure === figure && row.scope === scope);
+
+function summarize(readings: readonly Reading[]) {
+  const values = readings.map(({ value }) => value);
+  const highs = statsOf(readings.map(({ high }) => high));
+  const censored = ROW_STATISTICS.filter((statistic) => highs[statistic] === Number.POSITIVE_INFINITY);
+  return {
+    runs: values.length,
+    values,
+    ...statsOf(values),
+    min: Math.min(...readings.map(({ low }) => low)),
+    max: Math.max(...readings.map(({ value, high }) => (Number.isFinite(high) ? high : value))),
+    ...(censored.length > 0 && { censored }),
+  };
+}
+
+function bandwidthByMessageType(sizes: readonly [number, CapacityRun[]][], suffix: string): Map<string, SentAtSize[]> {
+  const names = sizes.flatMap(([, runs]) => runs.flatMap(({ metrics }) => Object.keys(metrics)));
+  const kinds = [...new Set(names)].filter((name) => name.endsWith(suffix) && name.includes('.'));
+  return new Map(
+    kinds.sort().map((name) => [
+      name.slice(0, -suffix.length),
+      sizes.map(([members, runs]) => {
+        // A run without this message type sent 0 bytes of it.
+        const values = runs.map((run) => readMetric(run, name)?.value ?? 0);
+        return { members, value: statsOf(values).mean, values };
+      }),
+    ]),
+  );
+}
+
+function keyOf({ members, scope, figure: metricKey }: MetricAtSize): string {
+  return `${members} ${scope} ${metricKey}`;
+}
+
+function scopesOf(plan: CapacityRun['plan'], kind: CapacityMetricSpec['scope']): string[] {
+  return (kind === 'channel' ? plan.channels : plan.workloads).map(({ name }) => name);
+}
+
+function statsOf(values: readonly number[]): { median: number; min: number; max: number; mean: number } {
+  const sorted = [...values].sort((a, b) => a - b);
+  const at = (index: number): number => sorted[index] ?? Number.NaN;
+  const last = sorted.length - 1;
+  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+  return { median: (at(last >> 1) + at((last + 1) >> 1)) / 2, min: at(0), max: at(last), mean };
+}
+
+function sizeOf(members: number, runs: readonly CapacityRun[]): CapacitySize {
+  const count = (verdict: CapacityRun['verdict']): number => runs.filter((run) => run.verdict === verdict).length;
+  const workloads = runs[0]?.plan.workloads ?? [];
+  const peaks = runs.flatMap((run) => readMetric(run, 'peak_bytes_per_second')?.value ?? []);
+  return {
+    members,
+    runs: runs.length,
+    valid: count('valid'),
+    invalid: count('invalid'),
+    unknown: count('unknown'),
+    rates: Object.fromEntries(workloads.map((load) => [`${load.channel}/${load.name}`, load.ratePerSecond])),
+    ...(peaks.length > 0 && { peakAfterBootstrap: statsOf(peaks).median }),
+  };
+}
+
+/** Returns a non-zero exit code if any run was invalid or unknown, so that its metrics are not taken as reliable. */
+export function exitCodeOf({ sizes }: Pick<Capacity, 'sizes'>): number {
+  return exitCodeFor({
+    invalid: sizes.some(({ invalid }) => invalid > 0),
+    unknown: sizes.some(({ unknown }) => unknown > 0),
+  });
+}

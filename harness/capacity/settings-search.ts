@@ -1,0 +1,149 @@
+/** `capacity --max-detection 10s --max-bandwidth 1kB/s`: searches for the settings that meet both thresholds, or come closest. */
+import { type AnyDeclaration, settingsOf } from '../../impl/protocol.ts';
+import type { ProtocolSet } from '../app/protocol-registry.ts';
+import type { MetricSpec } from '../facts/metrics/declaration.ts';
+import { formatMetric } from '../facts/metrics/format-metric.ts';
+import { UserError } from '../model/errors.ts';
+import type { SettingOverride } from '../plan/plan-request.ts';
+import { meetsThreshold, parseThreshold, type Threshold } from '../slo/threshold.ts';
+import { formatDuration } from '../util/format.ts';
+import type { Estimates } from './estimates.ts';
+import type { CapacityRequest } from './request.ts';
+
+export interface Goal {
+  readonly detect: Threshold | undefined;
+  readonly budget: Threshold | undefined;
+}
+
+/** Parses an upper threshold. A bare value such as `10s` means `<= 10s`. */
+export function parseUpperThreshold(text: string, flag: string, unit: MetricSpec['unit']): Threshold {
+  const defaultUnit = unit === 'ms' ? 's' : 'B/s';
+  if (/^[\s<>=]*\d[\d.]*\s*$/.test(text))
+    throw new UserError(`${flag} has no unit`, text, `write ${flag} '${text.trim()}${defaultUnit}'`);
+  const example = `write ${flag} '< ${unit === 'ms' ? '10s' : '1kB/s'}'`;
+  const parsed = parseThreshold(/^\s*[<>]/.test(text) ? text : `<= ${text}`, unit);
+  if (!('operator' in parsed)) throw new UserError(`${flag} is not a threshold`, text, example);
+  if (parsed.operator.startsWith('>') || parsed.value <= 0) {
+    throw new UserError(`${flag} must be an upper threshold above 0`, text, example);
+  }
+  return parsed;
+}
+
+/** The range of the factor applied to probe and gossip intervals: larger is slower and cheaper. The search starts at 1. */
+const FACTORS = { min: 1 / 16, max: 16 } as const;
+/** The bisection stops once the passing and failing factors are within this ratio. */
+const BISECTION_TOLERANCE = 1.1;
+/** Matches the intervals and timeouts that set a failure detector's speed. */
+const TIMING_SETTING = /^(probe|gossip|phi)\w*(Interval|Timeout)Ms$/;
+
+/** Detection time and bandwidth at one scale factor. */
+export interface SettingsTrial {
+  readonly factor: number;
+  readonly settings: string;
+  readonly detectionMs: number;
+  /** Bytes per member per second. */
+  readonly bytes: number;
+  readonly meetsDetection: boolean;
+  readonly meetsBudget: boolean;
+}
+
+export interface SettingsSearchResult {
+  readonly members: number;
+  readonly trials: readonly SettingsTrial[];
+  /** The cheapest settings that meet the goal, or the fastest if there is only a budget. Undefined if none meet it. */
+  readonly best: SettingsTrial | undefined;
+}
+
+/** Searches for settings that meet the goal at the largest requested size. `measure` evaluates one set of overrides. */
+export async function findSettings(
+  request: CapacityRequest,
+  { byName }: ProtocolSet,
+  { detect, budget }: Goal,
+  measure: (overrides: readonly SettingOverride[]) => Promise<Estimates>,
+  log: (line: string) => void,
+): Promise<SettingsSearchResult> {
+  const protocol = request.protocols.map((name) => byName.get(name)).find((found) => found?.role === 'membership');
+  if (protocol === undefined) {
+    const hint = 'use --protocol consul';
+    throw new UserError(
+      '--max-detection and --max-bandwidth need a failure detector',
+      request.protocols.join(','),
+      hint,
+    );
+  }
+  const members = request.asked.at(-1) ?? 0;
+  const tried: SettingsTrial[] = [];
+  const attempt = async (factor: number): Promise<SettingsTrial> => {
+    const overrides = scaledSettings(protocol, request, factor);
+    const estimates = await measure(overrides);
+    const valueFor = (metric: string): number => {
+      const estimate = estimates.valueAt(members, metric);
+      return estimate === undefined || estimate.isCensored ? Number.NaN : estimate.value;
+    };
+    const [detectionMs, bytes] = [valueFor('detection_ms.max'), valueFor('bytes_per_member_second')];
+    const flags = overrides.map(({ protocol: name, key, text }) => `--set ${name}.${key}=${text}`).join(' ');
+    const trial = {
+      factor,
+      settings: factor === 1 ? 'default settings' : flags,
+      detectionMs,
+      bytes,
+      meetsDetection: detect === undefined || meetsThreshold(detect, detectionMs),
+      meetsBudget: budget === undefined || meetsThreshold(budget, bytes),
+    };
+    tried.push(trial);
+    log(trialText(trial));
+    return trial;
+  };
+  // Slower is cheaper, so find the slowest factor that meets the detection goal or, with only a budget, the fastest within it.
+  if (detect === undefined) await bracket(async (factor) => (await attempt(factor)).meetsBudget, 0.5);
+  else await bracket(async (factor) => (await attempt(factor)).meetsDetection, 2);
+  const passing = tried.filter(meetsGoal);
+  const cost = (trial: SettingsTrial): number => (detect === undefined ? trial.detectionMs : trial.bytes);
+  const best = passing.length === 0 ? undefined : passing.reduce((a, b) => (cost(b) < cost(a) ? b : a));
+  if (best !== undefined) log(`\nfound for ${members} members: ${trialText(best)}`);
+  else {
+    const goalRatio = ({ detectionMs, bytes }: SettingsTrial): number =>
+      Math.max(detectionMs / (detect?.value ?? Infinity), bytes / (budget?.value ?? Infinity));
+    const nearest = tried.reduce((a, b) => (goalRatio(b) < goalRatio(a) ? b : a));
+    log(`\nno settings found for ${members} members; closest: ${trialText(nearest)}`);
+  }
+  return { members, trials: tried, best };
+}
+
+export const meetsGoal = (trial: SettingsTrial): boolean => trial.meetsDetection && trial.meetsBudget;
+
+function detectionText(detectionMs: number): string {
+  if (Number.isNaN(detectionMs)) return 'failure detection incomplete or not extrapolated';
+  return `failure detection ${formatDuration(detectionMs)}`;
+}
+
+export function trialText({ settings, detectionMs, bytes }: SettingsTrial): string {
+  const rate = Number.isNaN(bytes) ? 'not extrapolated' : `${formatMetric('bytes_per_member_second', bytes)}/s`;
+  return `${settings}: ${detectionText(detectionMs)}; bandwidth ${rate} per member`;
+}
+
+/** Doubles or halves the factor, starting at 1, until one passes and the next fails. Then bisects between the two. */
+async function bracket(passes: (factor: number) => Promise<boolean>, stepFactor: number): Promise<void> {
+  let [passing, failing]: (number | undefined)[] = [];
+  for (let factor = 1; factor >= FACTORS.min && factor <= FACTORS.max; ) {
+    if (await passes(factor)) passing = factor;
+    else failing = factor;
+    if (passing !== undefined && failing !== undefined) break;
+    factor *= passing === undefined ? 1 / stepFactor : stepFactor;
+  }
+  if (passing === undefined || failing === undefined) return;
+  while (Math.max(passing / failing, failing / passing) > BISECTION_TOLERANCE) {
+    const midpoint: number = Math.sqrt(passing * failing);
+    if (await passes(midpoint)) passing = midpoint;
+    else failing = midpoint;
+  }
+}
+
+function scaledSettings(protocol: AnyDeclaration, { profile }: CapacityRequest, factor: number): SettingOverride[] {
+  const defaults = settingsOf<Record<string, unknown>>(protocol.settings, profile);
+  return Object.entries(defaults).flatMap(([key, value]) =>
+    TIMING_SETTING.test(key) && typeof value === 'number'
+      ? [{ protocol: protocol.name, key, text: String(Math.round(factor * value)) }]
+      : [],
+  );
+}

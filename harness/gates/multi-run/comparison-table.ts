@@ -1,0 +1,264 @@
+/** The table of a comparison: its cells, and their layout for the terminal, Markdown and HTML. */
+
+import { html, type Markup, SCROLL_ATTRS } from '../../../reports/html.ts';
+import * as markdown from '../../../reports/markdown/layout.ts';
+import { comparedBuildLines } from '../../../reports/summary/build.ts';
+import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
+import { storedCaveats } from '../../app/text/caveat-lines.ts';
+import { formatMetric } from '../../facts/metrics/format-metric.ts';
+import { isSameBuild } from '../../model/build.ts';
+import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../slo/compare.ts';
+import { selectRuns } from '../../slo/compared-runs.ts';
+import { difference } from '../../slo/rank-tests.ts';
+import type { Summary } from '../../slo/summary.ts';
+import { formatDuration, percent, plural } from '../../util/format.ts';
+import { markdownText } from '../../util/markdown.ts';
+import {
+  amountText,
+  type ComparedRuns,
+  discardedRunLines,
+  medianText,
+  runsNeededText,
+  setupChanges,
+  skippedLines,
+} from './comparison.ts';
+
+export interface ComparisonTable {
+  readonly comparison: ComparedRuns;
+  readonly before: Summary;
+  readonly after: Summary;
+  /** The margin, if it is not the default. */
+  readonly change?: number | undefined;
+}
+
+const GROUPS = [
+  { change: 'worse', heading: 'Regressions', mark: '✗', colour: 'red', style: 'invalid' },
+  { change: 'better', heading: 'Improvements', mark: '✓', colour: 'green', style: 'valid' },
+  { change: 'unclear', heading: 'Inconclusive', mark: '?', colour: 'yellow', style: 'unknown' },
+  { change: 'same', heading: 'Unchanged', mark: '=', colour: 'gray', style: 'unchecked' },
+] as const satisfies readonly { change: MetricChange; [field: string]: string }[];
+
+const HEADINGS = ['metric', 'key', 'before', 'after', 'change', '95% CI', 'p', 'n'];
+/** The columns before this one hold text, the others numbers. */
+const FIRST_NUMBER = 2;
+
+function groupsOf({ rows }: ComparedRuns) {
+  const farFirst = rows.toSorted((a, b) => Number(b.isFarWorse ?? false) - Number(a.isFarWorse ?? false));
+  return GROUPS.map((group) => ({ ...group, rows: farFirst.filter(({ change }) => change === group.change) })).filter(
+    (group) => group.rows.length > 0,
+  );
+}
+
+function cellsOf(row: ComparedRow): string[] {
+  const { figure, before, after, interval, p, sides } = row;
+  return [
+    figure.doc,
+    figure.name,
+    sideText(row, 0),
+    sideText(row, 1),
+    Number.isFinite(before) || Number.isFinite(after) ? amountText(row, difference(before, after)) : '-',
+    interval === undefined ? '-' : `[${interval.map((end) => amountText(row, end)).join(', ')}]`,
+    p < 0.001 ? '<0.001' : p.toFixed(p < 0.1 ? 3 : 2),
+    sides[0].n === sides[1].n ? String(sides[0].n) : `${sides[0].n}+${sides[1].n}`,
+  ];
+}
+
+/** Formats a side's median with the wider half of its confidence interval: `750 ms ±33 %`. */
+function sideText(row: ComparedRow, side: 0 | 1): string {
+  const middle = side === 0 ? row.before : row.after;
+  const { interval } = row.sides[side];
+  if (row.figure.isFrequency || interval === undefined || middle === 0 || !Number.isFinite(middle))
+    return medianText(row, side);
+  const halfWidth = Math.max(middle - interval[0], interval[1] - middle) / middle;
+  return `${medianText(row, side)} ±${Number.isFinite(halfWidth) ? percent(Number(halfWidth.toFixed(2))) : '∞'}`;
+}
+
+/** Says which runs a row leaves out or ranks last. */
+function caveatsOf({ figure, sides, change, isBelowLeast, isWithinWait }: ComparedRow, margin: number): string[] {
+  const counted = (field: 'notDue' | 'unmeasured' | 'never', what: string): string[] => {
+    const [a, b] = sides.map((side) => side[field]);
+    return a === 0 && b === 0 ? [] : [`${plural(a ?? 0, 'run')} before and ${b} after ${what}`];
+  };
+  return [
+    ...counted('notDue', `left out, not due (${sides[0].notDueReason ?? sides[1].notDueReason})`),
+    ...counted('unmeasured', 'left out, not measured'),
+    ...counted('never', 'ranked last, never completed'),
+    ...(figure.isCompletedOnly ? ['never completed on both sides, so only the completed samples are compared'] : []),
+    ...(figure.isBetterWhenHigher && change !== 'same'
+      ? [`the ${percent(margin)} threshold applies to the change in failures, not in successes`]
+      : []),
+    ...(isWithinWait ? ['one side waited longer for a CPU, which can explain the change; use nemesis --against'] : []),
+    ...(isBelowLeast ? [`a change below ${formatMetric(figure.name, figure.least)} does not count`] : []),
+  ];
+}
+
+/** Returns the notes below a table that shows these rows. */
+function notesOf(
+  { comparison, before, after, change = DEFAULT_CHANGE }: ComparisonTable,
+  shown: readonly ComparedRow[],
+) {
+  const keysByCaveat = new Map<string, string[]>();
+  // A metric that never completed on either side is unchanged, but must not look healthy.
+  for (const row of comparison.rows.filter(
+    (each) => shown.includes(each) || each.isWithinWait || each.figure.isCompletedOnly || !Number.isFinite(each.after),
+  )) {
+    const [title = ''] = cellsOf(row);
+    const label = row.figure.isBetterWhenHigher ? title : row.figure.name;
+    for (const caveat of caveatsOf(row, change)) keysByCaveat.set(caveat, [...(keysByCaveat.get(caveat) ?? []), label]);
+  }
+  const selected = selectRuns(before, after);
+  const [a, b] = [selected.before.length, selected.after.length];
+  const test = selected.look === undefined ? 'Mann-Whitney U' : 'trimmed t-test of pairs, group-sequential';
+  const runs = a === b ? `${plural(a, 'run')} per side` : `${plural(a, 'run')} before and ${b} after`;
+  return [
+    ...[...keysByCaveat].map(([caveat, keys]) => `${keys.join(', ')}: ${caveat}`),
+    ...skippedLines(comparison.skipped),
+    ...discardedRunLines(before, after),
+    ...faultShiftLines(before, after),
+    ...storedCaveats([...before.runs, ...after.runs]),
+    `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
+      `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}).`,
+    'Each run gives one value, whereas the summary of a series pools the samples of all runs.',
+  ];
+}
+
+/** The window follows the timers, which may be what changed, so a difference is no reason to refuse. */
+function faultShiftLines({ faultShiftMs: before = 0 }: Summary, { faultShiftMs: after = 0 }: Summary): string[] {
+  if (before === after) return [];
+  const hint = `for equal times, run both sides with --fault-shift ${Math.max(before, after) / 1000}s`;
+  return [`fault times varied over ${formatDuration(before)} before and ${formatDuration(after)} after; ${hint}`];
+}
+
+function headerOf({ before, after }: ComparisonTable): string[] {
+  const changes = setupChanges(before, after);
+  const subject = after.subject?.protocols === undefined ? '' : `${after.subject.protocols}: `;
+  return [
+    `${subject}${after.ran}`,
+    ...(changes.length === 0 ? [] : [`changed: ${changes.join('; ')}`]),
+    ...comparedBuildLines(before.build, after.build),
+  ];
+}
+
+/** Without `isVerbose`, the terminal shows this many inconclusive rows, and no unchanged ones. */
+const MAX_INCONCLUSIVE_SHOWN = 3;
+
+/** The width of a row's indentation and mark. */
+const MARK_WIDTH = 4;
+
+/** If the table would be too wide, the keys are omitted, and a title that is still too long gets a line of its own. */
+export function terminalTable(table: ComparisonTable, terminal: Terminal): string {
+  const { paint, isVerbose = false } = terminal;
+  const groups = groupsOf(table.comparison).map((group) => {
+    const isShown = (row: ComparedRow, index: number): boolean =>
+      isVerbose ||
+      (row.change === 'unclear' ? row.isFarWorse || index < MAX_INCONCLUSIVE_SHOWN : row.change !== 'same');
+    return { ...group, shown: group.rows.filter(isShown) };
+  });
+  const shown = groups.flatMap((group) => group.shown);
+  const headings = HEADINGS.map((heading, column) => (column < FIRST_NUMBER ? '' : heading));
+  const grid = [headings, ...shown.map(cellsOf)];
+  const widths = HEADINGS.map((_, column) => Math.max(...grid.map((cells) => cells[column]?.length ?? 0)));
+  const numbersOf = (cells: readonly string[]): string =>
+    cells.map((cell, column) => (column < FIRST_NUMBER ? '' : `  ${cell.padStart(widths[column] ?? 0)}`)).join('');
+  const room = Math.max(0, widthOf(terminal) - MARK_WIDTH - numbersOf(headings).length);
+  const [titleWidth = 0, keyWidth = 0] = widths;
+  const hasKeys = titleWidth + 2 + keyWidth <= room;
+  const labelWidth = hasKeys ? titleWidth + 2 + keyWidth : Math.min(titleWidth, room);
+  const align = (cells: readonly string[]): string => {
+    const [title = '', key = ''] = cells;
+    const label = hasKeys ? `${title.padEnd(titleWidth)}  ${key}` : title;
+    const isAlone = label.length > labelWidth;
+    return (isAlone ? `${label}\n${' '.repeat(MARK_WIDTH + labelWidth)}` : label.padEnd(labelWidth)) + numbersOf(cells);
+  };
+  const body = groups.flatMap(({ heading, mark, colour, rows, shown, change }) => {
+    const hidden = rows.length - shown.length;
+    const count = shown.length === 0 ? plural(hidden, 'metric') : `and ${hidden} more`;
+    const needed = Math.min(...rows.map(({ runsNeeded }) => runsNeeded ?? Number.POSITIVE_INFINITY));
+    const footer = [
+      ...(hidden === 0 ? [] : [`${count} (compare --verbose)`]),
+      ...(change === 'unclear' ? [`deciding any of them takes ${runsNeededText(needed)} per side`] : []),
+    ];
+    return [
+      heading,
+      ...shown.map((row) => `  ${paint(colour, mark)} ${align(cellsOf(row))}`),
+      ...(footer.length === 0 ? [] : [`  ${footer.join('; ')}`]),
+    ];
+  });
+  const head = shown.length === 0 ? [] : [`    ${align(headings)}`];
+  const wrapped = (texts: readonly string[]): string[] =>
+    texts.flatMap((text) => text.split('\n')).flatMap((line) => wrap('', line, terminal, 2));
+  return [...wrapped(headerOf(table)), '', ...head, ...body, '', ...wrapped(notesOf(table, shown)), '', ''].join('\n');
+}
+
+export function markdownTable(table: ComparisonTable): string {
+  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
+  const rows = groupsOf(table.comparison).flatMap(({ heading, mark, rows }) => [
+    line([`**${heading}**`, ...HEADINGS.slice(1).map(() => '')]),
+    ...rows.map((row) => {
+      const [title, key, ...numbers] = cellsOf(row);
+      return line([`${mark} ${title}`, `\`${key}\``, ...numbers]);
+    }),
+  ]);
+  const alignments = HEADINGS.map((_, column) => (column < FIRST_NUMBER ? '---' : '---:'));
+  const paragraphs = (lines: readonly string[]): string[] => lines.map((text) => markdownText(text.replace('\n', ' ')));
+  const grid = [line(HEADINGS), line(alignments), ...rows].join('\n');
+  return `${[...paragraphs(headerOf(table)), grid, ...paragraphs(notesOf(table, table.comparison.rows))].join('\n\n')}\n`;
+}
+
+const MARKDOWN_MARKS = { worse: markdown.MARKS.failed, better: markdown.MARKS.valid, unclear: markdown.MARKS.unknown };
+
+/** The part of a job summary that compares: what changed, and the whole table folded below it. */
+export function markdownChanges(table: ComparisonTable): string {
+  const groups = groupsOf(table.comparison);
+  const rows = groups.flatMap(({ change, rows }) =>
+    change === 'same'
+      ? []
+      : rows
+          .filter(({ isFarWorse }) => change !== 'unclear' || isFarWorse)
+          .map((row) => {
+            const [title = '', key = '', before = '', after = '', amount = '', , p = ''] = cellsOf(row);
+            const stress = (cell: string) => (change === 'worse' ? `**${markdown.text(cell)}**` : markdown.text(cell));
+            const label = `${stress(title)} ${markdown.codeCell(key)}`;
+            return [
+              MARKDOWN_MARKS[change],
+              label,
+              ...[before, after].map(markdown.text),
+              stress(amount),
+              markdown.text(p),
+            ];
+          }),
+  );
+  const counts = groups.map(({ heading, rows }) => `${heading.toLowerCase()}: ${rows.length}`).join(', ');
+  return markdown.joinBlocks([
+    ...(isSameBuild(table.before.build, table.after.build) ? ['Both sides are the same build.'] : []),
+    markdown.table(['', 'Against the baseline', 'Before', 'After', 'Change', 'p'], rows, 2),
+    markdown.folded(`All compared metrics${counts && ` (${counts})`}`, [markdownTable(table).trimEnd()]),
+  ]);
+}
+
+/** The unchanged metrics are folded away. `charts` follow the regressions. */
+export const htmlTable = (table: ComparisonTable, charts: Markup | undefined): Markup =>
+  html`<section id="comparison"><h2>Comparison with the baseline</h2>${htmlChanges(table, charts)}</section>`;
+
+export function htmlChanges(table: ComparisonTable, charts?: Markup): Markup {
+  const heads = HEADINGS.map((text, column) =>
+    column < FIRST_NUMBER ? html`<th scope="col">${text}</th>` : html`<th scope="col" class="number">${text}</th>`,
+  );
+  const tableOf = (groups: ReturnType<typeof groupsOf>): Markup | undefined => {
+    const bodies = groups.map(({ heading, mark, style, rows }) => {
+      const lines = rows.map((row) => {
+        const [title, key, ...numbers] = cellsOf(row);
+        return html`<tr><th scope="row"><span class="mark ${style}" aria-hidden="true">${mark}</span> ${title}</th><td><code>${key}</code></td>${numbers.map((text) => html`<td class="number">${text}</td>`)}</tr>`;
+      });
+      return html`<tbody><tr><th scope="rowgroup" colspan="${HEADINGS.length}"><strong>${heading}</strong></th></tr>${lines}</tbody>`;
+    });
+    if (bodies.length === 0) return undefined;
+    return html`<div class="scroll" ${SCROLL_ATTRS}><table><thead><tr>${heads}</tr></thead>${bodies}</table></div>`;
+  };
+  const having = (...changes: MetricChange[]) =>
+    groupsOf(table.comparison).filter(({ change }) => changes.includes(change));
+  const unchanged = having('same');
+  return html`${tableOf(having('worse'))}${charts}${tableOf(having('better', 'unclear'))}
+${unchanged.map(({ rows }) => html`<details><summary>${plural(rows.length, 'metric')} unchanged</summary>${tableOf(unchanged)}</details>`)}
+${notesOf(table, table.comparison.rows).map((note) => html`<p class="note">${note}</p>`)}`;
+}

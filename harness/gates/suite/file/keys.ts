@@ -1,0 +1,117 @@
+/** The keys of hearsay.yaml, and where each may stand. The reader and the JSON Schema both follow these tables. */
+
+import { EXPLORE_PARSERS } from '../../../../extensions/search/explore/parse-options.ts';
+import { canonicalSystemName, checkSystemName } from '../../../../extensions/systems/registry.ts';
+import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
+import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
+import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../../capacity/parse-options.ts';
+import { OPTION_NAMES, type OptionType, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
+
+export interface OptionKey {
+  /** The leading name. */
+  readonly name: string;
+  readonly type: OptionType;
+  /** Throws a UserError if the command line would refuse the value. */
+  check(value: unknown): void;
+}
+
+export interface Place {
+  /** Completes "the key belongs ...". */
+  readonly label: string;
+  /** The command whose flags the options stand for. */
+  readonly command: string;
+  /** By every name, including aliases. */
+  readonly options: ReadonlyMap<string, OptionKey>;
+  readonly otherKeys: readonly string[];
+}
+
+function runOption(name: string): OptionKey {
+  const check = (value: unknown): void => {
+    if (name === 'system') checkSystemName(String(value));
+    // A custom protocol is loaded only after `build`, which may create it.
+    const values =
+      name === 'protocol'
+        ? String(value)
+            .split(',')
+            .filter((part) => !isProtocolFile(part))
+        : [value];
+    for (const each of values) {
+      readOptions({ [name]: each });
+      readFaults({ [name]: each });
+    }
+  };
+  return { name, type: typeOfOption(name), check };
+}
+
+function ownOptions<Name extends string>(
+  parsers: Readonly<Record<Name, (text: string) => unknown>>,
+  types: Readonly<Partial<Record<NoInfer<Name>, OptionType>>>,
+): OptionKey[] {
+  return (Object.keys(parsers) as Name[]).map((name) => ({
+    name,
+    type: types[name] ?? 'text',
+    check: (value) => void parsers[name](String(value)),
+  }));
+}
+
+const booleanOption = (name: string): OptionKey => ({ name, type: 'boolean', check: () => undefined });
+
+function place(label: string, command: string, leading: readonly OptionKey[], otherKeys: readonly string[]): Place {
+  const options = new Map(leading.map((option) => [option.name, option]));
+  for (const { alias, flag } of flagAliasesOf(command)) {
+    const option = options.get(optionKeyOf(flag));
+    if (option !== undefined) options.set(optionKeyOf(alias), option);
+  }
+  return { label, command, options, otherKeys };
+}
+
+const RUN_OPTIONS = OPTION_NAMES.filter((name) => !['slo', 'out', 'signal'].includes(name)).map(runOption);
+
+const CAPACITY_OPTIONS = [
+  ...SHARED_WITH_RUN.map(runOption),
+  ...ownOptions(CAPACITY_PARSERS, { members: 'list', fit: 'list', runs: 'integer' }),
+  booleanOption('exact'),
+];
+
+const EXPLORE_OPTIONS = [
+  ...['system', 'protocol', 'program', 'binary', 'image', 'strict', 'upgradeTo', 'set', 'rate', 'seed'].map(runOption),
+  ...ownOptions(EXPLORE_PARSERS, { faults: 'list', runs: 'integer', parallel: 'integer' }),
+  booleanOption('keepGoing'),
+];
+
+export const PLACES = {
+  top: place('at the top of the file', 'nemesis', RUN_OPTIONS, [
+    'build',
+    'slo',
+    'scenarios',
+    'capacity',
+    'explore',
+    '$schema',
+  ]),
+  scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect']),
+  capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
+  explore: place('under explore', 'explore', EXPLORE_OPTIONS, ['expect']),
+};
+
+export const keysOf = ({ options, otherKeys }: Place): string[] => [...otherKeys, ...options.keys()];
+
+/** Options that hold only names. So do faults. */
+const NAME_OPTIONS = ['cluster', 'profile', 'scenario', 'workload', 'faults', 'regions', 'rtt'];
+
+/** Values are compared between scenarios, sections and revisions before they are parsed, so a name gets one spelling. */
+export function canonicalValue({ name, type }: OptionKey, text: string): string {
+  if (name === 'system') return canonicalSystemName(text);
+  if (name === 'protocol') return text.replace(/[^,]+/g, (part) => (part.includes('.') ? part : part.toLowerCase()));
+  return type === 'fault' || NAME_OPTIONS.includes(name) ? text.toLowerCase() : text;
+}
+
+export const QUOTED_INTEGER = /^\s*\+?\d+(\.0*)?\s*$/;
+
+/** Top-level keys that only hold anchors, as in a Compose file. */
+export const EXTENSION_KEY = /^x-/;
+
+/** A name is also a directory and an argument. Without dots, it cannot collide with the files of a suite. */
+export const SCENARIO_NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
+
+/** Keys with a mapping, which would look like scenarios if they were indented wrongly. */
+export const RESERVED_NAMES = ['slo', 'expect', 'set', 'capacity', 'explore'];

@@ -1,0 +1,163 @@
+/**
+ * Generates the JSON Schema of hearsay.yaml from the reader's tables and the help of the flags. It accepts whatever the reader accepts.
+ * The reader also knows the syntax and the range of each value.
+ */
+import { scenarios } from '../../../../workloads/scenarios/registry.ts';
+import { CLUSTERS } from '../../../app/cluster-registry.ts';
+import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases.ts';
+import { createProgram } from '../../../cli/program.ts';
+import { UserError } from '../../../model/errors.ts';
+import { VIOLATION_FORMS } from '../../../model/violation-forms.ts';
+import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
+import {
+  EXTENSION_KEY,
+  type OptionKey,
+  PLACES,
+  type Place,
+  QUOTED_INTEGER,
+  RESERVED_NAMES,
+  SCENARIO_NAME,
+} from './keys.ts';
+
+const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
+const { commands } = createProgram(silent, () => undefined);
+
+const ref = (name: string) => ({ $ref: `#/definitions/${name}` });
+const orOff = (...forms: object[]) => ({ anyOf: [...forms, ref('off')] });
+const orEmpty = (form: object) => ({ anyOf: [form, { type: 'null' }] });
+const mapping = (properties: object, more: object = {}) => ({
+  type: 'object',
+  additionalProperties: false,
+  properties,
+  ...more,
+});
+const listOf = (items: object) => ({ type: 'array', minItems: 1, items });
+const TEXT = { type: 'string', pattern: '\\S' };
+/** Stands beside the canonical names, which editors offer for completion. */
+const inAnyCase = (names: readonly string[]) => ({ type: 'string', pattern: `^(${anyCase(names.join('|'))})$` });
+
+/** Where the help of a flag is not true of the file. */
+const RUN_DESCRIPTIONS: Readonly<Record<string, string>> = {
+  runs: 'runs of a scenario, each with another seed (default: 3)',
+  parallel: 'maximum concurrent clusters of a scenario',
+};
+
+export function descriptionOf({ name }: OptionKey, { command, options }: Place): string {
+  if (name === 'set') return 'settings by PROTOCOL.SETTING or SYSTEM.SETTING; null restores a default';
+  const flag = commands.find((each) => each.name() === command)?.options.find(({ long }) => long === flagOf(name));
+  if (flag === undefined) throw new RangeError(`${command} has no flag for ${name}`);
+  const text = (command === 'nemesis' && RUN_DESCRIPTIONS[name]) || flag.description;
+  return text
+    .replace(/repeatable|repeat(?= for)/, 'a list')
+    .replace(/--[a-z][\w-]*/g, (other) => (options.has(optionKeyOf(other)) ? `\`${optionKeyOf(other)}\`` : other));
+}
+
+/** Each place's parser picks its own from these. */
+const CHOICES: Readonly<Record<string, readonly string[]>> = {
+  cluster: [...CLUSTERS.map(({ name }) => name), 'kubernetes', 'auto'],
+  profile: ['quick', ...VALUE_ALIASES.flatMap(({ value, alias }) => [value, alias])],
+  scenario: [...scenarios.keys()],
+};
+
+function accepts({ check }: OptionKey, value: unknown): boolean {
+  try {
+    check(value);
+    return true;
+  } catch (error) {
+    if (error instanceof UserError) return false;
+    throw error;
+  }
+}
+
+function valueSchema(option: OptionKey) {
+  const choices = CHOICES[option.name]?.filter((choice) => accepts(option, choice));
+  if (choices !== undefined) return orOff({ enum: choices }, inAnyCase(choices));
+  if (option.type !== 'fault') return orOff(ref(option.type));
+  return orOff(ref('text'), ...(accepts(option, true) ? [ref('boolean')] : []));
+}
+
+const OTHER_KEYS: Readonly<Record<string, object>> = {
+  $schema: { description: 'the path of this schema, for editors' },
+  build: {
+    description: "a shell command that builds the subject, run in this file's directory",
+    ...orOff(ref('text')),
+  },
+  slo: { description: 'thresholds by metric, or the path of an SLO file', ...orOff(ref('slo'), TEXT) },
+  expect: { description: 'known failures by property, each with a reason', ...orOff(ref('expect')) },
+  scenarios: {
+    description: 'what hearsay test runs, by name; each inherits the options at the top',
+    ...mapping(
+      {},
+      {
+        minProperties: 1,
+        patternProperties: {
+          [`^(?!(${RESERVED_NAMES.join('|')})$)${SCENARIO_NAME.source.slice(1)}`]: orEmpty(ref('scenario')),
+        },
+      },
+    ),
+  },
+  capacity: { description: 'the options of hearsay capacity --file', ...orEmpty(ref('capacity')) },
+  explore: { description: 'the options of hearsay explore --file', ...orEmpty(ref('explore')) },
+};
+
+function placeSchema(place: Place) {
+  const options = [...place.options].map(([key, option]) => {
+    const description = key === option.name ? descriptionOf(option, place) : `an alias of \`${option.name}\``;
+    return [key, { description, ...valueSchema(option) }];
+  });
+  return mapping(Object.fromEntries([...place.otherKeys.map((key) => [key, OTHER_KEYS[key]]), ...options]));
+}
+
+function expectDefinitions() {
+  const names = Object.keys(VIOLATION_FORMS);
+  const entry = (name: string) => ({
+    anyOf: [ref('reason'), ref(`expect-${name}`), listOf({ anyOf: [ref('reason'), ref(`expect-${name}`)] })],
+  });
+  const items = Object.entries(VIOLATION_FORMS).map(([name, forms]) => {
+    const canonical = Object.entries(forms).map(([each, description]) => ({ const: each, description }));
+    const form = { anyOf: [...canonical, inAnyCase(Object.keys(forms))] };
+    return [`expect-${name}`, mapping({ form, reason: ref('reason') }, { required: ['reason'] })];
+  });
+  const described = names.map((name) => [
+    name,
+    { description: `by default: ${Object.values(VIOLATION_FORMS[name] ?? {})[0]}`, ...entry(name) },
+  ]);
+  return {
+    reason: { description: 'why this failure is accepted', ...TEXT },
+    expect: mapping(Object.fromEntries(described), {
+      patternProperties: Object.fromEntries(names.map((name) => [`(^|/)${anyCase(name)}$`, entry(name)])),
+    }),
+    ...Object.fromEntries(items),
+  };
+}
+
+export function suiteSchema() {
+  const slo = sloSchema();
+  return {
+    $schema: slo.$schema,
+    $comment: 'Generated from harness/gates/suite/file/keys.ts. Do not edit; run: npm test -- file/schema -u',
+    title: 'hearsay.yaml',
+    description: "A project's subject, scenarios, SLOs and expected failures.",
+    ...placeSchema(PLACES.top),
+    patternProperties: { [EXTENSION_KEY.source]: { description: 'ignored; a place for anchors' } },
+    definitions: {
+      off: { enum: [false, null] },
+      text: { anyOf: [TEXT, { type: 'number' }] },
+      integer: {
+        anyOf: [
+          { type: 'integer', minimum: 1 },
+          { type: 'string', pattern: QUOTED_INTEGER.source },
+        ],
+      },
+      boolean: { const: true },
+      list: { anyOf: [ref('text'), listOf(ref('text'))] },
+      settings: mapping({}, { patternProperties: { '\\.': orOff(ref('text'), ref('boolean')) } }),
+      scenario: placeSchema(PLACES.scenario),
+      capacity: placeSchema(PLACES.capacity),
+      explore: placeSchema(PLACES.explore),
+      ...expectDefinitions(),
+      slo: mapping(slo.properties, { patternProperties: slo.patternProperties }),
+      ...Object.fromEntries(Object.entries(slo.definitions).map(([id, threshold]) => [id, orOff(threshold)])),
+    },
+  };
+}

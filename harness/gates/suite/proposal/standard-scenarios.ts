@@ -1,0 +1,99 @@
+/** Chooses the standard scenarios that a subject and this host support. No member is started. */
+import type { Subject } from '../../../app/subjects/subject.ts';
+import { isAdapter, isBuiltIn } from '../../../app/support/adapter-gaps.ts';
+import { resolveOptions } from '../../../library/resolve-options.ts';
+import { UserError } from '../../../model/errors.ts';
+import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
+import { planScenario } from '../plan-scenario.ts';
+import { type Scenario, SUITE_FILE } from '../suite.ts';
+
+export type Options = Scenario['options'];
+
+/** The options of a scenario, or why it is left out. */
+export type StandardScenarios = Readonly<Record<string, Options | string>>;
+
+/** With its extension, a run of this fraction of the default length has as much time for the steps. */
+const ROLLOUT_SHARE = 0.4;
+
+const plan = (name: string, options: Options) =>
+  planScenario(
+    { name, options, source: SUITE_FILE, sharedSlos: [], slos: [], expect: [] },
+    { seed: 'init', runs: 1, log: () => undefined },
+  );
+
+/** Adds what keeps a suite short: the simulator for protocols, and shortened timeouts for real processes. */
+export async function withDefaults(given: Options): Promise<Options> {
+  const { subject } = await resolveOptions(given);
+  const cluster = given.cluster ?? (subject.isSimulated ? 'sim' : undefined);
+  const { after } = await plan('steady', { ...given, cluster });
+  const { members, channels } = after.planOf(1);
+  const hasProfiles = subject.choices.protocols.some(
+    ({ name, settings }) =>
+      channels.some(({ protocol }) => protocol === name) &&
+      Object.values<{ quick?: unknown }>(settings).some(({ quick }) => quick !== undefined),
+  );
+  // A team's own configuration is tested with its own timeouts.
+  const profile = given.profile ?? (hasProfiles && given.config === undefined ? 'quick' : undefined);
+  const checked = checkedWorkloads(subject);
+  const usual = after.planOf(1).workloads.map(({ name }) => name);
+  const workload = given.workload ?? (checked && usual.some((name) => !checked.includes(name)) ? checked : undefined);
+  return { ...given, cluster, members: members.length, profile, workload };
+}
+
+function checkedWorkloads({ only }: Subject): string[] | undefined {
+  if (!isAdapter(only)) return undefined;
+  const support = new AdapterSupport(only);
+  return only.workloads.filter((name) => whyUnsupported(support.workload(name)) === undefined);
+}
+
+export async function standardScenarios(shared: Options): Promise<StandardScenarios> {
+  const { target, planOf } = (await plan('steady', shared)).after;
+  const { only } = target.subject;
+  // An adapter names its most important role first.
+  const [victim = 'one'] = Object.keys((isAdapter(only) && only.memberRoles) || {});
+  const all = checkedWorkloads(target.subject) ?? [];
+  const load = shared.workload === undefined && all.length > planOf(1).workloads.length ? { workload: all } : {};
+  // A new adapter claims nothing, so even a write that is lost without any fault would be excused.
+  const strict = isAdapter(only) && !isBuiltIn(only) ? { strict: true } : {};
+  /** The first variant that is supported is taken. */
+  const variants: Record<string, readonly Options[]> = {
+    steady: [{ ...load, ...strict }, strict],
+    partition: [{ partition: true, loss: '10%', ...load }, { partition: true, loss: '10%' }, { partition: true }],
+    crash: [{ kill: victim }, { kill: 'one' }],
+    'host-failure': [{ hostFailure: victim }, { hostFailure: 'one' }],
+    'clock-skew': [{ clockSkew: '500ms', ...load }, { clockSkew: '500ms' }],
+    'rolling-restart': [await rollingRestart(shared, planOf(1).closing.healAtMs)],
+  };
+  const scenarios: Record<string, Options | string> = {};
+  for (const [name, each] of Object.entries(variants)) scenarios[name] = await firstSupported(name, shared, each);
+  return scenarios;
+}
+
+/** A rollout's default length allows for slow restarts. A run is extended for those anyway, so a real one can be planned shorter. */
+async function rollingRestart(shared: Options, usualMs: number): Promise<Options> {
+  // The first process of a container ignores SIGTERM unless it handles it.
+  const options = { rollout: 'same-address', ...(shared.image !== undefined && { grace: '3s' }) };
+  if (shared.cluster === 'sim') return options;
+  return plan('rolling-restart', { ...shared, ...options }).then(
+    ({ after }) => ({
+      ...options,
+      time: `${Math.round(Math.max(usualMs, ROLLOUT_SHARE * after.planOf(1).closing.healAtMs) / 1000)}s`,
+    }),
+    () => options,
+  );
+}
+
+async function firstSupported(name: string, shared: Options, variants: readonly Options[]): Promise<Options | string> {
+  let refusal = '';
+  for (const options of variants) {
+    try {
+      await plan(name, { ...shared, ...options });
+      return options;
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      // The user gave no flag that could be left out.
+      refusal = error.message.replace(/ \(given: --[^)]*\); leave out --[\w-]+$/, '');
+    }
+  }
+  return refusal;
+}

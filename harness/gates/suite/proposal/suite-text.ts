@@ -1,0 +1,117 @@
+/** Writes the text of hearsay.yaml. */
+import { Document, isMap, isScalar, parseDocument, Scalar, visit, YAMLMap } from 'yaml';
+import { wrapped } from '../../../app/text/terminal-text.ts';
+import type { Scenario, Suite } from '../suite.ts';
+import { type Proposal, REVIEW } from './propose.ts';
+import type { Options, StandardScenarios } from './standard-scenarios.ts';
+
+/** Small enough for two cores to run all sizes at once. */
+const firstEstimate = ({ image }: Options) => ({
+  ...(image === undefined ? { fit: [6, 8, 12, 16] } : { members: 50, fit: [3, 4, 6, 8] }),
+  runs: 1,
+});
+
+const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
+/** Tells the comments that the next measurement replaces from the user's. */
+const NOTE = ' init: ';
+
+const oneLine = (text: string): string => text.replace(/[\s\p{Cc}]+/gu, ' ');
+
+export interface NewSuite {
+  readonly options: Options;
+  readonly build: string | undefined;
+  readonly scenarios: StandardScenarios;
+  /** Where hearsay is installed, relative to the file. */
+  readonly packageDir: string;
+}
+
+export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite): string {
+  const entries = Object.entries(scenarios);
+  const document = new Document(
+    {
+      build,
+      ...options,
+      scenarios: Object.fromEntries(entries.filter(([, each]) => typeof each !== 'string')),
+      capacity:
+        options.program === undefined
+          ? { members: 100, ...(options.system !== undefined && firstEstimate(options)) }
+          : undefined,
+    },
+    { aliasDuplicateObjects: false },
+  );
+  document.commentBefore = ` yaml-language-server: $schema=${packageDir}/hearsay.schema.json\n Reference: ${packageDir}/docs/configuration.md`;
+  const comments: Record<string, readonly string[]> = {
+    profile:
+      options.profile === 'quick'
+        ? ['Timeouts are shortened. For the real ones, write production and measure again.']
+        : [],
+    scenarios: [
+      'Run them: npx --no hearsay test',
+      'Measure them again, and get new thresholds: npx --no hearsay init',
+      ...entries.flatMap(([name, each]) => (typeof each === 'string' ? `${name} is left out: ${oneLine(each)}` : [])),
+    ],
+    capacity: [
+      'Estimate a larger cluster: npx --no hearsay capacity --file hearsay.yaml',
+      ...(options.system === undefined
+        ? []
+        : ['This is a first estimate. For numbers to plan by, delete fit and runs, and allow half an hour.']),
+    ],
+  };
+  for (const { key, value } of (document.contents as YAMLMap<Scalar<string>>).items) {
+    key.commentBefore = (comments[key.value] ?? []).flatMap((text) => wrapped(' ', text)).join('\n');
+    key.spaceBefore = isMap(value);
+  }
+  visit(document, { Seq: (_, list) => void Object.assign(list, { flow: true }) });
+  return document.toString(FORMAT);
+}
+
+/** Keeps comments, expected failures, and the SLOs for which nothing is proposed. `suite` is what `text` describes. */
+export function withProposals(text: string, suite: Suite, proposals: ReadonlyMap<string, Proposal>): string {
+  const lines = text.split(/\r\n?|\n/).filter((line) => !line.trimStart().startsWith(`#${NOTE}`));
+  const document = parseDocument(lines.join('\n'), { merge: true });
+  const scenarios = ownMap(document, document.contents as YAMLMap, 'scenarios');
+  for (const scenario of suite.scenarios) {
+    const proposal = proposals.get(scenario.name);
+    if (proposal !== undefined) applyProposal(document, ownMap(document, scenarios, scenario.name), scenario, proposal);
+  }
+  return document.toString(FORMAT);
+}
+
+function applyProposal(document: Document, entry: YAMLMap, scenario: Scenario, proposal: Proposal): void {
+  const { slos, expect, notes, problem } = proposal;
+  if (slos.length > 0) {
+    const map = ownMap(document, entry, 'slo');
+    // These come from an SLO file.
+    for (const { name, text } of scenario.slos) if (!map.has(name)) map.set(name, text);
+    for (const { name, threshold, comment } of slos)
+      map.set(
+        name,
+        Object.assign(new Scalar(threshold), { type: Scalar.QUOTE_DOUBLE, comment: ` ${oneLine(comment)}` }),
+      );
+  }
+  for (const { property } of expect) {
+    const forms = [...scenario.expect, ...expect].filter((each) => each.property === property);
+    ownMap(document, entry, 'expect').set(
+      property,
+      document.createNode(forms.map(({ form, reason }) => ({ form, reason }))),
+    );
+  }
+  entry.commentBefore = [
+    ...(entry.commentBefore?.split('\n') ?? []),
+    ...[...(problem === undefined ? [] : [`${REVIEW}: ${problem}`]), ...notes].map((note) => NOTE + oneLine(note)),
+  ].join('\n');
+}
+
+/** Returns a block mapping under the key. One that is an alias or was merged in is copied. */
+function ownMap(document: Document, parent: YAMLMap, name: string): YAMLMap {
+  const key = parent.items.find(({ key }) => isScalar(key) && key.source === name)?.key ?? name;
+  const node: unknown = parent.get(key, true);
+  const copy: unknown = isMap(node)
+    ? node
+    : document.createNode(parent.toJS(document)[name], { aliasDuplicateObjects: false });
+  const map = isMap(copy) ? copy : new YAMLMap(document.schema);
+  parent.set(key, map);
+  parent.flow = false;
+  map.flow = false;
+  return map;
+}

@@ -1,0 +1,161 @@
+/** The benchmarks and their targets. Checkouts are compared by name, so a benchmark whose work changes needs a new one. */
+
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { YOUNG_GENERATION_MB } from '../../extensions/search/explore/pool.ts';
+import { median } from '../../harness/slo/compare.ts';
+import { SUITE } from '../../impl/registry.ts';
+import {
+  checkLongRun,
+  GO_SEARCH,
+  routerDelay,
+  runCommand,
+  SEARCH,
+  secondsSince,
+  simulate,
+  startMembers,
+  trialMs,
+  withTempDirectory,
+} from './measurements.ts';
+import { faultPlan } from './plans.ts';
+
+export interface PerfBenchmark {
+  /** The name that `--only` takes. */
+  readonly name: string;
+  readonly what: string;
+  readonly unit: string;
+  /** Target on a 2-core machine. Lower is better for every benchmark. */
+  readonly wanted: number;
+  /** If set, the benchmark runs in a separate process with these Node flags. */
+  readonly nodeFlags?: readonly string[];
+  /** With `isTiny`, runs a minimal case as a smoke test. */
+  measure(isTiny: boolean): Promise<number>;
+}
+
+/** Node flags for the young-generation size that search threads use. */
+const SEARCH_HEAP_FLAGS = [
+  `--min-semi-space-size=${YOUNG_GENERATION_MB / 3}`,
+  `--max-semi-space-size=${YOUNG_GENERATION_MB / 3}`,
+];
+
+const THREADS = Math.max(2, availableParallelism());
+
+export const BENCHMARKS: readonly PerfBenchmark[] = [
+  {
+    name: 'command',
+    unit: 's',
+    wanted: 2,
+    what: 'nemesis --cluster sim --partition --loss 0.1, the whole command with its report; median of 5',
+    measure: (isTiny) =>
+      withTempDirectory(async (directory) => {
+        const seconds: number[] = [];
+        for (let seed = 1; seed <= (isTiny ? 1 : 5); seed++) {
+          const started = performance.now();
+          await runCommand(join(directory, String(seed)), '--partition', '--loss', '0.1', '--seed', String(seed));
+          seconds.push(secondsSince(started));
+        }
+        return median(seconds);
+      }),
+  },
+  {
+    name: 'sim',
+    nodeFlags: SEARCH_HEAP_FLAGS,
+    unit: 's',
+    wanted: 0.2,
+    what: '7 members in sim for 60 virtual s, checked; CPU time, median of 15 warm runs',
+    measure: async (isTiny) => (isTiny ? simulate(faultPlan(3, 3000), 1) : simulate(faultPlan(7, 60_000), 15, 5)),
+  },
+  {
+    name: 'sim-100',
+    nodeFlags: SEARCH_HEAP_FLAGS,
+    unit: 's',
+    wanted: 20,
+    what: '100 members in sim for 60 virtual s, checked; CPU time, one run',
+    measure: async (isTiny) => simulate(isTiny ? faultPlan(5, 3000) : faultPlan(100, 60_000), 1),
+  },
+  {
+    name: 'swim',
+    nodeFlags: SEARCH_HEAP_FLAGS,
+    unit: 's',
+    wanted: 0.011,
+    what: 'swim alone, 7 members in sim for 60 virtual s, checked; CPU time, median of 30 warm runs',
+    measure: async (isTiny) =>
+      isTiny ? simulate(faultPlan(3, 3000, ['swim']), 1) : simulate(faultPlan(7, 60_000, ['swim']), 30, 200),
+  },
+  {
+    name: 'swim-100',
+    nodeFlags: SEARCH_HEAP_FLAGS,
+    unit: 's',
+    wanted: 0.55,
+    what: 'swim alone, 100 members in sim for 60 virtual s, checked; CPU time, median of 3 runs',
+    measure: async (isTiny) =>
+      isTiny ? simulate(faultPlan(5, 3000, ['swim']), 1) : simulate(faultPlan(100, 60_000, ['swim']), 3, 3),
+  },
+  {
+    name: 'explore',
+    unit: 'ms/trial',
+    wanted: 100,
+    what: 'random trials of the suite, 7 members, 20 virtual s; CPU time',
+    measure: async (isTiny) => (await trialMs(SUITE, THREADS, isTiny)).cpu,
+  },
+  {
+    name: 'explore-swim',
+    unit: 'ms/trial',
+    wanted: 20,
+    what: 'random trials of swim alone, 7 members, 20 virtual s; CPU time',
+    measure: async (isTiny) => (await trialMs(['swim'], THREADS, isTiny)).cpu,
+  },
+  {
+    name: 'explore-go',
+    unit: 'times swim',
+    wanted: 40,
+    what: 'random trials of memberlist, a Go service, 5 members, 20 virtual s; CPU time relative to swim; needs Go',
+    async measure(isTiny) {
+      const swim = await trialMs(['swim'], 1, isTiny, { ...SEARCH, members: GO_SEARCH.members });
+      return (await trialMs(['memberlist'], 1, isTiny, GO_SEARCH)).cpu / swim.cpu;
+    },
+  },
+  {
+    name: 'threads',
+    unit: 'of the time',
+    wanted: 1 / (0.9 * THREADS),
+    what: `random trials of swim on ${THREADS} threads, relative to one thread`,
+    async measure(isTiny) {
+      const one = await trialMs(['swim'], 1, isTiny);
+      return (await trialMs(['swim'], THREADS, isTiny)).elapsed / one.elapsed;
+    },
+  },
+  {
+    name: 'check',
+    nodeFlags: [],
+    unit: 's',
+    wanted: 2,
+    what: 'a stored history of 100,000 operations, checked again; CPU time',
+    measure: checkLongRun,
+  },
+  {
+    name: 'check-memory',
+    nodeFlags: [],
+    unit: 'MB',
+    wanted: 400,
+    what: 'peak memory of the process that checks it',
+    measure: async (isTiny) => {
+      await checkLongRun(isTiny);
+      return (process.resourceUsage().maxRSS * 1024) / 1e6;
+    },
+  },
+  {
+    name: 'start',
+    unit: 's',
+    wanted: 10,
+    what: '50 members start as processes, until each has answered a read',
+    measure: (isTiny) => startMembers(isTiny ? 3 : 50),
+  },
+  {
+    name: 'nodes',
+    unit: 'ms',
+    wanted: 5,
+    what: '25 programs with 100 broadcasts a second and a delay of 100 ms: upper bound of the median latency that the router adds',
+    measure: (isTiny) => routerDelay(isTiny ? 3 : 25, isTiny ? 2000 : 15_000),
+  },
+];
