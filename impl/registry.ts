@@ -56,6 +56,3 @@ const TEXTBOOK: readonly AnyProtocol[] = [
 export const protocols: ReadonlyMap<string, AnyProtocol> = new Map(
   [...ALL, ...TEXTBOOK].map((protocol) => [protocol.name, protocol]),
 );
-
-/** The protocols that `--protocol suite` runs together in each member, in this order. */
-export const SUITE: readonly string[] = ['swim', 'rumor', 'anti-entropy', 'aggregation', 'bracha'];

@@ -1,8 +1,8 @@
 /** Draws a cluster snapshot as SVG, like `hearsay play`: a disc shows a member's real state, arcs around it the others' views. */
 
 import { at } from './circle/at.ts';
-import { endsOf, type Position, positionsOf } from './circle/circle.ts';
-import { ALIVE, DEAD, DOWN, LEFT, PAUSED, type PartitionLine, STATES, SUSPECT } from './circle/recording.ts';
+import { endsOf, type PartitionLine, type Position, positionsOf } from './circle/circle.ts';
+import { ALIVE, DEAD, DOWN, LEFT, PAUSED, STATES, SUSPECT } from './circle/states.ts';
 import { html, type Markup } from './html.ts';
 
 /**

@@ -6,8 +6,8 @@ import { type RunVerdict, VERDICT_FORMAT } from '../../harness/model/verdict.ts'
 import { HistoryHash } from '../../harness/run/store/history-hash.ts';
 import { lineProblem } from '../../harness/run/store/history-validation.ts';
 import { formatNumber } from '../../harness/util/format.ts';
-import type { Recording } from '../../reports/circle/recording.ts';
 import { MAX_MEMBERS } from './view/link.ts';
+import type { Recording } from './view/recording.ts';
 import { namesIn, PlaybackLineFilter, recordingOf, type StoredPlayback } from './view/stored-run.ts';
 
 /** The browser holds a whole file as one string, plus all lines that it plays. */

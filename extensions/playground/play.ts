@@ -20,7 +20,6 @@ const DEFAULT_PAGE = 'runs/play.html';
 const OUT_HINT = 'choose another file with --out';
 
 const HELP: CommandHelp = {
-  summary: 'inject faults by hand in the browser, or play back a stored run',
   description:
     'Open the playground: inject faults into a simulated cluster by hand, or play back a stored run. The page is one self-contained file that works from disk or from any web server.',
   examples: [['play'], ['play runs/latest']],

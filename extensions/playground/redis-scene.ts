@@ -3,8 +3,8 @@
  * runs.
  */
 
-import type { Recording } from '../../reports/circle/recording.ts';
 import runs from './redis-scene.json' with { type: 'json' };
+import type { Recording } from './view/recording.ts';
 import { REDIS } from './view/scenes.ts';
 import { recordingOf, type StoredPlayback } from './view/stored-run.ts';
 

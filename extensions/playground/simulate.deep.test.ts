@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../harness/cli/call-cli.testkit.ts';
 import { planText } from '../../harness/model/plan.ts';
-import type { Recording } from '../../reports/circle/recording.ts';
 import { generateSpec } from './random-link.testkit.ts';
 import { planOf, simulate } from './simulate.ts';
 import { captionOf } from './view/captions.ts';
 import { readLink } from './view/link.ts';
 import { PlaybackState } from './view/playback-state.ts';
+import type { Recording } from './view/recording.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-play-'));
 afterAll(() => rmSync(directory, { recursive: true }));

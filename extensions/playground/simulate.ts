@@ -15,12 +15,12 @@ import { textbookSwim } from '../../impl/textbook/swim.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { at } from '../../reports/circle/at.ts';
 import { positionsOf, sidesOf } from '../../reports/circle/circle.ts';
-import type { Recording } from '../../reports/circle/recording.ts';
 import { broadcast } from '../../workloads/broadcast.ts';
 import { membership } from '../../workloads/membership.ts';
 import { PLAYGROUND_CHECKERS } from './checkers.ts';
 import { intervalOfAction } from './view/fault-labels.ts';
 import { Recorder } from './view/recorder.ts';
+import type { Recording } from './view/recording.ts';
 import { CLOCK_SKEW_MS, type ScenarioSpec, type UserAction } from './view/scenario-spec.ts';
 
 /** The protocols that the playground can show. Importing others would only enlarge the bundle. */

@@ -2,12 +2,13 @@
 import type { Nemesis } from '../../harness/model/nemesis.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';
+import type { TrialDependencies } from '../../harness/run/analyzer.ts';
 import { decideTrial, type FinishedTrial } from './decide-trial.ts';
 import { generateTrial } from './generate/generate-trial.ts';
 import type { TrialSpace } from './generate/trial-space.ts';
 import { addTrial, emptyTally, type SearchTally } from './tally.ts';
 import { claimCountsOf } from './tested-claims.ts';
-import { type AnyTrialDependencies, runTrialOrUnknown, type TrialDependencies } from './trial.ts';
+import { type AnyTrialDependencies, runTrialOrUnknown } from './trial.ts';
 
 export interface BatchTask {
   readonly space: TrialSpace;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { checkPlan } from '../../harness/plan/check-plan.ts';
 import { planOf } from '../../harness/test/e2e/scenario.testkit.ts';

@@ -8,9 +8,10 @@ import type { Plan } from '../../harness/model/plan.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';
 import { withExtendedCrashes } from '../../harness/plan/check-windows.ts';
+import type { TrialDependencies } from '../../harness/run/analyzer.ts';
 import { withLongerLoad } from './generate/longer-load.ts';
 import { undecidedProperties } from './tally.ts';
-import { runTrialOrUnknown, type TrialDependencies, type TrialResult, violatedProperties } from './trial.ts';
+import { runTrialOrUnknown, type TrialResult, violatedProperties } from './trial.ts';
 
 /** The additional load of each attempt. After the last one, the trial stays unknown. */
 const EXTENSIONS_MS = [5000, 20_000, 80_000];

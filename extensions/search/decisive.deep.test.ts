@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.ts';
-import { protocols, SUITE } from '../../impl/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
+import { protocols } from '../../impl/registry.ts';
+import { SUITE } from '../../impl/suite.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 import { runBatch } from './batch.ts';
 import { DEFAULT_SPACE } from './generate/generate-trial.ts';

@@ -1,6 +1,6 @@
 /** A trial that exits early after restarts must have the same verdicts as a full run. HEARSAY_SEEDS sets the number of plans. */
 import { expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { planOf } from '../../harness/test/e2e/scenario.testkit.ts';

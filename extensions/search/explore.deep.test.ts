@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import { userErrorMessage } from '../../harness/model/user-error.testkit.ts';
 import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { protocols } from '../../impl/registry.ts';

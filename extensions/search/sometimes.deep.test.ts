@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { planOf } from '../../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';

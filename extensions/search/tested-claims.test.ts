@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { BUILTIN_PROTOCOLS } from '../../harness/app/protocol-registry.ts';
+import { builtinProtocols } from '../../harness/app/protocol-registry.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
 import { type FaultFlags, planOf } from '../../harness/test/e2e/scenario.testkit.ts';
@@ -26,7 +26,7 @@ function tallyOf(space: TrialSpace, faults: readonly FaultFlags[], request: Part
     planOf('claims', flags, { protocols: space.protocols, nodes: 4, timeMs: 20_000, ...request }),
   );
   const task = { space, seed: 'claims', trials: [...plans.keys()], first: false };
-  return runTrials(task, () => plans.shift(), BUILTIN_PROTOCOLS.analyzerDeps);
+  return runTrials(task, () => plans.shift(), builtinProtocols().analyzerDeps);
 }
 
 it('counts the trials that tested each claim', () => {

@@ -10,7 +10,7 @@ import type { HistorySink } from '../../harness/model/history.ts';
 import type { Measurements } from '../../harness/model/measurements.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
-import type { AnalyzerDependencies } from '../../harness/run/analyzer.ts';
+import type { AnalyzerDependencies, TrialDependencies } from '../../harness/run/analyzer.ts';
 import { runPlanSync } from '../../harness/run/run-plan.ts';
 import { withExpectedFailures } from '../../harness/slo/expected-failures.ts';
 import { rerunIfStalled } from '../../harness/subjects/watchdog/watchdog.ts';
@@ -19,11 +19,6 @@ import { isGuaranteedAtEnd } from '../../workloads/checkers/claims.ts';
 import { nodes } from '../maelstrom/declaration.ts';
 import { type Coverage, coverageOf, emptyCoverage, SometimesTracker } from './coverage.ts';
 import { UntestedProperties } from './systems/untested.ts';
-
-export type TrialDependencies = Pick<AnalyzerDependencies, 'checkers'> & {
-  readonly protocols: ReadonlyMap<string, AnyProtocol>;
-  readonly expect?: readonly ScopedExpectation[] | undefined;
-};
 
 /** For a system, whose simulator is not made from protocols. */
 export interface SystemTrialDependencies extends AnalyzerDependencies {

@@ -1,6 +1,7 @@
 /** Worker thread for searches. Loads the protocols, and exposes a function to run a batch. */
 
 import { Tinypool } from 'tinypool';
+import { goProtocolsAmong } from '../../harness/clusters/sim/program-environment.ts';
 import { keepingUserError } from '../../harness/model/errors.ts';
 import type { ProtocolSources } from '../../harness/subjects/protocol-sources.ts';
 import { sendConsoleToStderr } from '../../harness/subjects/protocols/console-to-stderr.ts';
@@ -11,7 +12,7 @@ import { checkers, workloads } from '../../workloads/registry.ts';
 import { customLibrary } from '../go/libraries/custom-library.ts';
 import { libraries } from '../go/libraries/registry.ts';
 import { takeCodeCoverage } from '../go/services/build/build-service.ts';
-import { goProtocolsAmong, withBuilds } from '../go/services/other-builds.ts';
+import { withBuilds } from '../go/services/other-builds.ts';
 import { withSearchedProgram } from '../maelstrom/searched-program.ts';
 import { type BatchTask, runBatch } from './batch.ts';
 import type { SearchTally } from './tally.ts';

@@ -1,5 +1,6 @@
 /** The real systems that hearsay can run unmodified: built-in adapters, and the loading of custom ones. */
 import { existsSync } from 'node:fs';
+import { isAdapterPath } from '../../harness/app/subjects/builtin-systems.ts';
 import { UserError, unknownName } from '../../harness/model/errors.ts';
 import type { AnySystem } from '../../harness/model/system.ts';
 import { completeAdapter } from '../../harness/subjects/adapter/custom-adapter.ts';
@@ -16,13 +17,9 @@ export const systems: ReadonlyMap<string, AnySystem> = new Map(
   [serf, consul, redis, alertmanager, tarantool, pekko, cassandra].map((system: AnySystem) => [system.name, system]),
 );
 
-/** Returns a built-in system's name, which may be given in any case. A path stays as it is. */
-export const canonicalSystemName = (nameOrPath: string): string =>
-  systems.has(nameOrPath.toLowerCase()) ? nameOrPath.toLowerCase() : nameOrPath;
-
 /** Throws a UserError unless this is a built-in system or has the form of a path. */
 export function checkSystemName(nameOrPath: string): void {
-  if (!systems.has(nameOrPath) && !/[/\\]|\.m?[jt]s$/.test(nameOrPath)) {
+  if (!systems.has(nameOrPath) && !isAdapterPath(nameOrPath)) {
     const hint = `use ${[...systems.keys()].join(', ')}, or the path of an adapter, such as ./my-system.mjs`;
     throw unknownName('unknown --system', nameOrPath, [...systems.keys()], hint);
   }

@@ -6,7 +6,7 @@ import { afterAll, expect, it } from 'vitest';
 import { rejectionOf } from '../cli/wording.testkit.ts';
 import { ROOT } from '../clusters/common/context.testkit.ts';
 import { loadProtocols } from './load-custom-protocols.ts';
-import { BUILTIN_PROTOCOLS } from './protocol-registry.ts';
+import { builtinProtocols } from './protocol-registry.ts';
 import { withNewModule } from './subjects/new-build.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-load-'));
@@ -18,7 +18,7 @@ it('returns a new set and changes neither the built-in one, the environment nor 
   const { protocols, names } = await loadProtocols(['swim', example], {});
   expect(names).toEqual(['swim', 'my-protocol']);
   expect(protocols.byName.has('my-protocol')).toBe(true);
-  expect(BUILTIN_PROTOCOLS.byName.has('my-protocol')).toBe(false);
+  expect(builtinProtocols().byName.has('my-protocol')).toBe(false);
   expect({ environment: { ...process.env }, log: console.log }).toEqual(before);
 });
 
@@ -46,7 +46,7 @@ it('prefers a custom protocol to a shipped library of its name, also in an upgra
   const [old, next] = [renamedExample('dskit', 'old.mjs'), renamedExample('dskit', 'next.mjs')];
   const { protocols, names } = await loadProtocols([example, old], {});
   expect(names).toEqual(['my-protocol', 'dskit']);
-  expect(protocols.byName.get('dskit')).not.toBe(BUILTIN_PROTOCOLS.byName.get('dskit'));
+  expect(protocols.byName.get('dskit')).not.toBe(builtinProtocols().byName.get('dskit'));
   expect((await withNewModule(protocols, next)).sources.newFiles).toEqual([example, next]);
   await expect(loadProtocols([old, next], {})).rejects.toThrow('two files define the protocol dskit');
 });

@@ -2,11 +2,11 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { resolveSystem } from '../../extensions/systems/subject/real-system.ts';
 import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../app/execution/files.ts';
 import { publishDirectory } from '../app/execution/latest-link.ts';
 import { defaultRunDirectory } from '../app/execution/run-directory.ts';
 import { shellQuote } from '../app/execution/self-command.ts';
+import { SYSTEMS } from '../app/extension-points.ts';
 import { generateSeed } from '../app/options/parse-options.ts';
 import { checkPlacement } from '../app/options/plan-from-options.ts';
 import { loadSystemConfig } from '../app/options/system-config.ts';
@@ -36,7 +36,7 @@ function storedSeed(out: string | undefined): string | undefined {
 export async function prepareSystem(name: string, options: CapacityOptions, context: CapacityContext) {
   const { protocols } = context;
   const { binary, image, cluster } = options;
-  const subject = await resolveSystem(name, { binary, image, cluster });
+  const subject = await SYSTEMS.one.resolve(name, { binary, image, cluster });
   if (cluster === 'sim' && !subject.isSimulated)
     throw new UserError(
       subject.whyNotSimulated ?? 'an image cannot run in the simulator',

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { flagAliasesOf } from '../app/options/aliases.ts';
 import { callCli } from './call-cli.testkit.ts';
 import { resolveAliases } from './common/resolve-aliases.ts';
-import { createProgram } from './program.ts';
+import { createProgram } from './program.testkit.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };
 const createSilent = () => createProgram(silent, () => undefined);

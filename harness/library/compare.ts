@@ -1,6 +1,6 @@
 /** The library's `compare`: `hearsay compare` for runs, without terminal output. */
 
-import { loadSystem } from '../../extensions/systems/registry.ts';
+import { SYSTEMS } from '../app/extension-points.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
 import { checkComparisonFlags, compareStored } from '../gates/multi-run/compare-stored.ts';
 import { seriesMarkdown } from '../gates/multi-run/series-summary.ts';
@@ -33,7 +33,7 @@ export async function executeCompare(
   };
   checkComparisonFlags(flags);
   // Only runs of an earlier hearsay need the adapter, so a wrong path would go unnoticed until an update.
-  if (system !== undefined) await loadSystem(system);
+  if (system !== undefined) await SYSTEMS.one.load(system);
   const { protocols } = await loadProtocols([], process.env);
   const series = await compareStored(before, after, { ...flags, system, out, protocols, log: () => undefined });
   const { exitCode } = series.model.result;

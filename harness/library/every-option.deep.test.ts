@@ -138,7 +138,7 @@ async function traitsOf(call: ResolvedCall) {
   if (subject.kind !== 'attached') return subject.flags;
   const { plan, cluster } = await prepareCluster({ ...call, planning: {} });
   const faults = planStep({ kill: 'all' }, { subject, plan, cluster }, '1');
-  const permits = [() => subject.open(cluster, {}), () => subject.checkFaults?.({ ...plan, faults })];
+  const permits = [() => subject.open(cluster, {}), () => subject.attached?.checkFaults({ ...plan, faults })];
   return [subject.flags, await Promise.all(permits.map(outcomeOf))];
 }
 

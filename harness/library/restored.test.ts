@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { restoredAfter } from './restored.ts';
 
-const subject = (isRestored: boolean) => ({ restoration: async () => ({ isRestored, text: 'a rule is left' }) });
+const subject = (isRestored: boolean) => ({
+  attached: { restoration: async () => ({ isRestored, text: 'a rule is left' }) },
+});
 const fail = () => Promise.reject(new Error('the injector was lost'));
 
 test("rejects if the cluster was not restored, regardless of the run's outcome", async () => {

@@ -1,11 +1,13 @@
-/** A library call succeeds only if the attached cluster, if any, was restored. */
-import type { Subject } from '../app/subjects/subject.ts';
+import type { AttachedCluster } from '../app/subjects/subject.ts';
 import { EXIT } from '../model/verdict.ts';
 
 /** Calls `run`, then rejects if faults remain, naming them and the cleanup command. This takes precedence over an error from `run`. */
-export async function restoredAfter<T>(subject: Pick<Subject, 'restoration'>, run: () => Promise<T>): Promise<T> {
+export async function restoredAfter<T>(
+  subject: { readonly attached?: Pick<AttachedCluster, 'restoration'> | undefined },
+  run: () => Promise<T>,
+): Promise<T> {
   const [outcome] = await Promise.allSettled([run()]);
-  const restoration = await subject.restoration?.();
+  const restoration = await subject.attached?.restoration();
   if (restoration?.isRestored === false)
     throw Object.assign(new Error(restoration.text), { name: 'NotRestoredError', exitCode: EXIT.unavailable });
   return outcome.status === 'fulfilled' ? outcome.value : Promise.reject(outcome.reason);

@@ -1,6 +1,9 @@
 /** The worker thread that executes one library call. Entry point of dist/library-worker.js. */
 import { once } from 'node:events';
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { preloadSubjects } from '../app/protocol-registry.ts';
+import { EXTENSIONS } from '../builtins.ts';
+import { installExtensions } from '../model/extension-point.ts';
 import { sendConsoleToStderr } from '../subjects/protocols/console-to-stderr.ts';
 import { importAdapter } from './adapter-bridge.ts';
 import { executeCapacity } from './capacity.ts';
@@ -63,6 +66,8 @@ async function serveCluster(call: ResolvedCall): Promise<RunResult> {
 }
 
 async function execute(call: WorkerCall): Promise<unknown> {
+  await installExtensions(EXTENSIONS);
+  await preloadSubjects();
   if (call.kind === 'compare') return executeCompare(call.sides, call.options);
   if (call.kind === 'capacity') return executeCapacity(call.options, shutdown.signal);
   const resolved = await resolveCall(call, call.adapter && importAdapter(call.adapter));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PLAN_CATALOG } from '../app/registry.ts';
+import { PLAN_CATALOG } from '../app/registry.testkit.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import { generateRequest } from '../plan/random-request.ts';
 import { planText } from './plan.ts';

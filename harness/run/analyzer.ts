@@ -1,6 +1,7 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
+import type { AnyProtocol } from '../../impl/protocol.ts';
 import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
@@ -9,6 +10,7 @@ import { MetricRecorder } from '../facts/metrics/recorder.ts';
 import { type Intervals, mergeIntervals } from '../facts/timeline.ts';
 import { checkedChannels, type Declarations, explicitGuarantees, hasDefaultClaims } from '../model/channel-claims.ts';
 import { conditionsOf, plannedKinds } from '../model/conditions.ts';
+import type { ScopedExpectation } from '../model/expectation.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Measurements } from '../model/measurements.ts';
 import { configCaveats } from '../model/omitted-keys.ts';
@@ -208,3 +210,8 @@ function describe(error: unknown): string {
 
 const lengthOf = (intervals: Intervals): number =>
   mergeIntervals(intervals).reduce((sum, [from, until]) => sum + until - from, 0);
+
+export type TrialDependencies = Pick<AnalyzerDependencies, 'checkers'> & {
+  readonly protocols: ReadonlyMap<string, AnyProtocol>;
+  readonly expect?: readonly ScopedExpectation[] | undefined;
+};

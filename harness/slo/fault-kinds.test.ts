@@ -4,7 +4,7 @@ import type { TrialSpace } from '../../extensions/search/generate/trial-space.ts
 import { generateSystemPlan } from '../../extensions/search/systems/generate-plan.ts';
 import { serf } from '../../extensions/systems/adapters/serf/serf.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
-import { PLAN_CATALOG } from '../app/registry.ts';
+import { PLAN_CATALOG } from '../app/registry.testkit.ts';
 import { supportedBy } from '../app/support/sampled-faults.ts';
 import type { Plan } from '../model/plan.ts';
 import { sampledKindOf } from './fault-kinds.ts';

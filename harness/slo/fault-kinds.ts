@@ -1,11 +1,15 @@
 /** The kind of a planned fault, by the name that `--faults` has for it. */
 
-import { DEPLOYMENT_FLAGS } from '../../extensions/search/generate/deployment.ts';
 import { churn } from '../../nemesis/churn.ts';
+import { discovery } from '../../nemesis/discovery.ts';
+import { foreignMember } from '../../nemesis/foreign-member.ts';
+import { operator } from '../../nemesis/operator.ts';
+import { rollout } from '../../nemesis/rollout.ts';
+import { scale } from '../../nemesis/scale.ts';
 import type { Plan } from '../model/plan.ts';
 
 /** These plan faults of other types, and their ids begin with the flag. */
-const COMPOSITE_KINDS = [...DEPLOYMENT_FLAGS, churn.type];
+const COMPOSITE_KINDS = [discovery, foreignMember, operator, rollout, scale, churn].map(({ type }) => type);
 
 export const sampledKindOf = ({ id, type }: { readonly id: string; readonly type: string }): string =>
   COMPOSITE_KINDS.find((kind) => id.startsWith(`${kind}-`)) ?? type;

@@ -1,5 +1,4 @@
 /** Member positions and partition lines on the unit circle, so that a line splits the members the same way on every screen. */
-import type { PartitionLine } from './recording.ts';
 
 export interface Position {
   readonly x: number;
@@ -76,4 +75,12 @@ export function moveChord({ a, b }: Chord, turn: number, shift: number, n: numbe
     a: (a + (turn + shift) * step + TICKS_PER_TURN) % TICKS_PER_TURN,
     b: (b + (turn - shift) * step + TICKS_PER_TURN) % TICKS_PER_TURN,
   };
+}
+
+/** A partition, drawn as a line through the circle: the angles of its ends in 1/3600 turns, and the members on each side. */
+export interface PartitionLine {
+  readonly a: number;
+  readonly b: number;
+  readonly oneWay: boolean;
+  readonly sides: readonly [readonly number[], readonly number[]];
 }

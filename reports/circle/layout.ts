@@ -1,7 +1,6 @@
 /** Arranges a plan's members on the circle, and finds the lines that represent its partitions. */
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { lineAround } from './circle.ts';
-import type { PartitionLine } from './recording.ts';
+import { lineAround, type PartitionLine } from './circle.ts';
 
 /** Orders the members so that each side of the first partition is contiguous and a single line can separate them. */
 export function orderBySide(members: readonly string[], faults: readonly PlannedFault[]): readonly string[] {

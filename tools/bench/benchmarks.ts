@@ -2,9 +2,9 @@
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { YOUNG_GENERATION_MB } from '../../extensions/search/explore/pool.ts';
+import { YOUNG_GENERATION_MB } from '../../harness/gates/runner/threads.ts';
 import { median } from '../../harness/slo/compare.ts';
-import { SUITE } from '../../impl/registry.ts';
+import { SUITE } from '../../impl/suite.ts';
 import {
   checkLongRun,
   GO_SEARCH,

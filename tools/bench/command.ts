@@ -6,16 +6,22 @@
 
 import { arch, availableParallelism, cpus, loadavg, platform } from 'node:os';
 import { Command, Option } from '@commander-js/extra-typings';
+import { preloadSubjects } from '../../harness/app/protocol-registry.ts';
+import { EXTENSIONS } from '../../harness/builtins.ts';
 import type { CliIo } from '../../harness/cli/common/io.ts';
 import { reportError } from '../../harness/cli/common/report-error.ts';
 import { programPath } from '../../harness/host/program-path.ts';
 import { UserError, unknownName } from '../../harness/model/errors.ts';
+import { installExtensions } from '../../harness/model/extension-point.ts';
 import { HEARSAY_VERSION } from '../../harness/model/version.ts';
 import { formatNumber } from '../../harness/util/format.ts';
 import { benchOf, measurePairs } from './against.ts';
 import { BENCHMARKS, type PerfBenchmark } from './benchmarks.ts';
 import { measureInSubprocess } from './subprocess.ts';
 import { formatTable, type Row } from './tables.ts';
+
+await installExtensions(EXTENSIONS);
+await preloadSubjects();
 
 const IO: CliIo = { stdout: process.stdout, stderr: process.stderr, environment: process.env };
 

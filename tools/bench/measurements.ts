@@ -7,7 +7,8 @@ import { createOpenNodes } from '../../extensions/maelstrom/open-nodes.ts';
 import { openSearchPool } from '../../extensions/search/explore/pool.ts';
 import { explore } from '../../extensions/search/explore.ts';
 import { recheckStoredRun } from '../../harness/app/execution/stored-run.ts';
-import { ANALYZER_DEPENDENCIES, createRegistry } from '../../harness/app/registry.ts';
+import { builtinProtocols } from '../../harness/app/protocol-registry.ts';
+import { createRegistry } from '../../harness/app/registry.ts';
 import { createOpenSim } from '../../harness/clusters/sim/sim.ts';
 import { programPath } from '../../harness/host/program-path.ts';
 import { Scratch } from '../../harness/host/scratch.ts';
@@ -45,7 +46,7 @@ export async function withTempDirectory<T>(use: (directory: string) => Promise<T
 export function simulate(plan: Plan, runs: number, warmUp = 0): number {
   const seconds = Array.from({ length: warmUp + runs }, () => {
     const started = cpuSeconds();
-    runPlanSync({ plan, cluster: 'sim', open: createOpenSim(protocols), deps: ANALYZER_DEPENDENCIES });
+    runPlanSync({ plan, cluster: 'sim', open: createOpenSim(protocols), deps: builtinProtocols().analyzerDeps });
     return cpuSeconds() - started;
   });
   return median(seconds.slice(warmUp));

@@ -1,18 +1,18 @@
 /** Plans for `npm run bench`. */
 
-import { PLAN_CATALOG } from '../../harness/app/registry.ts';
+import { builtinProtocols } from '../../harness/app/protocol-registry.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';
 import { makePlan } from '../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../harness/plan/plan-request.ts';
-import { SUITE } from '../../impl/registry.ts';
+import { SUITE } from '../../impl/suite.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 
 const OPERATIONS_PER_SECOND = 2000;
 const BROADCAST_FRACTION = 0.1;
 
 /** Builds a plan with the CLI's defaults: the protocol suite, 7 members, quick settings and no faults. */
-export function defaultPlan(options: Partial<PlanRequest>, catalog: PlanCatalog = PLAN_CATALOG): Plan {
+export function defaultPlan(options: Partial<PlanRequest>, catalog: PlanCatalog = builtinProtocols().catalog): Plan {
   const unset = { workloads: undefined, ratePerSecond: undefined, faultEveryMs: undefined, faultForMs: undefined };
   const defaults = { seed: 'bench', protocols: SUITE, profile: 'quick', overrides: [], withoutState: false } as const;
   return makePlan({ ...defaults, ...unset, nodes: 7, timeMs: 60_000, faults: [], ...options }, catalog);

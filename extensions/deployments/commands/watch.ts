@@ -29,10 +29,11 @@ import { unreadCaveats, unreadThatMatter } from '../../../harness/model/unread-s
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
+import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import type { WatchCommand } from '../../systems/driver/driver.ts';
 import { onReport } from '../../systems/driver/driver-lines.ts';
-import { type MemberPollResult, toAdapterMember } from '../../systems/driver/watch-members.ts';
+import type { MemberPollResult } from '../../systems/driver/watch-members.ts';
 import { resolveSystem } from '../../systems/subject/real-system.ts';
 import { querySettings } from '../subject/query-members.ts';
 import { Agreement } from '../watch/agreement.ts';
@@ -41,7 +42,6 @@ import { ResponseTracker } from '../watch/response-tracker.ts';
 import { RoleTracker } from '../watch/role-tracker.ts';
 
 const HELP: CommandHelp = {
-  summary: 'report when the members of a running cluster disagree; read-only',
   description:
     "Poll each member's view twice a second, and report which members disagree, and for how long. Writes nothing to the cluster.",
   examples: [
@@ -83,19 +83,14 @@ export function addWatchCommand(program: Command, streams: CliIo, finish: Finish
         const hint = 'add --attach PROJECT, or --addresses HOST:PORT,...';
         throw new UserError('watch needs either --attach or --addresses', undefined, hint);
       }
-      const {
-        only: system,
-        watch,
-        describeMembers,
-        readSettings,
-      } = await resolveSystem(options.system, pickSubjectFlags(options));
+      const { only: system, attached } = await resolveSystem(options.system, pickSubjectFlags(options));
       if (system.role === 'dissemination')
         throw new UserError('watch needs the views of members', options.system, "add view() to the adapter's client");
       const access = readCredentials(io.environment, system);
       // Printed first, because the first watch on an engine builds an image, which may take a minute.
-      if (describeMembers !== undefined) io.stdout.write(`${describeMembers()}\n`);
-      const watched = watch === undefined ? await watchFromHost(options.system, members ?? []) : await watch();
-      const reported = await (readSettings?.(watched) ?? querySettings(system, watched, access));
+      if (attached !== undefined) io.stdout.write(`${attached.describeMembers()}\n`);
+      const watched = await (attached?.watch() ?? watchFromHost(options.system, members ?? []));
+      const reported = await (attached?.readSettings(watched) ?? querySettings(system, watched, access));
       const result = await watchCluster({ system, access, watched, reported, set, forMs }, io);
       printJson({ system: system.name, members: watched.members.map(({ name }) => name), ...result });
       finish(result.exitCode);

@@ -10,6 +10,7 @@ import { reasonOf, statusOf, throwStartFailure } from '../../../harness/clusters
 import { ExecShell } from '../../../harness/clusters/docker/engine/exec-shell.ts';
 import { labelsOf, RUN_LABEL } from '../../../harness/clusters/docker/engine/labels.ts';
 import { startHelper, startInjector } from '../../../harness/clusters/docker/engine/sidecar.ts';
+import { RECORD_LABEL } from '../../../harness/clusters/docker/extension-points.ts';
 import { EngineClocks } from '../../../harness/clusters/docker/hosts/engine-clocks.ts';
 import { hasRemoteClock } from '../../../harness/clusters/docker/hosts/namespace-access.ts';
 import { ensureImage } from '../../../harness/clusters/docker/image/image.ts';
@@ -18,9 +19,6 @@ import { ComposeHooks } from './compose-hooks.ts';
 import { lifecycleOf } from './container-lifecycle.ts';
 import { restartAtSameAddresses } from './restart-same-address.ts';
 import { COMPOSE, qualifyServices, selectContainers } from './select-containers.ts';
-
-/** Label on an empty volume that outlives the run. Its value is a `StoredRecord` as JSON. */
-export const RECORD_LABEL = 'hearsay.attached';
 
 export interface StoredRecord extends Contract.RunRecord {
   /** hearsay's image, already present on the engine. */

@@ -15,6 +15,7 @@ import { names } from '../../../harness/util/format.ts';
 import { changesAddress, isGraceful } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
 import { createOpenSystem } from '../../systems/driver/open-system.ts';
+import type { AttachFlags } from '../../systems/extension-points.ts';
 import { checkKills, checkPlan, checkReplacements, unsafeParts, withRecreations } from '../attached/check-run.ts';
 import {
   checkDataLoss,
@@ -28,9 +29,9 @@ import { type FoundMembers, findMembers } from '../attached/find-members.ts';
 import { rolloutDefaultsOf } from '../attached/graceful-stops.ts';
 import { lifecycleCaveats } from '../attached/lifecycle-caveats.ts';
 import { type ClientContainer, clientsOf, resolveEndpoints } from '../attached/member-endpoints.ts';
-import { attachedBackend, type SafetyOverrides } from '../attached/open-attached.ts';
+import { attachedBackend } from '../attached/open-attached.ts';
 import type { Restoration } from '../attached/restoration.ts';
-import { type AttachTargetFlags, refuseProduction, resolveAttachTarget } from './attach-target.ts';
+import { refuseProduction, resolveAttachTarget } from './attach-target.ts';
 import { queryDataDirectories, querySettings } from './query-members.ts';
 import type { RejoinRequest } from './rejoin-pods.ts';
 import { summarizeRestoration } from './restoration-summary.ts';
@@ -40,18 +41,6 @@ const WORKLOADS = ['membership'];
 const READ_ONLY_NOTE =
   'clients only read the membership; with --workload register they also write and read test keys, and delete them afterwards';
 const MAX_NAMES = 20;
-
-export interface AttachSwitches extends Omit<SafetyOverrides, 'anyway'> {
-  readonly allowUnconverged?: boolean | undefined;
-  /** Allows faults even if the target looks like production. */
-  readonly yes?: boolean | undefined;
-  readonly partitionClients?: boolean | undefined;
-}
-
-interface AttachFlags extends AttachTargetFlags, AttachSwitches {
-  /** The flags that select the system. */
-  readonly flags: readonly string[];
-}
 
 /** Switches that the repeat command keeps. Consent to production or data loss is deliberately not carried over. */
 const REPEATED_SWITCHES = {
@@ -171,14 +160,10 @@ export async function attachedSystem(
     clusters: [cluster],
     isSimulated: false,
     flags: [...options.flags, '--attach', selector, ...switches, ...target.flags],
-    describeMembers: () => [describeMembers(), selectionHint ?? []].flat().join('\n'),
-    unsafeParts: (plan) => unsafeParts(withRecreations(platform, plan, members), system),
-    checkFaults,
     async version() {
       const images = [...new Set(members.flatMap(({ image }) => image ?? []))];
       return images.length === 0 ? undefined : withImage(system.name, images.join(', '));
     },
-    faultCaveats: (faults) => lifecycleCaveats(members, faults),
     describe: async ({ faults }) =>
       [
         areVolatile() && faults.some((fault) => changesAddress(fault) || isGraceful(fault))
@@ -220,14 +205,20 @@ export async function attachedSystem(
         attached: { anyway, access: credentials(), selectionHint },
       });
     },
-    watch,
-    async readSettings(watched) {
-      reported = await (watched === undefined
-        ? readBeforePlanning()
-        : querySettings(system, watched, credentials(), members));
-      return reported;
+    attached: {
+      describeMembers: () => [describeMembers(), selectionHint ?? []].flat().join('\n'),
+      unsafeParts: (plan) => unsafeParts(withRecreations(platform, plan, members), system),
+      checkFaults,
+      faultCaveats: (faults) => lifecycleCaveats(members, faults),
+      watch,
+      async readSettings(watched) {
+        reported = await (watched === undefined
+          ? readBeforePlanning()
+          : querySettings(system, watched, credentials(), members));
+        return reported;
+      },
+      reportedSettings: () => reported,
+      restoration: async () => summarizeRestoration(await Promise.all(restorations.map((one) => one.finish())), unit),
     },
-    reportedSettings: () => reported,
-    restoration: async () => summarizeRestoration(await Promise.all(restorations.map((one) => one.finish())), unit),
   };
 }

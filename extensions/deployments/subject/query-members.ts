@@ -3,6 +3,7 @@
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import type {
   DataDirectoriesCommand,
@@ -11,7 +12,6 @@ import type {
   SettingsResponse,
 } from '../../systems/driver/driver.ts';
 import { onReport } from '../../systems/driver/driver-lines.ts';
-import { toAdapterMember } from '../../systems/driver/watch-members.ts';
 import type { AttachedMember } from '../attached/find-members.ts';
 
 const DIRECTORIES_TIMEOUT_MS = 15_000;

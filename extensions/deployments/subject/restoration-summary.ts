@@ -1,14 +1,10 @@
 /** The final output line of a command that injected faults into an attached cluster. */
 
 import { commandPrefix, shellQuote } from '../../../harness/app/execution/self-command.ts';
+import type { RestorationSummary } from '../../../harness/app/subjects/subject.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { isRestored, type RestorationResult } from '../attached/restoration.ts';
 import type { AttachTarget } from './attach-target.ts';
-
-export interface RestorationSummary {
-  readonly isRestored: boolean;
-  readonly text: string;
-}
 
 /** Summarizes the `results` of all runs, given in order. Returns undefined if no run touched the cluster. */
 export function summarizeRestoration(

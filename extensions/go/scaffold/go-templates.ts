@@ -1,7 +1,8 @@
 /** The files that `hearsay new --go` writes, from the templates in go/templates/. */
 import { readFileSync } from 'node:fs';
 import { isAbsolute, posix } from 'node:path';
-import { isPublished } from '../services/build/go-source.ts';
+import { stringLiteral } from '../../../harness/cli/scaffold/adapter-template.ts';
+import { isPublished } from '../../../harness/model/go-source.ts';
 import { goPath } from '../services/build/overlay.ts';
 
 const MAX_HELP_LINES = 80;
@@ -36,9 +37,6 @@ export function fillTemplate(template: GoTemplate, { name, given, importPath, he
   const text = readFileSync(goPath('templates', `${template}.in`), 'utf8');
   return text.replace(/\{\{(\w+)\}\}/g, (_, key: string) => values[key] ?? '');
 }
-
-export const stringLiteral = (text: string): string =>
-  /^[\w ./@~+-]*$/.test(text) ? `'${text}'` : JSON.stringify(text);
 
 /** Returns comment lines to append to another one, or nothing if the output describes no flags. */
 export function helpComment(help: string): string {

@@ -1,21 +1,11 @@
 /** Go protocols that run another checkout or version than the declared one. */
 
+import { type GoProtocol, goProtocolsAmong, isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Upgradable } from '../../../harness/model/upgrade.ts';
+import type { ProtocolBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { otherSource } from './build/other-source.ts';
-import { type GoProtocol, isGoProtocol } from './service-protocol.ts';
-
-/** The values of `--binary` and `--upgrade-to`: a directory, MODULE@VERSION or a version. */
-export interface OtherBuilds {
-  readonly binary?: string | undefined;
-  readonly upgradeTo?: string | undefined;
-}
-
-export interface ProtocolBuilds extends OtherBuilds {
-  /** The builds apply to the Go protocols among these. */
-  readonly protocols: readonly string[];
-}
 
 /** Equal builds share one loaded program. Throws a UserError that names `flag`. */
 export function withBuild(protocol: AnyProtocol, given: string, flag = '--binary'): GoProtocol {
@@ -36,15 +26,3 @@ export function withBuilds(
   }
   return built;
 }
-
-export function goProtocolsAmong(
-  names: readonly string[],
-  byName: ReadonlyMap<string, AnyProtocol>,
-): Upgradable<GoProtocol>[] {
-  return names.flatMap((name) => byName.get(name) ?? []).filter(isGoProtocol);
-}
-
-export const buildFlags = ({ binary, upgradeTo }: OtherBuilds = {}): string[] => [
-  ...(binary === undefined ? [] : ['--binary', binary]),
-  ...(upgradeTo === undefined ? [] : ['--upgrade-to', upgradeTo]),
-];

@@ -1,13 +1,13 @@
 /** Makes a simulator protocol of a Go service, from the declaration of its claims and its source. */
 
 import type { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
-import type { ProgramProtocol, RunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
+import type { GoProtocol, ProgramProtocol, RunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
+import type { GoSource } from '../../../harness/model/go-source.ts';
 import type { Member, MemberCommand } from '../../../harness/model/system.ts';
 import type { AnyProtocol, Context, Declaration, ProtocolEvent } from '../../../impl/protocol.ts';
 import { drive } from '../../maelstrom/drive.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
 import { loadService } from './build/build-service.ts';
-import type { GoSource } from './build/go-source.ts';
 import { FirstStarts } from './first-starts.ts';
 import { FIRST_MEMBER_IP } from './network/sim-network.ts';
 import { type ServiceBuild, ServiceMember } from './service-member.ts';
@@ -31,14 +31,6 @@ export interface Service<Settings> extends Omit<Declaration<Settings>, 'byzantin
 // biome-ignore lint/suspicious/noExplicitAny: the type of its settings stays inside each service
 type AnyService = Service<any>;
 type ServiceProtocol = AnyProtocol & AnyService & { prepare(): StartProgram };
-
-export interface GoProtocol extends ProgramProtocol {
-  programSource(): GoSource;
-  /** Returns the same declaration with another program. */
-  builtFrom(source: GoSource): GoProtocol;
-}
-
-export const isGoProtocol = (protocol: AnyProtocol): protocol is GoProtocol => 'builtFrom' in protocol;
 
 /**
  * The program is built when the first run starts. `source` is called only then. With `mustStart`, a run in which no member can start

@@ -1,10 +1,11 @@
 /** Applies `--binary` and `--upgrade-to` to the Go protocol of a command. */
 
 import { createProtocolSet, type ProtocolSet } from '../../../harness/app/protocol-registry.ts';
-import { sameBuildError } from '../../../harness/app/subjects/new-build.ts';
-import { UserError } from '../../../harness/model/errors.ts';
+import { needsGoError, sameBuildError } from '../../../harness/app/subjects/new-build.ts';
+import { goProtocolsAmong } from '../../../harness/clusters/sim/program-environment.ts';
+import type { ProtocolBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import { buildNameOf } from '../services/build/other-source.ts';
-import { goProtocolsAmong, type ProtocolBuilds, withBuilds } from '../services/other-builds.ts';
+import { withBuilds } from '../services/other-builds.ts';
 
 /** In the result, `sources.builds` has absolute paths and full module versions. Throws a UserError. */
 export function withGoBuilds(declared: ProtocolSet, builds: ProtocolBuilds): ProtocolSet {
@@ -18,6 +19,3 @@ export function withGoBuilds(declared: ProtocolSet, builds: ProtocolBuilds): Pro
   const resolved = { protocols, binary: binary && old, upgradeTo: upgradeTo && next };
   return createProtocolSet(byName, { ...declared.sources, builds: resolved });
 }
-
-export const needsGoError = (flag: string, given: string | undefined): UserError =>
-  new UserError(`${flag} needs --system or a Go protocol`, given, 'add --system NAME or --protocol memberlist');

@@ -1,9 +1,17 @@
 import { basename } from 'node:path';
 import { portablePath } from '../../../harness/app/execution/self-command.ts';
+import type { GoServices } from '../../../harness/app/extension-points.ts';
 import { revisionAt } from '../../../harness/app/subjects/identity/revision.ts';
 import type { BuildPart } from '../../../harness/model/build.ts';
-import { latestBuild } from '../services/build/build-service.ts';
-import type { GoSource } from '../services/build/go-source.ts';
+import { type GoSource, isPublished } from '../../../harness/model/go-source.ts';
+import { buildAhead, latestBuild } from '../services/build/build-service.ts';
+import { buildNameOf } from '../services/build/other-source.ts';
+
+export async function identifyService(source: GoSource): ReturnType<GoServices['identify']> {
+  buildAhead(source);
+  const path = [buildNameOf(source), source.package].find((name) => !isPublished(name));
+  return { ...(await servicePart(source)), path };
+}
 
 /** Identifies the latest build of a Go program. */
 export async function servicePart(source: GoSource): Promise<BuildPart> {

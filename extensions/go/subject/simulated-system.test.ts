@@ -1,8 +1,9 @@
 import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { resolvePlacement } from '../../../harness/app/options/plan-from-options.ts';
-import { chooseSubject, type SubjectFlags } from '../../../harness/app/subjects/choose-subject.ts';
+import { chooseSubject } from '../../../harness/app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import type { SubjectFlags } from '../../../harness/app/subjects/subject-flags.ts';
 
 const ALERTMANAGER = 'github.com/prometheus/alertmanager/cmd/alertmanager';
 const EXAMPLE = resolve('examples/go-service');

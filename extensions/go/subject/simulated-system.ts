@@ -5,14 +5,13 @@ import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { UserError } from '../../../harness/model/errors.ts';
+import { isPublished, type SystemBuilds } from '../../../harness/model/go-source.ts';
 import type { AnySystem, GoSource } from '../../../harness/model/system.ts';
+import { buildFlags, type OtherBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
-import { systems } from '../../systems/registry.ts';
-import { libraries } from '../libraries/registry.ts';
-import { isPublished, resolveGoSource } from '../services/build/go-source.ts';
+import { withoutSource } from '../../systems/subject/real-system.ts';
+import { resolveGoSource } from '../services/build/go-source.ts';
 import { buildNameOf, otherSource } from '../services/build/other-source.ts';
-import { buildFlags, type OtherBuilds } from '../services/other-builds.ts';
-import type { SystemBuilds } from '../services/system/open-sim-system.ts';
 
 const ANY_PROGRAM = { takesAnyProgram: true };
 
@@ -61,16 +60,6 @@ async function openerOf(system: AnySystem, builds: SystemBuilds): Promise<OpenCl
   const { makeInterruptible } = await import('../../../harness/app/subjects/interruptible-sim.ts');
   const open = createOpenSimSystem(system, builds, { createLogger: createMemberLog });
   return (options) => makeInterruptible(open(options));
-}
-
-/** Says that the simulator cannot run a system, and what it could run instead. */
-export function withoutSource(name: string, spec: string): string {
-  const what = `${name} has no Go source for the simulator`;
-  if (!systems.has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
-  const library = `${name}-library`;
-  return libraries.has(library)
-    ? `${what}, which runs its library with --protocol ${library} in place of --system`
-    : what;
 }
 
 /** Returns the adapter's `go`, with absolute paths. */

@@ -1,11 +1,11 @@
 /** The script of `hearsay play`. The same bundle runs as the page and as its Web Worker, which does the simulation. */
 
-import type { Recording } from '../../../reports/circle/recording.ts';
 import { playFiles, playStoredRun } from '../dropped-files.ts';
 import { redisScene } from '../redis-scene.ts';
 import { planOf, simulate } from '../simulate.ts';
 import type { PlayRequest, PlayResponse } from '../view/page/runner.ts';
 import { startPage } from '../view/page.ts';
+import type { Recording } from '../view/recording.ts';
 
 const respond = (message: PlayResponse): void => postMessage(message);
 

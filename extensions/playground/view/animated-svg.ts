@@ -1,8 +1,7 @@
 /** Renders a simulated run as a CSS-animated SVG file, for pages that allow no scripts. It is static under reduced motion. */
 import { plural } from '../../../harness/util/format.ts';
 import { at } from '../../../reports/circle/at.ts';
-import { sideOf } from '../../../reports/circle/circle.ts';
-import type { PartitionLine, Recording } from '../../../reports/circle/recording.ts';
+import { type PartitionLine, sideOf } from '../../../reports/circle/circle.ts';
 import { CIRCLE, circleDiagram, memberPositions } from '../../../reports/circle-diagram.ts';
 import { html, type Markup, trusted } from '../../../reports/html.ts';
 import { PALETTE } from '../../../reports/palette.ts';
@@ -10,6 +9,7 @@ import { CIRCLE_STYLE, COLOURS } from '../../../reports/style.ts';
 import { captionOf } from './captions.ts';
 import { isByzantineAt } from './fault-labels.ts';
 import { PlaybackState } from './playback-state.ts';
+import type { Recording } from './recording.ts';
 import { isActiveAt } from './scenario-spec.ts';
 
 export interface AnimationRange {

@@ -1,8 +1,9 @@
 /** The challenge scene: split a cluster permanently with one short partition. */
 
-import { DEAD, type Recording } from '../../../reports/circle/recording.ts';
+import { DEAD } from '../../../reports/circle/states.ts';
 import { namesOf, seconds } from './fault-labels.ts';
 import { PlaybackState } from './playback-state.ts';
+import type { Recording } from './recording.ts';
 import type { ScenarioSpec } from './scenario-spec.ts';
 import { CHALLENGE } from './scenes.ts';
 

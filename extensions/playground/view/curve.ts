@@ -1,5 +1,5 @@
 /** A count over time. Keeps the maximum of each short time bucket, so that brief peaks stay visible. */
-import { BINS } from '../../../reports/circle/recording.ts';
+import { BINS } from './recording.ts';
 
 const BUCKET_MS = 5;
 

@@ -3,8 +3,8 @@
 import { formatDuration } from '../../../harness/util/format.ts';
 import { nameList } from '../../../harness/util/member-names.ts';
 import { kindOf } from '../../../nemesis/registry.ts';
-import { type Position, sidesOf } from '../../../reports/circle/circle.ts';
-import type { PartitionLine, PlaybackFault, Recording } from '../../../reports/circle/recording.ts';
+import { type PartitionLine, type Position, sidesOf } from '../../../reports/circle/circle.ts';
+import type { PlaybackFault, Recording } from './recording.ts';
 import { CLOCK_SKEW_MS, isActiveAt, type UserAction } from './scenario-spec.ts';
 
 /** A member list with more parts than this is shown as a count. */

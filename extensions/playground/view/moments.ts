@@ -1,7 +1,7 @@
 /** Selects the key moments of a run that the user can jump to. */
 
-import type { KeyMoment, Recording } from '../../../reports/circle/recording.ts';
 import { transitionTexts } from './fault-labels.ts';
+import type { KeyMoment, Recording } from './recording.ts';
 
 const MAX_MOMENTS = 24;
 /** Moments with the same text within this window are listed once. */

@@ -1,6 +1,5 @@
 /** The playground page (`hearsay play`). The simulator runs the whole plan, and the page plays back the recording. */
 
-import type { Recording } from '../../../reports/circle/recording.ts';
 import { readTheme, type Theme } from './draw/canvas.ts';
 import { drawCluster } from './draw/cluster.ts';
 import { drawGrid } from './draw/grid.ts';
@@ -18,6 +17,7 @@ import { legendOf, messageKindLegend } from './panel/legend.ts';
 import { verdictPanel } from './panel/verdict.ts';
 import { faultsPanel, metricsPanel } from './panel/whole-run.ts';
 import type { PlaybackState } from './playback-state.ts';
+import type { Recording } from './recording.ts';
 import { CHALLENGE, REDIS } from './scenes.ts';
 
 /** Text panels and the membership matrix are expensive to update, so they are throttled during playback. */

@@ -1,6 +1,7 @@
 /** The state of a recorded run at one time. Seeks forwards and backwards by applying or undoing changes. */
 import { at } from '../../../reports/circle/at.ts';
-import { DEAD, DOWN, type Recording, STATES } from '../../../reports/circle/recording.ts';
+import { DEAD, DOWN, STATES } from '../../../reports/circle/states.ts';
+import type { Recording } from './recording.ts';
 
 export class PlaybackState {
   readonly run: Recording;

@@ -1,16 +1,8 @@
 /** Turns history lines and the simulator's messages into a columnar recording that can be played forwards and backwards. */
 import type { HistoryLine, MemberLine, ObserveLine } from '../../../harness/model/history.ts';
 import { at } from '../../../reports/circle/at.ts';
-import {
-  ALIVE,
-  DOWN,
-  PAUSED,
-  type RecordingColumns,
-  RUNNING,
-  STATES,
-  type StateTransition,
-  UNKNOWN,
-} from '../../../reports/circle/recording.ts';
+import { ALIVE, DOWN, PAUSED, RUNNING, STATES, UNKNOWN } from '../../../reports/circle/states.ts';
+import type { RecordingColumns, StateTransition } from './recording.ts';
 import { PlaybackTally } from './tally.ts';
 
 /** A message that a member has sent. `time` is in ns. */

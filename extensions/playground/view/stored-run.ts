@@ -7,10 +7,10 @@ import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { orderBySide, partitionLineOf } from '../../../reports/circle/layout.ts';
-import type { PlaybackFault, Recording } from '../../../reports/circle/recording.ts';
 import { versionOf } from '../../../reports/system-version.ts';
 import { clockText } from './fault-labels.ts';
 import { itemIdOf, Recorder } from './recorder.ts';
+import type { PlaybackFault, Recording } from './recording.ts';
 
 export interface StoredPlayback {
   readonly lines: readonly HistoryLine[];

@@ -1,7 +1,8 @@
 /** Counts false positives, suspicions and informed members over time, and records the key moments at which they change. */
 import { at } from '../../../reports/circle/at.ts';
-import { ALIVE, DEAD, DOWN, type KeyMoment, STATES, SUSPECT } from '../../../reports/circle/recording.ts';
+import { ALIVE, DEAD, DOWN, STATES, SUSPECT } from '../../../reports/circle/states.ts';
 import { Curve } from './curve.ts';
+import type { KeyMoment } from './recording.ts';
 
 export class PlaybackTally {
   readonly moments: KeyMoment[] = [];

@@ -1,6 +1,6 @@
 /** Explains how an observer sees a subject, by tracing the last change back through the messages to its origin. */
 import { at } from '../../../reports/circle/at.ts';
-import { ALIVE, DEAD, SUSPECT } from '../../../reports/circle/recording.ts';
+import { ALIVE, DEAD, SUSPECT } from '../../../reports/circle/states.ts';
 import { isByzantineAt, seconds } from './fault-labels.ts';
 import type { PlaybackState } from './playback-state.ts';
 

@@ -7,6 +7,7 @@ import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lin
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
 import { type CliIo, createPaint } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
+import type { CompareSearchesOptions } from '../../../harness/cli/extension-points.ts';
 import { resultFiles } from '../../../harness/gates/multi-run/result-files.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { missingEvidence } from '../../../harness/model/evidence.ts';
@@ -39,15 +40,6 @@ const resultFileOf = (path: string): string => (isDirectory(path) ? join(path, E
 
 export function isSearch(path: string): boolean {
   return basename(resultFileOf(path)) === EXPLORE_FILE && existsSync(resultFileOf(path));
-}
-
-interface CompareSearchesOptions {
-  readonly change?: number | undefined;
-  readonly out?: string | undefined;
-  readonly markdown?: true | undefined;
-  readonly json?: true | undefined;
-  readonly gate?: true | undefined;
-  readonly allowRegression?: true | undefined;
 }
 
 /** Compares two searches trial by trial. Rejects with a UserError if they are not comparable. */

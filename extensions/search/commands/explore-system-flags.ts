@@ -4,12 +4,12 @@ import type { Command } from '@commander-js/extra-typings';
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import { flagOf } from '../../../harness/app/options/aliases.ts';
 import type { PlanOptions } from '../../../harness/app/options/plan-from-options.ts';
+import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { once } from '../../../harness/cli/common/flags.ts';
 import { setOption } from '../../../harness/cli/common/load-flags.ts';
 import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../../../harness/cli/common/system-flags.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { ScopedExpectation } from '../../../harness/model/expectation.ts';
-import type { SystemFlags } from '../../systems/subject/real-system.ts';
 import { checkKinds, EXPLORE_PARSERS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
 import { SAMPLED_KINDS, SIMULATED_SYSTEM_KINDS } from '../generate/weighted-faults.ts';
 

@@ -11,9 +11,10 @@ import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../h
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { protocolOption } from '../../../harness/cli/common/load-flags.ts';
 import { programOption, systemOption } from '../../../harness/cli/common/system-flags.ts';
+import { isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
+import { prepareLibraries } from '../../../harness/gates/runner/threads.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
-import { isGoProtocol } from '../../go/services/service-protocol.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import { withProgram } from '../../maelstrom/subject/program-as-protocol.ts';
@@ -21,7 +22,6 @@ import { discoverApi } from '../api/discover.ts';
 import { DEFAULT_MIN_CHANGE } from '../differential/differential-search.ts';
 import { protocolBuilds, protocolsOf, systemBuilds } from '../explore/differential/builds.ts';
 import { EXPLORE_PARSERS } from '../explore/parse-options.ts';
-import { prepareLibraries } from '../explore/pool.ts';
 import type { Shard } from '../explore.ts';
 import { checkSpace, DEFAULT_SPACE } from '../generate/generate-trial.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';
@@ -44,7 +44,6 @@ const NODE_IMAGE = 'node:22-slim';
 const DIFFERENTIAL_MEMBERS = [3, 5] as const;
 
 const HELP: CommandHelp = {
-  summary: 'search for bugs with random plans',
   description:
     'Search for bugs with random plans: in protocols, programs and Go services in the simulator, on all CPUs, or in a real system. Stops at the first failure; on real clusters, at the first that recurs.',
   examples: [

@@ -8,6 +8,7 @@ import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import { caveatLines, caveatsOfPlan } from '../../../harness/app/text/caveat-lines.ts';
+import type { BreakFlags } from '../../../harness/cli/extension-points.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/exit-code.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
@@ -25,16 +26,6 @@ const STEP_HEADINGS: Readonly<Record<ViolatingStep['role'], string>> = {
   'last-witnessed': 'No single message violates it. It began with this step:',
   'last-change': 'No single message violates it. After this step, these views never changed again:',
 };
-
-interface BreakFlags {
-  readonly property?: string | undefined;
-  readonly program?: string | undefined;
-  readonly cluster?: string | undefined;
-  readonly binary?: string | undefined;
-  readonly upgradeTo?: readonly string[] | undefined;
-  /** Any other flag is rejected. */
-  readonly [other: string]: unknown;
-}
 
 /** Simulates the plan, prints the step that violates the property, and returns the exit code. Rejects with a UserError. */
 export async function replayBreak(

@@ -45,7 +45,6 @@ import { shrink } from '../shrink/shrink.ts';
 import { expectationsBeside, type ShrinkTargetFlags, shrinkTarget } from './shrink-target.ts';
 
 const HELP: CommandHelp = {
-  summary: 'reduce a failing plan to a minimal one that violates the same property',
   description:
     'Reduce a failing plan to the few faults and operations that still violate the property. Prints the plan, a report with a space-time diagram, and the command that replays it. Shrinking uses the simulator, so it cannot reduce plans of systems other than Go services, or failures that occur only on real clusters.',
   examples: [
@@ -284,7 +283,7 @@ async function storeRun(
     cluster: 'sim',
     open: createOpenSim(protocols.byName, { tap, createLogger: createMemberLog }),
     deps: protocols.analyzerDeps,
-    store: createArtifactWriters([], {
+    store: await createArtifactWriters([], {
       onLine: (line) => lines.push(line),
       diagram: diagramInput,
       subject: protocolSubject(protocols),

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
 import { withSwaps } from '../trial.ts';

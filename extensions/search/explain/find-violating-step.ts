@@ -9,9 +9,8 @@ import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ValueTrace } from '../../../harness/model/run-attachments.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { createAnalyzer } from '../../../harness/run/analyzer.ts';
+import { createAnalyzer, type TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
-import type { TrialDependencies } from '../trial.ts';
 import { type TracedRun, type TracedStep, traceRun } from './step-tracer.ts';
 
 export interface LocatedViolation {

@@ -5,9 +5,9 @@ import { createOpenSim, type SimCluster, type SimOptions } from '../../../harnes
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import type { AnyProtocol, Context, ProtocolEvent } from '../../../impl/protocol.ts';
-import type { TrialDependencies } from '../trial.ts';
 
 export interface TracedStep {
   /** Zero-based position in the run. */

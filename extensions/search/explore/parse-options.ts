@@ -1,6 +1,6 @@
 /** Parsers for the options that `explore` does not share with a run. Invalid input throws a UserError. */
 
-import { clustersFor } from '../../../harness/app/cluster-registry.ts';
+import { clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import { leadingValue } from '../../../harness/app/options/aliases.ts';
 import { MAX_NODES, oneOf, parseList, parseTime } from '../../../harness/app/options/parse-options.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
@@ -9,7 +9,6 @@ import { hostFailure } from '../../../nemesis/host-failure.ts';
 import { preempt } from '../../../nemesis/preempt.ts';
 import { SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
-import { SYSTEMS_CLUSTER } from '../../systems/subject/real-system.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 import { type FaultChoice, SAMPLED_KINDS } from '../generate/weighted-faults.ts';
 

@@ -2,8 +2,8 @@
 
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { wrapped } from '../../../harness/app/text/terminal-text.ts';
+import { goProtocolsAmong } from '../../../harness/clusters/sim/program-environment.ts';
 import { partText } from '../../../reports/summary/build.ts';
-import { goProtocolsAmong } from '../../go/services/other-builds.ts';
 import { servicePart } from '../../go/subject/service-part.ts';
 import type { SearchedBuilds } from '../explore-file.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';

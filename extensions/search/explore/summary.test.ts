@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { BUILTIN_PROTOCOLS } from '../../../harness/app/protocol-registry.ts';
+import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import { timeLeft } from '../../../harness/app/text/terminal-text.ts';
 import { heartbeatRing } from '../../../harness/test/e2e/heartbeat-ring.testkit.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
@@ -32,8 +32,8 @@ function summaryOf(
     space: { protocols: [protocol], nodes: [4, 4], timeMs: [1000, 1000], settings: 'quick' },
     shards: [{ index: 1, of: 1 }],
   });
-  const byName = new Map(BUILTIN_PROTOCOLS.byName).set('ring', heartbeatRing());
-  return searchSummary(file, ({ property }) => `found/${property}.plan.json`, { ...BUILTIN_PROTOCOLS, byName });
+  const byName = new Map(builtinProtocols().byName).set('ring', heartbeatRing());
+  return searchSummary(file, ({ property }) => `found/${property}.plan.json`, { ...builtinProtocols(), byName });
 }
 
 test('adds --witness to the shrink command if a property was violated in several ways', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PLAN_CATALOG } from '../../../harness/app/registry.ts';
+import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { generateRequest } from '../../../harness/plan/random-request.ts';

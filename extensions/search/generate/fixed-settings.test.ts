@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PLAN_CATALOG } from '../../../harness/app/registry.ts';
+import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';

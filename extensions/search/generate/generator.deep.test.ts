@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { initialSize } from '../../../harness/model/added-members.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { PLAN_CATALOG } from '../../../harness/app/registry.ts';
+import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -3,7 +3,7 @@
  * sets the number of generated plans per protocol.
  */
 import { describe, expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { isolatedBy, nonCoreMembers } from '../../../harness/model/liveness-core.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';

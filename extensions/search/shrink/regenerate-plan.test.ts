@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PLAN_CATALOG } from '../../../harness/app/registry.ts';
+import { PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { digestOf } from '../../../harness/model/canonical-json.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';

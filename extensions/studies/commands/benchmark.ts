@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
 import { listOf } from '../../../harness/app/options/parse-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
+import { canonicalSystemName } from '../../../harness/app/subjects/builtin-systems.ts';
 import { resultLine } from '../../../harness/app/text/terminal-text.ts';
 import { durationFlag, integerFlag, once, PARALLEL_OPTION, textFlag } from '../../../harness/cli/common/flags.ts';
 import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
@@ -12,7 +13,6 @@ import { exitCodeFor } from '../../../harness/model/exit-code.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { sanitize } from '../../../reports/html.ts';
-import { canonicalSystemName } from '../../systems/registry.ts';
 import { type ContenderSetup, cellsOf, storedRuns } from '../benchmark/cells.ts';
 import { buildsToCompare } from '../benchmark/compare-builds.ts';
 import { resolveSetup } from '../benchmark/contender-setup.ts';
@@ -26,7 +26,6 @@ import { recordsOf } from '../benchmark/tables.ts';
 const DEFAULTS = { runs: 10, out: join('runs', 'benchmark') } as const;
 
 const HELP: CommandHelp = {
-  summary: 'compare real systems under the same faults',
   description:
     'Inject the same faults into every installed system, and compare failure detection, false positives, recovery and bandwidth.',
   examples: [

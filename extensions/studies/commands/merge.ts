@@ -17,7 +17,6 @@ import { isBenchmark, mergeBenchmarks } from '../benchmark/merge-benchmarks.ts';
 import { showBenchmark } from '../benchmark/show-benchmark.ts';
 
 const HELP: CommandHelp = {
-  summary: 'combine the shards of a search, or the parts of a benchmark',
   description: 'Combine the shards of a search, or the parts of a benchmark, from several machines.',
   examples: [
     ['explore --runs 100000 --keep-going --seed x --shard 1/2 --out part1', 'on one machine'],

@@ -30,7 +30,6 @@ const DEFAULT_SEED = 'papers';
 const ALL_PAPERS: readonly Paper[] = [...PAPERS, lifeguard];
 
 const HELP: CommandHelp = {
-  summary: 'reproduce published tables of gossip protocols',
   description:
     'Reproduce published tables with the built-in protocols, and compare each cell with its published value.',
   notes: { 'Exit codes': ['0 all checked cells match', '1 some do not', EXIT_HELP.usage] },

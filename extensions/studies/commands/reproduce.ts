@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
-import { type ClusterName, clustersFor } from '../../../harness/app/cluster-registry.ts';
+import { type ClusterName, clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { openerOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
@@ -32,7 +32,7 @@ import {
   readKnownFailure,
   resolveFailureNames,
 } from '../../systems/known-failures/known-failures.ts';
-import { resolveSystem, SYSTEMS_CLUSTER } from '../../systems/subject/real-system.ts';
+import { resolveSystem } from '../../systems/subject/real-system.ts';
 import {
   countRun,
   exitCodeOf,
@@ -45,7 +45,6 @@ import {
 } from '../reproduce/summary.ts';
 
 const HELP: CommandHelp = {
-  summary: 'reproduce known failures of real systems',
   description: 'Reproduce a known failure of a real system, alongside a control run that must pass.',
   examples: [
     ['reproduce', 'list the known failures'],

@@ -62,7 +62,6 @@ const DEFAULTS = { budgetMs: 30 * 60_000, budget: '30m', runs: 20 } as const;
 const FALSE_POSITIVE_LOSS = '5%';
 
 const HELP: CommandHelp = {
-  summary: 'try other settings, and measure the benefit and cost of each',
   description: `Try other settings, and measure the benefit and cost of each. A setting runs with the given faults, and as often with ${FALSE_POSITIVE_LOSS} packet loss instead. That exposes the cost of short timeouts, false positives: a running member is marked dead or failed over. Ctrl-C stops, and prints the result so far.`,
   examples: [
     ['tune --system redis --kill n1 --for 30m'],

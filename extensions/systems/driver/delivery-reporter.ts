@@ -2,6 +2,7 @@
 
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { MemberClient } from '../../../harness/model/system.ts';
+import { toData } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import type { PublishedValues } from './published-values.ts';
@@ -28,10 +29,6 @@ export interface DeliveryRecorder {
 }
 
 const nowMs = (): number => Number(process.hrtime.bigint()) / 1e6;
-
-/** Client libraries hand out payloads as bytes. */
-export const toData = (value: unknown): Data =>
-  value instanceof Uint8Array ? new TextDecoder().decode(value) : ((value ?? null) as Data);
 
 export class DeliveryReporter {
   /** Whether the client holds a subscription, which closing it would end. */

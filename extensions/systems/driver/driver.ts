@@ -10,7 +10,7 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { format } from 'node:util';
-import type { ProxyCommand } from '../../../harness/clusters/common/backend.ts';
+import type { ProxyCommand, SettingsReport } from '../../../harness/clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
 import { StallMonitor } from '../../../harness/clusters/common/stall-monitor.ts';
 import { HUB } from '../../../harness/clusters/netns/star-topology.ts';
@@ -25,7 +25,7 @@ import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts'
 import { keyPrefixOf } from './member-proxy.ts';
 import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
-import { readAllSettings, type SettingsReport } from './read-settings.ts';
+import { readAllSettings } from './read-settings.ts';
 import { type RejoinCommand, type RejoinResponse, rejoinMembers } from './rejoin.ts';
 import { type DriverCommand, type DriverReport, RunDriver } from './run-driver.ts';
 import { watchMembers } from './watch-members.ts';

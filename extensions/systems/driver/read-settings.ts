@@ -1,16 +1,10 @@
 /** Reads the settings of members that are already running. */
 
+import type { SettingsReport } from '../../../harness/clusters/common/backend.ts';
 import { excerpt } from '../../../harness/model/errors.ts';
 import type { AnySystem, Member } from '../../../harness/model/system.ts';
-import type { Data } from '../../../impl/protocol.ts';
 import { describeMemberError } from './describe-error.ts';
 import { withStallAwareTimeout } from './timeouts.ts';
-
-export interface SettingsReport {
-  readonly settings: { readonly [name: string]: Data };
-  /** Why the member could not be asked. */
-  readonly problem?: string | undefined;
-}
 
 const ATTEMPTS = 3;
 const RETRY_MS = 300;

@@ -12,13 +12,13 @@ import type { Version } from '../../../harness/model/nemesis.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
 import { channelAt } from '../../../harness/model/upgrade.ts';
+import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { commandOf } from '../member-command.ts';
 import type { DriverCommand } from './run-driver.ts';
 import { StartSteps } from './start-steps.ts';
 import { SystemSeeds } from './system-seeds.ts';
-import { toAdapterMember } from './watch-members.ts';
 
 /** Default time for a leaving member to exit by itself before it is killed. */
 export const DEFAULT_LEAVE_MS = 5000;

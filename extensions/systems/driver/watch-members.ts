@@ -1,32 +1,10 @@
-/** Polls the views of members that are already running, and writes one JSON line per poll. Never modifies a member. */
-import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import type { Access, AnySystem, Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
+import type { AnySystem, Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
 import { describeMemberError } from './describe-error.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
 const READ_EVERY_MS = 500;
 /** After this long without a response, the connection is closed and the poll is retried on a new one. */
 const READ_TIMEOUT_MS = 2000;
-
-/**
- * Builds the `Member` that the driver passes to the adapter. `place` is its index, `among` the address at which peers reach it, and
- * `isBack` means that it has its state from before.
- */
-export function toAdapterMember(
-  { members }: Pick<WatchedCluster, 'members'>,
-  name: string,
-  settings: Member['settings'],
-  access: Access | undefined,
-): Member {
-  const index = members.findIndex((member) => member.name === name);
-  const self = members[index];
-  // Members may list each other under any of their addresses.
-  const others = members
-    .filter((member) => member !== self)
-    .flatMap(({ addresses, ...other }) => (addresses ?? [other.address]).map((address) => ({ ...other, address })));
-  const { address = '', port, prefix, ifRefused, among } = self ?? {};
-  return { name, place: index, address, port, prefix, ifRefused, among, others, settings, ...access, isBack: true };
-}
 
 /** The result of one poll of a member. Every poll counts as evidence, even if nothing changed. */
 export interface MemberPollResult {

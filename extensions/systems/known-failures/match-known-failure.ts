@@ -6,10 +6,12 @@ import { startsForeignMember } from '../../../harness/model/foreign-members.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { isCrash, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
-import type { SearchFinding } from '../../search/systems/search-record.ts';
 import { type KnownFailure, knownFailureNames, readKnownFailure } from './known-failures.ts';
 
-type Violation = Pick<SearchFinding, 'property' | 'plan'>;
+interface Violation {
+  readonly property: string;
+  readonly plan: Plan;
+}
 
 export async function knownFailuresOf(system: string): Promise<readonly KnownFailure[]> {
   const all = await Promise.all(knownFailureNames().map(readKnownFailure));
@@ -81,4 +83,12 @@ function faultExtentOf({ faults, members }: Plan): string {
     (fault) => `${triggerOf(fault)} ${!isCrash(fault) && targetsOf(fault).length === members.length}`,
   );
   return [...new Set(keys)].sort().join();
+}
+
+/** Returns the lines for the first of the violated properties that has a match. */
+export async function knownFailureLines(system: string, plan: Plan, properties: readonly string[]): Promise<string[]> {
+  const known = await knownFailuresOf(system);
+  return (
+    properties.map((property) => similarFailureLines({ property, plan }, known)).find(({ length }) => length > 0) ?? []
+  );
 }

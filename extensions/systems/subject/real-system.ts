@@ -1,20 +1,21 @@
 /** The subject for a real system: members run its actual binary, started through an adapter. */
 import { spawnSync } from 'node:child_process';
 import { resolve } from 'node:path';
-import { type ClusterName, clusterOf, clustersFor } from '../../../harness/app/cluster-registry.ts';
-import type { UpgradeRequest } from '../../../harness/app/options/parse-upgrade.ts';
+import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
+import { GO_SERVICES } from '../../../harness/app/extension-points.ts';
+import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import {
   adapterInputs,
   binaryInputs,
   commandInputs,
   containerInputs,
-  pulledImage,
   unidentified,
 } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import { resolveNewBuild } from '../../../harness/app/subjects/new-build.ts';
 import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { runsKind } from '../../../harness/clusters/capabilities.ts';
 import type { NewBuild } from '../../../harness/clusters/common/backend.ts';
 import { findProgram } from '../../../harness/clusters/requirements.ts';
@@ -24,30 +25,9 @@ import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
-import { requireHearsayImage } from '../../deployments/subject/attach-target.ts';
-import type { AttachSwitches } from '../../deployments/subject/attached-system.ts';
-import { managedPods, type PodFlags } from '../../deployments/subject/managed-pods.ts';
-import { simulatedSystem, withoutSource } from '../../go/subject/simulated-system.ts';
+import { nativeConfigOf } from '../config/native-config.ts';
+import { DEPLOYMENTS } from '../extension-points.ts';
 import { loadSystem, systems } from '../registry.ts';
-
-/** The default backend for real systems. */
-export const SYSTEMS_CLUSTER: ClusterName = 'netns';
-
-export interface SystemFlags extends AttachSwitches {
-  /** An in-process adapter object. Other processes on this host reach it through the path in `--system`. */
-  readonly inProcessAdapter?: AnySystem | undefined;
-  readonly binary?: string | undefined;
-  readonly upgrade?: UpgradeRequest | undefined;
-  readonly image?: string | undefined;
-  readonly attach?: string | undefined;
-  readonly dockerHost?: readonly string[] | undefined;
-  readonly context?: string | undefined;
-  readonly namespace?: string | undefined;
-  readonly strict?: true | undefined;
-  /** With `strict`: departed members may still stay listed for the system's own retention time. */
-  readonly keepsRetention?: boolean | undefined;
-  readonly cluster?: ClusterName | 'auto' | undefined;
-}
 
 const ADAPTER_FILE_HINT = "pass the adapter's file: system: new URL('./my-system.mjs', import.meta.url)";
 
@@ -76,7 +56,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     const otherBuilds = { binary, upgradeTo: options.upgrade?.build };
     const real = managedSystem(adapter, systemSpec, flags);
     // Without a source it is refused later, together with the obstacles of its plan.
-    return adapter.go === undefined ? real : simulatedSystem(real, systemSpec, otherBuilds);
+    return adapter.go === undefined ? real : GO_SERVICES.one.simulate(real, systemSpec, otherBuilds);
   }
   if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, adapter.inImage ?? {});
   if (binary !== undefined) {
@@ -88,7 +68,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   if (attach !== undefined) {
     if (binary !== undefined)
       throw new UserError('--binary cannot be combined with --attach', binary, 'leave one of them out');
-    const { attachedSystem } = await import('../../deployments/subject/attached-system.ts');
+    const { attachedSystem } = await DEPLOYMENTS.loadOne();
     return attachedSystem(adapter, systemSpec, attach, { ...options, flags, host: dockerHost?.[0] });
   }
   if (partitionClients === true)
@@ -101,7 +81,8 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     return inProcessAdapter === undefined ? subject : { ...subject, ...IN_PROCESS_OVERRIDES };
   }
   flags.push('--image', image);
-  if (cluster === 'kubernetes') return systemInPods(adapter, systemSpec, flags, { image, context }, newBuild);
+  if (cluster === 'kubernetes')
+    return (await DEPLOYMENTS.loadOne()).systemInPods(adapter, systemSpec, flags, { image, context }, newBuild);
   return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0] }, newBuild);
 }
 
@@ -127,7 +108,8 @@ interface ImageLocation {
   readonly host: string | undefined;
 }
 
-const imagesOf = (image: string, newBuild: NewBuild | undefined): string[] => [image, newBuild?.image ?? []].flat();
+export const imagesOf = (image: string, newBuild: NewBuild | undefined): string[] =>
+  [image, newBuild?.image ?? []].flat();
 
 export function managedSystem(
   system: AnySystem,
@@ -153,12 +135,9 @@ export function managedSystem(
     clusters: clustersFor(kind, defaultCluster),
     isSimulated: false,
     whyNotSimulated: system.go === undefined ? withoutSource(system.name, systemSpec) : undefined,
-    simulated: image === undefined ? () => simulatedSystem(subject, systemSpec) : undefined,
+    simulated: image === undefined ? () => GO_SERVICES.one.simulate(subject, systemSpec) : undefined,
     flags,
-    readConfig: system.readConfig?.bind(system),
-    configFile: system.configFile,
-    commandLine: system.commandLine,
-    ownFlag: system.ownFlag,
+    config: nativeConfigOf(system),
     version,
     buildInputs: (plan) => [
       ...(location === undefined
@@ -191,42 +170,6 @@ export function managedSystem(
     },
   };
   return subject;
-}
-
-/** Returns a subject whose members run `image` in pods that hearsay manages. */
-function systemInPods(
-  system: AnySystem,
-  systemSpec: string,
-  flags: readonly string[],
-  podFlags: PodFlags,
-  newBuild: NewBuild | undefined,
-): SystemSubject {
-  const { image, context } = podFlags;
-  const pods = managedPods(context);
-  const subject = managedSystem(system, systemSpec, [...flags, ...pods.flags]);
-  const version = imagesOf(image, newBuild)
-    .map((name) => withImage(system.name, name))
-    .join(UPGRADE_ARROW);
-  return {
-    ...subject,
-    kind: 'image',
-    clusters: ['kubernetes'],
-    simulated: undefined,
-    version: async () => version,
-    buildInputs: (plan) => [
-      ...imagesOf(image, newBuild).map(pulledImage),
-      ...containerInputs(system, plan),
-      ...adapterInputs(systemSpec),
-    ],
-    describe: async (plan) => `${settingsText(plan, system, version)}; ${await pods.describe()}`,
-    defaults: { ...subject.defaults, cluster: 'kubernetes' },
-    async open() {
-      const { createOpenSystem } = await import('../driver/open-system.ts');
-      const { kubernetesSystemBackend } = await import('../../deployments/kubernetes/systems-backend.ts');
-      const backend = kubernetesSystemBackend(await pods.kubectl(), { image, hearsayImage: requireHearsayImage() });
-      return createOpenSystem(system, systemSpec, backend, { hasImages: true, newBuild });
-    },
-  };
 }
 
 const VERSION_TIMEOUT_MS = 5000;
@@ -290,4 +233,14 @@ function strictRetention(system: AnySystem): NonNullable<AnySystem['retentionMs'
 /** Removes a claim's fault model (`beyond`) and exceptions, so that it is checked unconditionally. */
 function withoutFaultModel({ beyond: _, except: __, exemptions: ___, ...claim }: Claim<unknown>): Claim<unknown> {
   return claim;
+}
+
+/** Says that the simulator cannot run a system, and what it could run instead. */
+export function withoutSource(name: string, spec: string): string {
+  const what = `${name} has no Go source for the simulator`;
+  if (!systems.has(spec)) return `${what} until you add go: './DIRECTORY' or go: 'IMPORT/PATH@VERSION' to its adapter`;
+  const library = `${name}-library`;
+  return builtinProtocols().byName.has(library)
+    ? `${what}, which runs its library with --protocol ${library} in place of --system`
+    : what;
 }

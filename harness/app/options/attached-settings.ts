@@ -1,7 +1,7 @@
 /** Decides the settings of a plan for members that are already running, from what they report and from `--set`. */
 
-import type { SettingsReport } from '../../../extensions/systems/driver/read-settings.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import type { SettingsReport } from '../../clusters/common/backend.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AttachedSettings, Plan, PlannedChannel } from '../../model/plan.ts';
 import type { AnySystem } from '../../model/system.ts';

@@ -1,6 +1,5 @@
 /** Finds out before a run whether its Byzantine members leave no claim to check, and which flags would leave one. */
 import type { Claim } from '../../../impl/protocol.ts';
-import { protocols as BUILTIN_PROTOCOLS } from '../../../impl/registry.ts';
 import { byzantine } from '../../../nemesis/byzantine.ts';
 import { type ToleranceContext, whyToleranceExceeded } from '../../../workloads/checkers/tolerance.ts';
 import { type CheckedChannel, checkedChannels } from '../../model/channel-claims.ts';
@@ -10,6 +9,7 @@ import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { configuredOf, defencesOf } from '../../model/tolerance.ts';
 import { changePlan } from '../../plan/make-plan.ts';
+import { isOwnProtocol } from '../protocol-registry.ts';
 import type { Subject } from '../subjects/subject.ts';
 import { type PlannedRuns, type PlanSourceOptions, planFromOptions } from './plan-from-options.ts';
 
@@ -32,8 +32,8 @@ export function checkByzantineClaims(
   const what = `no property can be checked: ${reason}`;
   const fix = findFix(subject, options, plan, context) ?? 'run without Byzantine members';
   const hint = [...context.channels.map((channel) => describeTolerance(context, channel)), fix].join('; ');
-  const isBuiltIn = plan.channels.every(
-    (channel) => declarationOf(channel, subject.registry.catalog.protocols) === BUILTIN_PROTOCOLS.get(channel.protocol),
+  const isBuiltIn = plan.channels.every((channel) =>
+    isOwnProtocol(declarationOf(channel, subject.registry.catalog.protocols)),
   );
   if (isBuiltIn && options.plan === undefined) throw new UserError(what, undefined, hint);
   return `${what}; ${hint}`;

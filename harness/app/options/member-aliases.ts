@@ -1,5 +1,3 @@
-/** Other names for attached members: those of their Compose services and containers. Plans have only the members' own names. */
-import type { AttachedMember } from '../../../extensions/deployments/attached/find-members.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 
 /** By lower-case name. A service with several containers stands for all of them. */
@@ -7,7 +5,7 @@ export type MemberAliases = ReadonlyMap<string, readonly string[]>;
 
 /** The name of a member or of a role keeps its meaning. Names that differ only in case stand for nothing, since a guess could hit the wrong member. */
 export function aliasesOf(
-  members: readonly Pick<AttachedMember, 'name' | 'aliases'>[],
+  members: readonly { readonly name: string; readonly aliases?: readonly string[] | undefined }[],
   roles: readonly string[],
 ): MemberAliases {
   const byAlias = new Map<string, string[]>();

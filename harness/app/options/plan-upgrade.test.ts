@@ -11,7 +11,8 @@ import { type Plan, planText } from '../../model/plan.ts';
 import { runOnce } from '../execution/run-once.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import type { ProtocolSet } from '../protocol-registry.ts';
-import { chooseSubject, openerOf, type SubjectFlags } from '../subjects/choose-subject.ts';
+import { chooseSubject, openerOf } from '../subjects/choose-subject.ts';
+import type { SubjectFlags } from '../subjects/subject-flags.ts';
 import { type PlanSourceOptions, planRuns } from './plan-from-options.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'));

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
-import { createProgram } from '../../cli/program.ts';
+import { createProgram } from '../../cli/program.testkit.ts';
 import { toRunRequest } from './run-request.ts';
 
 /** Read by the command itself. */

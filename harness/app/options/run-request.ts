@@ -1,7 +1,7 @@
 /** Splits the parsed options of the command line or the library into the parts that the layers below read. */
 
 import type { BackendOptions } from '../cluster-registry.ts';
-import type { SubjectFlags } from '../subjects/choose-subject.ts';
+import type { SubjectFlags } from '../subjects/subject-flags.ts';
 import { PLANNING_FLAGS, type PlanSourceOptions } from './plan-from-options.ts';
 
 /** What a run is checked against, where it is stored, and how its result is printed. */

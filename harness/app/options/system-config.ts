@@ -1,11 +1,7 @@
 /** `--config`: runs a real system with its native configuration file. The settings read from the file become part of the plan. */
 
-import { readConfigSources } from '../../../extensions/systems/config/config-sources.ts';
-import { importSources, mergeOmitted, readOrReject } from '../../../extensions/systems/config/import-sources.ts';
-import { flagsAsLines } from '../../../extensions/systems/config/server-flags/server-flags.ts';
-import type { ConfigReader } from '../../../extensions/systems/config/start-sources.ts';
 import type { Data, Setting } from '../../../impl/protocol.ts';
-import { excerpt, UserError } from '../../model/errors.ts';
+import { UserError } from '../../model/errors.ts';
 import { keysByReason } from '../../model/omitted-keys.ts';
 import type { Plan, PlannedConfig } from '../../model/plan.ts';
 import { PLAN_LIMITS } from '../../model/plan-limits.ts';
@@ -29,31 +25,23 @@ export interface SystemConfig {
 export async function loadSystemConfig(path: string | undefined, subject: Subject): Promise<SystemConfig | undefined> {
   if (path === undefined) return undefined;
   // A plan can be made without the program. A run reports why that is unavailable.
-  const version = subject.readConfig && (await subject.version?.().catch(() => undefined));
+  const version = subject.config && (await subject.version?.().catch(() => undefined));
   return readSystemConfig(path, subject, version);
 }
 
 /** Reads the configuration at `path` through the system's adapter. Throws a UserError. */
 export function readSystemConfig(path: string, subject: Subject, version?: string): SystemConfig {
-  const { only: system, readConfig, ownFlag } = subject;
+  const { only: system, config } = subject;
   if (system === undefined) throw new UserError('--config needs --system', path, 'add --system redis, or leave it out');
-  const { configFile = `the file with the settings of ${system.name}` } = subject;
-  if (readConfig === undefined && 'readConfig' in system) {
+  if (config === undefined && 'readConfig' in system) {
     const hint = 'leave the flag out: settings are read from the members';
     throw new UserError(`${system.name} is already running with its own settings`, `--config ${path}`, hint);
   }
-  if (readConfig === undefined) {
+  if (config === undefined) {
     const hint = `change its settings with --set; hearsay list ${system.name} shows them`;
     throw new UserError(`${system.name} takes no configuration file`, path, hint);
   }
-  const commandLine = ownFlag === undefined ? subject.commandLine : flagsAsLines(system.name, ownFlag);
-  const { label, ...parsed } = importConfig(path, {
-    system: system.name,
-    hint: `pass ${configFile}`,
-    server: commandLine && { ...commandLine, name: system.name },
-    takesFlags: ownFlag !== undefined,
-    read: (text, files) => readConfig(text, files, version),
-  });
+  const { label, ...parsed } = config.read(path, version);
   const file = label.slice(0, PLAN_LIMITS.configName);
   const { settings } = parsed;
   const values: Record<string, Data> = {};
@@ -68,32 +56,6 @@ export function readSystemConfig(path: string, subject: Subject, version?: strin
     planned: { file, settings: values, lines: parsed.lines, left: parsed.left },
     summary: summarizeConfig(file, parsed),
   };
-}
-
-/** All starts of the server in the file must amount to the same configuration. */
-function importConfig(path: string, reader: ConfigReader): Required<ConfigTaken> & { label: string } {
-  const starts = readOrReject(path, reader, () => readConfigSources(path, reader));
-  const configured = starts.filter(({ sources }) => sources.length > 0);
-  const configs = (configured.length > 0 ? configured : starts).map((start) => ({
-    ...start,
-    ...importSources(start, reader),
-  }));
-  const [first] = configs;
-  if (first === undefined)
-    throw new UserError(
-      `the configuration file cannot be read: it passes no flags to ${reader.system}`,
-      path,
-      reader.hint,
-    );
-  const effects = configs.map(({ settings, lines }) =>
-    JSON.stringify([Object.entries(settings).sort(), lines.toSorted()]),
-  );
-  if (new Set(effects).size > 1) {
-    const names = [...new Set(configs.flatMap(({ name }) => (name ? `#${excerpt(name)}` : [])))];
-    const hint = names.length > 1 ? `add one to the path: ${names.join(', ')}` : 'keep one start';
-    throw new UserError(`the file starts ${reader.system} with different settings`, path, hint);
-  }
-  return { ...first, left: mergeOmitted([...configs, ...starts]) };
 }
 
 /** Returns e.g. `redis.conf: settings applied; set by hearsay: port, bind, dir`. `left` maps each omitted key to the reason. */

@@ -2,15 +2,14 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
-import type { GoSource } from '../../../extensions/go/services/build/go-source.ts';
-import { buildNameOf, otherSource } from '../../../extensions/go/services/build/other-source.ts';
-import { goProtocolsAmong } from '../../../extensions/go/services/other-builds.ts';
-import { checkNode } from '../../../extensions/maelstrom/subject/program.ts';
-import { languageOf } from '../../../extensions/sandbox/languages.ts';
 import { findProgram } from '../../clusters/requirements.ts';
+import { goProtocolsAmong } from '../../clusters/sim/program-environment.ts';
 import { UserError } from '../../model/errors.ts';
+import type { GoSource } from '../../model/go-source.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
+import { isProgramSource } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';
+import { GO_SERVICES, PROGRAMS } from '../extension-points.ts';
 import { loadProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { isSetting, parseUpgrade, splitParts, type UpgradeRequest } from '../options/parse-upgrade.ts';
@@ -18,9 +17,10 @@ import { planRuns } from '../options/plan-from-options.ts';
 import { resolveSetting, targetsOf } from '../options/plan-upgrade.ts';
 import type { RunRequest } from '../options/run-request.ts';
 import { customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
-import { chooseSubject, type SubjectFlags, subjectOf } from './choose-subject.ts';
+import { chooseSubject, subjectOf } from './choose-subject.ts';
 import { inCheckout, isCheckout, type Side } from './other-checkout.ts';
 import type { Subject, SystemSubject } from './subject.ts';
+import type { SubjectFlags } from './subject-flags.ts';
 
 const FLAG = '--against';
 
@@ -116,7 +116,7 @@ function parseAgainst(values: readonly string[], side: CurrentSide): Replacement
     throw new UserError(`the directory of ${FLAG} has none of the command's relative paths`, useless, hint);
   }
   const program = atMostOne(take(isCommand), 'programs');
-  if (program !== undefined) checkNode(program, FLAG);
+  if (program !== undefined) PROGRAMS.one.check(program, FLAG);
   const missing = rest.find((text) => /^\.{0,2}\//.test(text) && !text.includes('#') && !existsSync(text));
   if (missing !== undefined) throw new UserError(`${FLAG} names a file that does not exist`, missing, 'check the path');
   const modules = take(
@@ -128,9 +128,8 @@ function parseAgainst(values: readonly string[], side: CurrentSide): Replacement
 /** Whether a directory can be a program's source, or a system's configuration. */
 function canReplacePart(directory: string, { request, go }: CurrentSide): boolean {
   const { system, program, cluster } = request.subject;
-  if (go !== undefined && (languageOf(directory) !== undefined || existsSync(resolve(directory, 'go.mod'))))
-    return true;
-  if (languageOf(directory) !== undefined) return program !== undefined || (system !== undefined && cluster === 'sim');
+  if (go !== undefined && (isProgramSource(directory) || existsSync(resolve(directory, 'go.mod')))) return true;
+  if (isProgramSource(directory)) return program !== undefined || (system !== undefined && cluster === 'sim');
   return system !== undefined && !existsSync(resolve(directory, '.git'));
 }
 
@@ -150,7 +149,7 @@ function configPath(config: string, { subject, planning }: RunRequest): string {
 function buildFlags(build: string, { request, go }: CurrentSide): SubjectFlags {
   const { system, image, cluster } = request.subject;
   if (go !== undefined && (system === undefined || go.replacement !== undefined))
-    return { binary: buildNameOf(otherSource(go, build, FLAG, { takesAnyProgram: system !== undefined })) };
+    return { binary: GO_SERVICES.one.otherBuild(go, build, FLAG, { takesAnyProgram: system !== undefined }) };
   if (image !== undefined) {
     if (!/^\.{0,2}\//.test(build)) return { image: build };
     throw new UserError(`with --image, ${FLAG} needs an image too`, build, 'pass a name such as redis:7');

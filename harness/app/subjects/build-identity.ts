@@ -2,17 +2,14 @@
 
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
-import { buildAhead } from '../../../extensions/go/services/build/build-service.ts';
-import { isPublished } from '../../../extensions/go/services/build/go-source.ts';
-import { buildNameOf } from '../../../extensions/go/services/build/other-source.ts';
-import { servicePart } from '../../../extensions/go/subject/service-part.ts';
-import { sourcesOf } from '../../../extensions/sandbox/package-sources.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { programPath } from '../../host/program-path.ts';
 import { type Build, type BuildPart, isIdentified } from '../../model/build.ts';
 import { canonicalJson } from '../../model/canonical-json.ts';
 import type { Plan, PlannedChannel } from '../../model/plan.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
+import { PROGRAM_SOURCES } from '../declaration-points.ts';
+import { GO_SERVICES } from '../extension-points.ts';
 import { subjectOf } from './choose-subject.ts';
 import type { BuildInput } from './identity/build-inputs.ts';
 import { dependenciesOf, formatOf } from './identity/dependencies.ts';
@@ -91,15 +88,12 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
         host: input.host,
         digest: await imageId(input.name, input.host).catch(() => undefined),
       };
-    case 'service': {
-      buildAhead(input.source);
-      const path = [buildNameOf(input.source), input.source.package].find((name) => !isPublished(name));
-      return { ...(await servicePart(input.source)), path };
-    }
+    case 'service':
+      return GO_SERVICES.one.identify(input.source);
     case 'path': {
       const { kind, path } = input;
       try {
-        const files = kind === 'package' ? sourcesOf(path) : await dependenciesOf(path);
+        const files = kind === 'package' ? PROGRAM_SOURCES.one.filesOf(path) : await dependenciesOf(path);
         return { kind, name: basename(path), digest: await digestOfFiles(files), path, files };
       } catch {
         return { kind, name: basename(path) };

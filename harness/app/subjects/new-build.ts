@@ -1,14 +1,13 @@
 /** Resolves the binary, image or module that `--upgrade-to` names. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { customLibrary } from '../../../extensions/go/libraries/custom-library.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import type { NewBuild } from '../../clusters/common/backend.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Upgradable } from '../../model/upgrade.ts';
-import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.ts';
+import { withProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { createProtocolSet, customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';
 
@@ -48,7 +47,7 @@ export async function withNewModule(protocols: ProtocolSet, given: string): Prom
     throw new UserError('--upgrade-to is neither a setting nor an existing module', given, hint);
   }
   const file = resolve(given);
-  const [next] = [...(await withCustomProtocols(new Map(), [file], customLibrary)).values()] as [AnyProtocol];
+  const [next] = [...(await withProtocolFiles(new Map(), [file])).values()] as [AnyProtocol];
   const { files } = protocols.sources;
   const index = customProtocolsIn(protocols.byName).findIndex(({ name }) => name === next.name);
   const [old, oldFile] = [protocols.byName.get(next.name), files[index]];
@@ -65,3 +64,6 @@ export async function withNewModule(protocols: ProtocolSet, given: string): Prom
   const byName = new Map(protocols.byName).set(next.name, upgradable);
   return createProtocolSet(byName, { ...protocols.sources, newFiles: files.with(index, file) });
 }
+
+export const needsGoError = (flag: string, given: string | undefined): UserError =>
+  new UserError(`${flag} needs --system or a Go protocol`, given, 'add --system NAME or --protocol memberlist');

@@ -1,13 +1,13 @@
 /** Resolves a command's relative paths in another checkout, as if the command ran there. */
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
-import { isForSimulator } from '../../../extensions/sandbox/load-program.ts';
-import { systems } from '../../../extensions/systems/registry.ts';
 import { UserError } from '../../model/errors.ts';
+import { PROGRAM_SOURCES } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';
 import { shellQuote } from '../execution/self-command.ts';
 import { splitParts } from '../options/parse-upgrade.ts';
 import type { RunRequest } from '../options/run-request.ts';
+import { builtinSystems } from './builtin-systems.ts';
 import { COMMAND_WORD } from './identity/build-inputs.ts';
 
 /** What one side of a comparison runs. */
@@ -54,7 +54,7 @@ function mapRelativePaths({ request, modules }: Side, move: (path: string) => st
       subject: {
         ...subject,
         plan,
-        system: system === undefined || systems.has(system) ? system : path(system),
+        system: system === undefined || builtinSystems().has(system) ? system : path(system),
         binary: binary === undefined || image !== undefined ? binary : executable(binary),
         program: program && mapCommand(program, path),
         upgradeTo: upgradeTo && splitParts(upgradeTo).map(withSelector),
@@ -66,7 +66,8 @@ function mapRelativePaths({ request, modules }: Side, move: (path: string) => st
 const QUOTED_OR_WORD = new RegExp(`(['"])(.*?)\\1|${COMMAND_WORD.source}`, 'g');
 
 function mapCommand(command: string, path: (text: string) => string): string {
-  if (isForSimulator(command) || (existsSync(command) && /\.[cm]?[jt]s$/.test(command))) return path(command);
+  if (PROGRAM_SOURCES.optional?.isForSimulator(command) || (existsSync(command) && /\.[cm]?[jt]s$/.test(command)))
+    return path(command);
   return command.replace(QUOTED_OR_WORD, (text, _, quoted: string | undefined, offset: number) => {
     const word = quoted ?? text;
     // The shell looks a first word without a slash up on the PATH.

@@ -1,19 +1,11 @@
 /** Names the workloads and claims of a run that its adapter cannot evaluate, with what the adapter lacks. */
 
-import { systems } from '../../../extensions/systems/registry.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
-import type { AnySystem } from '../../model/system.ts';
 import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
 import { listed } from '../../util/format.ts';
-
-export const isAdapter = (declaration: AnyDeclaration | undefined): declaration is AnySystem =>
-  declaration !== undefined && 'connect' in declaration;
-
-/** `--strict` and other flags derive an adapter from the built-in one by prototype. */
-export const isBuiltIn = (system: AnySystem): boolean =>
-  [...systems.values()].some((one) => one === system || Object.prototype.isPrototypeOf.call(one, system));
+import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /**
  * Throws a UserError for a workload that cannot be checked, if it is `requested`, a claim depends on it, or the plan has no other.

@@ -18,6 +18,7 @@ import { optionKeyOf } from '../options/aliases.ts';
 import { planFromOptions, resolvePlacement } from '../options/plan-from-options.ts';
 import { toRunRequest } from '../options/run-request.ts';
 import { chooseSubject, subjectOf } from '../subjects/choose-subject.ts';
+import type { AttachedCluster } from '../subjects/subject.ts';
 import { planSupportedRuns } from './plan-supported-runs.ts';
 import { obstaclesOn } from './support.ts';
 
@@ -141,7 +142,11 @@ test.for<Options>([
 
 test.for(['docker', 'kubernetes'] as const)('--attach on %s names each refused fault once', async (cluster) => {
   const redis = await resolveSystem('redis');
-  const attached = { ...redis, kind: 'attached', unsafeParts: (plan: Plan) => unsafeParts(plan, redis.only) } as const;
+  const attached = {
+    ...redis,
+    kind: 'attached',
+    attached: { unsafeParts: (plan: Plan) => unsafeParts(plan, redis.only) } as unknown as AttachedCluster,
+  } as const;
   const faults = readFaults({ mtu: 500, kill: true, replace: true, cpu: '5%', scale: '+1', operator: 'takeover' });
   const obstacles = obstaclesOn(cluster, planFromOptions(redis, { faults, time: 60_000 }), attached);
   const replace = cluster === 'docker' ? ['--replace'] : [];

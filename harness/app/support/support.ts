@@ -95,6 +95,6 @@ export function obstaclesOn(cluster: ClusterName, plan: Plan, subject: Subject):
   const missing = obstaclesOf(plan, supportOn(cluster, kind, declarationsOf(plan, subject)));
   const isNamed = ({ given, fault }: Obstacle): boolean =>
     missing.some((other) => (other.fault === undefined ? other.given.endsWith(given) : other.fault === fault));
-  const unsafe = subject.unsafeParts?.(plan).filter((obstacle) => !isNamed(obstacle)) ?? [];
+  const unsafe = subject.attached?.unsafeParts(plan).filter((obstacle) => !isNamed(obstacle)) ?? [];
   return [...missingImage(subject, cluster), ...missingBinary(subject, cluster), ...missing, ...unsafe];
 }

@@ -3,7 +3,7 @@ import type { Plan } from '../../model/plan.ts';
 import { parseScope } from '../../slo/scope.ts';
 import { type Slo, UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-support.ts';
-import { isAdapter, isBuiltIn } from './adapter-gaps.ts';
+import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /**
  * Marks an SLO whose metric the adapter cannot report, which makes it unknown. Nothing can be added to a built-in adapter, so there it only

@@ -1,6 +1,7 @@
 /** Prints the build that `nemesis` would test, or with `--against` its baseline. Node caches modules, so each build needs a new process. */
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../../app/options/run-request.ts';
+import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { locateBuild } from '../../app/subjects/build-identity.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
@@ -9,7 +10,7 @@ import type { CliIo } from '../common/io.ts';
 import { createCommand, runCommandLine } from '../common/run-command-line.ts';
 
 export function printBuild(io: CliIo, args: readonly string[]): Promise<number> {
-  return runCommandLine(['nemesis', ...args], io, (_, __, protocols) => {
+  return runCommandLine(['nemesis', ...args], io, (_, __, protocols = builtinProtocols()) => {
     const program = createCommand(io);
     const command = program.command('nemesis');
     const faults = addNemesisFlags(command);

@@ -10,12 +10,12 @@ import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
 import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
-import { GATE_DEFAULTS } from '../../gates/multi-run/plan-gate.ts';
 import { environmentFor } from '../../host/environment.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { InterruptedError, InvariantError, UnavailableError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import { type Environment, requiredVariable, splitArgs } from './inputs.ts';
 
 const againstFlags = (against: readonly string[]): string[] => against.flatMap((value) => ['--against', value]);

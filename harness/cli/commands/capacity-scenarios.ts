@@ -5,7 +5,7 @@ import { pushPullScale } from '../../../impl/primitives/push-pull-scale.ts';
 import type { AnyProtocol, Observation } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { BatchRunOptions } from '../../app/execution/run-once.ts';
-import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
+import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { createRegistry, type Registry } from '../../app/registry.ts';
 import { PhaseTraffic, withTraffic } from '../../capacity/phase-traffic.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
@@ -141,7 +141,7 @@ export const LOSS_AND_PARTITION: readonly CheckScenario[] = [
  * The built-in models, with statuses as the real systems' adapters report them. The Akka model marks an unreachable member suspect until it
  * is downed, but users of the real system already treat it as dead.
  */
-const models = new Map(BUILTIN_PROTOCOLS.byName).set('akka', unreachableIsDead(akka));
+const models = () => new Map(builtinProtocols().byName).set('akka', unreachableIsDead(akka));
 
 function unreachableIsDead(model: AnyProtocol): AnyProtocol {
   const convert = (observation: Observation): Observation =>
@@ -164,7 +164,7 @@ export const simulatedSide = (model: Model): ModelCheckSide => ({
   ...createRegistry(),
   ...model,
   cluster: 'sim',
-  open: createOpenSim(models),
+  open: createOpenSim(models()),
 });
 
 export function scenarioPlan(

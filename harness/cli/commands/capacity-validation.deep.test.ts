@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, assert, expect, test } from 'vitest';
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
+import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from '../../capacity/estimates.ts';
 import { TOLERANCES } from '../../capacity/growth.ts';
 import { requestOf } from '../../capacity/options.ts';
@@ -94,7 +94,7 @@ const RAPID =
 /** Reads the fit itself, since `capacity` declines it. */
 const aggregationFit: Measure = async () => {
   const request = requestOf({ protocol: ['aggregation'], members: [150], runs: 2 }, '1');
-  const runs = await simulateCapacity(request, BUILTIN_PROTOCOLS, { skipsRestart: true });
+  const runs = await simulateCapacity(request, builtinProtocols(), { skipsRestart: true });
   return new Estimates(runs, () => undefined).growth(MEAN.sent)?.at(150).value;
 };
 

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { SUITE } from '../../../impl/registry.ts';
+import { SUITE } from '../../../impl/suite.ts';
 import { escapeText } from '../../../reports/html.ts';
 import { xmlError } from '../../../reports/well-formed.testkit.ts';
 import type { CapacityEstimate } from '../../capacity/estimates.ts';

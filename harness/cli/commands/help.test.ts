@@ -7,7 +7,7 @@ import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { COMMAND_ALIASES, flagAliasesOf } from '../../app/options/aliases.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
 import { callCli } from '../call-cli.testkit.ts';
-import { createProgram } from '../program.ts';
+import { createProgram } from '../program.testkit.ts';
 import { windowText } from './list-text.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };

@@ -14,7 +14,6 @@ import { BINARY_OPTION, CONFIG_OPTION, imageOption, programOption, systemOption 
 import { initProject } from '../scaffold/init-project.ts';
 
 const HELP: CommandHelp = {
-  summary: 'write hearsay.yaml with measured SLOs, and a CI workflow',
   description:
     'Measure the standard scenarios, and write hearsay.yaml and a GitHub workflow. If the service needs an adapter, write that first: complete it, and repeat the command. Nothing is overwritten.',
   examples: [

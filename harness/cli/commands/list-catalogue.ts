@@ -1,11 +1,10 @@
-import { nodes } from '../../../extensions/maelstrom/declaration.ts';
-import { systems } from '../../../extensions/systems/registry.ts';
 import { FLOOD_PER_SECOND, flood } from '../../../impl/primitives/byzantine.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
-import { SUITE } from '../../../impl/registry.ts';
+import { SUITE } from '../../../impl/suite.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { checkers } from '../../../workloads/registry.ts';
 import { scenarios } from '../../../workloads/scenarios/registry.ts';
+import { DECLARATIONS } from '../../app/declaration-points.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
@@ -60,7 +59,7 @@ function describeDeclaration(protocol: AnyDeclaration) {
 
 export function describeCatalogue({ catalog }: ProtocolSet, adapters: readonly AnyDeclaration[] = []) {
   const protocols = catalog.protocols.map(describeDeclaration);
-  const builtin = [...systems.values(), nodes].filter(({ name }) => adapters.every((adapter) => adapter.name !== name));
+  const builtin = DECLARATIONS.loaded.flat().filter(({ name }) => adapters.every((adapter) => adapter.name !== name));
   const systemEntries = [...builtin, ...adapters].map(describeDeclaration);
   const workloads = catalog.workloads.map(({ name, summary, operations, properties }) => ({
     name,

@@ -1,7 +1,7 @@
 /** The flags and the help of `hearsay nemesis`. */
 import type { Command } from '@commander-js/extra-typings';
-import { systems } from '../../../extensions/systems/registry.ts';
 import { parseCluster } from '../../app/cluster-registry.ts';
+import { flagOf } from '../../app/options/aliases.ts';
 import {
   parseFaultEvery,
   parseFaultFor,
@@ -11,10 +11,14 @@ import {
   parseRuns,
   parseScenario,
 } from '../../app/options/parse-options.ts';
-import { GATE_DEFAULTS } from '../../gates/multi-run/plan-gate.ts';
+import type { ParsedOptions } from '../../app/options/run-request.ts';
+import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
+import type { GateFlags } from '../../gates/multi-run/plan-gate.ts';
+import type { Sweep } from '../../gates/sweep/parse-sweep.ts';
+import { UserError } from '../../model/errors.ts';
 import { parsePreload } from '../../model/preload.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
-import { MAX_RUNS } from '../../slo/compare.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../common/attach-flags.ts';
 import { collectDockerHost, DOCKER_HOST_FLAG } from '../common/docker-host.ts';
 import { addFaultFlags, FAULT_NOTES, PROCESS_FAULTS } from '../common/fault-flags.ts';
@@ -40,7 +44,6 @@ import {
 } from '../common/system-flags.ts';
 
 export const NEMESIS_HELP: CommandHelp = {
-  summary: 'inject faults into a cluster, check its properties, measure latency and bandwidth',
   description: 'Run a cluster, inject faults, check its properties, and measure latency and bandwidth.',
   examples: [
     ['nemesis --partition --loss 0.1', 'built-in protocols, 7 members, 20 s'],
@@ -76,7 +79,7 @@ function addSubjectFlags(command: Command): void {
     .option(...protocolOption())
     .option(
       ...systemOption(
-        `${[...systems.keys()].join(', ')}, or your adapter; needs root or user namespaces, except in sim`,
+        `${[...builtinSystems().keys()].join(', ')}, or your adapter; needs root or user namespaces, except in sim`,
       ),
     )
     .option(...programOption("a program that speaks Maelstrom's protocol"))
@@ -170,4 +173,31 @@ function addEnvironmentFlags(command: Command): void {
     .option('--port <n>', 'local: first UDP port (default: any free ports)', once('--port', parsePort))
     .option(DOCKER_HOST_FLAG, 'docker: the engine; repeat for a Swarm (default: as docker)', collectDockerHost)
     .option(...CONTEXT_OPTION);
+}
+
+export interface NemesisCommandOptions extends ParsedOptions, Partial<GateFlags> {
+  readonly planOnly?: true | undefined;
+}
+
+/** Throws a UserError if the flags do not say how often to run, and against what. */
+export function checkRepetitionFlags(options: NemesisCommandOptions, sweep: Sweep | undefined): void {
+  if (sweep !== undefined) checkSweepFlags(options);
+  const { against, maxRuns, parallel, runs, baseline } = options;
+  const conflict = against && (['baseline', 'attach'] as const).find((name) => options[name] !== undefined);
+  if (conflict)
+    throw new UserError('--against cannot be combined with this flag', flagOf(conflict), 'leave one of them out');
+  if (maxRuns !== undefined && against === undefined)
+    throw new UserError('--max-runs has no effect without --against', String(maxRuns), 'use --runs, or add --against');
+  if (parallel !== undefined && (runs ?? against ?? baseline ?? sweep) === undefined)
+    throw new UserError('--parallel has no effect on a single run', String(parallel), 'add --runs 10, or leave it out');
+}
+
+function checkSweepFlags(options: NemesisCommandOptions): void {
+  // A sweep cannot change the settings of an attached cluster, and its concurrent runs would share the members.
+  const excluded = ['plan', 'planOnly', 'baseline', 'against', 'config', 'attach', 'markdown'] as const;
+  const conflict = excluded.find((name) => options[name] !== undefined);
+  if (conflict === undefined) return;
+  const flag = flagOf(conflict);
+  const hint = 'leave it out, or give one value';
+  throw new UserError('a --set with several values cannot be combined with this flag', flag, hint);
 }

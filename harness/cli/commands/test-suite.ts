@@ -4,7 +4,6 @@ import type { Command } from '@commander-js/extra-typings';
 import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
-import { GATE_DEFAULTS } from '../../gates/multi-run/plan-gate.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
@@ -13,7 +12,7 @@ import { runSuite } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE, type Suite } from '../../gates/suite/suite.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
-import { MAX_RUNS } from '../../slo/compare.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { findName } from '../../util/find-name.ts';
 import { integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
 import {
@@ -29,7 +28,6 @@ import { showSuite } from '../common/show-suite.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 
 const HELP: CommandHelp = {
-  summary: `run the scenarios of ${SUITE_FILE}, and check their SLOs`,
   description: `Build the project and run the scenarios of ${SUITE_FILE} concurrently, with one report and one exit code. hearsay init writes the file.`,
   examples: [
     ['test', 'all scenarios'],

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { redis } from '../../../extensions/systems/adapters/redis/redis.ts';
 import { systems } from '../../../extensions/systems/registry.ts';
+import type { AttachedCluster } from '../../app/subjects/subject.ts';
 import type { Plan } from '../../model/plan.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { describeReadiness } from './describe-readiness.ts';
@@ -23,7 +24,7 @@ it('names the readiness that a rollout assumes, for every system', async () => {
       "cassandra: assumed readiness: a member is ready when it lists a peer as alive",
     ]
   `);
-  expect(describeReadiness(plan, { only: redis, readSettings: () => Promise.reject() })).toContain('health check');
+  expect(describeReadiness(plan, { only: redis, attached: {} as AttachedCluster })).toContain('health check');
 });
 
 it.each([

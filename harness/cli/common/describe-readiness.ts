@@ -1,7 +1,7 @@
 /** Says what the steps of a deployment wait for, because a real deployment with a weaker probe is harsher. */
 
-import { systems } from '../../../extensions/systems/registry.ts';
 import { isDeploymentStep } from '../../../nemesis/registry.ts';
+import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { AnySystem } from '../../model/system.ts';
@@ -12,14 +12,14 @@ const BY_ADAPTER = `its adapter sets isReady, or else when ${LISTS_A_PEER} and s
 /** Returns undefined unless the subject is a real system, and a step waits for its readiness. */
 export function describeReadiness(
   { faults }: Pick<Plan, 'faults'>,
-  { only, readSettings }: Pick<Subject, 'only' | 'readSettings'>,
+  { only, attached }: Pick<Subject, 'only' | 'attached'>,
 ): string | undefined {
   const waits = faults.some(
     (fault) => isDeploymentStep(fault) && fault.after !== undefined && fault.gate !== 'started',
   );
   if (!waits || only === undefined || !('connect' in only)) return undefined;
-  const { readyWhen = systems.has(only.name) ? LISTS_A_PEER : BY_ADAPTER } = only as AnySystem;
-  return readSettings === undefined
+  const { readyWhen = builtinSystems().has(only.name) ? LISTS_A_PEER : BY_ADAPTER } = only as AnySystem;
+  return attached === undefined
     ? `assumed readiness: a member is ready when ${readyWhen}`
     : `readiness: a member's health check or Ready condition decides; without one, it is ready when ${readyWhen}`;
 }

@@ -1,4 +1,4 @@
-import { checkEngineHost } from '../../clusters/docker/engine/engine.ts';
+import { checkEngineHost } from '../../clusters/docker/engine/contexts.ts';
 import { UserError } from '../../model/errors.ts';
 
 export const DOCKER_HOST_FLAG = '--docker-host <address>';

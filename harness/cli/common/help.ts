@@ -9,8 +9,6 @@ type Example = readonly [command: string, remark?: string];
 type Note = string | readonly string[];
 
 export interface CommandHelp {
-  /** One line in `hearsay --help`, in lower case. */
-  readonly summary: string;
   /** The first paragraph of the command's own help. */
   readonly description: string;
   readonly examples?: readonly Example[];
@@ -46,7 +44,7 @@ export const MARKDOWN_OPTION = ['--markdown', 'print a summary for CI or a pull 
 export const VERBOSE_OPTION = ['--verbose', 'list every property, fault and metric'] as const;
 
 export function addCommand(parent: Command, name: string, help: CommandHelp): Command {
-  const command = parent.command(name).summary(help.summary).description(introOf(help));
+  const command = parent.command(name).description(introOf(help));
   return help.notes === undefined ? command : command.addHelpText('after', notesOf(help.notes));
 }
 

@@ -2,7 +2,7 @@ import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { expect, test } from 'vitest';
 import { COMMAND_ALIASES, FLAG_ALIASES } from '../../app/options/aliases.ts';
 import { callCli, callCliWithEnv } from '../call-cli.testkit.ts';
-import { createProgram } from '../program.ts';
+import { createProgram } from '../program.testkit.ts';
 import { resolveAliases } from './resolve-aliases.ts';
 
 const silent = { stdout: { write: () => true }, stderr: { write: () => true }, environment: {} };

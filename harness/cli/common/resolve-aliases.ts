@@ -25,6 +25,13 @@ export function resolveAliases(argv: readonly string[], program: CommandUnknownO
   return [name, ...implied, ...words];
 }
 
+/** Returns the name of the command that a command line calls, or whose help it asks for. */
+export function commandNamedBy(argv: readonly string[]): string | undefined {
+  const [given, ...args] = argv.slice(argv[0] === '--' ? 1 : 0);
+  if (given === 'help') return args.filter((arg) => !arg.startsWith('-')).flatMap(helpTopic)[0];
+  return given && (commandAliasOf(given, args)?.command[0] ?? given);
+}
+
 const commandAliasOf = (name: string, args: readonly string[]) =>
   COMMAND_ALIASES.find(
     ({ alias, ifFlag }) => alias === name && (ifFlag === undefined || args.some((arg) => arg.split('=')[0] === ifFlag)),

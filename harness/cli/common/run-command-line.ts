@@ -4,9 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command, type CommandUnknownOpts } from '@commander-js/extra-typings';
 import { MAX_COLUMNS } from '../../../reports/summary/result.ts';
-import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { flagAliasesOf } from '../../app/options/aliases.ts';
-import { BUILTIN_PROTOCOLS, type ProtocolSet } from '../../app/protocol-registry.ts';
+import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
@@ -63,23 +62,28 @@ function rejectFlagsSwallowedByNpm(command: CommandUnknownOpts | undefined, envi
 async function loadCustomProtocols(
   argv: readonly string[],
   environment: CliIo['environment'],
-): Promise<{ readonly protocols: ProtocolSet; readonly args: readonly string[] }> {
+): Promise<{ readonly protocols?: ProtocolSet; readonly args: readonly string[] }> {
   // `init` writes the paths into its file, and loads them only after `--build`.
-  if (argv[0] === 'init') return { protocols: BUILTIN_PROTOCOLS, args: argv };
+  if (argv[0] === 'init') return { args: argv };
   const flagIndex = argv.findIndex((arg) => arg === '--protocol' || arg.startsWith('--protocol='));
   const valueIndex = argv[flagIndex] === '--protocol' ? flagIndex + 1 : flagIndex;
   const given = flagIndex < 0 ? '' : (argv[valueIndex] ?? '').replace(/^--protocol=/, '');
+  const { loadProtocols } = await import('../../app/load-custom-protocols.ts');
   const { protocols, names } = await loadProtocols(given.split(','), environment);
   const replaced = names.join(',');
   if (replaced === given) return { protocols, args: argv };
   return { protocols, args: argv.with(valueIndex, valueIndex === flagIndex ? `--protocol=${replaced}` : replaced) };
 }
 
+/** `protocols` defaults to the built-in ones. */
+export type CreateProgram = (io: CliIo, finish: Finish, protocols?: ProtocolSet) => Command;
+
 /** Runs one command line and returns its exit code. Never throws. */
 export async function runCommandLine(
   argv: readonly string[],
   io: CliIo,
-  create: (io: CliIo, finish: Finish, protocols: ProtocolSet) => Command,
+  create: CreateProgram,
+  { loadsProtocols = true } = {},
 ): Promise<number> {
   let code: number = EXIT.ok;
   const finish: Finish = (given) => {
@@ -89,7 +93,7 @@ export async function runCommandLine(
   const commandIn = ({ commands }: Command) => commands.find((command) => command.name() === resolved[0]);
   let program: Command | undefined;
   try {
-    const { protocols, args } = await loadCustomProtocols(argv, io.environment);
+    const { protocols, args } = loadsProtocols ? await loadCustomProtocols(argv, io.environment) : { args: argv };
     program = create(io, finish, protocols);
     resolved = resolveAliases(args, program);
     rejectFlagsSwallowedByNpm(commandIn(program), io.environment);
@@ -97,7 +101,7 @@ export async function runCommandLine(
     return code;
   } catch (error) {
     // An error message may name commands and flags even if a protocol failed to load.
-    program ??= create(io, finish, BUILTIN_PROTOCOLS);
+    program ??= create(io, finish);
     const flags = commandIn(program)?.options.flatMap(({ long }) => long ?? []);
     const commands = program.commands.map((command) => command.name());
     return reportError(error, io, flags, commands);

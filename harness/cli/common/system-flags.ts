@@ -1,5 +1,6 @@
 /** The flags that select a real system or a program. */
-import { canonicalSystemName } from '../../../extensions/systems/registry.ts';
+
+import { canonicalSystemName } from '../../app/subjects/builtin-systems.ts';
 import { textFlag } from './flags.ts';
 
 const parseSystem = (text: string, earlier: string | undefined): string =>

@@ -9,7 +9,7 @@ async function end(isRestored: boolean | undefined, run: () => Promise<number>) 
   const stream = { write: (text: string) => (output += text) };
   const io = { stdout: stream, stderr: stream, environment: {} } as unknown as CliIo;
   const restoration = async () => (isRestored === undefined ? undefined : { isRestored, text: 'the state' });
-  return [await withRestoration({ restoration }, {}, io, run), output.trimEnd().split('\n').at(-1)];
+  return [await withRestoration({ attached: { restoration } }, {}, io, run), output.trimEnd().split('\n').at(-1)];
 }
 
 const lost = () => Promise.reject(new UnavailableError('the injector was lost', undefined, 'run again'));

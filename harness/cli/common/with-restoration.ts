@@ -1,18 +1,17 @@
-/** After a command that may have injected faults into an attached cluster, reports whether the cluster is restored. */
-import type { Subject } from '../../app/subjects/subject.ts';
+import type { AttachedCluster } from '../../app/subjects/subject.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { type CliIo, type FormatFlags, textStreamOf } from './io.ts';
 import { reportError } from './report-error.ts';
 
 /** Returns the exit code of `run`, but never 0 unless the cluster is restored. The cluster's state is printed last, even after an error. */
 export async function withRestoration(
-  subject: Pick<Subject, 'restoration'>,
+  subject: { readonly attached?: Pick<AttachedCluster, 'restoration'> | undefined },
   flags: FormatFlags,
   io: CliIo,
   run: () => Promise<number>,
 ): Promise<number> {
   const [outcome] = await Promise.allSettled([run()]);
-  const restoration = await subject.restoration?.();
+  const restoration = await subject.attached?.restoration();
   if (restoration === undefined) return outcome.status === 'fulfilled' ? outcome.value : Promise.reject(outcome.reason);
   const code = outcome.status === 'fulfilled' ? outcome.value : reportError(outcome.reason, io);
   const isOverruled = code === EXIT.ok && !restoration.isRestored;

@@ -1,5 +1,4 @@
 /** The adapter that `init` writes for a service with an HTTP API. */
-import { stringLiteral } from '../../../extensions/go/scaffold/go-templates.ts';
 
 /** Paths are relative to the adapter. */
 export type Launch =
@@ -82,3 +81,6 @@ export default {
 };
 `;
 }
+
+export const stringLiteral = (text: string): string =>
+  /^[\w ./@~+-]*$/.test(text) ? `'${text}'` : JSON.stringify(text);

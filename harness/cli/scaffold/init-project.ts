@@ -41,7 +41,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
   const { go, build, measure } = request;
   const existing = suiteFileIn('.');
   if (existing !== undefined) return measureAgain(existing, request, io);
-  const { options: given, scaffold } = chooseInitSubject(request.options, go);
+  const { options: given, scaffold } = await chooseInitSubject(request.options, go);
   if (scaffold !== undefined) {
     writeNewFiles([...scaffold.files, ...(await ignoreFiles())], io);
     const check = `${build === undefined ? '' : `(${build}) && `}${checkCommand(given)}`;

@@ -2,8 +2,8 @@
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
 import { shellQuote } from '../../app/execution/self-command.ts';
+import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
-import { isAdapter } from '../../app/support/adapter-gaps.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { directoryWith, installProblem, repositoryRoot } from './project.ts';
 import type { NewFile } from './write-files.ts';

@@ -11,6 +11,7 @@ import type { Inspection } from '../../model/idle.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Discovery } from '../../model/seeds.ts';
 import type { GoSource } from '../../model/system.ts';
+import type { Upgradable } from '../../model/upgrade.ts';
 import type { KernelPacket } from './opaque-message.ts';
 import type { SimAddresses } from './sim-addresses.ts';
 
@@ -92,3 +93,18 @@ export class ProgramExit extends Error {}
 
 /** An exit that is a failure even if the member was told to stop. */
 export class ProgramCrash extends ProgramExit {}
+
+export interface GoProtocol extends ProgramProtocol {
+  programSource(): GoSource;
+  /** Returns the same declaration with another program. */
+  builtFrom(source: GoSource): GoProtocol;
+}
+
+export const isGoProtocol = (protocol: AnyProtocol): protocol is GoProtocol => 'builtFrom' in protocol;
+
+export function goProtocolsAmong(
+  names: readonly string[],
+  byName: ReadonlyMap<string, AnyProtocol>,
+): Upgradable<GoProtocol>[] {
+  return names.flatMap((name) => byName.get(name) ?? []).filter(isGoProtocol);
+}

@@ -5,11 +5,9 @@ import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { resolveBaseline } from '../../app/subjects/baseline.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { UserError } from '../../model/errors.ts';
-import { MAX_RUNS } from '../../slo/compare.ts';
 import { checkSameConditions, runConditionsOf } from '../../slo/conditions.ts';
+import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { type Gate, type GateSide, planSides } from './gate.ts';
-
-export const GATE_DEFAULTS = { runs: 10, budgetFactor: 3 } as const;
 
 export interface GateFlags {
   /** The values of `--against`, or the old side itself. */

@@ -6,7 +6,7 @@ import { isDirectory, readText } from '../../app/execution/files.ts';
 import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
 import { UserError } from '../../model/errors.ts';
 import { MARKERS } from '../../run/store/store.ts';
-import { MAX_RUNS } from '../../slo/compare.ts';
+import { MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { remeasuredSummary } from './current-summary.ts';
 import { storedChangeThreshold } from './output-files.ts';

@@ -40,7 +40,7 @@ const isTight = ({ spec, statistic, threshold }: Slo): boolean =>
 /** Returns the most runs that may be under way at once. `parallel` is the user's limit. */
 export function concurrencyOf({ cluster, subject, basePort, slo }: RunTarget, parallel: number | undefined): number {
   // Such runs would share ports, attached members, a message trace, the caller's adapter object, or the thread.
-  const shared = basePort ?? subject.restoration ?? subject.messages ?? subject.repeat;
+  const shared = basePort ?? subject.attached ?? subject.messages ?? subject.repeat;
   if (shared !== undefined || cluster === 'sim') return 1;
   // This host says nothing about what a Kubernetes cluster carries.
   if (cluster === 'kubernetes') return parallel ?? 1;

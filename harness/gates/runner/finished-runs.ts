@@ -15,8 +15,7 @@ import { type Plan, planText } from '../../model/plan.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Arm, CheckedRun } from './arm.ts';
 import type { LegacyMarker, RunRecords } from './capabilities.ts';
-
-export const RESUME_HINT = 'repeat the flags of the earlier call, or choose a new directory with --out';
+import { RESUME_HINT } from './resumable-directory.ts';
 
 const identityOf = ({ target, build }: Arm): string => `${target.cluster} ${build}`;
 

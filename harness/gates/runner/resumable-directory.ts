@@ -9,7 +9,6 @@ import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runConditionsOf } from '../../slo/conditions.ts';
 import { lockDirectory } from './directory-lock.ts';
-import { RESUME_HINT } from './finished-runs.ts';
 
 const FILE = 'experiment.json';
 const FORMAT = 'hearsay-experiment';
@@ -100,3 +99,5 @@ export async function inDirectoryOf<T>(
     unlock();
   }
 }
+
+export const RESUME_HINT = 'repeat the flags of the earlier call, or choose a new directory with --out';

@@ -7,8 +7,9 @@ import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
+import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { GateSide } from '../multi-run/gate.ts';
-import { GATE_DEFAULTS, type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
+import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
 import type { Scenario } from './suite.ts';
 
 export const DEFAULT_RUNS = 3;

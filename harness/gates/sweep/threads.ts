@@ -1,6 +1,5 @@
 /** Executes the simulations of a sweep in worker threads. */
 
-import { prepareLibraries, startThreads } from '../../../extensions/search/explore/pool.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
 import { Distribution, type MetricSamples } from '../../facts/metrics/distribution.ts';
 import { programPath } from '../../host/program-path.ts';
@@ -9,6 +8,7 @@ import type { Plan } from '../../model/plan.ts';
 import type { ProtocolSources } from '../../subjects/protocol-sources.ts';
 import type { SeriesRun } from '../multi-run/repeat-series.ts';
 import type { Executor } from '../runner/capabilities.ts';
+import { prepareLibraries, startThreads } from '../runner/threads.ts';
 
 export interface ThreadSetup extends Pick<RunTarget, 'slo'> {
   readonly sources: ProtocolSources;

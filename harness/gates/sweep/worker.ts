@@ -1,24 +1,27 @@
 /** Worker thread for a sweep in the simulator. */
 
 import { Tinypool } from 'tinypool';
-import { customLibrary } from '../../../extensions/go/libraries/custom-library.ts';
-import { withBuilds } from '../../../extensions/go/services/other-builds.ts';
 import { runOnce } from '../../app/execution/run-once.ts';
-import { BUILTIN_PROTOCOLS, createProtocolSet } from '../../app/protocol-registry.ts';
+import { GO_SERVICES } from '../../app/extension-points.ts';
+import { withProtocolFiles } from '../../app/load-custom-protocols.ts';
+import { builtinProtocols, createProtocolSet, preloadSubjects } from '../../app/protocol-registry.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
+import { EXTENSIONS } from '../../builtins.ts';
 import type { CheckContext } from '../../facts/checker.ts';
 import { Distribution } from '../../facts/metrics/distribution.ts';
 import { InvariantError, rethrowToParent } from '../../model/errors.ts';
+import { installExtensions } from '../../model/extension-point.ts';
 import { sendConsoleToStderr } from '../../subjects/protocols/console-to-stderr.ts';
-import { withCustomProtocols } from '../../subjects/protocols/custom-protocols.ts';
 import { eventLines } from '../multi-run/output-files.ts';
 import type { SimulatedRun, SimulationTask, ThreadSetup } from './threads.ts';
 
 sendConsoleToStderr();
 const { sources, slo }: ThreadSetup = Tinypool.workerData;
-const loaded = await withCustomProtocols(BUILTIN_PROTOCOLS.byName, sources.files, customLibrary);
-const given = protocolSubject(createProtocolSet(withBuilds(loaded, sources.builds), sources));
+await installExtensions(EXTENSIONS);
+await preloadSubjects();
+const declared = createProtocolSet(await withProtocolFiles(builtinProtocols().byName, sources.files), sources);
+const given = protocolSubject(sources.builds ? GO_SERVICES.one.withBuilds(declared, sources.builds) : declared);
 
 /** Stores the plan and the history. A report would take several times as long as the run. The pool calls it by name. */
 export async function simulate({ plan, run, label, directory }: SimulationTask): Promise<SimulatedRun> {

@@ -1,6 +1,7 @@
 /** RPC client for an adapter object that a test defines in another local process. Calls travel as JSON lines over a socket. */
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import type { Data } from '../../../impl/protocol.ts';
 import type { AnySystem, Member, MemberClient, MemberView } from '../../model/system.ts';
 import { LineSplitter } from '../../util/line-splitter.ts';
 import type { RemoteStep } from './step-attempt.ts';
@@ -133,3 +134,7 @@ function errorOf({ name, message, stack }: NonNullable<AdapterResponse['error']>
   const error = name === 'ReferenceError' ? new ReferenceError(message) : new Error(message);
   return Object.assign(error, stack === undefined ? {} : { stack });
 }
+
+/** Client libraries hand out payloads as bytes. */
+export const toData = (value: unknown): Data =>
+  value instanceof Uint8Array ? new TextDecoder().decode(value) : ((value ?? null) as Data);

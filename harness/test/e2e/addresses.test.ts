@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { checkPlan } from '../../plan/check-plan.ts';

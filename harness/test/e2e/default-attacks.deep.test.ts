@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { swim } from '../../../impl/swim/swim.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { unclaimedAnomalies } from '../../model/verdict-display.ts';

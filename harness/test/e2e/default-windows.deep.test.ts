@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { type PlanOptions, planFromOptions, planRuns } from '../../app/options/plan-from-options.ts';
-import { BUILTIN_PROTOCOLS } from '../../app/protocol-registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
+import { builtinProtocols } from '../../app/protocol-registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { executedPlan } from '../../model/executed-plan.ts';
@@ -130,7 +130,7 @@ describe('fixed times', () => {
 
 describe('the default length', () => {
   it('follows the profile, and not --set', async () => {
-    const serf = await chooseSubject({ system: 'serf' }, BUILTIN_PROTOCOLS);
+    const serf = await chooseSubject({ system: 'serf' }, builtinProtocols());
     const plans = [
       planFor('swim', { kill: true }, { set: SLOW_SUSPICIONS }),
       planFor('swim', { kill: true }, { profile: 'default' }),
@@ -146,7 +146,7 @@ describe('the default length', () => {
     ['redis', { kill: 'master' }],
     ['alertmanager', { duplicate: '0.1' }],
   ])('suffices for %s under %j', async (system, flags) => {
-    const real = await chooseSubject({ system }, BUILTIN_PROTOCOLS);
+    const real = await chooseSubject({ system }, builtinProtocols());
     const warningsWith = async (time?: number) =>
       (await planRuns(real, { seed: '1', faults: faultsOf(flags), time })).warnings('netns');
     expect(await warningsWith()).toEqual([]);

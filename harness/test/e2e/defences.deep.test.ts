@@ -4,10 +4,11 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { protocols, SUITE } from '../../../impl/registry.ts';
+import { protocols } from '../../../impl/registry.ts';
+import { SUITE } from '../../../impl/suite.ts';
 import { byzantine } from '../../../nemesis/byzantine.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { hasViolation } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { generateRequest } from '../../plan/random-request.ts';

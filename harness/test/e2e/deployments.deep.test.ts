@@ -9,7 +9,7 @@ import { rolloutOf } from '../../../extensions/studies/benchmark/run-figures.ts'
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES, type PlannedFault } from '../../../nemesis/registry.ts';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { executedPlan } from '../../model/executed-plan.ts';
 import type { HistoryLine, MemberLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';

@@ -4,7 +4,7 @@ import { guaranteed } from '../../../impl/primitives/common-claims.ts';
 import type { AnyProtocol, Context } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
 import { type FaultFlags, failuresOf, propertyOf, requestOf, runOnSim, seedCount } from './scenario.testkit.ts';

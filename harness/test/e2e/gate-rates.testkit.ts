@@ -3,7 +3,7 @@
 import { withSwaps } from '../../../extensions/search/trial.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
-import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
+import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import { type ComparedRuns, compareRuns, conclusion, exitCodeOf } from '../../gates/multi-run/comparison.ts';
 import { pairedGate, sidesOf } from '../../gates/multi-run/paired-gate.testkit.ts';

@@ -25,7 +25,7 @@ afterAll(() => {
 
 beforeAll(async () => {
   await build({
-    entryPoints: [join(ROOT, 'tools/hash-program.testkit.ts')],
+    entryPoints: [join(ROOT, 'tools/histories.testkit.ts')],
     outfile: program,
     bundle: true,
     platform: 'node',

@@ -3,9 +3,10 @@
  * separately here. HEARSAY_SEEDS sets the number of plans.
  */
 import { expect, it } from 'vitest';
-import { protocols, SUITE } from '../../../impl/registry.ts';
+import { protocols } from '../../../impl/registry.ts';
+import { SUITE } from '../../../impl/suite.ts';
 import { FAULT_KINDS, NEMESES, needsLoad } from '../../../nemesis/registry.ts';
-import { PLAN_CATALOG } from '../../app/registry.ts';
+import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { makePlan } from '../../plan/make-plan.ts';

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { protocols } from '../../../impl/registry.ts';
 import { MembershipChartData } from '../../../reports/chart-data/membership.ts';
-import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
+import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
 import type { Facts } from '../../facts/facts.ts';
 import { runPlanSync } from '../../run/run-plan.ts';

@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { Data } from '../../../impl/protocol.ts';
 import { summarizeRun } from '../../../reports/summary/run.ts';
 import { runText } from '../../../reports/terminal/run.ts';
-import { ANALYZER_DEPENDENCIES } from '../../app/registry.ts';
+import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
 import { exitCode } from '../../model/exit-code.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';

@@ -6,6 +6,7 @@ import { basename, join, resolve } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { removeFile } from '../../../../harness/host/directories.ts';
 import type { CodeCoverage } from '../../../../harness/model/code-coverage.ts';
+import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
 import { cacheDirectory, markUsed, trimCache } from '../../../sandbox/build-cache.ts';
 import { readBuilt, runGo } from '../../../sandbox/go-command.ts';
 import { loadProgram } from '../../../sandbox/load-program.ts';
@@ -13,7 +14,6 @@ import type { StartProgram } from '../../../sandbox/program.ts';
 import { CoverageCounters } from '../coverage-counters.ts';
 import { withLock } from './build-lock.ts';
 import { type BuildInfo, compileService } from './compile-service.ts';
-import { type GoSource, isPublished } from './go-source.ts';
 import { buildNameOf } from './other-source.ts';
 import { goPath } from './overlay.ts';
 

@@ -1,17 +1,10 @@
 /** What a declaration says about its Go program. */
 import { dirname, isAbsolute, normalize, resolve } from 'node:path';
 import { UserError, unknownName } from '../../../../harness/model/errors.ts';
+import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
 import type { GoSource as DeclaredSource, FilePatch, Patches } from '../../../../harness/model/system.ts';
 
 export type { FilePatch, Patches };
-
-export interface GoSource extends DeclaredSource {
-  /** A dependency that is taken from a directory or from `import/path@version`, whichever version go.mod requires. */
-  readonly replacement?: { readonly module: string; readonly from: string } | undefined;
-}
-
-/** Whether a package is given as `import/path@version`, rather than as a directory. */
-export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);
 
 const isText = (value: unknown): value is string => typeof value === 'string' && value !== '';
 const isImportPath = (value: unknown): boolean => isText(value) && /^\w[\w.~/+-]*$/.test(value);

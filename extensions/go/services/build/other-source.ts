@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import { UserError } from '../../../../harness/model/errors.ts';
-import { type GoSource, isPublished } from './go-source.ts';
+import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
 import { locatePackage } from './locate-package.ts';
 
 const VERSION = /^@?v?(\d+\.\d+\.\d[\w.+-]*)$/;

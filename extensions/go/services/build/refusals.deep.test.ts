@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { UserError } from '../../../../harness/model/errors.ts';
+import type { GoSource } from '../../../../harness/model/go-source.ts';
 import { INSTALL_GO } from '../../../sandbox/go-command.ts';
 import { buildService } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting } from './go-modules.testkit.ts';
 import { goRequirement } from './go-requirement.ts';
-import type { GoSource } from './go-source.ts';
 
 const USES_PART = mainPrinting('part.Text()', 'example.test/app/part');
 const TEXT = 'func Text() string { return "" }\n';

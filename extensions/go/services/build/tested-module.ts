@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import type { BuiltModule } from '../../../../harness/model/build.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
-import type { GoSource } from './go-source.ts';
+import type { GoSource } from '../../../../harness/model/go-source.ts';
 import type { GoPackage } from './list-packages.ts';
 import type { LocatedPackage } from './locate-package.ts';
 

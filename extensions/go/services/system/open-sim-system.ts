@@ -1,20 +1,12 @@
 /** Opens the simulator for a system whose adapter has `go`: the unchanged program, read over HTTP by the same adapter as real processes. */
 import type { SimOptions } from '../../../../harness/clusters/sim/sim.ts';
 import type { ClusterOptions } from '../../../../harness/model/cluster.ts';
-import type { AnySystem, GoSource } from '../../../../harness/model/system.ts';
+import type { SystemBuilds } from '../../../../harness/model/go-source.ts';
+import type { AnySystem } from '../../../../harness/model/system.ts';
 import { checkSystemPlan } from '../../../systems/driver/check-system-plan.ts';
 import { loadService } from '../build/build-service.ts';
 import { compileAdapter } from './adapter-scripts.ts';
 import { SystemCluster } from './system-cluster.ts';
-
-/** What a system's members run in the simulator. It is plain data with absolute paths, so it can be sent to a worker thread. */
-export interface SystemBuilds {
-  /** The value of `--system`, from which `loadSystem` gets the adapter. */
-  readonly spec: string;
-  readonly go: GoSource;
-  /** The build that an upgrade moves to. */
-  readonly newGo?: GoSource | undefined;
-}
 
 /**
  * Builds and loads the programs, so keep the result for further runs. It forms a cluster in virtual time and returns it at time zero; call

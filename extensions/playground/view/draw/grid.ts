@@ -1,6 +1,6 @@
 /** Draws the membership matrix: one row per observer, one column per subject. Bar height and colour both show the status. */
 import { at } from '../../../../reports/circle/at.ts';
-import { ALIVE, DEAD, LEFT, STATES, SUSPECT } from '../../../../reports/circle/recording.ts';
+import { ALIVE, DEAD, LEFT, STATES, SUSPECT } from '../../../../reports/circle/states.ts';
 import type { PlaybackState } from '../playback-state.ts';
 import { type Context2D, clearCanvas, contextOf, type Theme } from './canvas.ts';
 import { isLargeCluster, isSmallCluster } from './cluster-canvas.ts';

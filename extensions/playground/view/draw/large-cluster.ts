@@ -1,6 +1,6 @@
 /** Draws a large cluster with one mark per member. Disc: alive. Triangle: suspected. Square: widely marked dead. Ring: down. */
 import { at } from '../../../../reports/circle/at.ts';
-import { ALIVE, DEAD, DOWN, SUSPECT, UNKNOWN } from '../../../../reports/circle/recording.ts';
+import { ALIVE, DEAD, DOWN, SUSPECT, UNKNOWN } from '../../../../reports/circle/states.ts';
 import type { PlaybackState } from '../playback-state.ts';
 import { addMark } from './canvas.ts';
 import type { ClusterCanvas, ClusterFrameState } from './cluster-canvas.ts';

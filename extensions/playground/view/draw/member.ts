@@ -3,7 +3,7 @@
  * show the others' views, each facing its observer. Arc thickness and colour both show the status.
  */
 import { at } from '../../../../reports/circle/at.ts';
-import { ALIVE, DEAD, DOWN, PAUSED, SUSPECT, UNKNOWN } from '../../../../reports/circle/recording.ts';
+import { ALIVE, DEAD, DOWN, PAUSED, SUSPECT, UNKNOWN } from '../../../../reports/circle/states.ts';
 import { hasClockSkew, isByzantineAt } from '../fault-labels.ts';
 import type { PlaybackState } from '../playback-state.ts';
 import { addCross, type ColourName, drawLabel, FOREGROUND } from './canvas.ts';

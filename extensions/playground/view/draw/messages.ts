@@ -6,7 +6,8 @@
 import { countBefore } from '../../../../impl/primitives/search-sorted.ts';
 import { at } from '../../../../reports/circle/at.ts';
 import { type Position, sideOf } from '../../../../reports/circle/circle.ts';
-import { type Recording, RUNNING } from '../../../../reports/circle/recording.ts';
+import { RUNNING } from '../../../../reports/circle/states.ts';
+import type { Recording } from '../recording.ts';
 import { isActiveAt } from '../scenario-spec.ts';
 import { addCross, addMark, kindColour } from './canvas.ts';
 import { type ClusterCanvas, type ClusterFrameState, isLargeCluster, isSmallCluster } from './cluster-canvas.ts';

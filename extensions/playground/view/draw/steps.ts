@@ -1,6 +1,6 @@
 /** Draws the path of an update as arrows, numbered like the steps of the explanation. */
 import { at } from '../../../../reports/circle/at.ts';
-import type { Recording } from '../../../../reports/circle/recording.ts';
+import type { Recording } from '../recording.ts';
 import type { ProvenanceStep } from '../view-provenance.ts';
 import type { ClusterCanvas } from './cluster-canvas.ts';
 

@@ -1,9 +1,9 @@
 /** Draws the timeline of the whole run: the faults, and the number of suspicions and dead marks over time. */
 
 import { at } from '../../../../reports/circle/at.ts';
-import { BINS, type Recording } from '../../../../reports/circle/recording.ts';
 import { faultColour } from '../../../../reports/palette.ts';
 import { faultTitle } from '../fault-labels.ts';
+import { BINS, type Recording } from '../recording.ts';
 import { type Context2D, clearCanvas, FOREGROUND, strokeLine, type Theme } from './canvas.ts';
 
 const MARGIN_PX = 8;

@@ -1,6 +1,6 @@
 /** Wires up the playground's buttons and input fields. */
 import type { Plan } from '../../../../harness/model/plan.ts';
-import type { Recording } from '../../../../reports/circle/recording.ts';
+import type { Recording } from '../recording.ts';
 import type { ScenarioSpec } from '../scenario-spec.ts';
 import { REDIS, SCENES } from '../scenes.ts';
 import { button, byId, el } from './dom.ts';

@@ -1,5 +1,6 @@
 /** Keyboard controls. The playground is fully usable without a pointer. */
-import { DOWN, PAUSED, RUNNING } from '../../../../reports/circle/recording.ts';
+
+import { DOWN, PAUSED, RUNNING } from '../../../../reports/circle/states.ts';
 import { byId } from './dom.ts';
 import type { Player } from './player.ts';
 

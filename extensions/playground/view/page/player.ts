@@ -1,11 +1,11 @@
 /** The playground's UI state and user actions. It does not touch the DOM, so it can be tested without a browser. */
 import { at } from '../../../../reports/circle/at.ts';
 import { type Chord, moveChord, type Position, positionsOf, sidesOf } from '../../../../reports/circle/circle.ts';
-import type { KeyMoment, Recording } from '../../../../reports/circle/recording.ts';
 import { applyChallengeRules, challengeOutcome } from '../challenge.ts';
 import type { LinkedMoment, LinkState } from '../link.ts';
 import { momentsOf } from '../moments.ts';
 import { PlaybackState } from '../playback-state.ts';
+import type { KeyMoment, Recording } from '../recording.ts';
 import { endAction, type MemberActionType, type ScenarioSpec, startAction, type UserAction } from '../scenario-spec.ts';
 import { CHALLENGE, type PresetScene } from '../scenes.ts';
 import { explainView, type ProvenanceStep } from '../view-provenance.ts';

@@ -1,6 +1,6 @@
 /** Runs simulations in a web worker, so that the page never blocks. The worker reuses the page's script, so one file is enough. */
 
-import type { Recording } from '../../../../reports/circle/recording.ts';
+import type { Recording } from '../recording.ts';
 import type { ScenarioSpec } from '../scenario-spec.ts';
 import type { REDIS } from '../scenes.ts';
 import type { StoredPlayback } from '../stored-run.ts';

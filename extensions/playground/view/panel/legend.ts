@@ -1,12 +1,12 @@
 /** The legend of the cluster diagram. */
 
-import type { Recording } from '../../../../reports/circle/recording.ts';
 import { kindColour, kindMark } from '../draw/canvas.ts';
 import { isLargeCluster } from '../draw/cluster-canvas.ts';
 import { showsMemberView } from '../draw/member.ts';
 import { isClockFault } from '../fault-labels.ts';
 import { el } from '../page/dom.ts';
 import type { PlaybackState } from '../playback-state.ts';
+import type { Recording } from '../recording.ts';
 
 const STATUS_MARKS = [
   ['', 'alive'],

@@ -1,6 +1,6 @@
 /** The panel for the selected member: its state, buttons that inject faults, and the explanation of its view. */
 import { at } from '../../../../reports/circle/at.ts';
-import { ALIVE, DEAD, DOWN, PAUSED, STATES } from '../../../../reports/circle/recording.ts';
+import { ALIVE, DEAD, DOWN, PAUSED, STATES } from '../../../../reports/circle/states.ts';
 import { hasClockSkew, isByzantineAt, namesOf, seconds } from '../fault-labels.ts';
 import { button, el, note } from '../page/dom.ts';
 import type { Player } from '../page/player.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import type { RecordedVerdict, Recording } from '../../../../reports/circle/recording.ts';
 import { simulate } from '../../simulate.ts';
 import { readLink } from '../link.ts';
+import type { RecordedVerdict, Recording } from '../recording.ts';
 import { anomalyTexts } from './verdict.ts';
 
 function anomaliesIn(link: string): readonly string[] {

@@ -3,12 +3,12 @@
 import type { PropertyResult } from '../../../../harness/model/verdict.ts';
 import { unclaimedAnomalies } from '../../../../harness/model/verdict-display.ts';
 import { sentence } from '../../../../harness/util/format.ts';
-import type { RecordedVerdict, Recording } from '../../../../reports/circle/recording.ts';
 import { runDisplay } from '../../../../reports/summary/guarantees.ts';
 import { outOfModelOf } from '../../../../reports/summary/out-of-scope.ts';
 import { namesOf, runSuffix } from '../fault-labels.ts';
 import { el, note } from '../page/dom.ts';
 import { PlaybackState } from '../playback-state.ts';
+import type { RecordedVerdict, Recording } from '../recording.ts';
 
 /** Row kinds, most severe first. An `anomaly` is a violation that no guarantee covers. */
 const KINDS = ['invalid', 'anomaly', 'unknown', 'valid'] as const;

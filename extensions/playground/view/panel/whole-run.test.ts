@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Distribution } from '../../../../harness/facts/metrics/distribution.ts';
-import type { Recording } from '../../../../reports/circle/recording.ts';
+import type { Recording } from '../recording.ts';
 import { membershipMetrics } from './whole-run.ts';
 
 test('shows a crash that some never detected as a lower bound', () => {

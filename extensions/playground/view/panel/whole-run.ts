@@ -3,10 +3,10 @@ import { describeReading, specOfName } from '../../../../harness/facts/metrics/f
 import { readMetric, splitStatistic } from '../../../../harness/model/measurements.ts';
 import { capitalize, formatDuration, formatNumber } from '../../../../harness/util/format.ts';
 import { at } from '../../../../reports/circle/at.ts';
-import type { Recording } from '../../../../reports/circle/recording.ts';
 import { faultTitle, runSuffix, seconds } from '../fault-labels.ts';
 import { button, el, note } from '../page/dom.ts';
 import type { Player } from '../page/player.ts';
+import type { Recording } from '../recording.ts';
 import type { UserAction } from '../scenario-spec.ts';
 
 const MAX_FAULTS = 8;

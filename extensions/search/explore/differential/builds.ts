@@ -6,6 +6,8 @@ import { loadProtocolFiles } from '../../../../harness/app/load-custom-protocols
 import { isModule } from '../../../../harness/app/options/parse-options.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../../../harness/app/protocol-registry.ts';
 import { replaceModules } from '../../../../harness/app/subjects/baseline.ts';
+import { goProtocolsAmong } from '../../../../harness/clusters/sim/program-environment.ts';
+import { prepareLibraries } from '../../../../harness/gates/runner/threads.ts';
 import { invariant, UserError } from '../../../../harness/model/errors.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
 import type { GoSource } from '../../../../harness/model/system.ts';
@@ -13,13 +15,12 @@ import type { Upgradable } from '../../../../harness/model/upgrade.ts';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
 import { SEARCHED_NEMESES } from '../../../../nemesis/registry.ts';
 import { buildNameOf, otherSource } from '../../../go/services/build/other-source.ts';
-import { goProtocolsAmong, withBuild } from '../../../go/services/other-builds.ts';
+import { withBuild } from '../../../go/services/other-builds.ts';
 import { withGoBuilds } from '../../../go/subject/go-builds.ts';
 import type { Sides } from '../../differential/pair.ts';
 import type { PairDependencies } from '../../differential/run-pair.ts';
 import { generateTrial } from '../../generate/generate-trial.ts';
 import type { SearchedSystem, TrialSpace } from '../../generate/trial-space.ts';
-import { prepareLibraries } from '../pool.ts';
 import { SystemTrials } from '../systems/system-trials.ts';
 
 const FLAG = '--against';

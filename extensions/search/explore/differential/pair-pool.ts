@@ -1,12 +1,12 @@
 /** The worker threads of a differential search. */
 
+import { startThreads } from '../../../../harness/gates/runner/threads.ts';
 import { programPath } from '../../../../harness/host/program-path.ts';
 import type { Api } from '../../../../harness/model/api.ts';
 import { rethrowFromWorker } from '../../../../harness/model/errors.ts';
 import type { PairTask } from '../../differential/pair.ts';
 import type { TalliedPair } from '../../differential/run-pair.ts';
 import type { SearchedBuilds } from '../../explore-file.ts';
-import { startThreads } from '../pool.ts';
 import type { ComparisonTask } from './builds.ts';
 
 export interface PairPool {

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
-import { BUILTIN_PROTOCOLS } from '../../../../harness/app/protocol-registry.ts';
+import { builtinProtocols } from '../../../../harness/app/protocol-registry.ts';
 import { planText } from '../../../../harness/model/plan.ts';
-import { buildFlags } from '../../../go/services/other-builds.ts';
+import { buildFlags } from '../../../../harness/subjects/protocol-sources.ts';
 import type { DifferentialResult } from '../../differential/differential-search.ts';
 import type { Example, Sides } from '../../differential/pair.ts';
 import type { SearchedBuilds } from '../../explore-file.ts';
@@ -54,7 +54,7 @@ export function commandsOf(
       system === undefined ? '--cluster sim' : systemFlagsFor(example.plans[side], system, 'sim'),
       ...buildFlags({ binary, upgradeTo }).map(shellQuote),
     ];
-    return formatCommand(words.join(' '), { ...BUILTIN_PROTOCOLS, sources: { files } });
+    return formatCommand(words.join(' '), { ...builtinProtocols(), sources: { files } });
   };
   return { old: commandOf('old'), new: commandOf('new') };
 }

@@ -1,7 +1,10 @@
 /** Worker thread for a differential search. The pool calls these functions by name. */
 
+import { preloadSubjects } from '../../../../harness/app/protocol-registry.ts';
+import { EXTENSIONS } from '../../../../harness/builtins.ts';
 import { type Api, commonApi } from '../../../../harness/model/api.ts';
 import { rethrowToParent, UserError } from '../../../../harness/model/errors.ts';
+import { installExtensions } from '../../../../harness/model/extension-point.ts';
 import { sendConsoleToStderr } from '../../../../harness/subjects/protocols/console-to-stderr.ts';
 import { takeCodeCoverage } from '../../../go/services/build/build-service.ts';
 import { servicePart } from '../../../go/subject/service-part.ts';
@@ -16,6 +19,8 @@ import { type ComparisonTask, type LoadedBuilds, loadBuilds } from './builds.ts'
 const MAX_PLAN_ATTEMPTS = 100;
 
 sendConsoleToStderr();
+await installExtensions(EXTENSIONS);
+await preloadSubjects();
 
 /** A thread serves one search. */
 let loading: Promise<LoadedBuilds> | undefined;

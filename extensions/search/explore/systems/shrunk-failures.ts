@@ -1,6 +1,7 @@
 /** Shrinks the failures that a search found in a simulated system, and formats the commands that confirm them on real processes. */
 
 import { join } from 'node:path';
+import { SYSTEMS_CLUSTER } from '../../../../harness/app/cluster-registry.ts';
 import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
 import { parseUpgrade } from '../../../../harness/app/options/parse-upgrade.ts';
@@ -13,7 +14,6 @@ import { startsNewVersion } from '../../../../harness/model/upgrade.ts';
 import { writeAtomically } from '../../../../harness/run/store/store.ts';
 import { plural } from '../../../../harness/util/format.ts';
 import { knownFailuresOf, similarFailureLines } from '../../../systems/known-failures/match-known-failure.ts';
-import { SYSTEMS_CLUSTER } from '../../../systems/subject/real-system.ts';
 import type { SearchedSystem } from '../../generate/trial-space.ts';
 import type { FailureGroup } from '../../tally.ts';
 import type { SystemPool } from '../pool.ts';

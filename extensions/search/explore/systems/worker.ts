@@ -1,7 +1,10 @@
 /** Worker thread for a search of a system in the simulator. The pool calls its functions by name. */
 
 import { Tinypool } from 'tinypool';
+import { preloadSubjects } from '../../../../harness/app/protocol-registry.ts';
+import { EXTENSIONS } from '../../../../harness/builtins.ts';
 import { keepingUserError } from '../../../../harness/model/errors.ts';
+import { installExtensions } from '../../../../harness/model/extension-point.ts';
 import { isSameForm } from '../../../../harness/slo/expected-failures.ts';
 import { sendConsoleToStderr } from '../../../../harness/subjects/protocols/console-to-stderr.ts';
 import { takeCodeCoverage } from '../../../go/services/build/build-service.ts';
@@ -12,6 +15,8 @@ import type { ShrinkTask } from '../pool.ts';
 import { SystemTrials } from './system-trials.ts';
 
 sendConsoleToStderr();
+await installExtensions(EXTENSIONS);
+await preloadSubjects();
 const system = await SystemTrials.load(Tinypool.workerData);
 
 export function search(task: BatchTask): SearchTally {

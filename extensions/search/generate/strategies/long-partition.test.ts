@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { PLAN_CATALOG } from '../../../../harness/app/registry.ts';
+import { PLAN_CATALOG } from '../../../../harness/app/registry.testkit.ts';
 import { NEMESES } from '../../../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from '../generate-trial.ts';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../../harness/app/registry.ts';
+import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../../harness/app/registry.testkit.ts';
 import { checkPlan } from '../../../../harness/plan/check-plan.ts';
 import { protocols } from '../../../../impl/registry.ts';
 import { runTrial } from '../../trial.ts';

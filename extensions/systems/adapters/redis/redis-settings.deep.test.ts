@@ -6,10 +6,10 @@ import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { callCliWithEnv } from '../../../../harness/cli/call-cli.testkit.ts';
 import { hasProgram } from '../../../../harness/clusters/requirements.ts';
+import { toAdapterMember } from '../../../../harness/subjects/adapter/adapter-member.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
 import { checkClients } from '../../driver/client-check.ts';
 import { ProbeKeys } from '../../driver/probe-keys.ts';
-import { toAdapterMember } from '../../driver/watch-members.ts';
 import { pollUntil, succeeds } from '../shared/poll-until.ts';
 import { redis } from './redis.ts';
 

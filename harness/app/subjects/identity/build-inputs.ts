@@ -1,8 +1,6 @@
 /** What a subject's build consists of. Subjects list their inputs, and build-identity.ts reads them. */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
-import { languageOf } from '../../../../extensions/sandbox/languages.ts';
-import { systems } from '../../../../extensions/systems/registry.ts';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
 import type { NewBuild } from '../../../clusters/common/backend.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
@@ -12,7 +10,9 @@ import type { Plan } from '../../../model/plan.ts';
 import { sampleMember } from '../../../model/sample-member.ts';
 import type { AnySystem, GoSource, MemberCommand } from '../../../model/system.ts';
 import type { Upgradable } from '../../../model/upgrade.ts';
+import { isProgramSource } from '../../declaration-points.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
+import { builtinSystems } from '../builtin-systems.ts';
 
 export type BuildInput =
   | { readonly type: 'path'; readonly kind: BuildPart['kind']; readonly path: string }
@@ -65,7 +65,7 @@ function namedInputs(texts: readonly string[], isPath: (word: string) => boolean
 
 /** `command` is a shell command, or the path of a program's source. */
 export function programInputs(command: string): BuildInput[] {
-  if (languageOf(command) !== undefined) return [atPath('package', command)];
+  if (isProgramSource(command)) return [atPath('package', command)];
   const [first = ''] = command
     .trim()
     .replace(/^((\w+=\S*|exec|env)\s+)+/, '')
@@ -100,7 +100,8 @@ function wrappedProgram(protocol: AnyProtocol | undefined): BuildInput[] {
 }
 
 /** `spec` is the value of `--system`. A built-in adapter is part of hearsay. */
-export const adapterInputs = (spec: string): BuildInput[] => (systems.has(spec) ? [] : [atPath('adapter', spec)]);
+export const adapterInputs = (spec: string): BuildInput[] =>
+  builtinSystems().has(spec) ? [] : [atPath('adapter', spec)];
 
 /** Returns the first member's command and the files that it names. An isolated member sees only the files that it copies. */
 export function commandInputs(system: AnySystem, plan: Plan, { isIsolated = false } = {}): BuildInput[] {

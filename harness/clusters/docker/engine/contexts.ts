@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { UserError } from '../../../model/errors.ts';
 
 export interface DockerContext {
   /** In DOCKER_HOST format. */
@@ -45,4 +46,16 @@ export function findContext(name: string, environment: NodeJS.ProcessEnv = proce
   if (typeof endpoint?.Host !== 'string') return undefined;
   const tlsDirectory = join(store, 'tls', id, 'docker');
   return { address: endpoint.Host, tlsDirectory, skipsVerification: endpoint.SkipTLSVerify === true };
+}
+
+/** Returns `host` if it is a valid engine address or names a context, and throws UserError otherwise. */
+export function checkEngineHost(host: string): string {
+  return host === DEFAULT_CONTEXT || findContext(host) !== undefined ? host : checkAddress(host);
+}
+
+export function checkAddress(host: string): string {
+  if (/^unix:\/\/\/./.test(host)) return host;
+  if (/^(tcp|http|https|ssh):\/\/[^/]/.test(host) && URL.canParse(host)) return host;
+  const hint = 'use unix:///path, tcp://host:port or ssh://host';
+  throw new UserError('invalid Docker engine address', host, hint);
 }

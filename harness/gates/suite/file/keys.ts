@@ -1,9 +1,9 @@
 /** The keys of hearsay.yaml, and where each may stand. The reader and the JSON Schema both follow these tables. */
 
-import { EXPLORE_PARSERS } from '../../../../extensions/search/explore/parse-options.ts';
-import { canonicalSystemName, checkSystemName } from '../../../../extensions/systems/registry.ts';
+import { SEARCH_OPTIONS, SYSTEMS } from '../../../app/extension-points.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
+import { canonicalSystemName } from '../../../app/subjects/builtin-systems.ts';
 import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../../capacity/parse-options.ts';
 import { OPTION_NAMES, type OptionType, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
 
@@ -27,7 +27,7 @@ export interface Place {
 
 function runOption(name: string): OptionKey {
   const check = (value: unknown): void => {
-    if (name === 'system') checkSystemName(String(value));
+    if (name === 'system') SYSTEMS.one.checkName(String(value));
     // A custom protocol is loaded only after `build`, which may create it.
     const values =
       name === 'protocol'
@@ -73,9 +73,9 @@ const CAPACITY_OPTIONS = [
   booleanOption('exact'),
 ];
 
-const EXPLORE_OPTIONS = [
+const exploreOptions = (): OptionKey[] => [
   ...['system', 'protocol', 'program', 'binary', 'image', 'strict', 'upgradeTo', 'set', 'rate', 'seed'].map(runOption),
-  ...ownOptions(EXPLORE_PARSERS, { faults: 'list', runs: 'integer', parallel: 'integer' }),
+  ...ownOptions(SEARCH_OPTIONS.optional ?? {}, { faults: 'list', runs: 'integer', parallel: 'integer' }),
   booleanOption('keepGoing'),
 ];
 
@@ -90,7 +90,10 @@ export const PLACES = {
   ]),
   scenario: place('in a scenario', 'nemesis', RUN_OPTIONS, ['slo', 'expect']),
   capacity: place('under capacity', 'capacity', CAPACITY_OPTIONS, ['slo', 'expect']),
-  explore: place('under explore', 'explore', EXPLORE_OPTIONS, ['expect']),
+  // This module may be loaded before the extension is.
+  get explore() {
+    return place('under explore', 'explore', exploreOptions(), ['expect']);
+  },
 };
 
 export const keysOf = ({ options, otherKeys }: Place): string[] => [...otherKeys, ...options.keys()];

@@ -1,10 +1,10 @@
 /** Paths in hearsay.yaml are relative to the file, and those of the library to the current directory. */
 import { existsSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
-import { systems } from '../../../../extensions/systems/registry.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { isSetting } from '../../../app/options/parse-upgrade.ts';
+import { builtinSystems } from '../../../app/subjects/builtin-systems.ts';
 import type { Options } from './options.ts';
 
 const isExplicit = (path: string): boolean => /^\.\.?(\/|$)/.test(path);
@@ -36,7 +36,7 @@ export function withResolvedPaths(options: Options, dir: string): Options {
     );
   };
   const resolvers: Readonly<Record<string, (text: string) => unknown>> = {
-    system: (text) => (systems.has(text) ? text : path(text)),
+    system: (text) => (builtinSystems().has(text) ? text : path(text)),
     // With an image, the binary is inside it.
     binary: (text) => (!hasImage && isBuild(text) ? path(text) : text),
     config: path,

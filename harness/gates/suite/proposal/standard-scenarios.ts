@@ -1,6 +1,7 @@
 /** Chooses the standard scenarios that a subject and this host support. No member is started. */
+
+import { isAdapter, isBuiltIn } from '../../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../../app/subjects/subject.ts';
-import { isAdapter, isBuiltIn } from '../../../app/support/adapter-gaps.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';

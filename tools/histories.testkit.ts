@@ -5,11 +5,12 @@
  */
 import { createHash } from 'node:crypto';
 import { generateTrial } from '../extensions/search/generate/generate-trial.ts';
-import { PLAN_CATALOG } from '../harness/app/registry.ts';
+import { PLAN_CATALOG } from '../harness/app/registry.testkit.ts';
 import type { Plan } from '../harness/model/plan.ts';
 import { measureOnSim } from '../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../impl/protocol.ts';
-import { protocols, SUITE } from '../impl/registry.ts';
+import { protocols } from '../impl/registry.ts';
+import { SUITE } from '../impl/suite.ts';
 import { NEMESES } from '../nemesis/registry.ts';
 
 /** Makes a protocol nondeterministic: its timer delays depend on the wall clock. */

@@ -1,13 +1,8 @@
 /** A run in columnar form, which can be played forwards and backwards. Times are in ms; members are indexes into `members`. */
 
-import type { ScenarioSpec } from '../../extensions/playground/view/scenario-spec.ts';
-import type { RunVerdict } from '../../harness/model/verdict.ts';
-
-/** The statuses in a member's view, by code. For a rumor, 0 means not received and 1 means received. */
-export const STATES = ['unknown', 'alive', 'suspect', 'dead', 'left'] as const;
-export const [UNKNOWN, ALIVE, SUSPECT, DEAD, LEFT] = [0, 1, 2, 3, 4] as const;
-/** Codes for a member's real state. */
-export const [DOWN, RUNNING, PAUSED] = [0, 1, 2] as const;
+import type { RunVerdict } from '../../../harness/model/verdict.ts';
+import type { PartitionLine } from '../../../reports/circle/circle.ts';
+import type { ScenarioSpec } from './scenario-spec.ts';
 
 /** The number of bins in the timeline. */
 export const BINS = 480;
@@ -65,14 +60,6 @@ export interface RecordingColumns extends MessageColumns, ChangeColumns {
   /** The denominator of `curves`: the number of (observer, subject) pairs, or of members for a rumor. */
   readonly maxCount: number;
   readonly endMs: number;
-}
-
-/** A partition, drawn as a line through the circle: the angles of its ends in 1/3600 turns, and the members on each side. */
-export interface PartitionLine {
-  readonly a: number;
-  readonly b: number;
-  readonly oneWay: boolean;
-  readonly sides: readonly [readonly number[], readonly number[]];
 }
 
 /** A fault and the interval in which it was active. */

@@ -1,0 +1,22 @@
+/** Real systems behind an adapter. */
+
+import { DECLARATIONS } from '../../harness/app/declaration-points.ts';
+import { KNOWN_FAILURES, SYSTEMS } from '../../harness/app/extension-points.ts';
+import { ADAPTER_CHECK } from '../../harness/cli/extension-points.ts';
+import type { Contribution } from '../../harness/model/extension-point.ts';
+
+export const contributions: readonly Contribution[] = [
+  DECLARATIONS.providedBy(async () => [...(await import('./registry.ts')).systems.values()]),
+  SYSTEMS.providedBy(async () => {
+    const { checkSystemName, loadSystem } = await import('./registry.ts');
+    const { managedSystem, resolveSystem } = await import('./subject/real-system.ts');
+    return {
+      checkName: checkSystemName,
+      load: loadSystem,
+      resolve: resolveSystem,
+      subjectOf: (system) => managedSystem(system, system.name, ['--system', system.name]),
+    };
+  }),
+  KNOWN_FAILURES.providedBy(async () => (await import('./known-failures/match-known-failure.ts')).knownFailureLines),
+  ADAPTER_CHECK.providedBy(async () => (await import('./commands/check-adapter.ts')).checkSystem),
+];

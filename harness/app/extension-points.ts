@@ -1,0 +1,78 @@
+/** Extension points for the kinds of subject, and for what is added to a run's results. */
+
+import type { EnvironmentVariables, Requirement } from '../clusters/requirements.ts';
+import type { Facts } from '../facts/facts.ts';
+import type { BuildPart } from '../model/build.ts';
+import { ExtensionPoint } from '../model/extension-point.ts';
+import type { GoSource } from '../model/go-source.ts';
+import type { HistoryLine } from '../model/history.ts';
+import type { Plan } from '../model/plan.ts';
+import type { AnySystem } from '../model/system.ts';
+import type { RunVerdict } from '../model/verdict.ts';
+import type { OtherBuilds, ProtocolBuilds } from '../subjects/protocol-sources.ts';
+import type { ProtocolSet } from './protocol-registry.ts';
+import type { Subject, SystemSubject } from './subjects/subject.ts';
+import type { PodFlags, SystemFlags } from './subjects/subject-flags.ts';
+
+const PRELOADED = { isPreloaded: true };
+
+/** Real systems behind an adapter. `name` is the value of `--system`; each method throws or rejects with a UserError. */
+export interface Systems {
+  /** Accepts a built-in system's name, and anything that has the form of a path. */
+  checkName(name: string): void;
+  load(name: string): Promise<AnySystem>;
+  resolve(name: string, flags?: SystemFlags): Promise<SystemSubject>;
+  /** For a plan that names a built-in system. */
+  subjectOf(system: AnySystem): SystemSubject;
+}
+
+export const SYSTEMS = new ExtensionPoint<Systems>('support for real systems', PRELOADED);
+
+/** Programs that speak Maelstrom's protocol. */
+export interface Programs {
+  /** Throws a UserError that names `flag` if the command cannot start. */
+  check(command: string, flag?: string): void;
+  /** `command` is undefined if only the plan is known, since a plan does not name the program. */
+  subjectOf(command: string | undefined): Subject;
+}
+
+export const PROGRAMS = new ExtensionPoint<Programs>('support for Maelstrom programs', PRELOADED);
+
+/** Go services in the simulator. */
+export interface GoServices {
+  requirement(environment: EnvironmentVariables): Requirement;
+  /** Applies `--binary` and `--upgrade-to` to the Go protocol of a command. */
+  withBuilds(protocols: ProtocolSet, builds: ProtocolBuilds): ProtocolSet;
+  /** Resolves the value of `flag`, another checkout or version of `source`, to a value of `--binary`. */
+  otherBuild(source: GoSource, given: string, flag: string, options: { readonly takesAnyProgram: boolean }): string;
+  /** Builds the program, and identifies the result. `path` is undefined for a published package. */
+  identify(source: GoSource): Promise<BuildPart & { readonly path: string | undefined }>;
+  /** Returns the simulated counterpart of a system whose members are real processes. */
+  simulate(real: SystemSubject, spec: string, builds?: OtherBuilds): SystemSubject;
+}
+
+export const GO_SERVICES = new ExtensionPoint<GoServices>('support for Go services', PRELOADED);
+
+/** Returns a subject that runs protocols in Kubernetes pods. */
+export const PROTOCOLS_IN_PODS = new ExtensionPoint<(flags: PodFlags, protocols: ProtocolSet) => Subject>(
+  'support for Kubernetes',
+);
+
+/** Follows a run's history, and renders the page that plays it back, unless the run should have none. */
+export interface PlaybackRecorder {
+  line(line: HistoryLine): void;
+  page(plan: Plan, verdict: RunVerdict, facts: Facts): string | undefined;
+}
+
+export const PLAYBACK = new ExtensionPoint<() => PlaybackRecorder>('playback');
+
+/** Resolves to lines about a known failure of the system that resembles the violation of one of these properties. */
+export const KNOWN_FAILURES = new ExtensionPoint<
+  (system: string, plan: Plan, properties: readonly string[]) => Promise<string[]>
+>('known failures');
+
+/** The parsers of the options that only `explore` has, for its section of hearsay.yaml. */
+export const SEARCH_OPTIONS = new ExtensionPoint<Readonly<Record<string, (text: string) => unknown>>>(
+  'search',
+  PRELOADED,
+);

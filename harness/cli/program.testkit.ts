@@ -1,0 +1,4 @@
+import { loadProgram } from './program.ts';
+
+/** Creates the program with all its commands. */
+export const createProgram = await loadProgram(() => true);

@@ -1,0 +1,42 @@
+/** Worker threads for simulations. */
+import { pathToFileURL } from 'node:url';
+import { setFlagsFromString } from 'node:v8';
+import { Tinypool } from 'tinypool';
+import type { AnyProtocol } from '../../../impl/protocol.ts';
+import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
+import type { Upgradable } from '../../model/upgrade.ts';
+
+/** Size of V8's young generation. V8 uses a third of it at a time. */
+export const YOUNG_GENERATION_MB = 96;
+
+/**
+ * V8's threshold for optimizing a function, at three times its default. Each thread optimizes over a thousand functions independently,
+ * which at the default costs more than the first hundred trials.
+ */
+const INTERRUPT_BUDGET = 400_000;
+
+/**
+ * Builds the third-party gossip libraries among the named protocols. Call it before opening a pool, whose workers then share the
+ * build.
+ */
+export function prepareLibraries(names: readonly string[], protocols: readonly Upgradable<AnyProtocol>[]): void {
+  for (const protocol of protocols.filter(({ name }) => names.includes(name))) {
+    for (const version of [protocol, protocol.newVersion])
+      if (version && isProgramProtocol(version)) version.prepare?.();
+  }
+}
+
+export function startThreads(program: string, threads: number, workerData: object): Tinypool {
+  const filename = pathToFileURL(program).href;
+  // Also applies to threads started later; V8 rereads the flag for each function.
+  setFlagsFromString(`--interrupt-budget=${INTERRUPT_BUDGET}`);
+  return new Tinypool({
+    filename,
+    runtime: 'worker_threads',
+    minThreads: threads,
+    maxThreads: threads,
+    workerData,
+    // A trial's objects die with it. With room for several trials, the garbage collector never visits most of them.
+    resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+  });
+}
