@@ -76,9 +76,8 @@ test('a command loads only what it uses', async () => {
   ]) {
     const { stdout, loaded } = await run(...MAIN_RUN, ...flags);
     expect(JSON.parse(stdout).historyHash).toBeTruthy();
-    console.log(flags[1], loaded.length, help.loaded.length, loaded.join(' '));
     // It writes play.html.
     expect(extensionsIn(loaded)).toEqual(['playground']);
-    expect.soft(loaded.length).toBeLessThanOrEqual(MAX_LOADED_FILES);
+    expect(loaded.length).toBeLessThanOrEqual(MAX_LOADED_FILES);
   }
 });

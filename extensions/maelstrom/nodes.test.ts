@@ -3,7 +3,7 @@ import { split } from '../../harness/util/rng.ts';
 import { topologyOf } from '../../workloads/node-topology.ts';
 import { readMessage, withShiftedNumbers } from './messages.ts';
 import { createServices } from './services.ts';
-import { NODE_WORKLOADS } from './workloads.ts';
+import { NODE_WORKLOADS } from './shared-context.ts';
 
 it('parses messages with unknown fields', () => {
   const message = { src: 'n1', dest: 'n2', body: { type: 'gossip', more: [1, { a: null }] } };

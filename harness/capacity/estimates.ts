@@ -4,8 +4,7 @@ import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
 import { MIN_SIZES } from './extrapolation.ts';
-import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales } from './growth.ts';
-import { knownErrorOf } from './known-errors.ts';
+import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales, TOLERANCES } from './growth.ts';
 import { MAX_SIZE } from './request.ts';
 import {
   type Basis,
@@ -17,6 +16,7 @@ import {
   rowsOf,
   scopedName,
 } from './rows.ts';
+import { MODELS } from './validation-data.ts';
 
 export const MEAN = {
   sent: 'wire_bytes_per_member_second',
@@ -228,4 +228,39 @@ export class Estimates {
       [...series.values()].flatMap(({ figure, scope }) => this.at(members, figure, scope) ?? []),
     );
   }
+}
+
+/**
+ * Tests the fit of a mean against simulations of larger clusters: those of this command that started formed, or else stored ones. Returns a
+ * protocol's simulated mean relative to its fit, at the next simulated size or else the largest.
+ */
+function correctionOf({ preformedRows }: Capacity, protocol: string, fit: Growth, figure: string, members: number) {
+  const rows = rowsOf({ rows: preformedRows }, figure, protocol);
+  const row = rows.find((each) => each.members >= members) ?? rows.at(-1);
+  if (row !== undefined) {
+    const reference = `a simulation of ${formatNumber(row.members)} members`;
+    return { reference, factor: row.mean / fit.at(row.members).value };
+  }
+  const stored = MODELS[protocol]?.fit?.findLast(({ aspect }) => aspect === 'mean bandwidth');
+  return stored && { reference: `${stored.reference} with default settings`, factor: stored.actual / stored.hearsay };
+}
+
+/** Says how a mean's fit is known to be off, if it is. In the mean of all protocols, each error counts by its protocol's part. */
+function knownErrorOf(
+  capacity: Capacity,
+  { members, figure, scope }: { readonly members: number; readonly figure: string; readonly scope: string },
+  fitOf: (scope: string) => Growth | undefined,
+): string | undefined {
+  if (capacity.rows[0]?.basis !== 'simulated') return undefined;
+  for (const protocol of scope === '' ? new Set([...capacity.sentOnWire.keys()].map(channelOf)) : [scope]) {
+    const fit = fitOf(protocol);
+    const correction = fit && correctionOf(capacity, protocol, fit, figure, members);
+    if (fit === undefined || correction === undefined) continue;
+    const { factor, reference } = correction;
+    const predicted = fitOf(scope)?.at(members).value ?? 0;
+    const ratio = predicted / (predicted + (factor - 1) * fit.at(members).value);
+    if (ratio < TOLERANCES.mean[0] || ratio > TOLERANCES.mean[1])
+      return `the fit of ${protocol} misses ${reference} by ${formatChange(1 / factor - 1)}`;
+  }
+  return undefined;
 }

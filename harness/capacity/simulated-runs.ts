@@ -1,6 +1,7 @@
 /** The simulations of `capacity`. Each seed has a run without a crash, one with a crash and a restart, and runs for failure detection. */
 
 import { setImmediate } from 'node:timers/promises';
+import type { AnyProtocol } from '../../impl/protocol.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import { protocolSubject } from '../app/subjects/protocols.ts';
@@ -21,7 +22,6 @@ import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
 import { formatDuration, plural } from '../util/format.ts';
 import { withCrash } from './crash.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
-import { restartSizes, steadySizes, withLastJoining } from './preformed.ts';
 import { type CapacityRequest, loadMs, MAX_SIMULATED_SIZE } from './request.ts';
 import { aggregateCapacity, type Capacity, type CapacityRun, scopedName } from './rows.ts';
 import { expectationsOf } from './theory.ts';
@@ -212,4 +212,40 @@ export async function simulateCapacity(
   const sizes = new Set([...request.members, ...request.asked]);
   const expectations = [...sizes].flatMap((nodes) => expectationsOf(plan, nodes, request.loss));
   return aggregateCapacity(runs, expectations, options.wanted);
+}
+
+// Short runs of a cluster that starts formed. Without the bootstrap, they are cheap at sizes that are otherwise extrapolated.
+
+/** One run takes about two seconds of CPU per 1,000 members. */
+const MAX_PREFORMED_SIZE = 2000;
+/** Where the mean is tested if `--slo` is to find the size. */
+const SEARCH_SIZES = [200, 500, MAX_PREFORMED_SIZE];
+
+/** Returns the requested sizes at which only a crash and a restart are simulated. */
+function restartSizes({ asked, members, protocols }: CapacityRequest, { byName }: ProtocolSet): number[] {
+  if (!protocols.every((name) => byName.get(name)?.startsFormed)) return [];
+  return asked.filter((size) => !members.includes(size) && size <= MAX_PREFORMED_SIZE);
+}
+
+/**
+ * Returns the sizes at which the steady state is simulated, to test the fit of the mean. Under packet loss, every member gossips the false
+ * suspicions of all others, which small clusters hardly show.
+ */
+function steadySizes({ asked, members, loss }: CapacityRequest): number[] {
+  const wanted = asked.length > 0 ? asked.map((size) => Math.min(size, MAX_PREFORMED_SIZE)) : SEARCH_SIZES;
+  return loss === 0 ? [] : [...new Set(wanted)].filter((size) => size > Math.max(...members));
+}
+
+/**
+ * Returns the protocols with the plan's last member joining through its seeds. A member that starts formed would skip the join at its
+ * restart too, and with it several full-state syncs: more than half of the peak at 150 members of `consul`.
+ */
+function withLastJoining(protocols: ProtocolSet, { members }: Plan): ProtocolSet {
+  const last = members.at(-1)?.name;
+  const joining = (protocol: AnyProtocol): AnyProtocol => ({
+    ...protocol,
+    init: (ctx) => protocol.init(ctx.self === last ? { ...ctx, hasFormed: undefined } : ctx),
+  });
+  const byName = new Map([...protocols.byName].map(([name, each]) => [name, each.startsFormed ? joining(each) : each]));
+  return { ...protocols, byName };
 }

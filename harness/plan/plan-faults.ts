@@ -1,12 +1,13 @@
 /** Plans the faults of a request. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import type { AnyDeclaration } from '../../impl/protocol.ts';
+import type { AnyDeclaration, Random } from '../../impl/protocol.ts';
 import { faultId } from '../../nemesis/arguments.ts';
 import { addedBy, endsProcesses, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { linksAt, resolveTargets, type TargetSpec } from '../../nemesis/targets.ts';
 import { hasAddresses, rolesOf, usesSeeds } from '../model/declarations.ts';
 import type { FaultBase } from '../model/fault.ts';
+import { targetsOf } from '../model/fault.ts';
 import type { FaultWithoutId, NemesisContext } from '../model/nemesis.ts';
 import type { PlannedChannel, PlannedMember } from '../model/plan.ts';
 import { checkFaultCount, checkFaultNameCount, faultNameCount } from '../model/plan-size.ts';
@@ -17,7 +18,6 @@ import { split } from '../util/rng.ts';
 import { type AttackTarget, defaultAttacks } from './default-attacks.ts';
 import { faultWindows, type PlannedWindow } from './fault-windows.ts';
 import type { PlanRequest, RequestedFault } from './plan-request.ts';
-import { avoiding, downAtStart } from './running-targets.ts';
 
 /** Roles that take their peers from the membership protocol, if there is one. */
 export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
@@ -177,5 +177,32 @@ function withOwnGrace(
   return {
     ...fault,
     graceMs: Math.max(...fault.targets.map((name) => rollout.shorterGraceMs?.get(name) ?? fault.graceMs)),
+  };
+}
+
+/**
+ * Steers the random targets of a fault away from members that another fault has taken down, on which it would have no effect. Returns the
+ * members that these faults have down at the start of one of the windows.
+ */
+function downAtStart(faults: readonly PlannedFault[], windows: readonly PlannedWindow[]): Set<string> {
+  const covers = (fault: PlannedFault): boolean =>
+    windows.some(({ atMs }) => fault.atMs <= atMs && (atMs <= fault.untilMs || isPermanent(fault)));
+  return new Set(
+    faults.filter((fault) => endsProcesses(fault) && fault.role === undefined && covers(fault)).flatMap(targetsOf),
+  );
+}
+
+/** Returns a stream whose samples have these members replaced by others, as far as there are any. Other samples stay as they are. */
+function avoiding(members: ReadonlySet<unknown>, random: Random): Random {
+  return {
+    next: () => random.next(),
+    int: (bound) => random.int(bound),
+    shuffle: (items) => random.shuffle(items),
+    sample(items, count) {
+      const chosen = new Set(random.sample(items, count));
+      const spare = items.filter((item) => !chosen.has(item) && !members.has(item));
+      const takeSpare = () => (spare.length === 0 ? undefined : spare.splice(random.int(spare.length), 1)[0]);
+      return [...chosen].map((item) => (members.has(item) ? (takeSpare() ?? item) : item));
+    },
   };
 }

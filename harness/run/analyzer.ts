@@ -2,6 +2,7 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
+import { byzantineOn } from '../../nemesis/registry.ts';
 import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
@@ -17,9 +18,10 @@ import { configCaveats } from '../model/omitted-keys.ts';
 import type { CpuWait } from '../model/overload.ts';
 import type { Plan } from '../model/plan.ts';
 import { propertiesTestedBy } from '../model/tested-properties.ts';
+import { configuredOf, defencesOf, propertiesLost } from '../model/tolerance.ts';
 import type { ClientSummary, ConfigReadBack, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
 import { isExempt, isUnchecked } from '../model/verdict-display.ts';
-import { defenceCaveats } from './defence-caveats.ts';
+import { listed, plural } from '../util/format.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
 export interface AnalyzerDependencies {
@@ -215,3 +217,22 @@ export type TrialDependencies = Pick<AnalyzerDependencies, 'checkers'> & {
   readonly protocols: ReadonlyMap<string, AnyProtocol>;
   readonly expect?: readonly ScopedExpectation[] | undefined;
 };
+
+/** Describes, for a run with Byzantine members, which defences were on or off, and which protocols were spared that lack one. */
+function defenceCaveats(context: CheckContext): string[] {
+  const count = context.conditions.byzantine.length;
+  if (count === 0) return [];
+  const all = context.channels.map((channel) => configuredOf(channel, context.conditions.n));
+  const defences = all.flatMap((one) =>
+    defencesOf(one).map((key) => `${one.protocol.name}.${key}=${one.settings[key]}`),
+  );
+  const limits = all.flatMap((one) => {
+    const { name, tolerates = [] } = one.protocol;
+    if (byzantineOn(context.plan.faults, name).size > 0 || defencesOf(one).length > 0) return [];
+    const losses = tolerates.flatMap(({ behaviours }) => behaviours).map((each) => propertiesLost(one, each, count));
+    const [lost = []] = losses.sort((a, b) => a.length - b.length);
+    const limit = `it cannot guarantee ${listed(lost)} with ${plural(count, 'Byzantine member')}`;
+    return lost.length === 0 ? [] : [`no member attacked ${name}: ${limit}`];
+  });
+  return [...(defences.length === 0 ? [] : [`defences against Byzantine members: ${defences.join(', ')}`]), ...limits];
+}

@@ -2,8 +2,7 @@
  * One member's replica of a versioned map: client operations, merging of remote entries, persistence and the view. The protocol that owns
  * the replica decides how entries are disseminated.
  */
-import type { Context, Data } from '../protocol.ts';
-import { isSignedByWriter, signEntry } from './entry-signature.ts';
+import type { Context, Data, Signer } from '../protocol.ts';
 import { encodeVersion, HybridClock, type HybridTime, parseVersion } from './hybrid-clock.ts';
 import { applyObservation, isEntry, parseMapOperation } from './map-entry.ts';
 import { fieldsOf } from './message-shape.ts';
@@ -134,4 +133,21 @@ export function viewReplica(replica: MapReplica): Data {
   }
   replica.cachedView = { entries, view: Object.freeze(out) };
   return out;
+}
+
+const payloadOf = ({ key, version, value }: MapEntry): string => JSON.stringify(['entry', key, version, value]);
+
+/**
+ * Signed entries of a replicated map. The writer signs key, version and value, and the signature travels with the entry, so a member that
+ * relays it can neither alter it nor attribute another one to that writer. Every member may still write any key in its own name.
+ */
+function signEntry(entry: MapEntry, signer: Signer | undefined): MapEntry {
+  return { ...entry, signature: signer?.sign(payloadOf(entry)) };
+}
+
+/** Returns whether the entry has the signature of the writer that its version names. */
+function isSignedByWriter(entry: MapEntry, signer: Signer | undefined): boolean {
+  const writer = parseVersion(entry.version)?.writer;
+  if (writer === undefined || entry.signature === undefined) return false;
+  return signer?.verify(writer, payloadOf(entry), entry.signature) === true;
 }

@@ -2,9 +2,9 @@ import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { split } from '../../harness/util/rng.ts';
-import { crc32 } from './crc32.ts';
 import {
   type Authenticator,
+  crc32,
   decodeFrame,
   encodeFrame,
   encodeStream,

@@ -6,6 +6,7 @@
 
 import { arch, availableParallelism, cpus, loadavg, platform } from 'node:os';
 import { Command, Option } from '@commander-js/extra-typings';
+import { execa } from 'execa';
 import { preloadSubjects } from '../../harness/app/protocol-registry.ts';
 import { EXTENSIONS } from '../../harness/builtins.ts';
 import type { CliIo } from '../../harness/cli/common/io.ts';
@@ -17,7 +18,6 @@ import { HEARSAY_VERSION } from '../../harness/model/version.ts';
 import { formatNumber } from '../../harness/util/format.ts';
 import { benchOf, measurePairs } from './against.ts';
 import { BENCHMARKS, type PerfBenchmark } from './benchmarks.ts';
-import { measureInSubprocess } from './subprocess.ts';
 import { formatTable, type Row } from './tables.ts';
 
 await installExtensions(EXTENSIONS);
@@ -111,4 +111,18 @@ try {
   await program.parseAsync();
 } catch (error) {
   process.exitCode = reportError(error, IO);
+}
+
+/** Runs a benchmark of this `bench.js` in a separate process, so that other benchmarks affect neither its JIT state nor its memory. */
+async function measureInSubprocess(
+  program: string,
+  { name, nodeFlags = [] }: PerfBenchmark,
+  isTiny: boolean,
+): Promise<number> {
+  const args = [...nodeFlags, program, '--work', name, ...(isTiny ? ['--tiny'] : [])];
+  const { stdout, failed } = await execa(process.execPath, args, { stderr: 'inherit', reject: false });
+  const measured = Number.parseFloat(stdout);
+  if (failed || !Number.isFinite(measured))
+    throw new UserError(`this build could not measure ${name}`, program, 'choose other benchmarks with --only');
+  return measured;
 }

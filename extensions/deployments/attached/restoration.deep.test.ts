@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { RestoredState } from '../../../harness/clusters/agents/fault-target.ts';
 import type { Injector } from '../../../harness/clusters/agents/injector-client.ts';
 import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
-import { summarizeRestoration } from '../subject/restoration-summary.ts';
+import { summarizeRestoration } from '../subject/attached-system.ts';
 import { InjectorPool } from './injector-pool.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';
 import type { Container, Platform, PlatformSession } from './platform.ts';

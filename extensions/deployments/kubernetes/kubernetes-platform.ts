@@ -10,13 +10,13 @@ import {
 import { NODE_PATH } from '../../../harness/clusters/common/image-layout.ts';
 import { withTimeout } from '../../../harness/clusters/common/timeout.ts';
 import type * as Contract from '../attached/platform.ts';
+import type { ProcessListing } from '../attached/platform.ts';
 import { startDriverPod } from './driver-pod.ts';
 import { type Kubectl, KubectlError } from './kubectl.ts';
 import { HEARSAY_NAMESPACE, startPod } from './managed-pod.ts';
 import { lifecycleOf } from './pod-lifecycle.ts';
-import { listPodProcesses } from './pod-processes.ts';
 import { PodWatch } from './pod-watch.ts';
-import { containerOf, mountsOf, type Pod } from './pods.ts';
+import { containerOf, containersOf, mountsOf, type Pod, type PodContainer, runningIdOf } from './pods.ts';
 import { readRecords, writeRecord } from './run-records.ts';
 import { controllerOf, type KubernetesWorkload, owns, readWorkload } from './workload.ts';
 
@@ -165,4 +165,34 @@ export class KubernetesPlatform implements Contract.Platform {
     const text = await this.#membersKubectl.run(['get', 'pod', id, '--ignore-not-found', '--output', 'json']);
     return text === '' ? undefined : JSON.parse(text);
   }
+}
+
+/** A record separator, because command lines may contain newlines. */
+const SEPARATOR = '\u001e';
+
+/** Prints every command line, using only sh and cat. With the argument `shared`, skips other containers' processes by cgroup. */
+const LIST_COMMANDS = [
+  'read -r own < /proc/$$/cgroup',
+  'for process in /proc/[0-9]*; do',
+  '  [ "$1" != shared ] || { read -r cgroup < $process/cgroup && [ "$cgroup" = "$own" ]; } || continue',
+  `  cat $process/cmdline; echo '${SEPARATOR}'`,
+  'done 2> /dev/null',
+].join('\n');
+
+/** Lists the processes in all containers of a pod, without an injector. */
+function listPodProcesses(kubectl: Kubectl, pod: Pod): Promise<ProcessListing[]> {
+  return Promise.all(containersOf(pod).map((container) => listingOf(kubectl, pod, container)));
+}
+
+async function listingOf(kubectl: Kubectl, pod: Pod, container: PodContainer): Promise<ProcessListing> {
+  const { name: podContainer, image, command = [], args = [], ports = [] } = container;
+  if (runningIdOf(pod, podContainer) === undefined) return { type: 'observed', podContainer, image, commands: [] };
+  const pidMode = pod.spec.shareProcessNamespace === true || pod.spec.hostPID === true ? 'shared' : 'own';
+  const exec = ['exec', pod.metadata.name, '--container', podContainer, '--', 'sh', '-c', LIST_COMMANDS, 'sh', pidMode];
+  // This fails without the pods/exec permission, or if the image has no shell.
+  const output = await kubectl.run(exec).catch(() => '');
+  const commands = output.split(SEPARATOR).flatMap((line) => line.replaceAll('\0', ' ').trim() || []);
+  if (commands.length > 0) return { type: 'observed', podContainer, image, commands };
+  const declared = { command: [...command, ...args].join(' '), ports: ports.map(({ containerPort }) => containerPort) };
+  return { type: 'declared', podContainer, image, ...declared };
 }

@@ -1,17 +1,18 @@
 /** `--attach`: the system under test is already running in the user's containers. */
 
 import { randomBytes } from 'node:crypto';
+import { commandPrefix, shellQuote } from '../../../harness/app/execution/self-command.ts';
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { aliasesOf } from '../../../harness/app/options/member-aliases.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { unidentified } from '../../../harness/app/subjects/identity/build-inputs.ts';
-import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
+import type { RestorationSummary, SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { rolesOf } from '../../../harness/model/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
-import { names } from '../../../harness/util/format.ts';
+import { names, plural } from '../../../harness/util/format.ts';
 import { changesAddress, isGraceful } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
 import { createOpenSystem } from '../../systems/driver/open-system.ts';
@@ -31,10 +32,10 @@ import { lifecycleCaveats } from '../attached/lifecycle-caveats.ts';
 import { type ClientContainer, clientsOf, resolveEndpoints } from '../attached/member-endpoints.ts';
 import { attachedBackend } from '../attached/open-attached.ts';
 import type { Restoration } from '../attached/restoration.ts';
-import { refuseProduction, resolveAttachTarget } from './attach-target.ts';
+import { isRestored, type RestorationResult } from '../attached/restoration.ts';
+import { type AttachTarget, refuseProduction, resolveAttachTarget } from './attach-target.ts';
 import { queryDataDirectories, querySettings } from './query-members.ts';
 import type { RejoinRequest } from './rejoin-pods.ts';
-import { summarizeRestoration } from './restoration-summary.ts';
 
 /** Read-only by default: clients write only if `--workload` requests it. */
 const WORKLOADS = ['membership'];
@@ -221,4 +222,28 @@ export async function attachedSystem(
       restoration: async () => summarizeRestoration(await Promise.all(restorations.map((one) => one.finish())), unit),
     },
   };
+}
+
+/**
+ * The final output line of a command that injected faults into an attached cluster. Summarizes the `results` of all runs, given in order.
+ * Returns undefined if no run touched the cluster.
+ */
+export function summarizeRestoration(
+  results: readonly RestorationResult[],
+  unit: AttachTarget['unit'],
+): RestorationSummary | undefined {
+  // The last run that restored the containers also removed anything that earlier runs left in them.
+  const result =
+    results.findLast(({ containers }) => containers > 0) ?? results.find(({ problems }) => problems.length > 0);
+  if (result === undefined) return undefined;
+  const { containers, hadInjector, problems, cleanCommand } = result;
+  if (isRestored(result)) {
+    const readBack = hadInjector ? '; verified: no rule, qdisc or stopped process left' : '';
+    return { isRestored: true, text: `restored: ${plural(containers, unit)} running${readBack}` };
+  }
+  const next =
+    cleanCommand === undefined
+      ? `see ${unit === 'pod' ? 'kubectl get pods --output wide' : 'docker ps --all'}`
+      : `to restore, run: ${commandPrefix()} ${cleanCommand.map(shellQuote).join(' ')}`;
+  return { isRestored: false, text: `NOT RESTORED: ${problems.join('; ')}; ${next}` };
 }

@@ -6,11 +6,11 @@ import type { GuestMemory } from '../../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../../sandbox/wasm/web-assembly.ts';
 import { CONTROL_FD, type Descriptors } from './descriptors.ts';
 import type { FailedCalls } from './failed-calls.ts';
+import { ByteQueue } from './network/byte-queue.ts';
 import type { SimHost } from './network/sim-host.ts';
-import { type Endpoint, ERRNO, type Socket } from './network/socket.ts';
+import { type Endpoint, ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
 import { UdpSocket } from './network/udp-socket.ts';
-import { createOsPipe } from './os-pipe.ts';
 
 type Calls = Readonly<Record<string, WasmFunction>>;
 
@@ -175,4 +175,37 @@ export function socketCalls(
       return injected('sendto', peer) || Math.max(OK, -socket.send(memory.bytes(from, length), peer));
     },
   };
+}
+
+const CAPACITY_BYTES = 65_536;
+
+/** The two ends of a pipe(7) within one process. */
+function createOsPipe(): readonly [reader: Socket, writer: Socket] {
+  const queue = new ByteQueue();
+  let isBroken = false;
+  // The process is running whenever the pipe changes, so nothing has to wake it.
+  const end = (calls: Partial<Pick<Socket, 'read' | 'write'>>): Socket => ({
+    get isReadable() {
+      return isBroken || queue.length > 0;
+    },
+    get isWritable() {
+      return isBroken || queue.length < CAPACITY_BYTES;
+    },
+    onChange: ignoreChange,
+    read: () => -ERRNO.EBADF,
+    write: () => -ERRNO.EBADF,
+    close() {
+      isBroken = true;
+    },
+    ...calls,
+  });
+  const read = (buffer: Uint8Array): number => (queue.length > 0 || isBroken ? queue.take(buffer) : -ERRNO.EAGAIN);
+  const write = (bytes: Uint8Array): number => {
+    if (isBroken) return -ERRNO.EPIPE;
+    if (queue.length === CAPACITY_BYTES) return -ERRNO.EAGAIN;
+    const part = Buffer.from(bytes.subarray(0, CAPACITY_BYTES - queue.length));
+    queue.push(part);
+    return part.length;
+  };
+  return [end({ read }), end({ write })];
 }

@@ -8,7 +8,6 @@ import { split } from '../../../harness/util/rng.ts';
 import type { Data, Random } from '../../../impl/protocol.ts';
 import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
 import { withLead } from '../generate/after-bootstrap.ts';
-import { sampleBoundaryValue } from './boundary-values.ts';
 
 const API_P = 0.7;
 /** A trial takes one of these as the probability of each option, and of each action. */
@@ -132,4 +131,28 @@ function sampleAmounts({ maxCount, maxSize }: DeclaredAction, random: Random): {
   return random.next() < 0.5
     ? { count, size: Math.floor(MAX_CALL_BYTES / count) }
     : { count: Math.max(1, Math.floor(MAX_CALL_BYTES / size)), size };
+}
+
+// Counts and sizes at which code tends to break.
+
+/** The ranges of length fields, and the usual sizes of buffers, queues and datagrams. */
+const BOUNDARIES = [16, 32, 64, 128, 256, 512, 1024, 1400, 4096, 32_768, 65_536, 2 ** 20];
+/** Headers and envelopes bring a limit forward by up to this much. */
+const MAX_OVERHEAD = 128;
+
+/** Returns an integer from `min` to `max`; `min` if there is no other. */
+function sampleBoundaryValue(min: number, max: number, random: Random): number {
+  if (max <= min) return min;
+  const boundaries = [...BOUNDARIES.filter((value) => value < max), max];
+  const boundary = boundaries[random.int(boundaries.length)] as number;
+  const candidates = [
+    min,
+    min + random.int(4),
+    min + random.int(16),
+    Math.floor((max + 1) ** random.next()),
+    boundary - 1 + random.int(3),
+    boundary - random.int(Math.min(boundary, MAX_OVERHEAD)),
+    max,
+  ];
+  return Math.max(min, Math.min(max, candidates[random.int(candidates.length)] as number));
 }

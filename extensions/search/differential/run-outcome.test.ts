@@ -4,9 +4,9 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import { firstVersionOf, versionSetBy } from '../../../harness/model/upgrade.ts';
 import { emptyCoverage } from '../coverage.ts';
 import { MemberLogs } from './member-logs.ts';
-import { withMixedVersions } from './mixed-versions.ts';
 import { RunFailures } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
+import { withMixedVersions } from './run-pair.ts';
 
 const INVALID = { verdict: 'invalid', reason: '', judged: 1, violations: 1 } as const;
 

@@ -3,9 +3,13 @@ import { createHash } from 'node:crypto';
 import { declarationOf } from '../../../harness/model/declarations.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { startsNewVersion } from '../../../harness/model/upgrade.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
+import { split } from '../../../harness/util/rng.ts';
 import { type Data, settingsOf } from '../../../impl/protocol.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import { rollout } from '../../../nemesis/rollout.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';
 import { withSeed } from '../shrink/regenerate-plan.ts';
 import { addTrial, emptyTally, type SearchTally } from '../tally.ts';
@@ -13,7 +17,6 @@ import { claimCountsOf } from '../tested-claims.ts';
 import { type AnyTrialDependencies, attemptTrialOrUnknown, type TrialResult } from '../trial.ts';
 import { leaksAgainst } from './leaks.ts';
 import { MemberLogs } from './member-logs.ts';
-import { withMixedVersions } from './mixed-versions.ts';
 import type { Pair, PairTask, RunOutcome, Sides } from './pair.ts';
 import { RunFailures, violationsOf } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
@@ -122,5 +125,39 @@ function observe(plan: Plan, deps: AnyTrialDependencies): ObservedRun {
       result,
       outcome: { historyHash, cost, failures: failures.end(result.properties), measures: measures.end(result) },
     };
+  });
+}
+
+// Lets some plans run both builds side by side. The plan without versions, on the old build, is the control.
+
+/** The probability that a plan's rollout is an upgrade. */
+const UPGRADE_P = 0.6;
+/** The second of this many trials is mixed from the start. An incompatibility shows under almost any plan. */
+const MIXED_EVERY = 7;
+
+/** `changed` names the protocols whose builds differ. Returns undefined if all members of this trial are to run one build. */
+export function withMixedVersions(plan: Plan, trial: number, changed: readonly string[]): Plan | undefined {
+  if (changed.length === 0 || plan.members.length < 2 || startsNewVersion(plan)) return undefined;
+  const random = split(plan.seed, 'mixed versions');
+  const upgrade = { settings: {}, needsBuild: true } as const;
+  const channels = plan.channels.map((each) => (changed.includes(each.protocol) ? { ...each, upgrade } : each));
+  const upgraded = { ...plan, channels, faults: asUpgrade(plan.faults) };
+  if (startsNewVersion(upgraded) && random.next() < UPGRADE_P) return upgraded;
+  if (trial % MIXED_EVERY !== 1) return undefined;
+  const parity = random.int(2);
+  const members = plan.members.map((each, index) =>
+    index % 2 === parity ? { ...each, version: 'new' as const } : each,
+  );
+  return { ...plan, channels, members };
+}
+
+/** A rollout upgrades the members that it starts, and rolls back those that it restarts again. */
+function asUpgrade(faults: readonly PlannedFault[]): PlannedFault[] {
+  const upgraded = new Set<string>();
+  return faults.map((fault) => {
+    if (sampledKindOf(fault) !== rollout.type || (fault.type !== 'restart' && fault.type !== 'add')) return fault;
+    const version = fault.targets.some((member) => upgraded.has(member)) ? 'old' : 'new';
+    for (const member of fault.targets) upgraded.add(member);
+    return { ...fault, version };
   });
 }

@@ -5,15 +5,14 @@
  */
 
 import { digestOf } from '../../../harness/model/canonical-json.ts';
+import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
 import { nonCoreMembers } from '../../../harness/model/liveness-core.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import { byzantineBehaviourOf } from '../../../nemesis/registry.ts';
+import { byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { smallerCalls } from '../api/smaller-calls.ts';
 import { withLargeValue, withSmallerValue } from '../generate/larger-values.ts';
 import { ddmin } from './ddmin.ts';
-import { busiestMember, groupsToDrop } from './member-groups.ts';
-import { mergedFaults } from './merge-faults.ts';
 import { isReadable, READABLE, regeneratedPlans } from './regenerate-plan.ts';
 import { likelierFaults, simplerFaults } from './simpler-fault.ts';
 import { HEAL_STEP_MS, withChannels, withCore, withFaults, withHealAt, withMembers } from './smaller-plan.ts';
@@ -349,4 +348,65 @@ class Shrinker {
 
 function isSortedByTime(operations: readonly PlannedOperation[]): boolean {
   return operations.every((operation, i) => i === 0 || (operations[i - 1]?.atMs ?? 0) <= operation.atMs);
+}
+
+/**
+ * Shrinking of members that can only be removed from a plan together. Returns all pairs, and the triples that include a Byzantine member,
+ * last members first. Quorums depend on ratios: a plan that fails with 7 members (2 Byzantine) may pass with 6 and fail again with 5 (1
+ * Byzantine).
+ */
+function groupsToDrop(plan: Plan): readonly (readonly string[])[] {
+  const names = plan.members.map(({ name }) => name).reverse();
+  const byzantineMembers = new Set(
+    plan.faults.flatMap((fault) => (byzantineBehaviourOf(fault) === undefined ? [] : targetsOf(fault))),
+  );
+  const pairs = names.flatMap((one, at) => names.slice(at + 1).map((other) => [one, other]));
+  const triples = pairs.flatMap(([one = '', other = '']) =>
+    names.slice(names.indexOf(other) + 1).map((third) => [one, other, third]),
+  );
+  return [...pairs, ...triples.filter((group) => group.some((name) => byzantineMembers.has(name)))];
+}
+
+/** Returns the member of `names` with the most operations; on a tie, the first. */
+function busiestMember({ members, operations }: Plan, names: ReadonlySet<string>): string | undefined {
+  const counts = new Map(members.filter(({ name }) => names.has(name)).map(({ name }) => [name, 0]));
+  for (const { member } of operations) {
+    const count = counts.get(member);
+    if (count !== undefined) counts.set(member, count + 1);
+  }
+  const max = Math.max(...counts.values());
+  return [...counts].find(([, count]) => count === max)?.[0];
+}
+
+/**
+ * Shrinking step that merges two faults of the same kind into one. Returns candidates that span both faults' windows, on the targets of the
+ * first, of the second, or of both. Empty if the faults differ in kind or intensity.
+ */
+function mergedFaults(a: PlannedFault, b: PlannedFault): readonly PlannedFault[] {
+  if (JSON.stringify(intensityOf(a)) !== JSON.stringify(intensityOf(b))) return [];
+  const window = { atMs: Math.min(a.atMs, b.atMs), untilMs: Math.max(a.untilMs, b.untilMs) };
+  const one = { ...a, ...window };
+  const other = { ...b, id: a.id, ...window };
+  return [one, other, ...onUnionOfTargets(one, other)];
+}
+
+/** Returns one fault on the union of both faults' targets or links; none if either already covers all links. */
+function onUnionOfTargets(one: PlannedFault, other: PlannedFault): readonly PlannedFault[] {
+  const [links, otherLinks] = [linksOf(one), linksOf(other)];
+  if (links === undefined || otherLinks === undefined) {
+    return [{ ...one, targets: [...new Set([...targetsOf(one), ...targetsOf(other)])] }];
+  }
+  return links === 'all' || otherLinks === 'all' ? [] : [withLinks(one, distinct([...links, ...otherLinks]))];
+}
+
+/** Returns the fault's kind and intensity: all fields except its id, window and targets. */
+function intensityOf(fault: PlannedFault): unknown {
+  const ignored = new Set(['id', 'atMs', 'untilMs', 'targets', 'links', 'cuts', 'shape']);
+  return Object.entries(fault)
+    .filter(([key]) => !ignored.has(key))
+    .sort(([x], [y]) => (x < y ? -1 : 1));
+}
+
+function distinct(blocks: readonly LinkBlock[]): readonly LinkBlock[] {
+  return [...new Map(blocks.map((block) => [JSON.stringify([block.from, block.to]), block])).values()];
 }

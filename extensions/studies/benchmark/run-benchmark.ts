@@ -1,21 +1,28 @@
 /** Executes the missing runs, round-robin over the systems, so that a slow period on the host affects all of them equally. */
+
 import { join } from 'node:path';
 import { storeSummary, summaryOf } from '../../../harness/app/execution/run-summary.ts';
-import { type CheckedRun, concurrencyOf } from '../../../harness/gates/runner/arm.ts';
+import { checkPlacement } from '../../../harness/app/options/plan-from-options.ts';
+import { identifyBuild } from '../../../harness/app/subjects/build-identity.ts';
+import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';
+import { type Arm, type CheckedRun, concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import type { RunObserver, RunRecords } from '../../../harness/gates/runner/capabilities.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { buildStateOf, otherBuildError } from '../../../harness/gates/runner/finished-runs.ts';
 import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
+import type { Build } from '../../../harness/model/build.ts';
+import { UserError } from '../../../harness/model/errors.ts';
 import { machineText } from '../../../harness/run/run-and-store.ts';
 import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
 import { SUMMARY_FILE, type Summary } from '../../../harness/slo/summary.ts';
-import { type CellArm, cellArm } from './cell-arm.ts';
+import { planOf } from './cell-plan.ts';
 import {
   type BenchmarkCell,
   type ContenderSetup,
   cellDirectory,
   cellsOf,
   recordDiscardReason,
+  runDirectory,
   storedRuns,
   summaryIn,
 } from './cells.ts';
@@ -124,4 +131,34 @@ function createRecorder({ cells, runs, out, log }: BenchmarkRuns): RunObserver<C
     },
     discarded: (reason, { cell }) => recordDiscardReason(out, cell, reason),
   };
+}
+
+// A benchmark's cell as an arm of an experiment.
+
+interface CellArm extends Arm {
+  readonly cell: BenchmarkCell;
+  readonly tested?: { readonly build: Build; readonly version: string | undefined };
+  directoryOf(run: number): string;
+}
+
+/** If the cell cannot be planned or built, each of its runs fails with that error, and the other cells go on. */
+async function cellArm(cell: BenchmarkCell, setup: ContenderSetup, runs: number, out: string): Promise<CellArm> {
+  const { contender, scenario, column } = cell;
+  const arm: CellArm = {
+    cell,
+    target: setup,
+    planOf: (run) => planOf(cell, setup.subject, { run, runs }),
+    directoryOf: (run) => join(out, runDirectory(cell, run)),
+    labelOf: (run) => `${contender.title}, ${scenario.name}, ${column}, run ${run}`,
+  };
+  try {
+    checkPlacement({}, setup.cluster, scenario.members);
+    const plan = await arm.planOf(1);
+    const subject = subjectOf(plan, setup.subject);
+    const tested = { build: await identifyBuild(subject, plan), version: await subject.version?.() };
+    return { ...arm, target: { ...setup, subject }, build: tested.build.digest, tested };
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    return { ...arm, planOf: () => Promise.reject(error) };
+  }
 }

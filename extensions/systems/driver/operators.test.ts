@@ -3,7 +3,7 @@ import type { StepResult } from '../../../harness/model/operator-steps.ts';
 import type { Member, SystemStep } from '../../../harness/model/system.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';
 import { createStepRunner } from './operators.ts';
-import { StartSteps } from './start-steps.ts';
+import { StartSteps } from './system-members.ts';
 
 const faultOf = (id: string, targets: readonly string[], more?: Partial<OperatorFault>): OperatorFault => {
   return { id, type: 'operator', step: 'step', targets, atMs: 0, untilMs: 1000, ...more };

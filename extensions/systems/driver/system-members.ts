@@ -9,15 +9,16 @@ import { SEEDS } from '../../../harness/model/conditions.ts';
 import { formatExitReason } from '../../../harness/model/exit-reason.ts';
 import { foreignNamesOf } from '../../../harness/model/foreign-members.ts';
 import type { Version } from '../../../harness/model/nemesis.ts';
+import { isOperatorFault } from '../../../harness/model/operator-steps.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
 import { channelAt } from '../../../harness/model/upgrade.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { commandOf } from '../member-command.ts';
 import type { DriverCommand } from './run-driver.ts';
-import { StartSteps } from './start-steps.ts';
 import { SystemSeeds } from './system-seeds.ts';
 
 /** Default time for a leaving member to exit by itself before it is killed. */
@@ -139,4 +140,34 @@ export function explainExit({ endsOnPurpose }: AnySystem, exitStatus: string, ou
 function findLine(output: string, pattern: RegExp): string | undefined {
   const found = output.split('\n').find((line) => pattern.test(line));
   return found?.slice(found.search(pattern)).slice(0, MAX_LINE_LENGTH);
+}
+
+/** Finds the operator step that a member's start is part of, such as taking over the place of a dead member. */
+export class StartSteps {
+  readonly #steps: NonNullable<AnySystem['operatorSteps']>;
+  /** Each member's address at its latest start. */
+  readonly #addresses = new Map<string, string>();
+  /** By group, or else by fault, and by member: the address of the replaced member, which stays the same for a retry. */
+  readonly #replaced = new Map<string, string | undefined>();
+
+  constructor({ operatorSteps = {} }: Pick<AnySystem, 'operatorSteps'>) {
+    this.#steps = operatorSteps;
+  }
+
+  /** Call at each start of a member, with the faults that are active then. */
+  of({ name, address }: Pick<Member, 'name' | 'address'>, active: readonly PlannedFault[] = []): Member['step'] {
+    const fault = active
+      .filter(isOperatorFault)
+      .findLast(({ step, targets }) => this.#steps[step]?.timing === 'at-start' && targets.includes(name));
+    const replaces = fault?.replaces ?? name;
+    const key = `${fault?.group ?? fault?.id} ${replaces}`;
+    if (fault !== undefined && !this.#replaced.has(key)) this.#replaced.set(key, this.#addresses.get(replaces));
+    this.#addresses.set(name, address);
+    if (fault === undefined) return undefined;
+    return {
+      name: fault.step,
+      fault: fault.id,
+      replaces: { name: replaces, address: this.#replaced.get(key) ?? address },
+    };
+  }
 }

@@ -6,6 +6,8 @@ import { execa } from 'execa';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
 import { removeLeftBuilds } from '../../app/revisions/image-tags.ts';
+import { readSuiteText, suiteFileIn } from '../../gates/suite/file/find-file.ts';
+import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { environmentFor } from '../../host/environment.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { programPath } from '../../host/program-path.ts';
@@ -17,7 +19,6 @@ import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } fr
 import { Job } from './job.ts';
 import { printWarning } from './print-warning.ts';
 import { hasResult, runCommit, runWithBaseline } from './run-sides.ts';
-import { runsSuite, suiteArgs } from './suite-args.ts';
 
 function setOutput(environment: Environment, name: string, value: string | number): void {
   appendFileSync(requiredVariable(environment, 'GITHUB_OUTPUT'), `${name}=${value}\n`);
@@ -104,4 +105,28 @@ export async function gateStep({ environment }: CliIo): Promise<number> {
   });
   appendFileSync(summary, stdout);
   return exitCode ?? EXIT.internal;
+}
+
+// Without the input `args`, the action is `hearsay test --against BASELINE`.
+
+const runsSuite = ({ ARGS = '' }: Environment): boolean => ARGS.trim() === '';
+
+/** Returns the flags of `hearsay test`. Throws a UserError. */
+function suiteArgs({ SUITE, BUILD, SLO, RUNS, BASELINE, ALLOW_REGRESSION }: Environment): string[] {
+  const file = findFile(SUITE || undefined);
+  for (const [name, value] of Object.entries({ build: BUILD, slo: SLO }))
+    if (value?.trim()) throw new UserError(`the input ${name} needs the input args`, value, `move it into ${file}`);
+  return [
+    ...['--file', file],
+    ...(RUNS ? ['--runs', RUNS] : []),
+    ...(BASELINE ? ['--against', BASELINE] : []),
+    ...(BASELINE && ALLOW_REGRESSION === 'true' ? ['--allow-regression'] : []),
+  ];
+}
+
+function findFile(given: string | undefined): string {
+  const file = given === undefined ? suiteFileIn('.') : readSuiteText(given).path;
+  if (file !== undefined) return file;
+  const hint = 'name the file in the input file, or give args flags of hearsay nemesis, such as --partition';
+  throw new UserError(`the input args is empty, and there is no ${SUITE_FILE}`, undefined, hint);
 }

@@ -1,9 +1,34 @@
 /** The terminal output of `hearsay list`: an index of all names, an overview of one kind, and full entries. */
 
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
+import type { MetricSpec } from '../../facts/metrics/declaration.ts';
+import { metricFields } from '../../facts/metrics/describe-metric.ts';
 import { DEFAULT_CLAIM_SOURCE } from '../../model/channel-claims.ts';
+import { STATISTICS } from '../../model/measurements.ts';
 import { type Catalogue, KINDS, type Kind, type ProtocolEntry } from './list-catalogue.ts';
-import { declarationLines, METRIC_FORM, overviewLines } from './list-metrics.ts';
+
+// The metrics in `hearsay list`.
+
+const METRIC_FORM = 'in an SLO file: KEY, KEY.STATISTIC, or SCOPE/KEY.STATISTIC';
+
+/** Prints a whole declaration. */
+function declarationLines(spec: MetricSpec, terminal: Terminal): string[] {
+  const statistics = spec.shape === 'distribution' ? [['statistics', STATISTICS.join(', ')] as const] : [];
+  return [
+    `${terminal.paint('bold', spec.name)}: ${spec.title}`,
+    ...wrap('  ', spec.doc, terminal),
+    ...[...metricFields(spec), ...statistics].flatMap(([label, text]) => wrap(`  ${label}: `, text, terminal, 4)),
+  ];
+}
+
+/** Prints each metric's key, name, unit and sentence. */
+function overviewLines(specs: readonly MetricSpec[], terminal: Terminal): string[] {
+  const entries = specs.flatMap(({ name, title, unit, shape, doc }) => [
+    `${terminal.paint('bold', name)}: ${title} (${unit}${shape === 'distribution' ? ', distribution' : ''})`,
+    ...wrap('    ', doc, terminal),
+  ]);
+  return [METRIC_FORM, '', ...entries];
+}
 
 const HEADINGS: Readonly<Record<Kind, string>> = {
   protocols: 'PROTOCOLS (--protocol NAME)',

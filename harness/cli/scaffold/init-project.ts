@@ -9,6 +9,7 @@ import { readSuiteText, suiteFileIn } from '../../gates/suite/file/find-file.ts'
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { measureSuite } from '../../gates/suite/proposal/measure.ts';
+import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
 import { type Options, standardScenarios, withDefaults } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { newSuiteText, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
@@ -16,12 +17,12 @@ import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
+import { expectationLabel } from '../../model/expectation.ts';
 import { FILES } from '../../run/store/store.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { chooseInitSubject } from './init-subject.ts';
 import { ignoreFiles, packageDir } from './project.ts';
-import { proposalsText } from './show-proposals.ts';
 import { workflowFor } from './workflow.ts';
 import { writeNewFiles } from './write-files.ts';
 
@@ -131,3 +132,30 @@ function checkCommand({ system, protocol, program, image, binary, cluster }: Opt
   );
   return formatCommand(`${isReal ? 'doctor' : 'nemesis'} ${flags.join(' ')}`);
 }
+
+/** Prints what `init` has measured, with what needs a decision last. */
+function proposalsText(proposals: ReadonlyMap<string, Proposal>): string {
+  const all = [...proposals];
+  const thresholds = all.flatMap(([scenario, { slos, notes }]) => {
+    const lines = [
+      ...slos.map(
+        ({ name, threshold, comment }) =>
+          `${name} ${threshold}: ${comment.replace(/^measured | in \d+ runs(?=;)/g, '')}`,
+      ),
+      ...notes,
+    ];
+    return lines.length === 0 ? [] : [scenario, ...lines.map((line) => `  ${line}`)];
+  });
+  const failures = all.flatMap(([scenario, { expect }]) =>
+    expect.map((each) => `  ${scenario}: ${expectationLabel(each)}${each.reason.slice(REVIEW.length)}`),
+  );
+  const problems = all.flatMap(([scenario, { problem }]) => (problem === undefined ? [] : `  ${scenario}: ${problem}`));
+  return [
+    section('Proposed SLOs, with the measured range and the headroom', thresholds),
+    section(`Failures, written as expected and marked ${REVIEW}. Fix each, or write why you accept it.`, failures),
+    section('Scenarios that are not ready. Remove the cause or the scenario, and run init again.', problems),
+  ].join('');
+}
+
+const section = (title: string, lines: readonly string[]): string =>
+  lines.length === 0 ? '' : `${paragraphs(title, ...lines)}\n`;

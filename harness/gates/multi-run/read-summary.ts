@@ -6,13 +6,14 @@ import { isDirectory, readText } from '../../app/execution/files.ts';
 import { rejectSuiteDirectory } from '../../app/execution/suite-directory.ts';
 import { UserError } from '../../model/errors.ts';
 import { MARKERS } from '../../run/store/store.ts';
+import { DEFINITIONS } from '../../slo/definitions.ts';
 import { MAX_RUNS } from '../../slo/run-counts.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
-import { remeasuredSummary } from './current-summary.ts';
 import { storedChangeThreshold } from './output-files.ts';
 import { storedContext } from './result-files.ts';
 import type { FinishedRuns } from './series-summary.ts';
 import type { StoredRunsOptions } from './stored-runs.ts';
+import { hasAllHistories, recheckStoredRuns } from './stored-runs.ts';
 
 /** Reads a summary. If its values follow other definitions, they are computed again where the histories are there. */
 export async function readCurrentSummary(path: string, options: StoredRunsOptions): Promise<Summary> {
@@ -41,4 +42,25 @@ export function storedSeries(dir: string, summary: Summary): FinishedRuns & { re
   const path = join(dir, MARKERS.baseline);
   const baseline = existsSync(path) ? readSummary(path) : undefined;
   return { ...storedContext(dir), dir, summary, baseline, change: storedChangeThreshold(dir) };
+}
+
+/**
+ * Brings the summary of another version of hearsay up to date, by judging its runs again from their histories. Returns the summary of the
+ * runs in `dir` by today's definitions, and writes nothing. Returns undefined if the stored one already follows them, or if any run cannot
+ * be judged again: values of two definitions must not be mixed.
+ */
+async function remeasuredSummary(
+  { definitions }: Pick<Summary, 'definitions'>,
+  dir: string,
+  options: StoredRunsOptions,
+): Promise<Summary | undefined> {
+  if (definitions === DEFINITIONS || !hasAllHistories(dir)) return undefined;
+  options.log?.(`${dir} is from another version of hearsay: computing its metrics again from the histories\n`);
+  try {
+    return (await recheckStoredRuns(dir, options)).summary();
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    options.log?.(`the metrics cannot be recomputed: ${error.message}\n`);
+    return undefined;
+  }
 }

@@ -4,8 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { expect, it } from 'vitest';
 import { Script, sourceOf } from '../../../extensions/sandbox/js/script.ts';
 import { MemoryDisk } from '../../../extensions/sandbox/memory-disk.ts';
-import { threadCpuMs } from './thread-cpu.ts';
-import { rerunIfStalled, runWithWatchdog } from './watchdog.ts';
+import { rerunIfStalled, runWithWatchdog, threadCpuMs } from './watchdog.ts';
 
 const CPU_LIMIT_MS = 100;
 

@@ -9,17 +9,14 @@ import type { GoSource } from '../../../../harness/model/go-source.ts';
 import { runGo, SIMULATOR_TARGET } from '../../../sandbox/go-command.ts';
 import { applyPatches } from './apply-patches.ts';
 import { BuildDirectory } from './build-directory.ts';
-import { suspectRequirements } from './downgrades.ts';
 import { instrument, packagesToCover } from './instrument.ts';
 import { type GoPackage, listPackages, type RunInBuild } from './list-packages.ts';
 import { type LocatedPackage, locatePackage } from './locate-package.ts';
 import type { ModuleVersion } from './module-copies.ts';
 import { HEARSAY_MODULE, type ModuleSetup, type Replacement, setUpModule } from './module-setup.ts';
-import { leaveOutOptional } from './optional-glue.ts';
 import { goPath, serviceOverlay } from './overlay.ts';
 import { compileRefusal, loadRefusal, notMainRefusal } from './package-refusals.ts';
 import { builtInPorts } from './ports.ts';
-import { testedModule } from './tested-module.ts';
 
 export interface ServiceBuild {
   readonly located: LocatedPackage;
@@ -172,4 +169,76 @@ export function mainPackages({ located, run }: ServiceBuild): string[] {
     const path = posix.relative(posix.join(Module?.Path ?? '', subdirectory), ImportPath);
     return given.startsWith('./') ? `./${join(given, path)}` : join(given, path);
   });
+}
+
+/**
+ * Go selects the newest required version of each module, with which an old version of a library may not compile. After a failed build,
+ * returns those of the library's requirements that may be the cause: they lack a package, or a package of the library that imports them has
+ * an error. The others keep their versions, since old ones often have no implementation for the simulator.
+ */
+function suspectRequirements(
+  library: string,
+  required: readonly ModuleVersion[],
+  stderr: string,
+  packages: readonly GoPackage[],
+): ModuleVersion[] {
+  const missing = packages.filter(({ Dir }) => Dir === undefined);
+  const imports = packages
+    .filter(({ ImportPath, Module }) => Module?.Path === library && stderr.includes(`# ${ImportPath}\n`))
+    .flatMap(({ Imports = [] }) => Imports);
+  const imported = packages.filter(({ ImportPath }) => imports.includes(ImportPath));
+  return required.filter(
+    ({ Path, Version }) =>
+      missing.some(({ ImportPath }) => `${ImportPath}/`.startsWith(`${Path}/`)) ||
+      imported.some(
+        ({ Module }) => Module?.Path === Path && Module.Version !== Version && Module.Replace === undefined,
+      ),
+  );
+}
+
+/**
+ * Files of a main package that are named `optional_*.go` use what other versions of a library may lack. After a failed build, hides those
+ * that have an error or import a package that has one. Returns their names.
+ */
+function leaveOutOptional(stderr: string, packages: readonly GoPackage[], build: BuildDirectory): string[] {
+  const broken = new Set<string>(stderr.match(/(?<=^# )\S+/gm));
+  for (const listed of packages)
+    if (listed.Error !== undefined || listed.Imports?.some((path) => broken.has(path))) broken.add(listed.ImportPath);
+  const { Dir = '', GoFiles = [], Imports = [] } = packages.at(-1) ?? {};
+  // Indented lines only add to an error elsewhere.
+  const withErrors: readonly string[] = stderr.match(/(?<=^\S*)optional_[^\s/:]*\.go(?=:\d)/gm) ?? [];
+  const importsBroken = (name: string): boolean =>
+    Imports.some((path) => broken.has(path) && build.read(join(Dir, name))?.includes(`"${path}"`));
+  const names = GoFiles.filter(
+    (name) => name.startsWith('optional_') && (withErrors.includes(name) || importsBroken(name)),
+  );
+  for (const name of names) build.overlay(join(Dir, name), undefined);
+  return names;
+}
+
+/**
+ * Finds out where Go takes the module under test from. `packages` has the main package last, and `located` has the versions of the copies
+ * that Go sees as directories. Returns undefined if Go cannot load the module. Throws a UserError if the program does not use it: Go would
+ * ignore its replacement.
+ */
+function testedModule(
+  { replacement, module: declared }: GoSource,
+  packages: readonly GoPackage[],
+  located: readonly (LocatedPackage | undefined)[],
+): BuiltModule | undefined {
+  const usual = declared ?? packages.at(-1)?.Module?.Path;
+  const path = replacement?.module ?? usual;
+  const module = packages.find(({ Module }) => Module !== undefined && Module.Path === path)?.Module;
+  if (replacement !== undefined && module?.Main === true) {
+    const what = `this build lacks the package ${packages.at(-1)?.ImportPath}`;
+    throw new UserError(what, replacement.from, 'pass the root of a checkout that has it');
+  }
+  if (module === undefined) {
+    if (path === undefined || packages.some(({ Dir }) => Dir === undefined)) return undefined;
+    const hint = replacement === undefined ? 'correct go.module' : `pass the root of a checkout of ${usual}`;
+    throw new UserError(`the program does not depend on the module ${path}`, replacement?.from, hint);
+  }
+  const directory = realpathSync(module.Dir);
+  const { Path, Version } = located.find((one) => one?.moduleRoot === directory)?.published ?? module.Replace ?? module;
+  return Version === undefined ? { path: module.Path, directory } : { path: Path, version: Version };
 }

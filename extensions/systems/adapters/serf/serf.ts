@@ -17,12 +17,12 @@ import type {
   RunEvidence,
   SettingsSpec,
 } from '../../../../impl/protocol.ts';
-import { settingsOf } from '../../../../impl/protocol.ts';
+import { type Data, type Outcome, settingsOf } from '../../../../impl/protocol.ts';
 import { encryptSetting, gossipKeyOf, isolatedByKey } from '../shared/cluster-identity.ts';
 import { flagSettings, flagValue, parseEndpoint } from '../shared/command-line.ts';
 import { configValue } from '../shared/config-rules.ts';
 import { successorOf } from '../shared/disruptions.ts';
-import { userEventClaims } from '../shared/event-claims.ts';
+import { TOPIC, userEventClaims } from '../shared/event-claims.ts';
 import { unlessStarted } from '../shared/ignored-settings.ts';
 import { MEMBER_METADATA, metadataClaims } from '../shared/member-metadata.ts';
 import { memberlistBounds, serfReconnectMs } from '../shared/memberlist.ts';
@@ -33,11 +33,38 @@ import { reapedMembers, SERF_RETENTION_MS, serfRetentionMs } from '../shared/ser
 import { serfSteps } from '../shared/serf-steps.ts';
 import { type NamedEntry, viewOfEntries } from '../shared/view-entries.ts';
 import { parseJsonProperties, readSerfConfig, tagsOf } from './serf-config.ts';
-import { SerfEvents } from './serf-events.ts';
 import { serfCommandLine } from './serf-flags.ts';
 import { readBackSerf } from './serf-read-back.ts';
 import { PORT, SerfRpc } from './serf-rpc.ts';
 import { SerfTags } from './serf-tags.ts';
+
+/** Sends and receives the user events of one Serf agent. */
+class SerfEvents {
+  readonly #connect: () => SerfRpc;
+  readonly #subscription: SerfRpc;
+
+  constructor(connect: () => SerfRpc) {
+    this.#connect = connect;
+    this.#subscription = this.#connect();
+  }
+
+  /** Each event has its own connection, because a connection handles one call at a time. Coalescing would keep only the latest. */
+  async publish(value: Data): Promise<Outcome> {
+    const event = { Name: TOPIC, Payload: String(value), Coalesce: false };
+    await withClient(this.#connect(), (rpc) => rpc.call('event', false, event));
+    return { type: 'ok' };
+  }
+
+  subscribe(deliver: (value: Data) => void): Promise<void> {
+    return this.#subscription.stream(`user:${TOPIC}`, (record) =>
+      deliver(Buffer.from((record as { readonly Payload: string | null }).Payload ?? '').toString()),
+    );
+  }
+
+  close(): void {
+    this.#subscription.close();
+  }
+}
 
 export type SerfSettings = {
   readonly profile: 'lan' | 'wan' | 'local';

@@ -1,19 +1,19 @@
 /** Reads hearsay.yaml. Every command checks the whole file, and a mistake throws a one-line UserError with its line. */
 
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { readFaults } from '../../../library/read-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import type { Expectation, ScopedExpectation } from '../../../model/expectation.ts';
 import { formsOf, parseExpectations } from '../../../model/violation-forms.ts';
 import type { Slo } from '../../../slo/slo-file.ts';
 import type { Scenario, Suite } from '../suite.ts';
-import { carriedExpectations } from './carried-expectations.ts';
 import { readSuiteText } from './find-file.ts';
 import { atEntry } from './key-errors.ts';
 import { EXTENSION_KEY, keysOf, PLACES, type Place, RESERVED_NAMES, SCENARIO_NAME } from './keys.ts';
 import { checkScenarioCount, createTotalsCheck } from './limits.ts';
 import { type Options, optionsOf } from './options.ts';
 import { withResolvedPaths } from './paths.ts';
-import { inheritedSubject, usableOptions } from './section-subject.ts';
 import { createSloReader } from './slos.ts';
 import {
   type Entry,
@@ -145,4 +145,61 @@ function expectationsOf(entry: Entry | undefined): Expectation[] {
     for (const item of items) if (item.type === 'mapping') parse(item, item.entries[0]?.where);
     return parse(value);
   });
+}
+
+// Which expected failures of scenarios also apply to the plans that `explore` and `capacity` generate.
+
+/** A failure under other values of these may be due to them. The faults of a saved plan are not among the options. */
+const SAME_OPTIONS = [
+  'system',
+  'protocol',
+  'program',
+  'binary',
+  'image',
+  'config',
+  'set',
+  'upgradeTo',
+  'plan',
+] as const;
+
+/** `section` has the options of the command. Each expectation needs all kinds of fault of its scenario. */
+function carriedExpectations(scenarios: readonly Scenario[], section: Options): ScopedExpectation[] {
+  return scenarios
+    .filter(({ options }) => SAME_OPTIONS.every((name) => isDeepStrictEqual(options[name], section[name])))
+    .flatMap(({ options, expect }) => {
+      const faults = readFaults(options).map(({ nemesis }) => nemesis.type);
+      return expect.map((each) => ({ ...each, faults }));
+    });
+}
+
+// What `capacity` and `explore` inherit from the top of hearsay.yaml. Its other options describe the runs of scenarios.
+
+const KINDS = ['system', 'protocol', 'program'];
+const DETAILS = ['binary', 'image', 'config', 'set', 'strict', 'cluster', 'attach', 'dockerHost', 'context'];
+
+/** A section that names a subject of another kind, such as a protocol that models the system, inherits nothing. */
+function inheritedSubject(shared: Options, own: readonly string[]): Options {
+  if (KINDS.some((kind) => shared[kind] === undefined && own.includes(kind))) return {};
+  // Only systems have a choice of backend here.
+  const hasBackend = shared.system !== undefined && shared.cluster !== 'auto';
+  const names = [...KINDS, ...DETAILS].filter((name) => name !== 'cluster' || hasBackend);
+  return Object.fromEntries(Object.entries(shared).filter(([name]) => names.includes(name)));
+}
+
+/** Drops the inherited options that the command lacks, each with a note. Throws a UserError if no subject is left. */
+function usableOptions(all: Options, { command, options: known, label }: Place, path: string) {
+  const kinds = KINDS.filter((kind) => known.has(kind));
+  if (kinds.every((kind) => all[kind] === undefined)) {
+    const given = KINDS.find((kind) => all[kind] !== undefined);
+    throw new UserError(`${path}: ${command} needs a ${kinds.join(' or a ')}`, given, `name one ${label}`);
+  }
+  const isUsable = ([name, value]: [string, unknown]): boolean =>
+    known.has(name) && (command !== 'capacity' || name !== 'cluster' || value === 'sim');
+  const entries = Object.entries(all);
+  return {
+    options: Object.fromEntries(entries.filter(isUsable)),
+    notes: entries
+      .filter((entry) => !isUsable(entry))
+      .map(([name, value]) => `${command} ignores ${name}: ${value} in ${path}`),
+  };
 }
