@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { PendingFeedback } from './contacts.ts';
 import { type HotRumors, markHot, nextBatches } from './hot-rumors.ts';
 import { DATAGRAM_BYTES, type Rumor, rumorBytes } from './messages.ts';
-import { PendingFeedback } from './rumor.ts';
 
 const LARGE = 'x'.repeat(500);
 const rumor = (sequence: number, value = LARGE): Rumor => ['n1', 1, sequence, value];

@@ -16,7 +16,7 @@ import { ensureImported } from '../../../harness/clusters/docker/image/image.ts'
 import { collectImageFiles } from '../../../harness/clusters/docker/image/image-files.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
-import { markersIn, markersInFiles } from '../../../harness/test/secrets/places.testkit.ts';
+import { markersIn, markersInFiles } from '../../systems/test/secrets/places.testkit.ts';
 import { rolloutOf, stepsOf } from '../attached/rollout.testkit.ts';
 
 const SUBNET = '198.18.173';

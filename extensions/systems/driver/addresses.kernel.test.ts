@@ -2,7 +2,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('serf', 'apt-get install serf');
 

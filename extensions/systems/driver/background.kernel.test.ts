@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { enterProject } from '../../../harness/app/subjects/project.testkit.ts';
 import { TestController } from '../../../harness/clusters/common/controller.testkit.ts';
-import { TestMachine } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { TestMachine, whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
-import { whySystemCannotRun } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('serf', 'apt-get install serf');
 

@@ -3,8 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { consul } from '../adapters/consul/consul.ts';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('consul', consul.install);
 

@@ -1,7 +1,8 @@
 /** Runs real Serf agents that resolve their seeds through the run's own DNS server. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('serf', 'apt-get install serf');
 

@@ -2,7 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const CASES = [
   {

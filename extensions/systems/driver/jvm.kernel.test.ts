@@ -1,9 +1,10 @@
 /** Runs real Cassandra and Pekko Cluster through the CLI: members detect a crash, converge, and keep all acknowledged writes. */
 import { describe, expect, it } from 'vitest';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { cassandra } from '../adapters/cassandra/cassandra.ts';
 import { pekko } from '../adapters/pekko/pekko.ts';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const SYSTEMS: readonly (readonly [system: AnySystem, time: string])[] = [
   [pekko, '40s'],

@@ -3,12 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'vitest';
-import { netnsSkipReason } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { netnsSkipReason, whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { addressOf, DEVICE, HUB } from '../../../harness/clusters/netns/star-topology.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
 import { readMetric } from '../../../harness/model/measurements.ts';
 import { fixture } from '../../../harness/test/adoption/adoption.testkit.ts';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const ETHERNET_HEADER = 14;
 const MTU = 1500;

@@ -2,9 +2,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { readMetric } from '../../../harness/model/measurements.ts';
 import { readKnownFailure } from '../known-failures/known-failures.ts';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const isX64 = process.arch === 'x64';
 if (!isX64) console.error('SKIPPED: a real Redis Cluster: needs x86-64, to turn its clocks');

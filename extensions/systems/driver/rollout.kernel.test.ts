@@ -1,6 +1,7 @@
 /** Rolls out a real Redis Cluster, with an upgrade of its settings. */
 import { expect, it } from 'vitest';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('redis-server', 'apt-get install redis-server');
 

@@ -1,7 +1,8 @@
 /** Operator steps that fail halfway and are tried again, and a preloaded state, on real processes. */
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('redis-server', 'apt-get install redis-server');
 const example = (file: string) => fileURLToPath(new URL(`../../../examples/replacement/${file}`, import.meta.url));

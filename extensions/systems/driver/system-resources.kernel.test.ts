@@ -13,10 +13,10 @@ import {
   startTestEngine,
   type TestEngine,
 } from '../../../harness/clusters/docker/engine.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { parseExitReason } from '../../../harness/model/exit-reason.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { findCpuControl, groupOf } from '../../../nemesis/linux/cpu.ts';
-import { whySystemCannotRun } from './system-runs.testkit.ts';
 
 const TITLE = 'resource faults of a real system';
 const control = findCpuControl();

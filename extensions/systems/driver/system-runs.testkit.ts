@@ -5,19 +5,9 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { readHistoryLines } from '../../../harness/cli/command-run.testkit.ts';
 import { TestController } from '../../../harness/clusters/common/controller.testkit.ts';
-import { netnsSkipReason, TestMachine } from '../../../harness/clusters/netns/requirements.testkit.ts';
-import { hasProgram } from '../../../harness/clusters/requirements.ts';
+import { TestMachine } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { RunVerdict, Verdict } from '../../../harness/model/verdict.ts';
-
-/** Logs and returns why the system cannot run here, or returns undefined if it can. `install` is the installation hint. */
-export async function whySystemCannotRun(program: string, install: string): Promise<string | undefined> {
-  const reason = hasProgram(process.env, program)
-    ? (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'))
-    : install;
-  if (reason !== undefined) console.error(`SKIPPED: real members of ${program}: ${reason}`);
-  return reason;
-}
 
 export interface SystemTestOutcome {
   readonly verdict: RunVerdict;

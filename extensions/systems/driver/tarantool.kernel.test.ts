@@ -1,6 +1,7 @@
 /** Runs Tarantool's real SWIM through the CLI: members detect a crash and report incarnations. */
 import { expect, it } from 'vitest';
-import { SystemTestRunner, whySystemCannotRun } from './system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const skipReason = await whySystemCannotRun('tarantool', 'apt-get install tarantool');
 

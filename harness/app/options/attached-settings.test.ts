@@ -1,8 +1,4 @@
 import { expect, it } from 'vitest';
-import { alertmanager } from '../../../extensions/systems/adapters/alertmanager/alertmanager.ts';
-import { redis } from '../../../extensions/systems/adapters/redis/redis.ts';
-import { serf } from '../../../extensions/systems/adapters/serf/serf.ts';
-import { systems } from '../../../extensions/systems/registry.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { BASE_REQUEST } from '../../cli/common/plan-request.ts';
@@ -12,6 +8,7 @@ import { makePlan } from '../../plan/make-plan.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { completeAdapter } from '../../subjects/adapter/custom-adapter.ts';
 import { createRegistry } from '../registry.ts';
+import { alertmanager, redis, serf, systems } from '../subjects/builtin-systems.testkit.ts';
 import { ReportedSettings } from './attached-settings.ts';
 import { parseOverride } from './parse-options.ts';
 

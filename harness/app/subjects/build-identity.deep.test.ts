@@ -1,11 +1,11 @@
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { serf } from '../../../extensions/systems/adapters/serf/serf.ts';
 import { isSameBuild } from '../../model/build.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import { planRuns } from '../options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../options/run-request.ts';
 import { identifyBuild } from './build-identity.ts';
+import { serf } from './builtin-systems.testkit.ts';
 import { chooseSubject } from './choose-subject.ts';
 import { sha256 } from './identity/digest.ts';
 import { adapterOf, commit, enterProject, protocolWithFanout, writeFiles } from './project.testkit.ts';

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { redis } from '../../../extensions/systems/adapters/redis/redis.ts';
-import { systems } from '../../../extensions/systems/registry.ts';
+import { redis, systems } from '../../app/subjects/builtin-systems.testkit.ts';
 import type { AttachedCluster } from '../../app/subjects/subject.ts';
 import type { Plan } from '../../model/plan.ts';
 import { callCli } from '../call-cli.testkit.ts';

@@ -10,10 +10,12 @@ import type { Random } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { type Authenticator, encodeFrame, type WireFrame } from '../../../impl/wire/frame.ts';
-import { defaultPlan } from '../../../tools/bench/plans.ts';
+import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import { ANALYZER_DEPENDENCIES } from '../../app/registry.testkit.ts';
+import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { type MemberReport, pairKey } from '../../clusters/common/control.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
+import type { Plan } from '../../model/plan.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { split } from '../../util/rng.ts';
 import { MemberNode } from './member-node.ts';
@@ -46,7 +48,7 @@ function recordMessages(): RecordedMessage[] {
   );
   // With the codec on, every message passes through its protocol's `decode`.
   const open = createOpenSim(recording, { codec: true });
-  runPlanSync({ plan: defaultPlan({ timeMs: 5000 }), cluster: 'sim', open, deps: ANALYZER_DEPENDENCIES });
+  runPlanSync({ plan: suitePlan(), cluster: 'sim', open, deps: ANALYZER_DEPENDENCIES });
   return [...byKind.values()].flat();
 }
 
@@ -72,7 +74,7 @@ it(`survives ${COUNT} bad datagrams without changing a view`, async () => {
     life: 1,
     boot: 1,
     roster,
-    channels: defaultPlan({}).channels,
+    channels: suitePlan().channels,
     seed: 'datagrams',
     cluster: CLUSTER,
     stateFile: join(directory, 'state.jsonl'),
@@ -185,4 +187,8 @@ function randomJunk(random: Random, depth: number): unknown {
   const inner = Array.from({ length: random.int(4) }, () => randomJunk(random, depth - 1));
   if (pick % 2 === 0) return inner;
   return Object.fromEntries(inner.map((value, index) => [`${'kuisvd'[random.int(6)]}${index}`, value]));
+}
+
+function suitePlan(): Plan {
+  return planFromOptions(protocolSubject(), { seed: 'bench', time: 5000 });
 }

@@ -1,6 +1,6 @@
 /** Broadcasts through adapters: by a polled list with a view, and by a callback without one. */
 import { describe, it } from 'vitest';
-import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
 import { useNemesis } from './adoption.testkit.ts';
 

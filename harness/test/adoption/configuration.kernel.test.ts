@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, it } from 'vitest';
-import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

@@ -1,5 +1,5 @@
 import { describe, it } from 'vitest';
-import { whySystemCannotRun } from '../../../extensions/systems/driver/system-runs.testkit.ts';
+import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { readMetric } from '../../model/measurements.ts';
 import { useNemesis } from './adoption.testkit.ts';
 

@@ -9,6 +9,7 @@ import { alertmanager } from '../../adapters/alertmanager/alertmanager.ts';
 import { consul } from '../../adapters/consul/consul.ts';
 import { redis } from '../../adapters/redis/redis.ts';
 import { serf } from '../../adapters/serf/serf.ts';
+import { nativeConfigOf } from '../native-config.ts';
 
 const SYSTEMS = { alertmanager, consul, redis, serf };
 
@@ -27,7 +28,7 @@ export function writeFiles(root: string, files: Files): string {
 
 export function readConfigOf(name: SystemName, files: Files, selector = ''): PlannedConfig {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-flags-'));
-  const subject = { ...SYSTEMS[name], only: SYSTEMS[name] } as unknown as Subject;
+  const subject = { only: SYSTEMS[name], config: nativeConfigOf(SYSTEMS[name]) } as unknown as Subject;
   try {
     return readSystemConfig(writeFiles(root, files) + selector, subject).planned;
   } finally {
