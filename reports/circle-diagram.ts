@@ -7,7 +7,7 @@ import { html, type Markup } from './html.ts';
 
 /**
  * The cluster at one moment; `truth` is each member's real state. Members are indexes into `names`; state codes are those of
- * play/recording.ts.
+ * extensions/playground/view/recording.ts.
  */
 export interface ClusterSnapshot {
   readonly names: readonly string[];

@@ -1,5 +1,5 @@
 /**
- * The playground's demo that replays real Redis: a failing run beside its control. keep-redis-scene.testkit.ts generates its data from two
+ * The playground's demo that replays real Redis: a failing run beside its control. tools/redis-scene.testkit.ts generates its data from two
  * runs.
  */
 

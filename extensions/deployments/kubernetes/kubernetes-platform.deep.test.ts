@@ -15,7 +15,7 @@ const { respond, calls } = fakeKubectl();
 const platform = () => new KubernetesPlatform(testKubectl(), 'a1', 'ours');
 
 const SERVER = 'redis-server *:7000 [cluster]';
-/** Builds the output of the listing script in pod-processes.ts. */
+/** Builds the output of the listing script in kubernetes-platform.ts. */
 const listing = (...commands: readonly string[]): string => commands.map((command) => `${command}\0\u001e\n`).join('');
 const FORBIDDEN = '!Error from server (Forbidden): pods "redis-0" is forbidden: cannot create resource "pods/exec"';
 
