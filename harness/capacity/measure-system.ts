@@ -37,9 +37,9 @@ export async function prepareSystem(name: string, options: CapacityOptions, cont
   const { protocols } = context;
   const { binary, image, cluster } = options;
   const subject = await SYSTEMS.one.resolve(name, { binary, image, cluster });
-  if (cluster === 'sim' && !subject.isSimulated)
+  if (cluster === 'sim' && !subject.simulation.isSimulated)
     throw new UserError(
-      subject.whyNotSimulated ?? 'an image cannot run in the simulator',
+      subject.simulation.whyNot ?? 'an image cannot run in the simulator',
       '--cluster sim',
       'leave it out',
     );
@@ -71,7 +71,7 @@ export async function measureSystem(
   const log = (line: string): void => context.log(`${line}\n`);
   const { setup, request, runs, slos, out, seed, earlierSeed } = await prepareSystem(name, options, context);
   const { subject, config } = setup;
-  const build = (await subject.version?.()) ?? subject.only.name;
+  const build = (await subject.identity.version()) ?? subject.only.name;
 
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
   if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n` });

@@ -82,7 +82,7 @@ export async function executeMissing({
   const minutes = Math.ceil(Math.max(...missing.map(({ plan }) => plan.closing.healAtMs)) / 60_000);
   if (missing.length > 0)
     log(
-      `${missing.length} of ${plural(runs.length, 'run')} to do, each of about ${minutes} min${subject.isSimulated ? ' of virtual time' : ''}`,
+      `${missing.length} of ${plural(runs.length, 'run')} to do, each of about ${minutes} min${subject.simulation.isSimulated ? ' of virtual time' : ''}`,
     );
   let done = runs.length - missing.length;
   const legacyMarkerIn = (directory: string) => {

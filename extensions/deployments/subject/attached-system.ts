@@ -152,18 +152,18 @@ export async function attachedSystem(
   const switches = Object.entries(REPEATED_SWITCHES).flatMap(([name, flag]) =>
     options[name as keyof typeof REPEATED_SWITCHES] ? flag : [],
   );
+  const images = [...new Set(members.flatMap(({ image }) => image ?? []))];
   return {
     kind: 'attached',
-    buildInputs: () => [unidentified('cluster', selector)],
     only: system,
     choices: registry.catalog,
     registry,
     clusters: [cluster],
-    isSimulated: false,
+    simulation: { isSimulated: false },
     flags: [...options.flags, '--attach', selector, ...switches, ...target.flags],
-    async version() {
-      const images = [...new Set(members.flatMap(({ image }) => image ?? []))];
-      return images.length === 0 ? undefined : withImage(system.name, images.join(', '));
+    identity: {
+      version: async () => (images.length === 0 ? undefined : withImage(system.name, images.join(', '))),
+      inputs: () => [unidentified('cluster', selector)],
     },
     describe: async ({ faults }) =>
       [

@@ -46,7 +46,7 @@ export function protocolsInPods({ image, context }: PodFlags, protocols: Protoco
     defaults: { ...subject.defaults, cluster: 'kubernetes' },
     flags: ['--image', image, ...pods.flags],
     describe: pods.describe,
-    buildInputs: (plan) => [...subject.buildInputs(plan), pulledImage(image)],
+    identity: { ...subject.identity, inputs: (plan) => [...subject.identity.inputs(plan), pulledImage(image)] },
     async open() {
       const { kubernetesProtocolBackend } = await import(
         '../../../extensions/deployments/kubernetes/protocols-backend.ts'
@@ -74,13 +74,15 @@ export function systemInPods(
     ...subject,
     kind: 'image',
     clusters: ['kubernetes'],
-    simulated: undefined,
-    version: async () => version,
-    buildInputs: (plan) => [
-      ...imagesOf(image, newBuild).map(pulledImage),
-      ...containerInputs(system, plan),
-      ...adapterInputs(systemSpec),
-    ],
+    simulation: { ...subject.simulation, counterpart: undefined },
+    identity: {
+      version: async () => version,
+      inputs: (plan) => [
+        ...imagesOf(image, newBuild).map(pulledImage),
+        ...containerInputs(system, plan),
+        ...adapterInputs(systemSpec),
+      ],
+    },
     describe: async (plan) => `${settingsText(plan, system, version)}; ${await pods.describe()}`,
     defaults: { ...subject.defaults, cluster: 'kubernetes' },
     async open() {

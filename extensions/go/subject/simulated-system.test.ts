@@ -14,7 +14,7 @@ const simulated = async (flags: SubjectFlags): Promise<SystemSubject> =>
 test("an adapter's directory is relative to its file", async () => {
   const subject = await simulated({ system: 'examples/go-service/adapter.mjs' });
   expect(subject.builds).toMatchObject({ spec: `${EXAMPLE}/adapter.mjs`, go: { package: EXAMPLE } });
-  expect(await subject.version?.()).toBe('go-service (source: go-service/)');
+  expect(await subject.identity.version()).toBe('go-service (source: go-service/)');
 });
 
 test('--binary and --upgrade-to name Go packages, which keep the files of the source', async () => {
@@ -23,7 +23,7 @@ test('--binary and --upgrade-to name Go packages, which keep the files of the so
   expect([go?.package, newGo?.package]).toEqual([`${ALERTMANAGER}@v0.34.0`, `${ALERTMANAGER}@v0.35.1`]);
   expect(newGo?.files).toHaveProperty(['ui/app/dist/index.html']);
   expect(subject.flags.slice(2)).toEqual(['--binary', go?.package, '--upgrade-to', newGo?.package]);
-  expect(await subject.version?.()).toBe('0.34.0 → 0.35.1');
+  expect(await subject.identity.version()).toBe('0.34.0 → 0.35.1');
 });
 
 test('a directory with Go files is a build, not a configuration', async () => {
@@ -32,7 +32,7 @@ test('a directory with Go files is a build, not a configuration', async () => {
 
 test('a system that only a plan names is simulated too', async () => {
   const { subject } = await resolvePlacement(await simulated({ cluster: undefined }), { cluster: 'sim' }, 3, () => 0);
-  expect(subject).toMatchObject({ isSimulated: true, clusters: ['sim'] });
+  expect(subject).toMatchObject({ simulation: { isSimulated: true }, clusters: ['sim'] });
 });
 
 test.each<[SubjectFlags, RegExp]>([

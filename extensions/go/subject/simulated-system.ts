@@ -34,18 +34,19 @@ export function simulatedSystem(
   return {
     ...real,
     builds,
-    simulated: undefined,
     clusters: ['sim'],
-    isSimulated: true,
+    simulation: { isSimulated: true },
     defaults: { ...real.defaults, cluster: 'sim' },
     startMs: undefined,
     flags: [...real.flags, ...buildFlags(names)],
-    buildInputs: (plan) => [
-      ...[go, newGo ?? []].flat().map((source) => ({ type: 'service' as const, source })),
-      ...commandInputs(system, plan, { isIsolated: true }),
-      ...adapterInputs(spec),
-    ],
-    version: async () => version,
+    identity: {
+      version: async () => version,
+      inputs: (plan) => [
+        ...[go, newGo ?? []].flat().map((source) => ({ type: 'service' as const, source })),
+        ...commandInputs(system, plan, { isIsolated: true }),
+        ...adapterInputs(spec),
+      ],
+    },
     describe: async (plan) => settingsText(plan, system, version),
     open() {
       open ??= openerOf(system, builds);

@@ -37,6 +37,7 @@ export function nodeProgram(command: string | undefined): Subject {
   const registry = createRegistry();
   const isSimulated = command !== undefined && isForSimulator(command);
   const maySimulate = command === undefined || isSimulated || isScript(command);
+  const whyNot = 'the simulator runs only a Go or Rust directory, a JavaScript file or a .wasm file';
   const clusters = clustersFor('program', 'local').filter((name) => maySimulate || name !== 'sim');
   return {
     kind: 'program',
@@ -45,10 +46,7 @@ export function nodeProgram(command: string | undefined): Subject {
     registry,
     // Only the simulator runs WebAssembly.
     clusters: command?.endsWith('.wasm') === true ? ['sim'] : clusters,
-    whyNotSimulated: maySimulate
-      ? undefined
-      : 'the simulator runs only a Go or Rust directory, a JavaScript file or a .wasm file',
-    isSimulated,
+    simulation: { isSimulated, whyNot: maySimulate ? undefined : whyNot },
     flags: ['--program', command ?? 'COMMAND'],
     defaults: {
       nodes: 5,
@@ -59,8 +57,10 @@ export function nodeProgram(command: string | undefined): Subject {
       // Maelstrom numbers its nodes from n0, and some programs rely on that.
       firstNumber: 0,
     },
-    version: async () => (command === undefined ? undefined : programVersion(command)),
-    buildInputs: () => (command === undefined ? [unidentified('file', 'program')] : programInputs(command)),
+    identity: {
+      version: async () => (command === undefined ? undefined : programVersion(command)),
+      inputs: () => (command === undefined ? [unidentified('file', 'program')] : programInputs(command)),
+    },
     messages: () => recorded,
     describe: async (plan) => settingsText(plan, nodes, undefined),
     async open(cluster, flags) {

@@ -155,7 +155,7 @@ async function cellArm(cell: BenchmarkCell, setup: ContenderSetup, runs: number,
     checkPlacement({}, setup.cluster, scenario.members);
     const plan = await arm.planOf(1);
     const subject = subjectOf(plan, setup.subject);
-    const tested = { build: await identifyBuild(subject, plan), version: await subject.version?.() };
+    const tested = { build: await identifyBuild(subject, plan), version: await subject.identity.version() };
     return { ...arm, target: { ...setup, subject }, build: tested.build.digest, tested };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;

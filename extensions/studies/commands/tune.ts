@@ -147,7 +147,7 @@ async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo)
     throw new UserError('there is no setting to try', names, 'choose another protocol');
   }
   const configurations = [undefined, ...candidates].map(configurationOf);
-  const placement = { cluster: subject.isSimulated ? 'sim' : subject.defaults.cluster, subject } as const;
+  const placement = { cluster: subject.simulation.isSimulated ? 'sim' : subject.defaults.cluster, subject } as const;
   checkPlacement({}, placement.cluster, first.members.length);
   const budget = { rounds: options.maxRuns ?? DEFAULTS.runs, budgetMs: options.for ?? DEFAULTS.budgetMs };
   const estimate =
@@ -190,7 +190,7 @@ async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo)
     ...(caveats.length > 0 && { caveats }),
   };
   if (outDir !== undefined) {
-    const version = await subject.version?.();
+    const version = await subject.identity.version();
     for (const [index, { name, planOf }] of configurations.entries()) {
       for (const condition of CONDITIONS) {
         const runs = done.measured[index]?.[condition] ?? [];

@@ -78,7 +78,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   if (newBuild !== undefined) flags.push('--upgrade-to', newBuild.program ?? newBuild.image ?? '');
   if (image === undefined) {
     const subject = managedSystem(adapter, systemSpec, flags, undefined, newBuild);
-    return inProcessAdapter === undefined ? subject : { ...subject, ...IN_PROCESS_OVERRIDES };
+    return inProcessAdapter === undefined ? subject : inProcess(subject);
   }
   flags.push('--image', image);
   if (cluster === 'kubernetes')
@@ -93,12 +93,13 @@ function findBinary(binary: string): string {
   throw new UserError('--binary is not an executable', binary, 'pass an executable file, or a program on the PATH');
 }
 
-/** Subject overrides for an in-process adapter, which only its own process can run, and only on this host. */
-const IN_PROCESS_OVERRIDES = {
+/** Only its own process can run an in-process adapter, and only on this host. */
+const inProcess = (subject: SystemSubject): SystemSubject => ({
+  ...subject,
   clusters: [SYSTEMS_CLUSTER],
-  buildInputs: () => [unidentified('adapter', 'object')],
-  repeat: (plan: string) => `run({ system: yourAdapter, plan: '${plan}' })`,
-};
+  identity: { ...subject.identity, inputs: () => [unidentified('adapter', 'object')] },
+  repeat: (plan) => `run({ system: yourAdapter, plan: '${plan}' })`,
+});
 
 const DEFAULT_MEMBERS = 6;
 
@@ -133,25 +134,29 @@ export function managedSystem(
     choices: registry.catalog,
     registry,
     clusters: clustersFor(kind, defaultCluster),
-    isSimulated: false,
-    whyNotSimulated: system.go === undefined ? withoutSource(system.name, systemSpec) : undefined,
-    simulated: image === undefined ? () => GO_SERVICES.one.simulate(subject, systemSpec) : undefined,
+    simulation: {
+      isSimulated: false,
+      whyNot: system.go === undefined ? withoutSource(system.name, systemSpec) : undefined,
+      counterpart: image === undefined ? () => GO_SERVICES.one.simulate(subject, systemSpec) : undefined,
+    },
     flags,
     config: nativeConfigOf(system),
-    version,
-    buildInputs: (plan) => [
-      ...(location === undefined
-        ? [...commandInputs(system, plan), ...binaryInputs(system, newBuild)]
-        : [
-            ...imagesOf(location.image, newBuild).map((name) => ({
-              type: 'image' as const,
-              name,
-              host: location.host,
-            })),
-            ...containerInputs(system, plan),
-          ]),
-      ...adapterInputs(systemSpec),
-    ],
+    identity: {
+      version,
+      inputs: (plan) => [
+        ...(location === undefined
+          ? [...commandInputs(system, plan), ...binaryInputs(system, newBuild)]
+          : [
+              ...imagesOf(location.image, newBuild).map((name) => ({
+                type: 'image' as const,
+                name,
+                host: location.host,
+              })),
+              ...containerInputs(system, plan),
+            ]),
+        ...adapterInputs(systemSpec),
+      ],
+    },
     describe: async (plan) => settingsText(plan, system, await version()),
     defaults: {
       nodes: system.usualMembers ?? DEFAULT_MEMBERS,

@@ -42,7 +42,7 @@ describe('an upgrade of a real system', () => {
     expect(plan.channels[0]?.upgrade).toEqual({ settings: { nodeTimeoutMs: 5000 }, needsBuild: true });
     expect(planText(plan)).not.toContain(directory);
     expect(subject.flags.slice(-2)).toEqual(['--upgrade-to', newRedis]);
-    expect(await subject.version?.()).toBe('Redis server v=7.0.1 → Redis server v=8.0.2');
+    expect(await subject.identity.version()).toBe('Redis server v=7.0.1 → Redis server v=8.0.2');
   });
 
   it('replaces the old configuration, whose settings return to their defaults', async () => {

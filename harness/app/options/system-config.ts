@@ -25,7 +25,7 @@ export interface SystemConfig {
 export async function loadSystemConfig(path: string | undefined, subject: Subject): Promise<SystemConfig | undefined> {
   if (path === undefined) return undefined;
   // A plan can be made without the program. A run reports why that is unavailable.
-  const version = subject.config && (await subject.version?.().catch(() => undefined));
+  const version = subject.config && (await subject.identity.version().catch(() => undefined));
   return readSystemConfig(path, subject, version);
 }
 

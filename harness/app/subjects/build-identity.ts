@@ -47,7 +47,7 @@ export interface LocatedBuild extends Build {
 /** Returns the build with the paths of its parts, which results leave out. */
 export async function locateBuild(given: Subject, plan: Plan): Promise<LocatedBuild> {
   const subject = subjectOf(plan, given);
-  const inputs = subject.buildInputs(plan);
+  const inputs = subject.identity.inputs(plan);
   const parts = await Promise.all(inputs.filter((input) => input.type !== 'configuration').map(identifyPart));
   const texts = inputs.flatMap((input) => (input.type === 'configuration' ? input.text : []));
   const configuration = sha256(

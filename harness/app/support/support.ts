@@ -83,10 +83,10 @@ export function whyNotOn(cluster: ClusterName, plan: Plan, subject: Subject): st
   const library = libraryOf(plan, subject);
   if (library !== undefined && cluster !== 'sim') return `${library.name} runs only in the simulator`;
   if (subject.clusters.includes(cluster) || missingImage(subject, cluster).length > 0) return undefined;
-  if (cluster === 'sim' && subject.simulated !== undefined) return subject.whyNotSimulated;
+  if (cluster === 'sim' && subject.simulation.counterpart !== undefined) return subject.simulation.whyNot;
   if (subject.only === undefined) return '--image needs --system, or --cluster kubernetes';
   const name = `${subjectName(subject.only)}${subject.kind === 'image' ? ' in an image' : ''}`;
-  return (cluster === 'sim' && subject.whyNotSimulated) || `${name} cannot run on this backend`;
+  return (cluster === 'sim' && subject.simulation.whyNot) || `${name} cannot run on this backend`;
 }
 
 /** Returns the parts of the plan that are not supported on a backend that can run its members. */

@@ -48,7 +48,7 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
     series: new RunSeries({
       plan,
       cluster,
-      version: await subject.version?.(),
+      version: await subject.identity.version(),
       slos: slo?.slos,
       build,
       pairing,

@@ -48,7 +48,7 @@ const buildChangedAtMs = new WeakMap<Arm, number>();
 /** A rebuilt program often prints the same version. Its ctime, unlike its mtime, also shows that an older file was moved there. */
 async function isUnchangedSince({ file, version }: LegacyMarker, arm: Arm): Promise<boolean> {
   const { subject } = arm.target;
-  if (version !== (await subject.version?.())) return false;
+  if (version !== (await subject.identity.version())) return false;
   let changedAtMs = buildChangedAtMs.get(arm);
   if (changedAtMs === undefined) {
     const { parts } = await locateBuild(subject, await arm.planOf(1));

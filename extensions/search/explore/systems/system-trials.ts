@@ -27,7 +27,7 @@ export class SystemTrials {
   /** Rejects with a UserError if the simulator cannot run the system. */
   static async load(flags: SearchedSystem): Promise<SystemTrials> {
     const subject = (await chooseSubject({ ...flags, cluster: 'sim' })) as SystemSubject;
-    return new SystemTrials(subject.simulated?.() ?? subject);
+    return new SystemTrials(subject.simulation.counterpart?.() ?? subject);
   }
 
   /** The programs are built when the first trial runs. */

@@ -28,7 +28,8 @@ export function writeFiles(root: string, files: Files): string {
 
 export function readConfigOf(name: SystemName, files: Files, selector = ''): PlannedConfig {
   const root = mkdtempSync(join(tmpdir(), 'hearsay-flags-'));
-  const subject = { only: SYSTEMS[name], config: nativeConfigOf(SYSTEMS[name]) } as unknown as Subject;
+  const identity = { version: async () => undefined };
+  const subject = { only: SYSTEMS[name], config: nativeConfigOf(SYSTEMS[name]), identity } as unknown as Subject;
   try {
     return readSystemConfig(writeFiles(root, files) + selector, subject).planned;
   } finally {

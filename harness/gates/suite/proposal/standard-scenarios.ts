@@ -25,7 +25,7 @@ const plan = (name: string, options: Options) =>
 /** Adds what keeps a suite short: the simulator for protocols, and shortened timeouts for real processes. */
 export async function withDefaults(given: Options): Promise<Options> {
   const { subject } = await resolveOptions(given);
-  const cluster = given.cluster ?? (subject.isSimulated ? 'sim' : undefined);
+  const cluster = given.cluster ?? (subject.simulation.isSimulated ? 'sim' : undefined);
   const { after } = await plan('steady', { ...given, cluster });
   const { members, channels } = after.planOf(1);
   const hasProfiles = subject.choices.protocols.some(
