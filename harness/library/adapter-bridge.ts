@@ -6,7 +6,7 @@
 import { types } from 'node:util';
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import type { AnySystem } from '../model/system.ts';
-import { ADAPTER_FIELDS } from './adapter-fields.ts';
+import { ADAPTER_FIELDS } from '../model/system-capabilities.ts';
 import { deserializeError, type SerializedError, serializeError } from './serialized-error.ts';
 
 /** The key path from the adapter to one of its functions, such as `['claims', '0', 'beyond']`. */
@@ -41,7 +41,8 @@ export function exportAdapter(adapter: AnySystem): ExportedAdapter {
     if (Array.isArray(value)) return value.map(inner);
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, inner(item, key)]));
   };
-  const present = ADAPTER_FIELDS.filter((field) => field in adapter);
+  // Only the simulator uses `api`, and it needs a file.
+  const present = ADAPTER_FIELDS.filter((field) => field !== 'api' && field in adapter);
   const data = Object.fromEntries(present.map((field) => [field, copy(adapter[field], [field], [adapter])]));
 
   const { port1, port2 } = new MessageChannel();

@@ -2,17 +2,9 @@
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { isSystem } from './declarations.ts';
 import type { Plan, PlannedChannel } from './plan.ts';
-import type { AnySystem, SkippedDataChecks } from './system.ts';
+import { dataModelOf } from './system-capabilities.ts';
 
 export const isDataWorkload = (name: string): boolean => name === 'register' || name === 'g-set';
-
-/** Returns the checks that an adapter opts out of under these settings, each with its reason. */
-export function skippedDataChecks(
-  { skipDataChecks: skipped }: Partial<AnySystem>,
-  settings: unknown,
-): SkippedDataChecks {
-  return (typeof skipped === 'function' ? skipped(settings) : skipped) ?? {};
-}
 
 /** Returns the plan's `systemData`, if it runs a data workload on a real system. */
 export function planSystemData(
@@ -21,15 +13,15 @@ export function planSystemData(
 ): Pick<Plan, 'systemData'> {
   if (declaration === undefined || !isSystem(declaration) || !workloads.some(({ name }) => isDataWorkload(name)))
     return {};
-  const system = declaration as AnySystem;
-  const isCompared = skippedDataChecks(system, channel?.settings).convergence === undefined;
-  return { systemData: { isCompared, ...(system.hasLocalReads === true && { hasLocalReads: true }) } };
+  const { skippedChecks, hasLocalReads } = dataModelOf(declaration);
+  const isCompared = skippedChecks(channel?.settings).convergence === undefined;
+  return { systemData: { isCompared, ...(hasLocalReads && { hasLocalReads }) } };
 }
 
 /** Returns what a report must say about the checks of a system's data that were left out. */
 export function dataCaveats({ systemData }: Plan, channel: PlannedChannel, declaration: AnyDeclaration): string[] {
   if (systemData === undefined) return [];
-  const skipped = skippedDataChecks(declaration as AnySystem, channel.settings);
+  const skipped = dataModelOf(declaration).skippedChecks(channel.settings);
   const isClaimed =
     declaration.claims.length === 0 ||
     declaration.claims.some(({ property, strength }) => property === 'convergence' && strength !== 'none');

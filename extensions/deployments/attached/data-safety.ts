@@ -3,7 +3,7 @@ import { normalize } from 'node:path/posix';
 import { UserError } from '../../../harness/model/errors.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
+import { dataModelOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { changesAddress, flagOf, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
 import type { Mount } from './platform.ts';
 
@@ -66,10 +66,15 @@ function mayStartDuring(fault: PlannedFault, other: PlannedFault): boolean {
  * Throws a UserError if the plan may destroy unreplicated data, the data of several members at once, or that of a member that would not
  * rejoin. `storages` is keyed by member.
  */
-export function checkDataLoss(plan: Plan, system: AnySystem, storages: ReadonlyMap<string, Storage>): void {
-  if (system.isStateless === true) return;
+export function checkDataLoss(
+  plan: Plan,
+  system: SystemWith<'data' | 'formation'>,
+  storages: ReadonlyMap<string, Storage>,
+): void {
+  const data = dataModelOf(system);
+  if (data.isStateless) return;
   const { settings } = plan.channels.find(({ protocol }) => protocol === system.name) ?? {};
-  const isReplicated = settings === undefined || (system.isReplicated?.(settings) ?? true);
+  const isReplicated = settings === undefined || data.isReplicated(settings);
   const hazards = plan.faults.filter(killsMembers).flatMap((fault) => {
     const atRisk = targetsOf(fault).flatMap((member) => {
       const storage = storages.get(member);

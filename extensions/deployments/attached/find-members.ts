@@ -2,8 +2,12 @@
 import { basename } from 'node:path/posix';
 import { UserError } from '../../../harness/model/errors.ts';
 import { NAME_PATTERN } from '../../../harness/model/plan-limits.ts';
-import type { AnySystem, Endpoint } from '../../../harness/model/system.ts';
+import type { Endpoint } from '../../../harness/model/system.ts';
+import { installationOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
 import type { Container, Network, Platform, ProcessListing, Server } from './platform.ts';
+
+/** What it takes to recognize a system's servers among a container's processes. */
+export type Findable = SystemWith<'recognition' | 'installation' | 'access' | 'settings'>;
 
 /** A server that listens only on this address is unreachable from other network namespaces. */
 export const LOOPBACK = '127.0.0.1';
@@ -42,12 +46,12 @@ interface ScanResult extends Container {
 }
 
 /** `attachSpec` is the value of `--attach`. Throws a UserError if it matches no running member. */
-export async function findMembers(platform: Platform, attachSpec: string, system: AnySystem): Promise<FoundMembers> {
+export async function findMembers(platform: Platform, attachSpec: string, system: Findable): Promise<FoundMembers> {
   const listed = await platform.list(attachSpec);
   const scanned = await Promise.all(listed.map((container) => scan(platform, container, system)));
   const containers = scanned.flatMap((container) => container ?? []);
   const memberContainers = containers.filter(({ found }) => found.some(({ alone }) => alone === undefined));
-  if (memberContainers.length === 0) throw noMembersError(attachSpec, system, containers);
+  if (memberContainers.length === 0) throw noMembersError(attachSpec, system.name, containers);
   for (const container of memberContainers) checkIpv4(container);
   const members = memberContainers.flatMap((container) =>
     membersIn(container, baseNameOf(container, memberContainers), system),
@@ -67,7 +71,7 @@ function checkIpv4({ name, network }: Container): void {
   throw new UserError(message, name, 'test it in an IPv4 or dual-stack network');
 }
 
-function membersIn(container: ScanResult, name: string, system: AnySystem): AttachedMember[] {
+function membersIn(container: ScanResult, name: string, system: Findable): AttachedMember[] {
   const { id, network, lifecycle, isReady, found } = container;
   const servers = found.filter(({ alone }) => alone === undefined);
   return servers.map((server) => {
@@ -109,7 +113,7 @@ function membersIn(container: ScanResult, name: string, system: AnySystem): Atta
   });
 }
 
-function noMembersError(attachSpec: string, { name }: AnySystem, containers: readonly ScanResult[]): UserError {
+function noMembersError(attachSpec: string, name: string, containers: readonly ScanResult[]): UserError {
   const defaultHint = 'specify another project, or a list of containers';
   const standalone = containers.find(({ found }) => found.length > 0);
   if (standalone !== undefined) {
@@ -123,7 +127,7 @@ function noMembersError(attachSpec: string, { name }: AnySystem, containers: rea
 }
 
 /** Returns the container with its servers, or undefined if it was removed after being listed. */
-async function scan(platform: Platform, container: Container, system: AnySystem): Promise<ScanResult | undefined> {
+async function scan(platform: Platform, container: Container, system: Findable): Promise<ScanResult | undefined> {
   if (container.state !== 'running') return { ...container, found: [] };
   try {
     const listings = await platform.processes(container.id);
@@ -141,7 +145,7 @@ async function scan(platform: Platform, container: Container, system: AnySystem)
   }
 }
 
-function observedServers(listing: ProcessListing, system: AnySystem, container: Container): FoundServer[] {
+function observedServers(listing: ProcessListing, system: Findable, container: Container): FoundServer[] {
   if (listing.type !== 'observed') return [];
   const { podContainer, image } = listing;
   return listing.commands.flatMap((command) => {
@@ -154,7 +158,7 @@ function observedServers(listing: ProcessListing, system: AnySystem, container: 
  * Infers the server's container where processes cannot be listed: the one whose command names the program, else one that declares the
  * client port or is named after the system, else the first. The driver and the injector later verify the guess.
  */
-function declaredServer(listings: readonly ProcessListing[], system: AnySystem): FoundServer[] {
+function declaredServer(listings: readonly ProcessListing[], system: Findable): FoundServer[] {
   const programs = programsOf(system);
   const declared = listings.flatMap((listing) => {
     if (listing.type !== 'declared') return [];
@@ -187,17 +191,16 @@ function declaredServer(listings: readonly ProcessListing[], system: AnySystem):
 const isFlagValue = (args: readonly string[], index: number): boolean =>
   args[index]?.includes('=') === true || /^-(?!-$|[a-z]*c$)/.test(args[index - 1] ?? '');
 
-const programsOf = ({ program, otherPrograms = [] }: AnySystem): string[] =>
-  [program, ...otherPrograms].map((path) => basename(path));
+const programsOf = (system: Findable): string[] => installationOf(system).programs.map((path) => basename(path));
 
-function readEndpoint(system: AnySystem, command: string): Endpoint | undefined {
+function readEndpoint(system: Findable, command: string): Endpoint | undefined {
   // Start scripts often run the program just to print its version.
   if (/\s--?(version|help)(\s|$)/.test(command)) return undefined;
   return system.readCommand === undefined ? {} : system.readCommand(command);
 }
 
 /** Parses a server's command line. Returns undefined if the command is not a server of this system. */
-function endpointOf(system: AnySystem, command: string, { service }: Container): Endpoint | undefined {
+function endpointOf(system: Findable, command: string, { service }: Container): Endpoint | undefined {
   const executable = basename(command.split(/[\s:]/)[0] ?? '');
   const { process } = system;
   // A fat jar's command line does not identify the system, so any matching runtime counts if the user named the container.

@@ -7,7 +7,7 @@ import type { Backend, BackendContext, OpenBackend } from '../../../harness/clus
 import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import { unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
 import { longestGraceMs } from '../../../nemesis/registry.ts';
@@ -38,7 +38,7 @@ export interface SafetyOverrides {
 }
 
 export interface AttachedOptions extends Omit<SafetyOverrides, 'allowDataLoss'> {
-  readonly system: AnySystem;
+  readonly system: SystemWith<'description'>;
   /** The value of `--system`. */
   readonly systemSpec: string;
   readonly members: readonly AttachedMember[];
@@ -139,7 +139,7 @@ async function refreshMember(platform: Platform, member: AttachedMember): Promis
 /** Throws a UserError unless the injector sees every member's server running. Returns other processes that are already stopped. */
 async function checkProcesses(
   injectors: InjectorPool,
-  system: AnySystem,
+  system: SystemWith<'description'>,
   members: readonly AttachedMember[],
   clients: readonly { readonly id: string }[],
 ): Promise<ProcessId[]> {

@@ -5,7 +5,8 @@ import { expect, test } from 'vitest';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
 import type { MemberTask } from '../../../harness/clusters/common/backend.ts';
 import { stubProgramsDir } from '../../../harness/clusters/stub-programs.testkit.ts';
-import type { AnySystem, MemberCommand } from '../../../harness/model/system.ts';
+import type { MemberCommand } from '../../../harness/model/system.ts';
+import { installationOf } from '../../../harness/model/system-capabilities.ts';
 import { SKIP_FLAGS, testKubectl } from './fake-kubectl.testkit.ts';
 import { SystemPod } from './system-pod.ts';
 
@@ -39,7 +40,10 @@ const site = {
 let runningPid = 0;
 
 const startPod = (program: string) =>
-  SystemPod.start(testKubectl('hearsay'), { program } as AnySystem, { image: 'any', run: 'a1' });
+  SystemPod.start(testKubectl('hearsay'), installationOf({ name: 'any', program, install: '' }), {
+    image: 'any',
+    run: 'a1',
+  });
 
 /** Runs a member to completion, and resolves to its exit reason and log. */
 async function run(pod: SystemPod, life: number, command: MemberCommand, kill?: 'SIGKILL') {

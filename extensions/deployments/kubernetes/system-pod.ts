@@ -5,10 +5,11 @@
 import { createWriteStream, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
-import { directoriesOf, type MemberTask, type SystemPackage } from '../../../harness/clusters/common/backend.ts';
+import { directoriesOf, type MemberTask } from '../../../harness/clusters/common/backend.ts';
 import type { MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
+import type { Installation } from '../../../harness/model/system-capabilities.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, startPod } from './managed-pod.ts';
@@ -29,7 +30,7 @@ export class SystemPod {
 
   static async start(
     kubectl: Kubectl,
-    { program, otherPrograms = [] }: SystemPackage,
+    { programs }: Installation,
     { image, run }: { readonly image: string; readonly run: string },
   ): Promise<SystemPod> {
     const spec: ManagedPodSpec = {
@@ -41,7 +42,6 @@ export class SystemPod {
       isRealSystem: true,
     };
     const { name, program: shell } = await startPod(kubectl, spec);
-    const programs = [program, ...otherPrograms];
     const found = await new Promise<string>((resolve) => {
       shell.onLine((line) => parseStatusLine(line) && resolve(parseStatusLine(line)?.[1] ?? ''));
       void shell.ended.then(() => resolve(''));

@@ -2,9 +2,10 @@
 
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import type { Access } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
-import { settingsOf } from '../../../impl/protocol.ts';
+import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import type {
   DataDirectoriesCommand,
   DataDirectoriesResponse,
@@ -40,7 +41,7 @@ async function query<Response extends object>(
 
 /** Asks every member for its settings. `found` has those of their command lines. */
 export async function querySettings(
-  system: AnySystem,
+  system: AnyDeclaration & SystemWith<'inspection'>,
   watched: WatchedCluster,
   access: Access,
   found: readonly Pick<AttachedMember, 'name' | 'settings'>[] = [],

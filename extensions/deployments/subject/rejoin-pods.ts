@@ -2,12 +2,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
-import type { AnySystem, Member } from '../../../harness/model/system.ts';
+import type { Member } from '../../../harness/model/system.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import { onReport } from '../../systems/driver/driver-lines.ts';
 import type { RejoinCommand, RejoinResponse } from '../../systems/driver/rejoin.ts';
 import { loadSystem } from '../../systems/registry.ts';
-import { type AttachedMember, findMembers } from '../attached/find-members.ts';
+import { type AttachedMember, type Findable, findMembers } from '../attached/find-members.ts';
 import type { Container, Platform } from '../attached/platform.ts';
 import type { KubernetesTarget } from '../kubernetes/kubectl.ts';
 import { resolveAttachTarget } from './attach-target.ts';
@@ -47,7 +47,7 @@ export async function rejoinPods(request: RejoinRequest): Promise<void> {
  */
 export async function waitUntilAllRunning(
   platform: Platform,
-  system: AnySystem,
+  system: Findable,
   { wanted, count }: Pick<RejoinRequest, 'wanted' | 'count'>,
   everyMs = POLL_EVERY_MS,
 ): Promise<readonly AttachedMember[]> {

@@ -4,6 +4,7 @@ import type { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message
 import type { GoProtocol, ProgramProtocol, RunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import type { GoSource } from '../../../harness/model/go-source.ts';
 import type { Member, MemberCommand } from '../../../harness/model/system.ts';
+import { DEFAULT_LEAVE_MS } from '../../../harness/model/system-capabilities.ts';
 import type { AnyProtocol, Context, Declaration, ProtocolEvent } from '../../../impl/protocol.ts';
 import { drive } from '../../maelstrom/drive.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
@@ -12,8 +13,6 @@ import { FirstStarts } from './first-starts.ts';
 import { FIRST_MEMBER_IP } from './network/sim-network.ts';
 import { type ServiceBuild, ServiceMember } from './service-member.ts';
 import { ServiceRun } from './service-run.ts';
-
-const DEFAULT_LEAVE_MS = 5000;
 
 export interface Service<Settings> extends Omit<Declaration<Settings>, 'byzantineBehaviours'> {
   /** Returns a member's arguments, environment and files. By default it has none. */

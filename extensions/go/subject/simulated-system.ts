@@ -7,6 +7,7 @@ import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { isPublished, type SystemBuilds } from '../../../harness/model/go-source.ts';
 import type { AnySystem, GoSource } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { buildFlags, type OtherBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import { UPGRADE_ARROW } from '../../../reports/system-version.ts';
 import { withoutSource } from '../../systems/subject/real-system.ts';
@@ -64,7 +65,7 @@ async function openerOf(system: AnySystem, builds: SystemBuilds): Promise<OpenCl
 }
 
 /** Returns the adapter's `go`, with absolute paths. */
-function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
+function declaredSource({ name, go }: SystemWith<'simulation'>, spec: string): GoSource {
   if (go === undefined)
     throw new UserError(withoutSource(name, spec), '--cluster sim', 'use --cluster netns or docker');
   return resolveGoSource(go, spec);
@@ -73,7 +74,7 @@ function declaredSource({ name, go }: AnySystem, spec: string): GoSource {
 /** Returns the import path and the version, or nothing for a directory. */
 const partsOf = (name: string): string[] => (isPublished(name) ? name.split('@') : []);
 
-function versionOf({ name }: AnySystem, { go, newGo }: SystemBuilds): string {
+function versionOf({ name }: SystemWith<'simulation'>, { go, newGo }: SystemBuilds): string {
   const short = (path: string): string => partsOf(path)[1]?.replace(/^v/, '') ?? `${basename(path)}/`;
   if (newGo === undefined)
     return `${name} ${isPublished(go.package) ? short(go.package) : `(source: ${short(go.package)})`}`;

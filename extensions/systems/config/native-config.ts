@@ -2,14 +2,15 @@
 
 import type { NativeConfig } from '../../../harness/app/subjects/subject.ts';
 import { excerpt, UserError } from '../../../harness/model/errors.ts';
-import type { AnySystem, ConfigTaken } from '../../../harness/model/system.ts';
+import type { ConfigTaken } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { readConfigSources } from './config-sources.ts';
 import { importSources, mergeOmitted, readOrReject } from './import-sources.ts';
 import { flagsAsLines } from './server-flags/server-flags.ts';
 import type { ConfigReader } from './start-sources.ts';
 
 /** Undefined if the adapter reads no configuration. */
-export function nativeConfigOf(system: AnySystem): NativeConfig | undefined {
+export function nativeConfigOf(system: SystemWith<'config'>): NativeConfig | undefined {
   const { name, ownFlag, configFile = `the file with the settings of ${name}` } = system;
   const readConfig = system.readConfig?.bind(system);
   if (readConfig === undefined) return undefined;

@@ -4,8 +4,8 @@ import { planFromOptions } from '../../../harness/app/options/plan-from-options.
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { conditionsOf } from '../../../harness/model/conditions.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
-import type { AnySystem } from '../../../harness/model/system.ts';
-import { isDataWorkload, skippedDataChecks } from '../../../harness/model/system-data.ts';
+import { dataModelOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
+import { isDataWorkload } from '../../../harness/model/system-data.ts';
 import type { Profile } from '../../../harness/plan/plan-request.ts';
 import { withReadBack } from '../../../harness/plan/read-back.ts';
 import { AdapterSupport } from '../../../harness/subjects/adapter/adapter-support.ts';
@@ -44,7 +44,11 @@ export interface ControlRun {
   readonly controls: ReadonlyMap<string, Control>;
 }
 
-function operationsOf(system: AnySystem, workloads: readonly ControlWorkload[], untilMs: number): PlannedOperation[] {
+function operationsOf(
+  system: SystemWith<'workloads'>,
+  workloads: readonly ControlWorkload[],
+  untilMs: number,
+): PlannedOperation[] {
   const length = Math.min(MAX_VALUES, Math.floor(untilMs / SEND_EVERY_MS));
   return Array.from({ length }, (_, index) => {
     const member = `n${(index % MEMBERS) + 1}`;
@@ -79,11 +83,11 @@ function baseOf(subject: SystemSubject, workloads: readonly ControlWorkload[], p
   const untilMs = Math.ceil(atMs + SENDING_MS + Math.max(bounds.detectionMs ?? 0, ...spreadMs));
   const operations = operationsOf(system, workloads, untilMs);
   const plan: Plan = { ...base, operations, closing: { ...base.closing, healAtMs: untilMs } };
-  return { plan, bounds, window: { atMs, untilMs }, optOut: skippedDataChecks(system, settings).convergence };
+  return { plan, bounds, window: { atMs, untilMs }, optOut: dataModelOf(system).skippedChecks(settings).convergence };
 }
 
 function valueControls(
-  { hasLocalReads }: AnySystem,
+  system: SystemWith<'data'>,
   workloads: readonly ControlWorkload[],
   effect: string,
   create: typeof delayControl,
@@ -93,7 +97,7 @@ function valueControls(
     `${noun} show ${effect}`,
     isDataWorkload(name) && whyNoData !== undefined
       ? () => skipped(whyNoData)
-      : create({ name, isLocal: hasLocalReads === true }),
+      : create({ name, isLocal: dataModelOf(system).hasLocalReads }),
   ]);
 }
 

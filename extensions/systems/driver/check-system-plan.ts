@@ -4,11 +4,12 @@ import { conditionsOf } from '../../../harness/model/conditions.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 
 /** Throws a UserError. `where` is undefined for real processes. */
-export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): void {
+export function checkSystemPlan(plan: Plan, system: SystemWith<'config' | 'claims'>, where?: 'sim'): void {
   checkPreload(plan);
   const channel = plan.channels.find(({ protocol }) => protocol === system.name);
   for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
@@ -19,7 +20,7 @@ export function checkSystemPlan(plan: Plan, system: AnySystem, where?: 'sim'): v
 /** What kingpin, Go's flag package and mapstructure say about an option that the program lacks. */
 const UNKNOWN_OPTION = /unknown long flag|flag provided but not defined|has invalid keys/;
 
-export function startFailure({ name }: AnySystem, reason: string, knownHint?: string): UnavailableError {
+export function startFailure({ name }: Pick<AnySystem, 'name'>, reason: string, knownHint?: string): UnavailableError {
   const hint = UNKNOWN_OPTION.test(reason)
     ? 'this version lacks that option: choose another with --binary or --image, or remove the option'
     : 'fix that, then retry';
@@ -27,7 +28,7 @@ export function startFailure({ name }: AnySystem, reason: string, knownHint?: st
 }
 
 /** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */
-function checkConfig(config: PlannedConfig | undefined, system: AnySystem): void {
+function checkConfig(config: PlannedConfig | undefined, system: SystemWith<'config'>): void {
   if (config === undefined) return;
   let allowed: readonly string[] = [];
   try {

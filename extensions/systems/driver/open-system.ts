@@ -8,6 +8,7 @@ import { programPath } from '../../../harness/host/program-path.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
 import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import { installationOf, startupOf } from '../../../harness/model/system-capabilities.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
@@ -38,20 +39,11 @@ export function createOpenSystem(
   openBackend: OpenBackend = netnsBackend(),
   { hasImages = false, attached, newBuild }: SystemOptions = {},
 ): OpenCluster {
-  const { name, program, otherPrograms, install, dataFolders } = system;
   const open = createOpenReal(openBackend, {
     startDeadlineMs: formTimeoutMs(system) + DRIVER_GRACE_MS,
     // By default members start one at a time, so that each can join the earlier ones.
-    startConcurrency: system.startsTogether === true && attached === undefined ? Number.POSITIVE_INFINITY : 1,
-    system: {
-      name,
-      program,
-      otherPrograms,
-      install,
-      dataFolders,
-      newBuild,
-      command: (member) => commandOf(system, member),
-    },
+    startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
+    system: { ...installationOf(system), newBuild, command: (member) => commandOf(system, member) },
     async createLauncher(backend, { plan, directory }) {
       checkInjectable(plan.faults, backend);
       const driver = (await backend.startDriver?.(systemArg)) ?? startLocalDriver(systemArg);

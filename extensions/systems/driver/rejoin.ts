@@ -1,5 +1,6 @@
 /** Reconnects members that were replaced and may therefore have lost each other's addresses. */
-import type { AnySystem, Member } from '../../../harness/model/system.ts';
+import type { Member } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 
 /** Asks the driver to reconnect these members, at their current addresses. It responds when done. */
 export interface RejoinCommand {
@@ -13,7 +14,10 @@ export interface RejoinResponse {
 }
 
 /** Runs the adapter's rejoin hook (`reunite`). Never rejects: resolves to the error message on failure. */
-export async function rejoinMembers(system: AnySystem, members: readonly Member[]): Promise<string | undefined> {
+export async function rejoinMembers(
+  system: SystemWith<'formation'>,
+  members: readonly Member[],
+): Promise<string | undefined> {
   try {
     const actions = await system.reunite?.(members);
     if (actions !== undefined)

@@ -5,7 +5,8 @@
 
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
 import type { StepScheduler } from '../../../harness/model/operator-steps.ts';
-import type { AnySystem, Member, MemberClient } from '../../../harness/model/system.ts';
+import type { Member, MemberClient } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../adapters/shared/names-by-address.ts';
@@ -50,8 +51,12 @@ export type DriverReport =
   /** The adapter itself is wrong, so the run proves nothing about its system. */
   | { readonly boot: string; readonly adapterProblem: AdapterProblem };
 
+type DrivenSystem = SystemWith<
+  'description' | 'workloads' | 'settings' | 'startup' | 'formation' | 'views' | 'steps' | 'config' | 'simulation'
+>;
+
 export interface RunDriverOptions {
-  readonly system: AnySystem;
+  readonly system: DrivenSystem;
   readonly isCustomAdapter: boolean;
   send(report: DriverReport | PreloadResponse): void;
   /** Set if the cluster existed before the run. With `isAnyway`, the members of an attached one need not agree at the start. */
@@ -81,7 +86,7 @@ export class RunDriver {
   /** Whether any member has restarted at a different address. */
   hasMoved = false;
   readonly #options: RunDriverOptions;
-  readonly #system: AnySystem;
+  readonly #system: DrivenSystem;
   readonly #keyPrefix: string;
   readonly #probeKeys: ProbeKeys;
   readonly #written: WrittenData;

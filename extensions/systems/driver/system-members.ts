@@ -12,6 +12,7 @@ import type { Version } from '../../../harness/model/nemesis.ts';
 import { isOperatorFault } from '../../../harness/model/operator-steps.ts';
 import type { Plan, PlannedChannel } from '../../../harness/model/plan.ts';
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { channelAt } from '../../../harness/model/upgrade.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
@@ -21,8 +22,6 @@ import { commandOf } from '../member-command.ts';
 import type { DriverCommand } from './run-driver.ts';
 import { SystemSeeds } from './system-seeds.ts';
 
-/** Default time for a leaving member to exit by itself before it is killed. */
-export const DEFAULT_LEAVE_MS = 5000;
 const MAX_LINE_LENGTH = 200;
 
 type Addresses = Pick<Backend, 'addressOf' | 'replace'>;
@@ -39,7 +38,7 @@ export interface MemberStart {
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
-  readonly #system: AnySystem;
+  readonly #system: SystemWith<'launch' | 'steps'>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
   readonly #startSteps: StartSteps;
@@ -49,7 +48,7 @@ export class SystemMembers {
   /** The version of each member's latest process. */
   readonly #versions = new Map<string, Version>();
 
-  constructor(plan: Plan, system: AnySystem, addresses: Addresses, access?: Access) {
+  constructor(plan: Plan, system: SystemWith<'launch' | 'steps'>, addresses: Addresses, access?: Access) {
     this.#plan = plan;
     this.#system = system;
     this.#addresses = addresses;
@@ -129,7 +128,11 @@ export class SystemMembers {
 }
 
 /** Returns the reason of an exit for the history. `output` is what the process wrote, if that is known. */
-export function explainExit({ endsOnPurpose }: AnySystem, exitStatus: string, output: string | undefined): string {
+export function explainExit(
+  { endsOnPurpose }: SystemWith<'launch'>,
+  exitStatus: string,
+  output: string | undefined,
+): string {
   const shutdownLine = endsOnPurpose === undefined ? undefined : findLine(output ?? '', endsOnPurpose);
   if (shutdownLine !== undefined) return formatExitReason({ cause: 'downed', detail: shutdownLine });
   const line = output === undefined ? 'nothing, because its log is gone' : errorLineOf(output);

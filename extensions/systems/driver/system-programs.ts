@@ -12,7 +12,8 @@ import { excerpt, UnavailableError, type UserError } from '../../../harness/mode
 import { formatExitReason } from '../../../harness/model/exit-reason.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Discovery } from '../../../harness/model/seeds.ts';
-import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import type { Access } from '../../../harness/model/system.ts';
+import { type GracefulStop, gracefulStopOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { names } from '../../../harness/util/format.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
@@ -23,11 +24,11 @@ import type { NameServerCommand, NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
 import type { DriverCommand, DriverReport } from './run-driver.ts';
-import { DEFAULT_LEAVE_MS, explainExit, SystemMembers } from './system-members.ts';
+import { explainExit, SystemMembers } from './system-members.ts';
 
 interface SystemLauncherContext {
   readonly plan: Plan;
-  readonly system: AnySystem;
+  readonly system: SystemWith<'installation' | 'launch' | 'steps' | 'formation' | 'gracefulStop' | 'workloads'>;
   readonly backend: Backend;
   /** Holds the members' logs and state. */
   readonly directory: string;
@@ -146,7 +147,7 @@ export class SystemLauncher implements Launcher {
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
     const sendCommand = (command: ControllerCommand): void => sendToDriver({ command });
-    return new SystemMember(started, sendCommand, system, started.needsPauseProbe && isSilent);
+    return new SystemMember(started, sendCommand, gracefulStopOf(system), started.needsPauseProbe && isSilent);
   }
 
   /** Resolves once the driver answers the members' name lookups, if they make any. */
@@ -249,19 +250,19 @@ class SystemMember implements MemberHandle {
   readonly #sendToDriver: (command: ControllerCommand) => void;
   readonly ended: Promise<void>;
   readonly isSilent: MemberHandle['isSilent'];
-  readonly #leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs' | 'stopSignal'>;
+  readonly #gracefulStop: GracefulStop;
   #isLeaving = false;
 
   constructor(
     started: MemberHandle,
     sendToDriver: (command: ControllerCommand) => void,
-    leaveOptions: Pick<AnySystem, 'leaveSignal' | 'leaveMs' | 'stopSignal'>,
+    gracefulStop: GracefulStop,
     isSilent: MemberHandle['isSilent'],
   ) {
     this.isSilent = isSilent;
     this.#process = started;
     this.#sendToDriver = sendToDriver;
-    this.#leaveOptions = leaveOptions;
+    this.#gracefulStop = gracefulStop;
     this.ended = started.ended;
   }
 
@@ -273,7 +274,7 @@ class SystemMember implements MemberHandle {
     if (command.type === 'leave') this.#isLeaving = true;
     if (command.type === 'stop') this.#stop();
     // A leave signal makes the process exit immediately, which must not count as a crash. So it is sent only on `stop`.
-    else if (command.type !== 'leave' || this.#leaveOptions.leaveSignal === undefined) this.#sendToDriver(command);
+    else if (command.type !== 'leave' || this.#gracefulStop.leaveSignal === undefined) this.#sendToDriver(command);
   }
 
   get release(): (() => void) | undefined {
@@ -285,13 +286,13 @@ class SystemMember implements MemberHandle {
       killOrRelease(this.#process);
       return;
     }
-    const { leaveSignal, leaveMs = DEFAULT_LEAVE_MS } = this.#leaveOptions;
+    const { leaveSignal, leaveMs } = this.#gracefulStop;
     if (leaveSignal !== undefined) this.#process.signal(leaveSignal);
     setTimeout(() => this.signal('SIGKILL'), leaveMs).unref();
   }
 
   terminate(termination: Termination): void {
-    const { stopSignal: signal = 'SIGTERM' } = this.#leaveOptions;
+    const { stopSignal: signal } = this.#gracefulStop;
     if (this.#process.terminate === undefined) this.#process.signal(signal);
     else this.#process.terminate({ ...termination, signal });
   }

@@ -1,5 +1,5 @@
 /** Timeouts that do not advance while this process is starved of CPU, since it cannot read responses then. */
-import type { AnySystem } from '../../../harness/model/system.ts';
+import { type SystemWith, startupOf } from '../../../harness/model/system-capabilities.ts';
 
 /** Gossip may miss a member until a full state sync, which is at most two intervals away. This is Serf's. */
 const SYNC_INTERVAL_MS = 30_000;
@@ -8,9 +8,9 @@ const MARGIN_MS = 10_000;
 const BUSY_FACTOR = 8;
 
 /** Returns how long a starting member may take until all started members list each other as alive. */
-export function formTimeoutMs({ startMs = 0, settings }: AnySystem): number {
-  const syncMs = Math.max(SYNC_INTERVAL_MS, Number(settings?.pushPullIntervalMs?.default ?? 0));
-  return 2 * syncMs + MARGIN_MS + BUSY_FACTOR * startMs;
+export function formTimeoutMs(system: SystemWith<'startup' | 'settings'>): number {
+  const syncMs = Math.max(SYNC_INTERVAL_MS, Number(system.settings?.pushPullIntervalMs?.default ?? 0));
+  return 2 * syncMs + MARGIN_MS + BUSY_FACTOR * startupOf(system).startMs;
 }
 
 const TICK_MS = 100;

@@ -1,4 +1,5 @@
-import type { AnySystem, Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
+import type { Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
+import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { describeMemberError } from './describe-error.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
@@ -18,7 +19,7 @@ export interface MemberPollResult {
   readonly problem?: string | undefined;
 }
 
-export function watchMembers(system: AnySystem, members: readonly Member[]): void {
+export function watchMembers(system: SystemWith<'views'>, members: readonly Member[]): void {
   const names = new Set(members.map(({ name }) => name));
   for (const member of members) void watchMember(member, names, system.connect(member));
 }

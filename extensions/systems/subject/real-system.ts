@@ -23,6 +23,7 @@ import { environmentFor } from '../../../harness/host/environment.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/channel-claims.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
+import { type Installation, installationOf } from '../../../harness/model/system-capabilities.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
 import { nativeConfigOf } from '../config/native-config.ts';
@@ -124,7 +125,7 @@ export function managedSystem(
   const registry = createRegistry(system);
   let cachedVersion: Promise<string | undefined> | undefined;
   const version = (): Promise<string | undefined> => {
-    cachedVersion ??= versionsOf(system, location, newBuild);
+    cachedVersion ??= versionsOf(installationOf(system), location, newBuild);
     return cachedVersion;
   };
   const kind = image === undefined ? 'system' : 'image';
@@ -145,7 +146,7 @@ export function managedSystem(
       version,
       inputs: (plan) => [
         ...(location === undefined
-          ? [...commandInputs(system, plan), ...binaryInputs(system, newBuild)]
+          ? [...commandInputs(system, plan), ...binaryInputs(installationOf(system), newBuild)]
           : [
               ...imagesOf(location.image, newBuild).map((name) => ({
                 type: 'image' as const,
@@ -181,12 +182,12 @@ const VERSION_TIMEOUT_MS = 5000;
 const MAX_VERSION_LENGTH = 80;
 
 /** Queries the version that members start with and, in an upgrade, the one that they move to. */
-async function versionsOf(system: AnySystem, location: ImageLocation | undefined, newBuild: NewBuild | undefined) {
+async function versionsOf(system: Installation, location: ImageLocation | undefined, newBuild: NewBuild | undefined) {
   const old = await (location === undefined ? localVersion(system) : imageVersion(system, location));
   if (newBuild === undefined) return old;
   const { program = system.program, image = '' } = newBuild;
   if (location !== undefined) return [old, await imageVersion(system, { ...location, image })].join(UPGRADE_ARROW);
-  const next = await localVersion(withOverrides(system, { program }));
+  const next = await localVersion({ ...system, program });
   // Prefer the shortest names that tell the two apart.
   const names = [
     [versionOf(old), versionOf(next)],
@@ -196,7 +197,7 @@ async function versionsOf(system: AnySystem, location: ImageLocation | undefined
 }
 
 /** Queries the version of the locally installed program. An image that hearsay builds contains the same program. */
-async function localVersion({ name, program, versionFlag }: AnySystem): Promise<string | undefined> {
+async function localVersion({ name, program, versionFlag }: Installation): Promise<string | undefined> {
   if (versionFlag === undefined) return undefined;
   const { stdout } = spawnSync(program, [versionFlag], {
     encoding: 'utf8',
@@ -207,7 +208,7 @@ async function localVersion({ name, program, versionFlag }: AnySystem): Promise<
 }
 
 /** Queries the version of the program in an image. Errors are ignored: a missing program is reported when the run starts. */
-async function imageVersion(system: AnySystem, { image, host }: ImageLocation): Promise<string> {
+async function imageVersion(system: Installation, { image, host }: ImageLocation): Promise<string> {
   const { readImageVersion } = await import('../../../harness/clusters/docker/image/system-version.ts');
   const text = await readImageVersion(system, image, host).catch(() => '');
   return withImage(versionIn(text, system.name) ?? system.name, image);

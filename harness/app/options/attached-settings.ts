@@ -1,22 +1,22 @@
 /** Decides the settings of a plan for members that are already running, from what they report and from `--set`. */
 
-import type { Data } from '../../../impl/protocol.ts';
+import type { AnyDeclaration, Data } from '../../../impl/protocol.ts';
 import type { SettingsReport } from '../../clusters/common/backend.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AttachedSettings, Plan, PlannedChannel } from '../../model/plan.ts';
-import type { AnySystem } from '../../model/system.ts';
+import type { SystemWith } from '../../model/system-capabilities.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 
 export class ReportedSettings {
-  readonly #system: AnySystem;
+  readonly #system: AnyDeclaration & SystemWith<'inspection'>;
   /** The distinct values of each setting and directive, the largest number first. */
   readonly #values = new Map<string, readonly Data[]>();
   readonly #unread: Record<string, AttachedSettings['unread'][string]> = {};
 
   /** `reports` has one entry for each member. Those that report a setting stand for those that do not. */
-  constructor(system: AnySystem, reports: readonly SettingsReport[]) {
+  constructor(system: AnyDeclaration & SystemWith<'inspection'>, reports: readonly SettingsReport[]) {
     this.#system = system;
     const { problem = 'not reported by the members' } = reports.find((report) => report.problem !== undefined) ?? {};
     for (const key of Object.keys({ ...system.settings, ...system.directives })) {

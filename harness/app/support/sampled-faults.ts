@@ -1,9 +1,11 @@
 /** The faults that a search may sample for a real system. */
+
+import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
-import type { AnySystem } from '../../model/system.ts';
+import type { SystemWith } from '../../model/system-capabilities.ts';
 import { clientMethodsOf } from '../../subjects/adapter/client-methods.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';
@@ -14,7 +16,11 @@ type FaultFilter = (fault: FaultWithoutId<PlannedFault>) => boolean;
 const withId = (fault: FaultWithoutId<PlannedFault>) => ({ id: '', ...fault }) as PlannedFault;
 
 /** Returns a predicate for the faults whose needs the system and the backend meet. */
-export function supportedBy(system: AnySystem, cluster: ClusterName, kind: SubjectKind = 'system'): FaultFilter {
+export function supportedBy(
+  system: AnyDeclaration & SystemWith<'views' | 'gracefulStop'>,
+  cluster: ClusterName,
+  kind: SubjectKind = 'system',
+): FaultFilter {
   const support = supportOn(cluster, kind, [system]);
   const mayLeave = system.leaveSignal !== undefined || clientMethodsOf(system).has('leave');
   return (fault) =>

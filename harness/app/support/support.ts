@@ -7,7 +7,7 @@ import { obstaclesOf } from '../../model/obstacles.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Obstacle } from '../../model/refusal.ts';
 import { subjectName, subjectSupport } from '../../model/subject-support.ts';
-import type { AnySystem } from '../../model/system.ts';
+import type { SystemWith } from '../../model/system-capabilities.ts';
 import { type ClusterName, clustersFor } from '../cluster-registry.ts';
 import type { Subject } from '../subjects/subject.ts';
 
@@ -72,7 +72,7 @@ export function missingImage({ kind, clusters, repeat }: Subject, cluster: strin
 /** Returns the obstacle if a system would run in hearsay's pods, and only its image's entrypoint can start it. */
 function missingBinary({ kind, only, flags }: Subject, cluster: ClusterName): Obstacle[] {
   if (cluster !== 'kubernetes' || (kind !== 'system' && kind !== 'image') || flags.includes('--binary')) return [];
-  const { name, program, inImage } = only as AnySystem;
+  const { name, program, inImage } = only as AnyDeclaration & SystemWith<'installation' | 'image'>;
   if ((inImage?.program ?? program) !== '') return [];
   const reason = `in Kubernetes, hearsay starts ${name} directly and cannot use the image's entrypoint`;
   return [{ reason, given: '--cluster kubernetes', fix: 'add --binary EXECUTABLE' }];

@@ -4,7 +4,7 @@ import { isDeploymentStep } from '../../../nemesis/registry.ts';
 import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Plan } from '../../model/plan.ts';
-import type { AnySystem } from '../../model/system.ts';
+import type { SystemWith } from '../../model/system-capabilities.ts';
 
 const LISTS_A_PEER = 'it lists a peer as alive';
 const BY_ADAPTER = `its adapter sets isReady, or else when ${LISTS_A_PEER} and serves clients`;
@@ -18,7 +18,7 @@ export function describeReadiness(
     (fault) => isDeploymentStep(fault) && fault.after !== undefined && fault.gate !== 'started',
   );
   if (!waits || only === undefined || !('connect' in only)) return undefined;
-  const { readyWhen = builtinSystems().has(only.name) ? LISTS_A_PEER : BY_ADAPTER } = only as AnySystem;
+  const { readyWhen = builtinSystems().has(only.name) ? LISTS_A_PEER : BY_ADAPTER } = only as SystemWith<'views'>;
   return attached === undefined
     ? `assumed readiness: a member is ready when ${readyWhen}`
     : `readiness: a member's health check or Ready condition decides; without one, it is ready when ${readyWhen}`;

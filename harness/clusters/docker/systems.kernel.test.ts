@@ -8,6 +8,7 @@ import { createRegistry } from '../../app/registry.ts';
 import { serf } from '../../app/subjects/builtin-systems.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
+import { installationOf } from '../../model/system-capabilities.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { until } from '../common/context.testkit.ts';
@@ -156,9 +157,9 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
       },
       createRegistry(serf).catalog,
     );
-    const request = { system: serf, image: undefined };
+    const request = { system: { ...installationOf(serf), command: serf.command }, image: undefined };
     const { image } = await ensureSystemImage(engine, request, { plan, run: '0' });
-    expect(await readImageVersion(serf, image, server.host)).toMatch(/^\d+\.\d+/);
+    expect(await readImageVersion(request.system, image, server.host)).toMatch(/^\d+\.\d+/);
     await engine.createNetwork({
       Name: 'shop_default',
       IPAM: { Driver: 'default', Config: [{ Subnet: `${SUBNET}.0/24` }] },

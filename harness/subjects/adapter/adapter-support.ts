@@ -10,7 +10,7 @@ import { OUTAGES_METRICS } from '../../facts/metrics/declarations/outages.ts';
 import { VIEW_SIZE_METRICS } from '../../facts/metrics/declarations/view-size.ts';
 import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/broadcast-claims.ts';
 import type { FallbackClaim } from '../../model/channel-claims.ts';
-import type { AnySystem } from '../../model/system.ts';
+import type { SystemWith } from '../../model/system-capabilities.ts';
 import { listed } from '../../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 
@@ -79,10 +79,10 @@ export function whyUnsupported(support: Support | undefined): string | undefined
 
 /** Each lookup returns undefined for a name that no adapter can support. */
 export class AdapterSupport {
-  readonly #system: AnySystem;
+  readonly #system: SystemWith<'description' | 'workloads' | 'claims' | 'views' | 'settings'>;
   #methods: ReadonlySet<ClientMethod> | undefined;
 
-  constructor(system: AnySystem) {
+  constructor(system: SystemWith<'description' | 'workloads' | 'claims' | 'views' | 'settings'>) {
     this.#system = system;
   }
 

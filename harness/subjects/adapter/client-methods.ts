@@ -1,6 +1,6 @@
 /** Finds out which optional methods an adapter's clients have, without a cluster. */
 import { settingsOf } from '../../../impl/protocol.ts';
-import type { AnySystem } from '../../model/system.ts';
+import type { SystemWith } from '../../model/system-capabilities.ts';
 
 const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave'] as const;
 
@@ -10,7 +10,7 @@ const UNREACHABLE = '255.255.255.255';
 export type ClientMethod = (typeof METHODS)[number];
 
 /** Creating a client is safe, because clients connect lazily. If that fails, nothing counts as missing, and the run reports the error. */
-export function clientMethodsOf(system: AnySystem): ReadonlySet<ClientMethod> {
+export function clientMethodsOf(system: SystemWith<'views' | 'settings'>): ReadonlySet<ClientMethod> {
   try {
     const settings = settingsOf(system.settings ?? {}, 'default');
     const client = system.connect({ name: 'n1', place: 0, address: UNREACHABLE, others: [], settings, isBack: false });

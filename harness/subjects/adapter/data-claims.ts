@@ -3,25 +3,28 @@ import type { Claim } from '../../../impl/protocol.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE } from '../../model/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
-import type { AnySystem } from '../../model/system.ts';
-import { isDataWorkload, skippedDataChecks } from '../../model/system-data.ts';
+import { dataModelOf, type SystemWith } from '../../model/system-capabilities.ts';
+import { isDataWorkload } from '../../model/system-data.ts';
 
-export const phantomClaimOf = (adapter: Partial<AnySystem>): Claim<unknown> => ({
+export const phantomClaimOf = (adapter: Partial<SystemWith<'data'>>): Claim<unknown> => ({
   property: 'phantom-values',
   strength: 'guaranteed',
   statement: 'every stored value was written by a client',
   source: `${DEFAULT_CLAIM_SOURCE} for every store`,
-  beyond: (settings) => skippedDataChecks(adapter, settings)['phantom-values'],
+  beyond: (settings) => dataModelOf(adapter).skippedChecks(settings)['phantom-values'],
 });
 
 /** Whether a store has claims of its own, and none about phantom values. */
-export const lacksPhantomClaim = ({ workloads = [], claims = [] }: Partial<AnySystem>): boolean =>
+export const lacksPhantomClaim = ({
+  workloads = [],
+  claims = [],
+}: Partial<SystemWith<'workloads' | 'claims'>>): boolean =>
   workloads.some(isDataWorkload) && claims.length > 0 && claims.every(({ property }) => property !== 'phantom-values');
 
 /** Throws a UserError unless each opt-out names a check and gives a reason. */
-export function checkSkippedDataChecks(adapter: Partial<AnySystem>, path: string): void {
+export function checkSkippedDataChecks(adapter: Partial<SystemWith<'data' | 'settings'>>, path: string): void {
   if (adapter.skipDataChecks === undefined) return;
-  const skipped = skippedDataChecks(adapter, settingsOf(adapter.settings ?? {}, 'default'));
+  const skipped = dataModelOf(adapter).skippedChecks(settingsOf(adapter.settings ?? {}, 'default'));
   const isValid = ([check, why]: [string, unknown]): boolean =>
     ['convergence', 'phantom-values'].includes(check) &&
     (why === undefined || (typeof why === 'string' && why.trim() !== ''));

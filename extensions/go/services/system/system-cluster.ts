@@ -20,6 +20,7 @@ import type { TrafficLine } from '../../../../harness/model/history.ts';
 import type { Inspection } from '../../../../harness/model/idle.ts';
 import type { Discovery } from '../../../../harness/model/seeds.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
+import { type SystemWith, startupOf } from '../../../../harness/model/system-capabilities.ts';
 import { firstVersionOf } from '../../../../harness/model/upgrade.ts';
 import type { Data, Probe } from '../../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
@@ -61,7 +62,7 @@ const ADAPTER_LOG = '_adapter';
 
 export class SystemCluster implements Cluster {
   readonly kind = 'sim';
-  readonly #system: AnySystem;
+  readonly #system: SystemWith<'launch' | 'startup' | 'gracefulStop'>;
   readonly #options: ClusterOptions;
   readonly #sim: SimCluster;
   readonly #processes: SystemProcesses;
@@ -110,7 +111,7 @@ export class SystemCluster implements Cluster {
     const later = addedBy(plan.faults);
     const initial = plan.members.map(({ name }) => name).filter((name) => !later.has(name));
     // By default members start one at a time, so that each can join the earlier ones.
-    for (const group of this.#system.startsTogether === true ? [initial] : initial.map((name) => [name])) {
+    for (const group of startupOf(this.#system).startsTogether ? [initial] : initial.map((name) => [name])) {
       const boots = group.map((name) => this.#launch(name, 1, 1, false));
       this.#waitFor(() => boots.every(({ isReady }) => isReady));
       onResponse?.();

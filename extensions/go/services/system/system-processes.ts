@@ -8,11 +8,11 @@ import type {
 } from '../../../../harness/clusters/sim/program-environment.ts';
 import { invariant } from '../../../../harness/model/errors.ts';
 import type { Version } from '../../../../harness/model/nemesis.ts';
-import type { AnySystem, MemberCommand } from '../../../../harness/model/system.ts';
-import type { AnyProtocol, Context, ProtocolEvent } from '../../../../impl/protocol.ts';
+import type { MemberCommand } from '../../../../harness/model/system.ts';
+import { gracefulStopOf, type SystemWith, startupOf } from '../../../../harness/model/system-capabilities.ts';
+import type { AnyDeclaration, AnyProtocol, Context, ProtocolEvent } from '../../../../impl/protocol.ts';
 import { drive } from '../../../maelstrom/drive.ts';
 import type { StartProgram } from '../../../sandbox/program.ts';
-import { DEFAULT_LEAVE_MS } from '../../../systems/driver/system-members.ts';
 import { FIRST_MEMBER_IP } from '../network/sim-network.ts';
 import { ServiceProcess } from '../service-process.ts';
 import { ServiceRun } from '../service-run.ts';
@@ -31,13 +31,13 @@ interface MemberSlot {
 
 export class SystemProcesses {
   readonly protocol: ProgramProtocol;
-  readonly #system: AnySystem;
+  readonly #system: SystemWith<'startup' | 'gracefulStop'>;
   readonly #programs: Programs;
   /** The latest boot of each member. */
   readonly #slots = new Map<string, MemberSlot>();
   #run: ServiceRun | undefined;
 
-  constructor(system: AnySystem, programs: Programs) {
+  constructor(system: AnyDeclaration & SystemWith<'startup' | 'gracefulStop'>, programs: Programs) {
     this.#system = system;
     this.#programs = programs;
     const { name, summary, source, role, settings, converges, bounds } = system;
@@ -87,7 +87,9 @@ export class SystemProcesses {
   }
 
   #inRun(protocol: AnyProtocol, env: ProgramRunContext): RunProtocol {
-    const { name, startMs = 0, stopSignal = 'SIGTERM', leaveSignal, leaveMs = DEFAULT_LEAVE_MS } = this.#system;
+    const { name } = this.#system;
+    const { startMs } = startupOf(this.#system);
+    const { stopSignal, leaveSignal, leaveMs } = gracefulStopOf(this.#system);
     const run = new ServiceRun(env);
     this.#run = run;
     return {

@@ -8,7 +8,8 @@ import { isProgramProtocol } from '../../../clusters/sim/program-environment.ts'
 import type { BuildPart } from '../../../model/build.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { sampleMember } from '../../../model/sample-member.ts';
-import type { AnySystem, GoSource, MemberCommand } from '../../../model/system.ts';
+import type { GoSource, MemberCommand } from '../../../model/system.ts';
+import type { Installation, SystemWith } from '../../../model/system-capabilities.ts';
 import type { Upgradable } from '../../../model/upgrade.ts';
 import { isProgramSource } from '../../declaration-points.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
@@ -104,7 +105,7 @@ export const adapterInputs = (spec: string): BuildInput[] =>
   builtinSystems().has(spec) ? [] : [atPath('adapter', spec)];
 
 /** Returns the first member's command and the files that it names. An isolated member sees only the files that it copies. */
-export function commandInputs(system: AnySystem, plan: Plan, { isIsolated = false } = {}): BuildInput[] {
+export function commandInputs(system: SystemWith<'launch'>, plan: Plan, { isIsolated = false } = {}): BuildInput[] {
   try {
     const {
       args,
@@ -121,11 +122,11 @@ export function commandInputs(system: AnySystem, plan: Plan, { isIsolated = fals
   }
 }
 
-export function containerInputs(system: AnySystem, plan: Plan): BuildInput[] {
+export function containerInputs(system: SystemWith<'installation' | 'launch'>, plan: Plan): BuildInput[] {
   return [{ type: 'configuration', text: system.program }, ...commandInputs(system, plan, { isIsolated: true })];
 }
 
-export function binaryInputs({ program, dataFolders = [] }: AnySystem, newBuild: NewBuild | undefined): BuildInput[] {
+export function binaryInputs({ program, dataFolders }: Installation, newBuild: NewBuild | undefined): BuildInput[] {
   const folders = dataFolders.filter((path) => existsSync(path)).map((path) => atPath('file', path));
   return [...[program, newBuild?.program ?? []].flat().map(binaryInput), ...folders];
 }

@@ -7,6 +7,7 @@ import { settingsOf } from '../../../../impl/protocol.ts';
 import { serf } from '../../../app/subjects/builtin-systems.testkit.ts';
 import { rejectionOf } from '../../../cli/wording.testkit.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { installationOf } from '../../../model/system-capabilities.ts';
 import { ensureSystemImage } from './system-image.ts';
 
 test.skipIf(process.platform !== 'linux')(
@@ -19,7 +20,10 @@ test.skipIf(process.platform !== 'linux')(
     const channels = [{ name: 'mine', protocol: 'mine', settings: settingsOf(serf.settings, 'default') }];
     const plan = { members: [{ name: 'n1', startAtMs: 0 }], channels } as unknown as Plan;
     try {
-      const request = { system: { ...serf, name: 'mine', program }, image: undefined };
+      const request = {
+        system: { ...installationOf({ ...serf, name: 'mine', program }), command: serf.command },
+        image: undefined,
+      };
       const building = ensureSystemImage({} as Docker, request, { plan, run: '00000000' });
       expect(await rejectionOf(building)).toMatchInlineSnapshot(
         `"UnavailableError: cannot build an image of mine: its executable is a script that needs other files (given: <path>); remove --cluster docker, or specify an image with --image"`,

@@ -5,6 +5,7 @@ import type Docker from 'dockerode';
 import { UnavailableError, UserError } from '../../../model/errors.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { sampleMember } from '../../../model/sample-member.ts';
+import type { Installation } from '../../../model/system-capabilities.ts';
 import type { SystemPackage } from '../../common/backend.ts';
 import { searchPath } from '../../requirements.ts';
 import { throwStartFailure } from '../engine/engine.ts';
@@ -45,7 +46,7 @@ export async function ensureSystemImage(
   const name = join('/usr/bin', basename(system.program));
   const links = new Map(name === program ? [] : [[name, program]]);
   const entries = new Map([[program, program]]);
-  const dataFiles = (system.dataFolders ?? []).flatMap(filesBelow);
+  const dataFiles = system.dataFolders.flatMap(filesBelow);
   const plugins = dataFiles.filter((file) => /\.so(\.\d+)*$/.test(file));
   const libraries = await librariesOf([program], plugins);
   for (const file of [...localFilesOf(system, plan), ...dataFiles, ...libraries]) entries.set(file, realpathSync(file));
@@ -69,17 +70,16 @@ const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
 export async function findProgramInImage(
   engine: Docker,
   image: string,
-  system: SystemPackage,
+  system: Installation,
   run: string,
 ): Promise<string> {
   if (system.program === '') return '';
-  const programs = [system.program, ...(system.otherPrograms ?? [])];
   const options = { Image: image, Entrypoint: ['-'], Labels: labelsOf(run, 'helper') };
   const container = await engine.createContainer(options).catch(throwStartFailure);
   try {
     const { Config: config } = await container.inspect();
     const path = config.Env?.find((text) => text.startsWith('PATH='))?.slice('PATH='.length) ?? DEFAULT_PATH;
-    for (const program of programs) {
+    for (const program of system.programs) {
       for (const file of program.includes('/') ? [program] : path.split(':').map((dir) => posix.join(dir, program))) {
         const [lookup] = await Promise.allSettled([container.infoArchive({ path: file })]);
         if (lookup.status === 'fulfilled') return program;
@@ -89,10 +89,10 @@ export async function findProgramInImage(
     await container.remove({ v: true, force: true }).catch(() => undefined);
   }
   const hint = 'use another image, or specify its executable with --binary';
-  throw new UserError(`this image has no executable ${programs.join(' or ')}`, image, hint);
+  throw new UserError(`this image has no executable ${system.programs.join(' or ')}`, image, hint);
 }
 
-function findLocalProgram({ name, program, install }: SystemPackage): string {
+function findLocalProgram({ name, program, install }: Installation): string {
   if (process.platform !== 'linux') {
     const message = `cannot build an image of ${name}: the local executable is not a Linux binary`;
     throw new UnavailableError(message, process.platform, 'specify an image that contains it with --image');

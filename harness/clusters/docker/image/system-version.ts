@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import type { AnySystem } from '../../../model/system.ts';
+import type { Installation } from '../../../model/system-capabilities.ts';
 import { connectEngine } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { findProgramInImage } from './system-image.ts';
@@ -11,7 +11,7 @@ import { findProgramInImage } from './system-image.ts';
 const TIMEOUT_MS = 20_000;
 
 /** Returns the program's stdout for its version flag. Rejects if the engine, the image or the program is missing. */
-export async function readImageVersion(system: AnySystem, image: string, host: string | undefined): Promise<string> {
+export async function readImageVersion(system: Installation, image: string, host: string | undefined): Promise<string> {
   const { versionFlag } = system;
   if (versionFlag === undefined) return '';
   const engine = await connectEngine(host);
