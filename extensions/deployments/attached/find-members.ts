@@ -75,15 +75,7 @@ function membersIn(container: ScanResult, name: string, system: Findable): Attac
   const { id, network, lifecycle, isReady, found } = container;
   const servers = found.filter(({ alone }) => alone === undefined);
   return servers.map((server) => {
-    const {
-      port,
-      prefix,
-      dataDirectory,
-      settings,
-      address: bindAddress,
-      podContainer,
-      image = container.image,
-    } = server;
+    const { port, prefix, dataDirectory, settings, address: bindAddress, podContainer } = server;
     const isLoopbackOnly = bindAddress === LOOPBACK && system.listenFlag !== undefined;
     const ifRefused = isLoopbackOnly ? `start it with ${system.listenFlag}: it listens only on ${LOOPBACK}` : undefined;
     const isServer = (command: string): boolean => {
@@ -98,7 +90,7 @@ function membersIn(container: ScanResult, name: string, system: Findable): Attac
       isReady,
       aliases: container.aliases,
       name,
-      image,
+      image: server.image ?? container.image,
       podContainer,
       port,
       prefix,
