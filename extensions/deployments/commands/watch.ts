@@ -9,15 +9,12 @@ import { readCredentials } from '../../../harness/app/options/credentials.ts';
 import { pickSubjectFlags } from '../../../harness/app/options/run-request.ts';
 import { createRegistry } from '../../../harness/app/registry.ts';
 import { paragraphs, resultLine } from '../../../harness/app/text/terminal-text.ts';
-import { ATTACH_OPTION, CONTEXT_OPTION, NAMESPACE_OPTION } from '../../../harness/cli/common/attach-flags.ts';
-import { collectDockerHost, DOCKER_HOST_FLAG } from '../../../harness/cli/common/docker-host.ts';
 import { durationFlag, once } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
-import { setOption } from '../../../harness/cli/common/load-flags.ts';
 import { BASE_REQUEST } from '../../../harness/cli/common/plan-request.ts';
-import { systemOption } from '../../../harness/cli/common/system-flags.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { trapInterrupt } from '../../../harness/host/interrupt.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
@@ -64,19 +61,19 @@ const HELP: CommandHelp = {
 
 export function addWatchCommand(program: Command, streams: CliIo, finish: Finish): void {
   addCommand(program, 'watch', HELP)
-    .requiredOption(...systemOption('what the members run: a built-in system, or your adapter'))
-    .option(...ATTACH_OPTION)
-    .option(...CONTEXT_OPTION)
-    .option(...NAMESPACE_OPTION)
+    .requiredOption(...runFlag('system', 'what the members run: a built-in system, or your adapter'))
+    .option(...runFlag('attach'))
+    .option(...runFlag('context'))
+    .option(...runFlag('namespace'))
     .option(
       '--addresses <list>',
       "instead of --attach: the members' client addresses, as host:port",
       once('--addresses', parseMembers),
     )
     .option('--for <duration>', 'stop after this time (default: at Ctrl-C)', durationFlag('--for'))
-    .option(...setOption('a setting that cannot be read, such as redis.nodeTimeoutMs=5000; repeatable'))
-    .option(DOCKER_HOST_FLAG, 'with --attach: the Docker engine (default: as docker)', collectDockerHost)
-    .option(...JSON_OPTION)
+    .option(...runFlag('set', 'a setting that cannot be read, such as redis.nodeTimeoutMs=5000; repeatable'))
+    .option(...runFlag('dockerHost', 'with --attach: the Docker engine (default: as docker)'))
+    .option(...runFlag('json'))
     .action(async ({ addresses: members, for: forMs, set = [], json, ...options }) => {
       const { io, printJson } = jsonOutput(streams, json);
       if ((members === undefined) === (options.attach === undefined)) {

@@ -6,8 +6,7 @@ import { flagOf } from '../../../harness/app/options/aliases.ts';
 import type { PlanOptions } from '../../../harness/app/options/plan-from-options.ts';
 import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { once } from '../../../harness/cli/common/flags.ts';
-import { setOption } from '../../../harness/cli/common/load-flags.ts';
-import { BINARY_OPTION, imageOption, STRICT_OPTION, UPGRADE_OPTION } from '../../../harness/cli/common/system-flags.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { ScopedExpectation } from '../../../harness/model/expectation.ts';
 import { checkKinds, EXPLORE_PARSERS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
@@ -36,13 +35,14 @@ const MAX_CLUSTERS = 32;
 export function addSystemSearchFlags(command: Command): void {
   command
     .optionsGroup('With --system:')
-    .option(...BINARY_OPTION)
-    .option(...imageOption('run members in this container image; with --job, the image of its pods'))
-    .option(...STRICT_OPTION)
+    .option(...runFlag('binary'))
+    .option(...runFlag('image', 'run members in this container image; with --job, the image of its pods'))
+    .option(...runFlag('strict'))
     .option(
-      UPGRADE_OPTION[0],
-      'in sim, every plan has a rollout to this Go build, or to the configuration file or NAME=VALUE of a system',
-      UPGRADE_OPTION[2],
+      ...runFlag(
+        'upgradeTo',
+        'in sim, every plan has a rollout to this Go build, or to the configuration file or NAME=VALUE of a system',
+      ),
     )
     .option(
       '--cluster <kind>',
@@ -55,7 +55,7 @@ export function addSystemSearchFlags(command: Command): void {
       `kinds of fault to sample, or none: ${SAMPLED_KINDS.join(', ')}, ... (default: all); all,-kill excludes one`,
       once('--faults', EXPLORE_PARSERS.faults),
     )
-    .option(...setOption('override a setting; repeatable'));
+    .option(...runFlag('set', 'override a setting; repeatable'));
 }
 
 const SYSTEM_ONLY_FLAGS = ['image', 'strict', 'cluster'];

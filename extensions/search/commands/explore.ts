@@ -7,10 +7,9 @@ import { generateSeed, parseLoadRate, parseProtocols, parseSeed } from '../../..
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { addFileFlags, withFile } from '../../../harness/cli/common/file-flags.ts';
 import { createOutDirectory, fractionFlag, integerFlag, once, textFlag } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
-import { protocolOption } from '../../../harness/cli/common/load-flags.ts';
-import { programOption, systemOption } from '../../../harness/cli/common/system-flags.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { prepareLibraries } from '../../../harness/gates/runner/threads.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
@@ -77,9 +76,9 @@ const HELP: CommandHelp = {
 export function addExploreCommand(program: Command, io: CliIo, finish: Finish, known: ProtocolSet): void {
   const command = addCommand(program, 'explore', HELP)
     .optionsGroup('What to search (default: --protocol suite):')
-    .option(...protocolOption())
-    .option(...systemOption('a real system, or your adapter'))
-    .option(...programOption('a Maelstrom program for the simulator: Go, Rust or JavaScript source'))
+    .option(...runFlag('protocol'))
+    .option(...runFlag('system', 'a real system, or your adapter'))
+    .option(...runFlag('program', 'a Maelstrom program for the simulator: Go, Rust or JavaScript source'))
     .optionsGroup('Plans:')
     .option(
       '--workload <name>',
@@ -146,7 +145,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
       integerFlag('--job', 1, MAX_PODS),
     )
     .option('--out <dir>', 'output directory (default: runs/TIME-SEED, only if something failed)', textFlag('--out'))
-    .option(...JSON_OPTION);
+    .option(...runFlag('json'));
   addSystemSearchFlags(command);
   addFileFlags(command);
   command.action(async (flags) => {

@@ -16,16 +16,10 @@ import { caveatText } from '../../../harness/app/text/caveat-lines.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
 import { replay } from '../../../harness/cli/commands/replay.ts';
 import { choiceFlag, durationFlag, integerFlag, once } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { addCommand, type CommandHelp } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import {
-  ADAPTER_OPTION,
-  BINARY_OPTION,
-  programOption,
-  STRICT_OPTION,
-  UPGRADE_OPTION,
-} from '../../../harness/cli/common/system-flags.ts';
+import { ADAPTER_OPTION, runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
 import { removeFile } from '../../../harness/host/directories.ts';
 import { UserError } from '../../../harness/model/errors.ts';
@@ -60,12 +54,12 @@ const HELP: CommandHelp = {
 export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, loaded: ProtocolSet): void {
   addCommand(program, 'shrink', HELP)
     .argument('<plan>', 'a plan file, a file in corpus/, or the directory of a run')
-    .option(...programOption('the program, if the plan runs one'))
+    .option(...runFlag('program', 'the program, if the plan runs one'))
     .option(...ADAPTER_OPTION)
     .option('--cluster <kind>', 'where to shrink: only sim, the default', choiceFlag('--cluster', ['sim']))
-    .option(...BINARY_OPTION)
-    .option(...STRICT_OPTION)
-    .option(UPGRADE_OPTION[0], "the new Go source, if a system's plan upgrades to another build", UPGRADE_OPTION[2])
+    .option(...runFlag('binary'))
+    .option(...runFlag('strict'))
+    .option(...runFlag('upgradeTo', "the new Go source, if a system's plan upgrades to another build"))
     .option(
       '--property <name>',
       'the property that must stay violated (default: the first one)',
@@ -92,7 +86,7 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
       'the result must also fail on this backend: local or netns',
       once('--confirm-on', parseCluster),
     )
-    .option(...JSON_OPTION)
+    .option(...runFlag('json'))
     .action(async (path, options) => {
       const expect = await expectationsBeside(path);
       if (expect !== undefined) io.stderr.write('note: the expected failures of the search do not count\n');

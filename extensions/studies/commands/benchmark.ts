@@ -4,10 +4,11 @@ import { listOf } from '../../../harness/app/options/parse-options.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { canonicalSystemName } from '../../../harness/app/subjects/builtin-systems.ts';
 import { resultLine } from '../../../harness/app/text/terminal-text.ts';
-import { durationFlag, integerFlag, once, PARALLEL_OPTION, textFlag } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { durationFlag, integerFlag, once, textFlag } from '../../../harness/cli/common/flags.ts';
+import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/exit-code.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
@@ -59,7 +60,7 @@ export function addBenchmarkCommand(program: Command, streams: CliIo, finish: Fi
     )
     .option('--runs <n>', `runs per system and case (default: ${DEFAULTS.runs})`, integerFlag('--runs', 1, 1000))
     .option('--for <duration>', 'start no run after this time (default: no limit)', durationFlag('--for'))
-    .option(...PARALLEL_OPTION)
+    .option(...runFlag('parallel'))
     .option(
       '--baseline-binary <file>',
       'compare two builds of one system; this is the older one',
@@ -68,7 +69,7 @@ export function addBenchmarkCommand(program: Command, streams: CliIo, finish: Fi
     .option('--binary <file>', 'the newer build (default: the installed one)', textFlag('--binary'))
     .option('--default-only', 'skip the runs with other than default settings')
     .option('--out <dir>', `output directory; an existing one is resumed (default: ${DEFAULTS.out})`, textFlag('--out'))
-    .option(...JSON_OPTION)
+    .option(...runFlag('json'))
     .action(async (options) => {
       const { io, printJson } = jsonOutput(streams, options.json);
       const { out = DEFAULTS.out, runs = DEFAULTS.runs, parallel } = options;

@@ -6,8 +6,9 @@ import { isDirectory, readText } from '../../../harness/app/execution/files.ts';
 import { createRunDirectory } from '../../../harness/app/execution/run-directory.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { addCommand, type CommandHelp } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { EXPLORE_FILE, showExploration } from '../../search/commands/explore-trials.ts';
@@ -30,7 +31,7 @@ export function addMergeCommand(program: Command, io: CliIo, finish: Finish, pro
   addCommand(program, 'merge', HELP)
     .argument('<parts...>', 'directories, explore.json files, or the Job of explore --job: job/NAME')
     .option('--out <dir>', 'output directory (default: runs/TIME-SEED; a search needs one only if it failed)')
-    .option(...JSON_OPTION)
+    .option(...runFlag('json'))
     .action(async (paths, options) => {
       if (paths.every(isBenchmark)) {
         const merged = createRunDirectory(options.out, 'benchmark', new Date());

@@ -6,9 +6,10 @@ import { writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { parseSeed } from '../../../harness/app/options/parse-options.ts';
 import { resultLine } from '../../../harness/app/text/terminal-text.ts';
 import { createOutDirectory, once, textFlag } from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import { type CliIo, type Finish, terminalOf } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { unknownName } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/exit-code.ts';
 import { formatChange, formatNumber } from '../../../harness/util/format.ts';
@@ -40,7 +41,7 @@ export function addPapersCommand(program: Command, io: CliIo, finish: Finish): v
     .option('--only <names...>', `some of ${ALL_PAPERS.map((paper) => paper.name).join(', ')}`)
     .option('--quick', 'use fewer runs')
     .option('--seed <text>', `seed of all random choices (default: ${DEFAULT_SEED})`, once('--seed', parseSeed))
-    .option(...JSON_OPTION)
+    .option(...runFlag('json'))
     .option('--out <dir>', 'write papers.html and papers.csv here', textFlag('--out'))
     .action(async (options) => {
       const outDir = createOutDirectory(options.out);

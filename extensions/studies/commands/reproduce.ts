@@ -6,18 +6,12 @@ import { type ClusterName, clustersFor, SYSTEMS_CLUSTER } from '../../../harness
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { openerOf } from '../../../harness/app/subjects/choose-subject.ts';
 import { paragraphs } from '../../../harness/app/text/terminal-text.ts';
-import {
-  choiceFlag,
-  createOutDirectory,
-  integerFlag,
-  KEEP_RUNS_OPTION,
-  PARALLEL_OPTION,
-} from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { choiceFlag, createOutDirectory, integerFlag, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
+import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
 import { createStepLogger } from '../../../harness/cli/common/progress.ts';
-import { BINARY_OPTION, imageOption } from '../../../harness/cli/common/system-flags.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { UserError } from '../../../harness/model/errors.ts';
@@ -77,16 +71,16 @@ export function addReproduceCommand(program: Command, streams: CliIo, finish: Fi
       `runs of the failure, and as many of its control (default: ${DEFAULT_RUNS}; ${DEFAULT_RUNS_PER_FAILURE} for a whole system)`,
       integerFlag('--runs', 1, 1000),
     )
-    .option(...BINARY_OPTION)
+    .option(...runFlag('binary'))
     .option(
       '--cluster <kind>',
       `netns or docker (default: ${SYSTEMS_CLUSTER}; docker with --image)`,
       choiceFlag('--cluster', clustersFor('system', SYSTEMS_CLUSTER)),
     )
-    .option(...imageOption())
-    .option(...PARALLEL_OPTION)
+    .option(...runFlag('image'))
+    .option(...runFlag('parallel'))
     .option(...KEEP_RUNS_OPTION)
-    .option(...JSON_OPTION)
+    .option(...runFlag('json'))
     .action(async (name, { json, ...options }) => {
       const { io, printJson } = jsonOutput(streams, json);
       if (name === undefined) {

@@ -15,24 +15,10 @@ import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import { paragraphs, resultLine } from '../../../harness/app/text/terminal-text.ts';
 import { addFaultFlags, FAULT_NOTES } from '../../../harness/cli/common/fault-flags.ts';
-import {
-  createOutDirectory,
-  durationFlag,
-  integerFlag,
-  KEEP_RUNS_OPTION,
-  PARALLEL_OPTION,
-} from '../../../harness/cli/common/flags.ts';
-import { addCommand, type CommandHelp, EXIT_HELP, JSON_OPTION } from '../../../harness/cli/common/help.ts';
+import { createOutDirectory, durationFlag, integerFlag, KEEP_RUNS_OPTION } from '../../../harness/cli/common/flags.ts';
+import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/common/help.ts';
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
-import {
-  addLoadFlags,
-  addSizeFlags,
-  profileOption,
-  protocolOption,
-  SEED_OPTION,
-  setOption,
-} from '../../../harness/cli/common/load-flags.ts';
-import { BINARY_OPTION, CONFIG_OPTION, imageOption, systemOption } from '../../../harness/cli/common/system-flags.ts';
+import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/exit-code.ts';
@@ -91,13 +77,13 @@ export function addTuneCommand(program: Command, io: CliIo, finish: Finish, prot
   const command = addCommand(program, 'tune', HELP);
   command
     .optionsGroup('What to tune:')
-    .option(...systemOption('a real system, or your adapter'))
-    .option(...protocolOption())
-    .option(...profileOption('quick'))
-    .option(...setOption())
-    .option(...BINARY_OPTION)
-    .option(...imageOption())
-    .option(...CONFIG_OPTION)
+    .option(...runFlag('system', 'a real system, or your adapter'))
+    .option(...runFlag('protocol'))
+    .option(...runFlag('profile'))
+    .option(...runFlag('set'))
+    .option(...runFlag('binary'))
+    .option(...runFlag('image'))
+    .option(...runFlag('config'))
     .option(
       '--try <key=value>',
       'try only this value; repeatable (default: the settings that matter most, or all durations)',
@@ -110,15 +96,18 @@ export function addTuneCommand(program: Command, io: CliIo, finish: Finish, prot
       `maximum runs per setting (default: ${DEFAULTS.runs})`,
       integerFlag('--max-runs', 1, MAX_RUNS),
     )
-    .option(...PARALLEL_OPTION);
-  addSizeFlags(command, { members: '7; a system: 6', time: '20s; a system: longer' });
-  addLoadFlags(command);
+    .option(...runFlag('parallel'));
+  command
+    .option(...runFlag('members', 'cluster size (default: 7; a system: 6)'))
+    .option(...runFlag('time', 'duration of load and faults (default: 20s; a system: longer)'))
+    .option(...runFlag('workload'))
+    .option(...runFlag('rate'));
   const faults = addFaultFlags(command);
   command
     .optionsGroup('Seed and output:')
-    .option(...SEED_OPTION)
+    .option(...runFlag('seed'))
     .option(...KEEP_RUNS_OPTION)
-    .option(...JSON_OPTION)
+    .option(...runFlag('json'))
     .action(async () => finish(await tune({ ...command.opts(), faults: faults() }, protocols, io)));
 }
 

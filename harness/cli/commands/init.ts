@@ -1,4 +1,5 @@
 /** `hearsay init`: sets a project up for `hearsay test`. */
+
 import type { Command } from '@commander-js/extra-typings';
 import { parseCluster } from '../../app/cluster-registry.ts';
 import { formatCommand } from '../../app/execution/artifacts.ts';
@@ -6,11 +7,10 @@ import { shellQuote } from '../../app/execution/self-command.ts';
 import { parseMemberCount } from '../../app/options/parse-options.ts';
 import { MEASURED_RUNS } from '../../gates/suite/proposal/measure.ts';
 import { MIN_RUNS } from '../../gates/suite/proposal/propose-slos.ts';
-import { choiceFlag, integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
+import { choiceFlag, integerFlag, once, textFlag } from '../common/flags.ts';
 import { addCommand, type CommandHelp } from '../common/help.ts';
 import type { CliIo, Finish } from '../common/io.ts';
-import { SEED_OPTION, setOption } from '../common/load-flags.ts';
-import { BINARY_OPTION, CONFIG_OPTION, imageOption, programOption, systemOption } from '../common/system-flags.ts';
+import { runFlag } from '../common/run-flags.ts';
 import { initProject } from '../scaffold/init-project.ts';
 
 const HELP: CommandHelp = {
@@ -27,22 +27,22 @@ const HELP: CommandHelp = {
 export function addInitCommand(program: Command, io: CliIo, finish: Finish): void {
   addCommand(program, 'init', HELP)
     .optionsGroup('What to test:')
-    .option(...systemOption('a built-in system, or your adapter; a missing .mjs file is written'))
-    .option(...imageOption())
+    .option(...runFlag('system', 'a built-in system, or your adapter; a missing .mjs file is written'))
+    .option(...runFlag('image'))
     .option('--go <package>', 'a Go service or library: a directory, or import/path@version', textFlag('--go'))
     .option('--protocol <names>', 'built-in protocols, or a file with your own', textFlag('--protocol'))
-    .option(...programOption("a program that speaks Maelstrom's protocol"))
+    .option(...runFlag('program'))
     .optionsGroup('Also written to the file:')
     .option('--build <command>', 'a shell command that builds what is tested', textFlag('--build'))
-    .option(...BINARY_OPTION)
-    .option(...CONFIG_OPTION)
+    .option(...runFlag('binary'))
+    .option(...runFlag('config'))
     .option('--members <n>', "cluster size (default: the subject's)", once('--members', parseMemberCount))
     .option(
       '--profile <quick|production>',
       'shortened or real timeouts (default: quick, unless --config is given)',
       choiceFlag('--profile', ['quick', 'production']),
     )
-    .option(...setOption())
+    .option(...runFlag('set'))
     .option('--workload <names>', "client workloads (default: the subject's)", textFlag('--workload'))
     .option(
       '--cluster <kind>',
@@ -55,8 +55,8 @@ export function addInitCommand(program: Command, io: CliIo, finish: Finish): voi
       `runs of each scenario (default: ${MEASURED_RUNS.processes}; in containers ${MEASURED_RUNS.containers})`,
       integerFlag('--runs', MIN_RUNS, 1000),
     )
-    .option(...SEED_OPTION)
-    .option(...PARALLEL_OPTION)
+    .option(...runFlag('seed'))
+    .option(...runFlag('parallel'))
     .option('--no-measure', 'write the scenarios without SLOs')
     .action(async ({ go, build, measure, runs, seed, parallel, set: overrides, ...given }) => {
       const set =

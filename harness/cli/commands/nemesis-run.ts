@@ -4,7 +4,7 @@ import type { Setting } from '../../../impl/protocol.ts';
 import { createOutputDirectory, writeOutputFiles } from '../../app/execution/files.ts';
 import { checkByzantineClaims } from '../../app/options/byzantine-claims.ts';
 import { checkPlacement, resolvePlacement } from '../../app/options/plan-from-options.ts';
-import type { RunRequest } from '../../app/options/run-request.ts';
+import type { ParsedOptions, RunRequest } from '../../app/options/run-request.ts';
 import { subjectOf } from '../../app/subjects/choose-subject.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import { requestedBackend } from '../../app/support/check-support.ts';
@@ -18,13 +18,12 @@ import { baselineShiftNote, faultShiftOf } from '../common/fault-shift.ts';
 import type { CliIo } from '../common/io.ts';
 import { runAndShow } from '../common/run-and-show.ts';
 import { withRestoration } from '../common/with-restoration.ts';
-import type { NemesisCommandOptions } from './nemesis-flags.ts';
 
 /** Returns the exit code. With `--runs` or `--baseline`, the plan is one of a series. */
 export async function planAndRun(
   given: Subject,
   { planning, backend, output }: RunRequest,
-  options: NemesisCommandOptions,
+  options: ParsedOptions,
   io: CliIo,
 ): Promise<number> {
   const log = (line: string | undefined): void => void (line !== undefined && io.stderr.write(`${line}\n`));

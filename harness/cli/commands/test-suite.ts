@@ -14,16 +14,10 @@ import { UserError, unknownName } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';
 import { findName } from '../../util/find-name.ts';
-import { integerFlag, once, PARALLEL_OPTION, textFlag } from '../common/flags.ts';
-import {
-  addCommand,
-  type CommandHelp,
-  EXIT_CODES,
-  JSON_OPTION,
-  MARKDOWN_OPTION,
-  VERBOSE_OPTION,
-} from '../common/help.ts';
+import { integerFlag, once, textFlag } from '../common/flags.ts';
+import { addCommand, type CommandHelp, EXIT_CODES } from '../common/help.ts';
 import { type CliIo, checkOneFormat, type Finish } from '../common/io.ts';
+import { runFlag } from '../common/run-flags.ts';
 import { showSuite } from '../common/show-suite.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 
@@ -58,11 +52,11 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       'the seed of all scenarios (default: as in the file, or random)',
       once('--seed', parseSeed),
     )
-    .option(...PARALLEL_OPTION)
+    .option(...runFlag('parallel'))
     .option('--out <dir>', 'a new directory for the results, or that of an interrupted test', textFlag('--out'))
-    .option(...VERBOSE_OPTION)
-    .option(...MARKDOWN_OPTION)
-    .option(...JSON_OPTION)
+    .option(...runFlag('verbose'))
+    .option(...runFlag('markdown'))
+    .option(...runFlag('json'))
     .action(async (names, flags) => {
       checkOneFormat(flags);
       const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression');

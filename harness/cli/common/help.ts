@@ -38,11 +38,6 @@ export const EXIT_CODES = [
   EXIT_HELP.interrupted,
 ] as const;
 
-export const JSON_OPTION = ['--json', 'print the result as JSON on stdout, everything else on stderr'] as const;
-
-export const MARKDOWN_OPTION = ['--markdown', 'print a summary for CI or a pull request'] as const;
-export const VERBOSE_OPTION = ['--verbose', 'list every property, fault and metric'] as const;
-
 export function addCommand(parent: Command, name: string, help: CommandHelp): Command {
   const command = parent.command(name).description(introOf(help));
   return help.notes === undefined ? command : command.addHelpText('after', notesOf(help.notes));

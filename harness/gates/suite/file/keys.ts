@@ -3,9 +3,11 @@
 import { SEARCH_OPTIONS, SYSTEMS } from '../../../app/extension-points.ts';
 import { isProtocolFile } from '../../../app/load-custom-protocols.ts';
 import { flagAliasesOf, optionKeyOf } from '../../../app/options/aliases.ts';
+import type { OptionType } from '../../../app/options/option-kinds.ts';
+import { hasTag } from '../../../app/options/run-options.ts';
 import { canonicalSystemName } from '../../../app/subjects/builtin-systems.ts';
 import { CAPACITY_PARSERS, SHARED_WITH_RUN } from '../../../capacity/parse-options.ts';
-import { OPTION_NAMES, type OptionType, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
+import { OPTION_NAMES, readFaults, readOptions, typeOfOption } from '../../../library/read-options.ts';
 
 export interface OptionKey {
   /** The leading name. */
@@ -65,7 +67,7 @@ function place(label: string, command: string, leading: readonly OptionKey[], ot
   return { label, command, options, otherKeys };
 }
 
-const RUN_OPTIONS = OPTION_NAMES.filter((name) => !['slo', 'out', 'signal'].includes(name)).map(runOption);
+const RUN_OPTIONS = OPTION_NAMES.filter((name) => name !== 'signal' && !hasTag(name, 'notInFile')).map(runOption);
 
 const CAPACITY_OPTIONS = [
   ...SHARED_WITH_RUN.map(runOption),
@@ -98,14 +100,11 @@ export const PLACES = {
 
 export const keysOf = ({ options, otherKeys }: Place): string[] => [...otherKeys, ...options.keys()];
 
-/** Options that hold only names. So do faults. */
-const NAME_OPTIONS = ['cluster', 'profile', 'scenario', 'workload', 'faults', 'regions', 'rtt'];
-
 /** Values are compared between scenarios, sections and revisions before they are parsed, so a name gets one spelling. */
 export function canonicalValue({ name, type }: OptionKey, text: string): string {
   if (name === 'system') return canonicalSystemName(text);
   if (name === 'protocol') return text.replace(/[^,]+/g, (part) => (part.includes('.') ? part : part.toLowerCase()));
-  return type === 'fault' || NAME_OPTIONS.includes(name) ? text.toLowerCase() : text;
+  return type === 'fault' || name === 'faults' || hasTag(name, 'names') ? text.toLowerCase() : text;
 }
 
 export const QUOTED_INTEGER = /^\s*\+?\d+(\.0*)?\s*$/;
