@@ -2,7 +2,7 @@
  * All text from a plan or a history is untrusted. It reaches a page only through `html`, which escapes everything that is not `Markup`, and
  * a chart only through `sanitize`, after which the renderer escapes it.
  */
-import { formatNumber } from '../harness/util/format.ts';
+import type { Column, Table } from './table.ts';
 
 /** HTML that is known to be well formed and escaped. Created by `html`, or by `trusted` for output of our own code. */
 export class Markup {
@@ -78,7 +78,29 @@ export function breakable(name: string): Markup {
   return new Markup(escapeText(name).replace(/[_/.:](?=\w)/g, '$&<wbr>'));
 }
 
-export const numberCell = (value: number): Markup => html`<td class="number">${formatNumber(value)}</td>`;
-
 /** Attributes for a box that scrolls sideways on narrow screens, making it focusable and labelled for screen readers. */
 export const SCROLL_ATTRS = trusted('tabindex="0" role="group" aria-label="Table, may be scrolled sideways"');
+
+/** A table around `body`, for rows that need markup of their own. */
+export function tableFrame(columns: readonly Column[], body: HtmlValue, className?: string): Markup {
+  const heads = columns.map((column) =>
+    typeof column === 'string'
+      ? html`<th scope="col" class="number">${column}</th>`
+      : html`<th scope="col">${column.text}</th>`,
+  );
+  return html`<div class="scroll" ${SCROLL_ATTRS}><table${classAttribute(className)}><thead><tr>${heads}</tr></thead>${body}</table></div>`;
+}
+
+const classAttribute = (name: string | undefined) => name && html` class="${name}"`;
+
+export const tableCells = (columns: readonly Column[], cells: readonly HtmlValue[]): Markup[] =>
+  columns.map(
+    (column, at) =>
+      html`<td${classAttribute(typeof column === 'string' ? 'number' : column.className)}>${cells[at]}</td>`,
+  );
+
+/** Shows the title and cells of each row. Marks, keys and details must be part of them. */
+export function htmlTable({ title, columns, rows }: Table<HtmlValue>, className?: string): Markup {
+  const lines = rows.map((row) => html`<tr><th scope="row">${row.title}</th>${tableCells(columns, row.cells)}</tr>`);
+  return tableFrame([{ text: title }, ...columns], html`<tbody>${lines}</tbody>`, className);
+}

@@ -1,6 +1,6 @@
 /** The folded sections of the capacity page: the runs, and every metric at the sizes that were run. */
 import type { ChartRegistry, LegendEntry } from '../../reports/chart-registry.ts';
-import { html, type Markup, SCROLL_ATTRS } from '../../reports/html.ts';
+import { html, htmlTable, type Markup } from '../../reports/html.ts';
 import { seriesColour } from '../../reports/palette.ts';
 import { formatNumber, plural } from '../util/format.ts';
 import { type CapacitySeries, capacityChart } from './chart.ts';
@@ -24,26 +24,22 @@ ${capacity.theory.length > 0 && theory}
 <details class="fold" id="figures"><summary>All metrics as a table</summary>${metricsTable(capacity.rows)}</details>`;
 }
 
-const numberHeading = (name: string): Markup => html`<th scope="col" class="number">${name}</th>`;
-
 function runsTable({ sizes }: Capacity): Markup {
-  const rows = sizes.map(({ members, runs, valid, invalid, unknown }) => {
-    const cells = [runs, valid, invalid, unknown].map((count) => html`<td class="number">${count}</td>`);
-    return html`<tr><th scope="row">${members}</th>${cells}</tr>`;
-  });
-  return html`<div class="scroll" ${SCROLL_ATTRS}><table class="narrow"><thead><tr><th scope="col">members</th>${['runs', 'valid', 'invalid', 'unknown'].map(numberHeading)}</tr></thead><tbody>${rows}</tbody></table></div>`;
+  const columns = ['runs', 'valid', 'invalid', 'unknown'] as const;
+  const rows = sizes.map((size) => ({ title: size.members, cells: columns.map((name) => size[name]) }));
+  return htmlTable({ title: 'members', columns, rows }, 'narrow');
 }
 
 /** Has a row per workload and a column per size, because sizes are few and workload names are long. */
 function loadTable({ sizes }: Capacity): Markup {
   const loads = [...new Set(sizes.flatMap(({ rates }) => Object.keys(rates)))];
   const rows = loads.map((load) => {
-    const cells = sizes.map(({ rates }) => html`<td class="number">${formatNumber(rates[load] ?? 0)}</td>`);
+    const cells = sizes.map(({ rates }) => formatNumber(rates[load] ?? 0));
     // Keys are `protocol/workload`. A protocol's name may contain a slash too, so split at the last one.
-    return html`<tr><th scope="row">${load.replace(/\/([^/]+)$/, ': $1')}</th>${cells}</tr>`;
+    return { title: load.replace(/\/([^/]+)$/, ': $1'), cells };
   });
-  const head = sizes.map(({ members }) => html`<th scope="col" class="number">${members} members</th>`);
-  return html`<div class="scroll" ${SCROLL_ATTRS}><table class="narrow"><thead><tr><th scope="col">protocol: workload</th>${head}</tr></thead><tbody>${rows}</tbody></table></div>`;
+  const columns = sizes.map(({ members }) => `${members} members`);
+  return htmlTable({ title: 'protocol: workload', columns, rows }, 'narrow');
 }
 
 function charts(rows: readonly CapacityRow[], registry: ChartRegistry): Markup[] {
@@ -105,12 +101,12 @@ function quantileOf({ figure: name }: CapacityRow): string {
 }
 
 function metricsTable(rows: readonly CapacityRow[]): Markup {
-  const head = ['runs', 'median', 'min', 'max', 'theory'].map(numberHeading);
-  const cell = (value: number | null, isBound = false) =>
-    html`<td class="number">${isBound && '> '}${value === null ? '-' : formatNumber(value)}</td>`;
-  const lines = rows.map(
-    (row) =>
-      html`<tr><th scope="row">${row.figure}</th><td>${scopeText(row.scope)}</td><td class="number">${row.members}</td><td>${row.basis}</td><td>${row.unit}</td>${cell(row.runs)}${ROW_STATISTICS.map((name) => cell(row[name], isCensored(row, name)))}${cell(row.expected)}</tr>`,
-  );
-  return html`<div class="scroll" ${SCROLL_ATTRS}><table><thead><tr><th scope="col">metric</th><th scope="col">scope</th><th scope="col" class="number">members</th><th scope="col">basis</th><th scope="col">unit</th>${head}</tr></thead><tbody>${lines}</tbody></table></div>`;
+  const labels = [{ text: 'scope' }, 'members', { text: 'basis' }, { text: 'unit' }];
+  const cell = (value: number | null, isBound = false) => [isBound && '> ', value === null ? '-' : formatNumber(value)];
+  const lines = rows.map((row) => {
+    const { figure, scope, members, basis, unit, runs, expected } = row;
+    const values = ROW_STATISTICS.map((name) => cell(row[name], isCensored(row, name)));
+    return { title: figure, cells: [scopeText(scope), members, basis, unit, cell(runs), ...values, cell(expected)] };
+  });
+  return htmlTable({ title: 'metric', columns: [...labels, 'runs', 'median', 'min', 'max', 'theory'], rows: lines });
 }

@@ -3,7 +3,7 @@
 import type { ChartRenderer } from '../../reports/chart.ts';
 import { ChartRegistry } from '../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../reports/document.ts';
-import { html, type Markup, SCROLL_ATTRS } from '../../reports/html.ts';
+import { html, type Markup, SCROLL_ATTRS, tableFrame } from '../../reports/html.ts';
 import { seriesColour } from '../../reports/palette.ts';
 import { STYLE } from '../../reports/style.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
@@ -130,7 +130,7 @@ function growthCharts(estimates: Estimates, sizes: readonly number[], registry: 
 
 function validation(request: CapacityRequest): Markup {
   const all = validationRows(request);
-  const heads = ['hearsay', 'reference', 'error'].map((head) => html`<th scope="col" class="number">${head}</th>`);
+  const columns = [{ text: 'metric' }, { text: 'compared with' }, 'hearsay', 'reference', 'error'];
   const section = (of: 'model' | 'fit', title: string, missing: string): Markup => {
     const rows = all.filter((row) => row.of === of);
     const lines = rows.map(
@@ -138,7 +138,7 @@ function validation(request: CapacityRequest): Markup {
         html`<tr><td>${subject}: ${aspect}</td><td>${reference}${release && html` <small>with hearsay ${release}</small>`}</td><td class="number">${formatAspect(aspect, hearsay)}</td><td class="number">${formatAspect(aspect, actual)}</td><td class="number">${formatChange(error)}${hasFailed && html` <small class="warning">failed</small>`}</td></tr>`,
     );
     const untested = request.protocols.filter((name) => rows.every(({ subject }) => subject !== name));
-    return html`<h3>${title}</h3>${rows.length > 0 && html`<div class="scroll" ${SCROLL_ATTRS}><table><thead><tr><th scope="col">metric</th><th scope="col">compared with</th>${heads}</tr></thead><tbody>${lines}</tbody></table></div>`}
+    return html`<h3>${title}</h3>${rows.length > 0 && tableFrame(columns, html`<tbody>${lines}</tbody>`)}
 ${untested.length > 0 && html`<p class="warning">${capitalize(missing)}: ${listed(untested)}.</p>`}`;
   };
   return html`${isSimulated(request) ? section('model', 'The model', 'never compared with a real system') : html`<p>The real system ran, so no model is involved.</p>`}

@@ -2,7 +2,7 @@
 import type { Chart, ChartRenderer, Layers } from '../../reports/chart.ts';
 import { ChartRegistry } from '../../reports/chart-registry.ts';
 import { documentOf } from '../../reports/document.ts';
-import { html, SCROLL_ATTRS } from '../../reports/html.ts';
+import { html, tableFrame } from '../../reports/html.ts';
 import { PALETTE } from '../../reports/palette.ts';
 import { formatMetric } from '../facts/metrics/format-metric.ts';
 import { formatDuration, formatNumber, plural } from '../util/format.ts';
@@ -40,7 +40,7 @@ export function goalPage(
 <p class="why">${summary}</p><p>${members} members; ${describeCapacity(request)}.</p></div>
 <section id="paces"><h2>Bandwidth against failure detection</h2>
 ${charts.figure(chart(byFactor, goal), legend, 'Each point scales all intervals and timeouts of the failure detector by one factor.')}
-<div class="scroll" ${SCROLL_ATTRS}><table><thead><tr><th scope="col">factor</th><th scope="col" class="number">failure detection</th><th scope="col" class="number">bandwidth per member</th><th scope="col">meets the thresholds</th><th scope="col">settings</th></tr></thead><tbody>${rows}</tbody></table></div></section></main>`,
+${tableFrame([{ text: 'factor' }, 'failure detection', 'bandwidth per member', { text: 'meets the thresholds' }, { text: 'settings' }], html`<tbody>${rows}</tbody>`)}</section></main>`,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Lays out capacity's summary for the terminal and as Markdown. */
 import * as markdown from '../../reports/markdown/layout.ts';
-import { joinSections, type Terminal, table, wrap } from '../../reports/terminal/layout.ts';
+import { joinSections, type Terminal, tableLines, wrap } from '../../reports/terminal/layout.ts';
 import { closingLines } from '../../reports/terminal/sections.ts';
 import { type CapacityTable, NONE } from './cells.ts';
 import type { CapacitySummary } from './summary.ts';
@@ -16,7 +16,7 @@ function flatten({ title, rows, columns, caveats }: CapacityTable) {
   const width = Math.max(...rows.map(({ label }) => label.length));
   return {
     title,
-    heads: flat.map(({ head }) => head),
+    columns: flat.map(({ head }) => head),
     rows: rows.map(({ label, note }, row) => ({
       title: note === undefined ? label : `${label.padStart(width)} ${note}`,
       cells: flat.map(({ texts }) => texts[row] ?? NONE),
@@ -37,8 +37,8 @@ export function capacityText(summary: CapacitySummary, report: string, terminal:
   const { setup, tables, notes } = contentOf(summary);
   return joinSections([
     wrap('', setup, terminal, 2),
-    ...tables.map(({ title, heads, rows, caveats }) => [
-      ...table(title, heads, rows, terminal),
+    ...tables.map(({ caveats, ...table }) => [
+      ...tableLines(table, terminal),
       ...caveats.flatMap(({ text, isWarning }) =>
         wrap('  ', text, terminal, 4).map((line) => terminal.paint(isWarning ? 'yellow' : 'gray', line)),
       ),
@@ -50,16 +50,13 @@ export function capacityText(summary: CapacitySummary, report: string, terminal:
 
 export function capacityMarkdown(summary: CapacitySummary): string {
   const { setup, tables, notes } = contentOf(summary);
-  const escaped = (cells: readonly string[]): string[] => cells.map((cell) => markdown.text(cell.trim()));
+  const escaped = (text: string): string => markdown.text(text.trim());
   return markdown.documentOf(summary.result, [
     markdown.text(setup),
-    ...tables.flatMap(({ title, heads, rows, caveats }) => [
-      markdown.table(
-        escaped([title, ...heads]),
-        rows.map((row) => escaped([row.title, ...row.cells])),
-      ),
+    ...tables.flatMap(({ caveats, ...table }) => [
+      markdown.table(table, escaped),
       ...caveats.map(({ text }) => markdown.text(text)),
     ]),
-    markdown.list(escaped(notes)),
+    markdown.list(notes.map(escaped)),
   ]);
 }

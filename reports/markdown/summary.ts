@@ -1,9 +1,10 @@
 /** Writes the summary of one run or of several as Markdown, for a CI job summary or a pull request. */
-import { formatNumber, plural, sentence } from '../../harness/util/format.ts';
+import { capitalize, plural, sentence } from '../../harness/util/format.ts';
 import { markdownCodeBlock } from '../../harness/util/markdown.ts';
-import type { PropertyRow, RunSummary, RunsFailure, RunsSummary, SloRow, Value } from '../summary/model.ts';
-import { printable } from '../terminal/layout.ts';
-import { code, codeCell, documentOf, folded, list, MARKS, table, text } from './layout.ts';
+import type { PropertyRow, RunSummary, RunsFailure, RunsSummary, SloRow } from '../summary/model.ts';
+import * as tables from '../summary/tables.ts';
+import { emojiOf, printable } from '../terminal/layout.ts';
+import { code, documentOf, folded, list, table, text } from './layout.ts';
 
 type AnySummary = RunSummary | RunsSummary;
 
@@ -45,7 +46,7 @@ const reasonText = (reason: string): string =>
   text(reason.length > MAX_REASON_LENGTH ? `${reason.slice(0, MAX_REASON_LENGTH)}...` : reason);
 
 function propertyItem({ status, name, protocol, reason, witness }: PropertyRow): string {
-  const label = `${MARKS[status]} **${text(name)}**${protocol === undefined ? '' : ` (${text(protocol)})`}`;
+  const label = `${emojiOf(status)} **${text(name)}**${protocol === undefined ? '' : ` (${text(protocol)})`}`;
   return `${label}: ${reasonText(reason)}${witness === undefined ? '' : `\n  - ${reasonText(witness.summary)}`}`;
 }
 
@@ -54,58 +55,36 @@ function failureItem({ status, text: title, runs }: RunsFailure): string {
     .slice(0, MAX_RUNS)
     .map(({ number, seed, detail }) => `run ${number}, seed ${code(seed)}${detail && `: ${reasonText(detail)}`}`);
   const more = runs.length > MAX_RUNS ? [`and ${plural(runs.length - MAX_RUNS, 'more run')}`] : [];
-  return [`${MARKS[status]} **${text(title)}**`, ...shown, ...more].join('\n  - ');
+  return [`${emojiOf(status)} **${text(title)}**`, ...shown, ...more].join('\n  - ');
 }
 
 export function sloTable(slos: readonly SloRow[]): string {
-  const hasRuns = slos.some(({ overRuns }) => overRuns !== undefined);
-  const rows = slos.map(({ status, title, name, measured, threshold, caveat, reason, isMaximum, overRuns }) => {
+  const rows = slos.map((slo) => {
+    const { status, title, name, caveat, reason, isMaximum } = slo;
     const stress = (cell: string): string => (status === 'missed' ? `**${text(cell)}**` : text(cell));
-    const { tally, required = '' } = overRuns ?? {};
-    const remarks = [isMaximum && 'the maximum: too few samples for the percentile', caveat, reason].filter(Boolean);
-    const remark = remarks.length === 0 ? '' : `<br>${reasonText(remarks.join('; '))}`;
-    return [
-      MARKS[status],
-      `${stress(title)} ${codeCell(name)}${remark}`,
-      stress(measured ?? (status === 'not-due' ? 'not due' : 'none')),
-      text(threshold),
-      tally === undefined ? '' : stress(`${tally.met} of ${tally.due}`),
-      text(required),
-    ];
+    const [found, threshold, required, metIn] = tables.sloCells(slo);
+    const remarks = [isMaximum && tables.MAXIMUM_REMARK, caveat, reason].filter(Boolean).join('; ');
+    const cells = [stress(found), text(threshold), metIn && stress(metIn), text(required)];
+    return { status, title: stress(title), key: name, cells, details: remarks === '' ? [] : [reasonText(remarks)] };
   });
-  const heads = hasRuns ? ['Worst', 'Threshold', 'Met in', 'Required'] : ['Measured', 'Threshold'];
-  return table(['', 'SLO', ...heads], rows, 2);
+  const columns = tables.hasSeveralRuns(slos)
+    ? ['Worst', 'Threshold', 'Met in', 'Required']
+    : ['Measured', 'Threshold'];
+  return table({ title: 'SLO', columns, rows });
 }
-
-const valueCell = (value: Value | undefined): string => text(value?.text ?? '-');
 
 function closingBlocks({ notes, next, latency, bandwidth, slos }: AnySummary, latencyHead: string): string[] {
   const replay = next.find(({ label }) => label === 'replay');
-  const latencyRows = latency
-    .filter(({ isPrimary }) => isPrimary)
-    .map(({ title, key, count, never, p50, p95, p99, max }) => [
-      `${text(title)} ${codeCell(key)}`,
-      formatNumber(count),
-      ...[p50, p95, p99, max].map(valueCell),
-      formatNumber(never),
-    ]);
-  const bandwidthRows = bandwidth
-    .filter(({ isPrimary }) => isPrimary)
-    .map(({ title, sentMean, sentPeak, receivedMean, receivedPeak, messages }) => [
-      text(title),
-      ...[sentMean, sentPeak, receivedMean, receivedPeak, messages].map(valueCell),
-    ]);
-  const tables = [
-    table([latencyHead, 'n', 'p50', 'p95', 'p99', 'max', 'never'], latencyRows),
-    table(
-      ['Bandwidth per member', 'Sent mean', 'Sent peak', 'Received mean', 'Received peak', 'Messages'],
-      bandwidthRows,
-    ),
-  ];
+  const primary = latency.filter(({ isPrimary }) => isPrimary);
+  const bandwidthRows = bandwidth.filter(({ isPrimary }) => isPrimary).map((row) => tables.bandwidthRow(row, '-'));
+  const measurements = [
+    tables.latencyTable(latencyHead, primary, '-', false),
+    { title: 'Bandwidth per member', columns: tables.BANDWIDTH_COLUMNS.map(capitalize), rows: bandwidthRows },
+  ].map((each) => table(each, text));
   return [
     ...(notes.length === 0 ? [] : ['Notes:', list(notes.map((note) => text(sentence(note.text))))]),
     ...(replay === undefined ? [] : ['Replay:', markdownCodeBlock(printable(replay.text))]),
     // Without SLOs, these tables are the only measurements.
-    ...(slos.length === 0 ? tables : [folded('Latency and bandwidth', tables)]),
+    ...(slos.length === 0 ? measurements : [folded('Latency and bandwidth', measurements)]),
   ];
 }

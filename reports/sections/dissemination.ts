@@ -6,7 +6,7 @@ import type { ChannelCoverage } from '../chart-data/coverage.ts';
 import type { ChartRegistry, LegendEntry } from '../chart-registry.ts';
 import { type CoverageGroup, coverageChart, groupItems, MAX_LINES } from '../charts/coverage-chart.ts';
 import { type CurvePoint, coverageCurve, curveSettingsOf } from '../coverage-curve.ts';
-import { html, type Markup, numberCell, SCROLL_ATTRS } from '../html.ts';
+import { html, htmlTable, type Markup } from '../html.ts';
 import { PALETTE } from '../palette.ts';
 import { overloadNote, type ReportModel } from '../report-model.ts';
 import { latencyTable } from './summary-tables.ts';
@@ -95,8 +95,8 @@ function convergenceTable({ channels, facts, timeline }: ReportModel): Markup | 
     let convergedText = 'unknown: responses are missing';
     if (equalAt !== undefined) convergedText = `${seconds(Math.max(0, equalAt - timeline.healedAt))} after the heal`;
     else if (unequal !== undefined) convergedText = `never: ${unequal.pair.join(' and ')} differ`;
-    return html`<tr><th scope="row">${name}</th>${numberCell(rounds)}<td>${convergedText}</td></tr>`;
+    return { title: name, cells: [formatNumber(rounds), convergedText] };
   });
   if (rows.length === 0) return undefined;
-  return html`<h3>Convergence after the heal</h3><div class="scroll" ${SCROLL_ATTRS}><table><thead><tr><th scope="col">protocol</th><th scope="col" class="number">polls</th><th scope="col">all views equal</th></tr></thead><tbody>${rows}</tbody></table></div>`;
+  return html`<h3>Convergence after the heal</h3>${htmlTable({ title: 'protocol', columns: ['polls', { text: 'all views equal' }], rows })}`;
 }

@@ -3,7 +3,7 @@ import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
-import { html, type Markup } from '../html.ts';
+import { html, type Markup, tableFrame } from '../html.ts';
 import { PALETTE } from '../palette.ts';
 import { faultLegend, protocolsOf, type ReportModel } from '../report-model.ts';
 import { protocolColour } from '../series-style.ts';
@@ -14,7 +14,7 @@ import { propertyGroups, worstFirst } from '../summary/properties.ts';
 import { effectText, setupFacts } from '../summary/setup.ts';
 import { sloDetail } from '../summary/slos.ts';
 import { brief, latencyPanel, noteList, resultHeader, sloPanel } from './overview.ts';
-import { bandwidthTable, mark, table } from './summary-tables.ts';
+import { bandwidthTable, mark } from './summary-tables.ts';
 
 /** The sections below list the rest. */
 const MAX_FINDINGS = 3;
@@ -101,7 +101,7 @@ function propertiesPanel({ properties }: RunSummary): Markup {
     ({ status, label, names }) =>
       html`<tr><th scope="row" class="when">${mark(status)} ${label}</th><td>${names.join(', ')}</td></tr>`,
   );
-  return html`<section id="checked"><h2>Properties</h2>${rows.length === 0 ? html`<p class="note">None.</p>` : table(['protocol', 'properties'], [], rows)}</section>`;
+  return html`<section id="checked"><h2>Properties</h2>${rows.length === 0 ? html`<p class="note">None.</p>` : tableFrame([{ text: 'protocol' }, { text: 'properties' }], html`<tbody>${rows}</tbody>`)}</section>`;
 }
 
 function faultsPanel({ faults }: RunSummary): Markup {
@@ -112,5 +112,5 @@ function faultsPanel({ faults }: RunSummary): Markup {
         html`<tr><th scope="row">${fault.type}</th><td class="when">${formatNumber(fault.fromMs / 1000)}-${formatNumber(fault.untilMs / 1000)} s</td><td class="wraps">${brief(fault.parameters)} <small>${brief(effectText(fault))}</small></td></tr>`,
     );
   const hidden = faults.length - rows.length;
-  return html`<section id="injected"><h2>Faults injected</h2>${rows.length === 0 ? html`<p class="note">None.</p>` : table(['fault', 'window', 'targets and effect'], [], rows)}${hidden > 0 && html`<p class="note">${plural(hidden, 'more fault')} under <a href="#effects">Fault effects</a>.</p>`}</section>`;
+  return html`<section id="injected"><h2>Faults injected</h2>${rows.length === 0 ? html`<p class="note">None.</p>` : tableFrame([{ text: 'fault' }, { text: 'window' }, { text: 'targets and effect' }], html`<tbody>${rows}</tbody>`)}${hidden > 0 && html`<p class="note">${plural(hidden, 'more fault')} under <a href="#effects">Fault effects</a>.</p>`}</section>`;
 }

@@ -1,5 +1,6 @@
 /** Lays out text and tables for a terminal. Colour is only added to marks and whole lines, so widths are those of the plain text. */
 import { MAX_COLUMNS } from '../summary/result.ts';
+import type { Status, Table, TableRow } from '../table.ts';
 
 export type Colour = 'green' | 'red' | 'yellow' | 'gray' | 'bold';
 
@@ -10,19 +11,20 @@ export interface Terminal {
   readonly isVerbose?: boolean | undefined;
 }
 
+/** Each status's mark, its colour, and the emoji that stands for both in Markdown. */
 const MARKS = {
-  valid: ['✓', 'green'],
-  met: ['✓', 'green'],
-  invalid: ['✗', 'red'],
-  missed: ['✗', 'red'],
-  unknown: ['?', 'yellow'],
-  allowed: ['!', 'bold'],
-  unchecked: ['-', 'gray'],
-  'not-due': ['-', 'gray'],
+  valid: ['✓', 'green', '✅'],
+  met: ['✓', 'green', '✅'],
+  invalid: ['✗', 'red', '❌'],
+  missed: ['✗', 'red', '❌'],
+  unknown: ['?', 'yellow', '❓'],
+  allowed: ['!', 'bold', '⚠️'],
+  unchecked: ['-', 'gray', '➖'],
+  'not-due': ['-', 'gray', '➖'],
 } as const;
-export type Status = keyof typeof MARKS;
 
 export const markOf = (status: Status): string => MARKS[status][0];
+export const emojiOf = (status: Status): string => MARKS[status][2];
 
 /** Colours the first mark of that status in a line. */
 export function paintMark(line: string, status: Status, { paint }: Terminal): string {
@@ -73,52 +75,48 @@ export function wrapCommand(prefix: string, command: string, terminal: Terminal)
   return lines.map(printable);
 }
 
-export interface TableRow {
-  readonly status?: Status;
-  readonly title: string;
-  /** Shown beside the title, or in its place if the table would be too wide. */
-  readonly key?: string;
-  readonly cells: readonly string[];
-  /** Lines of text below the row. */
-  readonly details?: readonly string[];
-}
-
 const GAP = '  ';
 
-/** Lays out rows with right-aligned cells. If a label is still too long without its title, it gets a line of its own. */
-export function table(
-  heading: string,
-  heads: readonly string[],
-  rows: readonly TableRow[],
-  terminal: Terminal,
-): string[] {
-  const widths = heads.map((head, column) =>
-    Math.max(head.length, ...rows.map(({ cells }) => cells[column]?.length ?? 0)),
-  );
+/** A row with its full label, and the short one that is used if any full label is too long. */
+type LabelledRow = readonly [full: string, short: string, cells: readonly string[]];
+
+/** Returns the lines of the head and of each row, with right-aligned cells. A label that is still too long gets a line of its own. */
+export function alignRows(head: LabelledRow, rows: readonly LabelledRow[], terminal: Terminal, indent = 0): string[][] {
+  const all = [head, ...rows];
+  const widths = head[2].map((_, column) => Math.max(...all.map(([, , cells]) => cells[column]?.length ?? 0)));
   const cellsText = (cells: readonly string[]): string =>
     widths.map((width, column) => GAP + (cells[column] ?? '').padStart(width)).join('');
-  const room = Math.max(0, widthOf(terminal) - cellsText([]).length);
-  const titleWidth = Math.max(...rows.map(({ title }) => title.length));
-  const labelsOf = (hasTitles: boolean): string[] =>
-    rows.map(({ status, title, key }) => {
-      const label = key === undefined ? title : hasTitles ? title.padEnd(titleWidth) + GAP + key : key;
-      return printable(`${GAP}${status === undefined ? '' : `${markOf(status)} `}${label}`);
-    });
-  const labels = labelsOf(labelsOf(true).every(({ length }) => length <= room));
-  const labelWidth = Math.min(room, Math.max(heading.length, ...labels.map(({ length }) => length)));
-  const linesOf = (label: string, cells: readonly string[]): string[] => {
+  const room = Math.max(indent, widthOf(terminal) - cellsText([]).length);
+  const isFull = rows.every(([full]) => full.length <= room);
+  const labelWidth = Math.min(room, Math.max(...all.map(([full, short]) => (isFull ? full : short).length)));
+  return all.map(([full, short, cells]) => {
+    const label = isFull ? full : short;
     const isAlone = label.length > labelWidth;
     return [...(isAlone ? [label] : []), ((isAlone ? '' : label).padEnd(labelWidth) + cellsText(cells)).trimEnd()];
-  };
+  });
+}
+
+export function tableLines({ title: heading, columns, rows }: Table, terminal: Terminal): string[] {
+  const heads = columns.map((column) => (typeof column === 'string' ? column : column.text));
+  const titleWidth = Math.max(...rows.map(({ title }) => title.length));
+  const labelled = rows.map(({ status, title, key, cells }): LabelledRow => {
+    const label = (text: string) => printable(`${GAP}${status === undefined ? '' : `${markOf(status)} `}${text}`);
+    return [label(key === undefined ? title : title.padEnd(titleWidth) + GAP + key), label(key ?? title), cells];
+  });
+  const [head = [], ...body] = alignRows([printable(heading), printable(heading), heads], labelled, terminal);
   return [
-    ...linesOf(printable(heading), heads).map((line) => terminal.paint('bold', line)),
-    ...rows.flatMap(({ status, cells, details = [] }, index) => {
-      const [first = '', ...rest] = linesOf(labels[index] ?? '', cells);
+    ...head.map((line) => terminal.paint('bold', line)),
+    ...rows.flatMap(({ status, details = [] }, index) => {
+      const [first = '', ...rest] = body[index] ?? [];
       const detailLines = details.flatMap((text) => wrap('      ', text, terminal));
       return [status === undefined ? first : paintMark(first, status, terminal), ...rest, ...detailLines];
     }),
   ];
 }
+
+/** Shorthand for a table that only the terminal shows. */
+export const table = (title: string, columns: readonly string[], rows: readonly TableRow[], terminal: Terminal) =>
+  tableLines({ title, columns, rows }, terminal);
 
 /** Joins sections with blank lines, and ends with a newline. */
 export function joinSections(sections: readonly (readonly string[])[]): string {

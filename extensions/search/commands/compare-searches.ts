@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import Table from 'cli-table3';
 import { isDirectory, readText, writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
@@ -22,7 +23,6 @@ import {
 } from '../../../harness/slo/paired.ts';
 import { formatNumber, percent, plural } from '../../../harness/util/format.ts';
 import { markdownText } from '../../../harness/util/markdown.ts';
-import { plainTable } from '../../../harness/util/plain-table.ts';
 import { FOOTER } from '../../../reports/markdown/layout.ts';
 import type { Outcome } from '../../../reports/summary/model.ts';
 import { resultText } from '../explore/summary.ts';
@@ -199,6 +199,19 @@ function conclusion(result: ComparedSearches): string {
   const compared = regressions === '' ? (missing ?? 'no regression') : `regressions: ${regressions}${caveat}`;
   const first = result.gate === undefined ? compared : `${compared}; ${result.gate}`;
   return improvements === '' ? first : `${first}\nimprovements: ${improvements}`;
+}
+
+/** Creates a table without borders. */
+function plainTable(options: Pick<Table.TableConstructorOptions, 'head' | 'colAligns'>): Table.Table {
+  const lines = ['top', 'bottom', 'left', 'right', 'mid'];
+  const corners = ['top-left', 'top-right', 'bottom-left', 'bottom-right'];
+  const joints = lines.map((line) => `${line}-mid`);
+  const blankChars = Object.fromEntries([...lines, ...corners, ...joints].map((part) => [part, '']));
+  return new Table({
+    ...options,
+    style: { head: [], border: [], compact: true },
+    chars: { ...blankChars, middle: ' ' },
+  });
 }
 
 function table(result: ComparedSearches, io: CliIo): string {

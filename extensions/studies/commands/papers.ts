@@ -14,7 +14,8 @@ import { unknownName } from '../../../harness/model/errors.ts';
 import { exitCodeFor } from '../../../harness/model/exit-code.ts';
 import { formatChange, formatNumber } from '../../../harness/util/format.ts';
 import { loadCharts } from '../../../reports/chart.ts';
-import { joinSections, type TableRow, type Terminal, table, wrap } from '../../../reports/terminal/layout.ts';
+import type { TableRow } from '../../../reports/table.ts';
+import { joinSections, type Terminal, table, wrap } from '../../../reports/terminal/layout.ts';
 import {
   type CellVerdict,
   differenceOf,

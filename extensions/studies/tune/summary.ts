@@ -13,7 +13,8 @@ import {
 import { sampleOf } from '../../../harness/slo/run-values.ts';
 import { countedRuns, type SummarizedRun } from '../../../harness/slo/summary.ts';
 import { plural } from '../../../harness/util/format.ts';
-import { joinSections, type TableRow, table } from '../../../reports/terminal/layout.ts';
+import type { TableRow } from '../../../reports/table.ts';
+import { joinSections, table } from '../../../reports/terminal/layout.ts';
 import { CONDITIONS, type Condition, type ConfigurationRuns } from './rounds.ts';
 import type { Candidate } from './settings.ts';
 

@@ -1,9 +1,9 @@
 /** The table of a comparison: its cells, and their layout for the terminal, Markdown and HTML. */
 
-import { html, type Markup, SCROLL_ATTRS } from '../../../reports/html.ts';
+import { html, type Markup, tableCells, tableFrame } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
-import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
+import { alignRows, type Terminal, wrap } from '../../../reports/terminal/layout.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { isSameBuild } from '../../model/build.ts';
@@ -142,8 +142,8 @@ function headerOf({ before, after }: ComparisonTable): string[] {
 /** Without `isVerbose`, the terminal shows this many inconclusive rows, and no unchanged ones. */
 const MAX_INCONCLUSIVE_SHOWN = 3;
 
-/** The width of a row's indentation and mark. */
-const MARK_WIDTH = 4;
+/** The room for a row's indentation and mark. */
+const INDENT = '    ';
 
 /** If the table would be too wide, the keys are omitted, and a title that is still too long gets a line of its own. */
 export function terminalTable(table: ComparisonTable, terminal: Terminal): string {
@@ -155,21 +155,13 @@ export function terminalTable(table: ComparisonTable, terminal: Terminal): strin
     return { ...group, shown: group.rows.filter(isShown) };
   });
   const shown = groups.flatMap((group) => group.shown);
-  const headings = HEADINGS.map((heading, column) => (column < FIRST_NUMBER ? '' : heading));
-  const grid = [headings, ...shown.map(cellsOf)];
-  const widths = HEADINGS.map((_, column) => Math.max(...grid.map((cells) => cells[column]?.length ?? 0)));
-  const numbersOf = (cells: readonly string[]): string =>
-    cells.map((cell, column) => (column < FIRST_NUMBER ? '' : `  ${cell.padStart(widths[column] ?? 0)}`)).join('');
-  const room = Math.max(0, widthOf(terminal) - MARK_WIDTH - numbersOf(headings).length);
-  const [titleWidth = 0, keyWidth = 0] = widths;
-  const hasKeys = titleWidth + 2 + keyWidth <= room;
-  const labelWidth = hasKeys ? titleWidth + 2 + keyWidth : Math.min(titleWidth, room);
-  const align = (cells: readonly string[]): string => {
-    const [title = '', key = ''] = cells;
-    const label = hasKeys ? `${title.padEnd(titleWidth)}  ${key}` : title;
-    const isAlone = label.length > labelWidth;
-    return (isAlone ? `${label}\n${' '.repeat(MARK_WIDTH + labelWidth)}` : label.padEnd(labelWidth)) + numbersOf(cells);
-  };
+  const titleWidth = Math.max(...shown.map(({ figure }) => figure.doc.length));
+  const labelled = shown.map((row) => {
+    const [title = '', key, ...numbers] = cellsOf(row);
+    return [`${INDENT}${title.padEnd(titleWidth)}  ${key}`, INDENT + title, numbers] as const;
+  });
+  const [head = [], ...lines] = alignRows(['', '', HEADINGS.slice(FIRST_NUMBER)], labelled, terminal, INDENT.length);
+  const textOf = (row: ComparedRow) => lines[shown.indexOf(row)]?.join('\n').slice(INDENT.length);
   const body = groups.flatMap(({ heading, mark, colour, rows, shown, change }) => {
     const hidden = rows.length - shown.length;
     const count = shown.length === 0 ? plural(hidden, 'metric') : `and ${hidden} more`;
@@ -180,14 +172,14 @@ export function terminalTable(table: ComparisonTable, terminal: Terminal): strin
     ];
     return [
       heading,
-      ...shown.map((row) => `  ${paint(colour, mark)} ${align(cellsOf(row))}`),
+      ...shown.map((row) => `  ${paint(colour, mark)} ${textOf(row)}`),
       ...(footer.length === 0 ? [] : [`  ${footer.join('; ')}`]),
     ];
   });
-  const head = shown.length === 0 ? [] : [`    ${align(headings)}`];
+  const grid = [...(shown.length === 0 ? [] : head), ...body];
   const wrapped = (texts: readonly string[]): string[] =>
     texts.flatMap((text) => text.split('\n')).flatMap((line) => wrap('', line, terminal, 2));
-  return [...wrapped(headerOf(table)), '', ...head, ...body, '', ...wrapped(notesOf(table, shown)), '', ''].join('\n');
+  return [...wrapped(headerOf(table)), '', ...grid, '', ...wrapped(notesOf(table, shown)), '', ''].join('\n');
 }
 
 export function markdownTable(table: ComparisonTable): string {
@@ -205,55 +197,42 @@ export function markdownTable(table: ComparisonTable): string {
   return `${[...paragraphs(headerOf(table)), grid, ...paragraphs(notesOf(table, table.comparison.rows))].join('\n\n')}\n`;
 }
 
-const MARKDOWN_MARKS = { worse: markdown.MARKS.failed, better: markdown.MARKS.valid, unclear: markdown.MARKS.unknown };
-
 /** The part of a job summary that compares: what changed, and the whole table folded below it. */
 export function markdownChanges(table: ComparisonTable): string {
   const groups = groupsOf(table.comparison);
-  const rows = groups.flatMap(({ change, rows }) =>
-    change === 'same'
-      ? []
-      : rows
-          .filter(({ isFarWorse }) => change !== 'unclear' || isFarWorse)
-          .map((row) => {
-            const [title = '', key = '', before = '', after = '', amount = '', , p = ''] = cellsOf(row);
-            const stress = (cell: string) => (change === 'worse' ? `**${markdown.text(cell)}**` : markdown.text(cell));
-            const label = `${stress(title)} ${markdown.codeCell(key)}`;
-            return [
-              MARKDOWN_MARKS[change],
-              label,
-              ...[before, after].map(markdown.text),
-              stress(amount),
-              markdown.text(p),
-            ];
-          }),
+  const rows = groups.flatMap(({ change, style, rows }) =>
+    rows
+      .filter(({ isFarWorse }) => change !== 'same' && (change !== 'unclear' || isFarWorse))
+      .map((row) => {
+        const [title = '', key = '', before = '', after = '', amount = '', , p = ''] = cellsOf(row);
+        const stress = (cell: string) => (change === 'worse' ? `**${markdown.text(cell)}**` : markdown.text(cell));
+        const cells = [markdown.text(before), markdown.text(after), stress(amount), markdown.text(p)];
+        return { status: style, title: stress(title), key, cells };
+      }),
   );
   const counts = groups.map(({ heading, rows }) => `${heading.toLowerCase()}: ${rows.length}`).join(', ');
   return markdown.joinBlocks([
     ...(isSameBuild(table.before.build, table.after.build) ? ['Both sides are the same build.'] : []),
-    markdown.table(['', 'Against the baseline', 'Before', 'After', 'Change', 'p'], rows, 2),
+    markdown.table({ title: 'Against the baseline', columns: ['Before', 'After', 'Change', 'p'], rows }),
     markdown.folded(`All compared metrics${counts && ` (${counts})`}`, [markdownTable(table).trimEnd()]),
   ]);
 }
 
 /** The unchanged metrics are folded away. `charts` follow the regressions. */
-export const htmlTable = (table: ComparisonTable, charts: Markup | undefined): Markup =>
+export const comparisonSection = (table: ComparisonTable, charts: Markup | undefined): Markup =>
   html`<section id="comparison"><h2>Comparison with the baseline</h2>${htmlChanges(table, charts)}</section>`;
 
 export function htmlChanges(table: ComparisonTable, charts?: Markup): Markup {
-  const heads = HEADINGS.map((text, column) =>
-    column < FIRST_NUMBER ? html`<th scope="col">${text}</th>` : html`<th scope="col" class="number">${text}</th>`,
-  );
+  const columns = HEADINGS.map((text, column) => (column < FIRST_NUMBER ? { text } : text));
   const tableOf = (groups: ReturnType<typeof groupsOf>): Markup | undefined => {
     const bodies = groups.map(({ heading, mark, style, rows }) => {
       const lines = rows.map((row) => {
         const [title, key, ...numbers] = cellsOf(row);
-        return html`<tr><th scope="row"><span class="mark ${style}" aria-hidden="true">${mark}</span> ${title}</th><td><code>${key}</code></td>${numbers.map((text) => html`<td class="number">${text}</td>`)}</tr>`;
+        return html`<tr><th scope="row"><span class="mark ${style}" aria-hidden="true">${mark}</span> ${title}</th><td><code>${key}</code></td>${tableCells(columns.slice(FIRST_NUMBER), numbers)}</tr>`;
       });
       return html`<tbody><tr><th scope="rowgroup" colspan="${HEADINGS.length}"><strong>${heading}</strong></th></tr>${lines}</tbody>`;
     });
-    if (bodies.length === 0) return undefined;
-    return html`<div class="scroll" ${SCROLL_ATTRS}><table><thead><tr>${heads}</tr></thead>${bodies}</table></div>`;
+    return bodies.length === 0 ? undefined : tableFrame(columns, bodies);
   };
   const having = (...changes: MetricChange[]) =>
     groupsOf(table.comparison).filter(({ change }) => changes.includes(change));

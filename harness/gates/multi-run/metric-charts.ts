@@ -1,8 +1,7 @@
 /** The charts and tables of each metric's values over the runs, beside those of the baseline. */
 import type { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { PERCENTILE_LEGEND, percentileChart } from '../../../reports/charts/percentile-chart.ts';
-import { breakable, html, type Markup } from '../../../reports/html.ts';
-import { table } from '../../../reports/sections/summary-tables.ts';
+import { breakable, html, htmlTable, type Markup } from '../../../reports/html.ts';
 import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
 import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../model/measurements.ts';
@@ -141,13 +140,13 @@ export function allMetricsTable(summary: Summary, baseline: Summary | undefined)
     const cells = sides.flatMap((side) => {
       const { values, median, min, max } = sampleIn(side, name);
       const texts = [median, min, max].map((range) => formatReading(name, range));
-      return (values.length === 0 ? ['-', '-', '-'] : texts).map((text) => html`<td class="number">${text}</td>`);
+      return values.length === 0 ? ['-', '-', '-'] : texts;
     });
-    return html`<tr><th scope="row">${breakable(name)}</th>${cells}</tr>`;
+    return { title: breakable(name), cells };
   });
-  const heads = sides.flatMap((_, index) => {
+  const columns = sides.flatMap((_, index) => {
     const side = sides.length === 1 ? '' : index === 0 ? 'before: ' : 'after: ';
     return ['median', 'min', 'max'].map((head) => side + head);
   });
-  return table(['metric'], heads, rows);
+  return htmlTable({ title: 'metric', columns, rows });
 }

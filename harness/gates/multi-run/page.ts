@@ -3,7 +3,7 @@
 import type { ChartRenderer } from '../../../reports/chart.ts';
 import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
-import { html, type Markup, SCROLL_ATTRS } from '../../../reports/html.ts';
+import { html, htmlTable, type Markup } from '../../../reports/html.ts';
 import {
   brief,
   latencyPanel,
@@ -22,7 +22,7 @@ import { setupFacts } from '../../../reports/summary/setup.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { listed, plural } from '../../util/format.ts';
 import { compareRuns, setupChanges } from './comparison.ts';
-import { htmlTable } from './comparison-table.ts';
+import { comparisonSection } from './comparison-table.ts';
 import { allMetricsTable, metricsSection, regressionCharts } from './metric-charts.ts';
 import { comparisonOutcome, type GateContext } from './result-line.ts';
 
@@ -74,7 +74,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     [failures.length > 0 && html`<ul class="findings">${failures}</ul>`, noteList(model.notes)],
   );
   const body = html`${navigation(links)}${header}
-<main>${comparison && htmlTable({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
+<main>${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
 ${overview(model, summary, charts)}${metricsSection(charted)}
 <div id="details"><details class="fold" id="runs"${runs.length <= 20 && ' open'}><summary>Runs</summary>${runsTable(input)}</details>
 ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in detail</summary>${latencyTable(model.latency)}</details>`}
@@ -123,7 +123,8 @@ function runsTable({ summary: { runs }, reports }: RunsPage): Markup {
     const number = report === undefined ? index + 1 : html`<a href="${report}">${index + 1}</a>`;
     const anomalyNote = anomalies.length > 0 && ` allowed anomalies: ${listed(anomalies)}`;
     const expectedNote = run.expected && ` expected failures: ${listed(Object.keys(run.expected))}`;
-    return html`<tr><th scope="row">${number}</th><td><span class="badge ${verdict}">${verdict}</span>${expectedNote}${anomalyNote}${isOverloaded && ' (excluded: the host was overloaded)'}</td><td>${seed}</td></tr>`;
+    const result = html`<span class="badge ${verdict}">${verdict}</span>${expectedNote}${anomalyNote}${isOverloaded && ' (excluded: the host was overloaded)'}`;
+    return { title: number, cells: [result, seed] };
   });
-  return html`<div class="scroll" ${SCROLL_ATTRS}><table class="narrow"><thead><tr><th scope="col">run</th><th scope="col">verdict</th><th scope="col">seed</th></tr></thead><tbody>${rows}</tbody></table></div>`;
+  return htmlTable({ title: 'run', columns: [{ text: 'verdict' }, { text: 'seed' }], rows }, 'narrow');
 }

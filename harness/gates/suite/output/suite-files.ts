@@ -1,16 +1,17 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
 import { suiteJunit } from '../../../../reports/junit.ts';
-import { documentOf, folded, list, MARKS, table, text } from '../../../../reports/markdown/layout.ts';
+import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
 import { sloTable } from '../../../../reports/markdown/summary.ts';
 import { suiteMetrics } from '../../../../reports/open-metrics.ts';
 import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
+import { emojiOf } from '../../../../reports/terminal/layout.ts';
 import { SUITE_RESULT_FILE } from '../../../app/execution/suite-directory.ts';
 import { HEARSAY_VERSION } from '../../../model/version.ts';
 import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
 import { markdownChanges } from '../../multi-run/comparison-table.ts';
 import type { SuiteResult } from '../suite.ts';
 import { suitePage } from './suite-page.ts';
-import { findingsOf, notesOf, type SuiteSummary, summarizeSuite } from './suite-summary.ts';
+import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, summarizeSuite } from './suite-summary.ts';
 
 export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   const summary = summarizeSuite(suite);
@@ -58,13 +59,11 @@ export function suiteMarkdown(summary: SuiteSummary): string {
       (each) => `**${text(row.name)}**: ${text([each.text, each.witness].filter(Boolean).join('; '))}`,
     ),
   );
+  const resultOf = ({ status, word }: ScenarioRow): string => `${emojiOf(status)} ${word}`;
+  const lines = rows.map((row) => ({ title: text(row.name), cells: [resultOf(row), ...cellsOf(row)] }));
   return documentOf(result, [
     text(facts.join(' · ')),
-    table(
-      ['scenario', 'result', ...heads],
-      rows.map((row) => [text(row.name), `${MARKS[row.status]} ${row.word}`, ...cellsOf(row)]),
-      2,
-    ),
+    table({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
     list([...findings, ...notesOf(summary).map((note) => text(note.text))]),
     ...rows.map(({ name, series }) =>
       series

@@ -1,8 +1,8 @@
 /** The page of a suite. It opens with scenarios against results, and links to each scenario's own page. */
 import { documentOf, footerOf } from '../../../../reports/document.ts';
-import { html, type Markup } from '../../../../reports/html.ts';
+import { html, htmlTable, type Markup } from '../../../../reports/html.ts';
 import { brief, navigation, noteList, resultHeader } from '../../../../reports/sections/overview.ts';
-import { bandwidthTable, latencyTable, mark, sloTable, table } from '../../../../reports/sections/summary-tables.ts';
+import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
 import { htmlChanges } from '../../multi-run/comparison-table.ts';
@@ -14,10 +14,10 @@ const link = ({ name, report }: ScenarioRow): Markup =>
 
 export function suitePage(summary: SuiteSummary): string {
   const { result, facts, rows, heads, cellsOf } = summary;
-  const lines = rows.map(
-    (row) =>
-      html`<tr><th scope="row">${mark(row.status)} ${link(row)}</th><td><span class="badge ${row.status === 'allowed' ? 'doubt' : row.status}">${row.word}</span></td>${cellsOf(row).map((cell) => html`<td class="number">${cell}</td>`)}</tr>`,
-  );
+  const lines = rows.map((row) => {
+    const badge = html`<span class="badge ${row.status === 'allowed' ? 'doubt' : row.status}">${row.word}</span>`;
+    return { title: html`${mark(row.status)} ${link(row)}`, cells: [badge, ...cellsOf(row)] };
+  });
   const findings = rows.flatMap((row) => {
     const items = findingsOf(row).map(
       ({ text, witness }) => html`<p class="witness">${brief(text)}${witness && html`<br>${brief(witness)}`}</p>`,
@@ -31,7 +31,7 @@ export function suitePage(summary: SuiteSummary): string {
     [...facts, `exit code ${result.exitCode}`],
     [],
     [
-      table(['scenario', 'result'], heads, lines),
+      htmlTable({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
       findings.length > 0 && html`<ul class="findings">${findings}</ul>`,
       noteList(notesOf(summary)),
     ],
