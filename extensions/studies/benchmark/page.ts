@@ -13,7 +13,7 @@ import { headlinesOf } from './headlines.ts';
 import { measureOf } from './measures.ts';
 import { METHOD } from './method.ts';
 import { maxRunCount, type ScenarioResult, titleOf } from './results.ts';
-import { settingsText, type TableCell, tableOf } from './scenario-table.ts';
+import { settingsText, type TableValue, tableOf } from './scenario-table.ts';
 import { tradeoffChart } from './tradeoff-chart.ts';
 
 const listOf = (items: readonly (string | Markup)[]): Markup =>
@@ -69,20 +69,20 @@ function section(result: ScenarioResult, index: number, maxRuns: number, charts:
   const definitions = shows.map((measure) => `${capitalize(measureOf(measure).title)}: ${measureOf(measure).doc}. `);
   return html`<section id="case-${index}"><h3>${question}</h3>${note !== undefined && html`<p>${note}</p>`}${chart}
 <div class="scroll"${SCROLL_ATTRS}><table><thead><tr><th>system</th>${heads.map((head) => html`<th class="number">${head}</th>`)}</tr></thead>
-<tbody>${rows.map((row) => html`<tr><th>${row.title}</th>${row.cells.map(tableCell)}</tr>`)}</tbody></table></div>
+<tbody>${rows.map((row) => html`<tr><th>${row.title}</th>${row.values.map(valueMarkup)}</tr>`)}</tbody></table></div>
 ${notes.map((text) => html`<p class="note">${text}</p>`)}
 <p class="note">${definitions}${from && `Based on ${from}. `}A value links to a typical run. To repeat a row: <code>hearsay benchmark --cases ${shellQuote(name)} --system NAME --out NEW</code></p></section>`;
 }
 
 const urlPath = (dir: string): string => dir.split(sep).map(encodeURIComponent).join('/');
 
-const tableCell = ({ text, example }: TableCell): Markup =>
+const valueMarkup = ({ text, example }: TableValue): Markup =>
   html`<td class="number">${example === undefined ? text : html`<a href="./${urlPath(example)}/report.html">${text}</a>`}</td>`;
 
 function systemSections(results: readonly ScenarioResult[]): Markup[] {
   const all = results.flatMap(({ rows }) => rows);
-  const cells = new Map(all.map(({ cell }) => [cell.contender, cell]));
-  return [...cells].map(([contender, cell]) => {
+  const titles = new Map(all.map(({ cell }) => [cell.contender, titleOf(cell)]));
+  return [...titles].map(([contender, title]) => {
     const { name, settings, tuned, untuned, curve = [], notes = [] } = contender;
     const rows = all.filter((row) => row.cell.contender === contender);
     const versions = new Set(
@@ -96,6 +96,6 @@ function systemSections(results: readonly ScenarioResult[]): Markup[] {
       untuned !== undefined && `Not tuned: ${untuned}`,
       ran('curve') && `Curve: ${curve.map(settingsText).join('; ')}.`,
     ].filter((fact) => fact !== false);
-    return html`<h3>${titleOf(cell)}</h3>${listOf([html`<code>--system ${shellQuote(name)}</code> ${facts.join(' ')}`, ...notes])}`;
+    return html`<h3>${title}</h3>${listOf([html`<code>--system ${shellQuote(name)}</code> ${facts.join(' ')}`, ...notes])}`;
   });
 }

@@ -11,11 +11,11 @@ import { FIGURES } from './run-figures.ts';
 
 export interface ScenarioTable {
   readonly heads: readonly string[];
-  readonly rows: readonly { readonly title: string; readonly cells: readonly TableCell[] }[];
+  readonly rows: readonly { readonly title: string; readonly values: readonly TableValue[] }[];
   readonly notes: readonly string[];
 }
 
-export interface TableCell {
+export interface TableValue {
   readonly text: string;
   /** The directory of the run that is closest to the value. */
   readonly example?: string | undefined;
@@ -27,7 +27,7 @@ const RANKED: readonly MeasureName[] = ['all', 'first', 'agree', 'writes', 'idle
 export function tableOf(result: ScenarioResult, maxRuns: number): ScenarioTable {
   const { scenario, rows } = result;
   const ranks = ranksOf(result);
-  const rankCells = (row: BenchmarkRow): TableCell[] => (ranks.size === 0 ? [] : [{ text: ranks.get(row) ?? '' }]);
+  const rankValues = (row: BenchmarkRow): TableValue[] => (ranks.size === 0 ? [] : [{ text: ranks.get(row) ?? '' }]);
   const shown = scenario.shows.filter((name, index) => index === 0 || rows.some((row) => estimateIn(row, name)));
   const [first, ...others] = shown.map((name) => measureOf(name).title);
   const showsRuns = rows.some(({ runs }) => runs.length < maxRuns);
@@ -35,9 +35,10 @@ export function tableOf(result: ScenarioResult, maxRuns: number): ScenarioTable 
   return {
     heads: [first ?? '', ...(ranks.size === 0 ? [] : ['rank']), ...others, ...(showsRuns ? ['runs'] : []), ...verdicts],
     rows: rows.map((row) => {
-      const cells = [...shown.map((name) => cellOf(row, name)), ...(showsRuns ? [{ text: `${row.runs.length}` }] : [])];
-      cells.push(...verdicts.map((verdict) => verdictCell(verdict, row)));
-      return { title: rowTitle(row.cell), cells: cells.toSpliced(1, 0, ...rankCells(row)) };
+      const values = shown.map((name) => measuredValue(row, name));
+      if (showsRuns) values.push({ text: `${row.runs.length}` });
+      values.push(...verdicts.map((verdict) => verdictValue(verdict, row)));
+      return { title: rowTitle(row.cell), values: values.toSpliced(1, 0, ...rankValues(row)) };
     }),
     notes: notesOf(result, maxRuns),
   };
@@ -46,7 +47,7 @@ export function tableOf(result: ScenarioResult, maxRuns: number): ScenarioTable 
 const runsWith = (verdict: string, { runs }: BenchmarkRow): BenchmarkRun[] =>
   runs.filter((run) => run.verdict === verdict);
 
-function verdictCell(verdict: string, row: BenchmarkRow): TableCell {
+function verdictValue(verdict: string, row: BenchmarkRow): TableValue {
   const found = runsWith(verdict, row);
   return { text: row.runs.length === 0 ? '-' : `${found.length} of ${row.runs.length}`, example: found[0]?.folder };
 }
@@ -71,7 +72,7 @@ function ranksOf({ scenario, rows }: ScenarioResult): Map<BenchmarkRow, string> 
 
 const markedNobodyDead = (row: BenchmarkRow): boolean => estimateIn(row, 'dead')?.value === 0;
 
-function cellOf(row: BenchmarkRow, name: MeasureName): TableCell {
+function measuredValue(row: BenchmarkRow, name: MeasureName): TableValue {
   const estimate = estimateIn(row, name);
   if (estimate === undefined) return { text: '-' };
   return { text: formatEstimate(estimate), example: exampleOf(row, estimate) };

@@ -28,7 +28,7 @@ export function markdownOf(results: readonly ScenarioResult[]): string {
   const sections = results.map((result) => {
     const { name, question, note } = result.scenario;
     const { heads, rows, notes } = tableOf(result, maxRuns);
-    const body = rows.map(({ title, cells }) => [title, ...cells.map(({ text }) => text)].map(escapeMarkdown));
+    const body = rows.map(({ title, values }) => [title, ...values.map(({ text }) => text)].map(escapeMarkdown));
     const table = [[nameInMarkdown(name), ...heads], ['---', ...heads.map(() => '---')], ...body].map(line).join('');
     const text = escapeMarkdown([note ?? '', ...notes].join(' ').trim());
     return `### ${escapeMarkdown(question)}\n\n${table}${text === '' ? '' : `\n${text}\n`}`;

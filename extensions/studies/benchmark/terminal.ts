@@ -21,9 +21,9 @@ export function terminalTables(results: readonly ScenarioResult[]): string[][] {
     const { name, question } = result.scenario;
     const content = tableOf(result, maxRuns);
     const parts = columnGroups(content).flatMap((columns) => {
-      const rows = content.rows.map(({ title, cells }) => ({
+      const rows = content.rows.map(({ title, values }) => ({
         title: oneLine(title),
-        cells: columns.map((column) => cells[column]?.text ?? ''),
+        cells: columns.map((column) => values[column]?.text ?? ''),
       }));
       const heads = columns.map((column) => content.heads[column] ?? '');
       return table(oneLine(name), heads, rows, PLAIN_TERMINAL);
@@ -41,7 +41,7 @@ function columnGroups({ heads, rows }: ScenarioTable): number[][] {
   const titleWidth = Math.min(MAX_TITLE_WIDTH, 2 + Math.max(...rows.map(({ title }) => title.length)));
   let room = 0;
   for (const [column, head] of heads.entries()) {
-    const width = 2 + Math.max(head.length, ...rows.map(({ cells }) => cells[column]?.text.length ?? 0));
+    const width = 2 + Math.max(head.length, ...rows.map(({ values }) => values[column]?.text.length ?? 0));
     if (width > room) {
       groups.push([]);
       room = WIDTH - titleWidth;

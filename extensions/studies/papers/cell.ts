@@ -5,7 +5,7 @@ export interface PaperCell {
   readonly figure: string;
   /** As printed in the paper. Undefined if the only reference is an independent simulation. */
   readonly published?: number | undefined;
-  /** From an independent simulation of the same model, or from the paper's formula. */
+  /** A reference, not our result: from an independent simulation of the same model, or from the paper's formula. */
   readonly simulated?: number | undefined;
   readonly measured: number;
   /** Why the value is shown but not checked. Undefined if it is checked. */

@@ -8,7 +8,8 @@ const RUNS = { full: 3000, quick: 400 } as const;
 /** Quick mode skips this size, which takes most of the time. */
 const LARGEST_SIZE = 10_000;
 
-const REFERENCES: readonly (readonly [number, GossipMode, number, number])[] = [
+/** The rounds that the independent simulation needed. */
+const REFERENCES: readonly (readonly [n: number, mode: GossipMode, mean: number, sd: number])[] = [
   [100, 'push', 12.32, 1.36],
   [100, 'pull', 9.77, 1.34],
   [100, 'push-pull', 6.52, 0.57],
@@ -25,15 +26,15 @@ export const disseminationRounds: Paper = {
   reproduce({ seed, quick }) {
     const runs = quick ? RUNS.quick : RUNS.full;
     const cells: PaperCell[] = [];
-    for (const [n, mode, mean, sd] of REFERENCES) {
+    for (const [n, mode, referenceMean, referenceSd] of REFERENCES) {
       if (quick && n === LARGEST_SIZE) continue;
       const spec = { mode, stop: 'never', feedback: 'feedback', k: 1, fanout: 1, loss: 0 } as const;
-      const { roundsToAll } = simulateDissemination({ ...spec, n, runs, seed }).summary;
+      const { mean, sd } = simulateDissemination({ ...spec, n, runs, seed }).summary.roundsToAll;
       const row = `n=${n} ${mode}`;
-      cells.push({ row, figure: 'mean rounds', simulated: mean, measured: roundsToAll.mean ?? Number.NaN });
+      cells.push({ row, figure: 'mean rounds', simulated: referenceMean, measured: mean ?? Number.NaN });
       // Quick mode has too few runs to estimate the standard deviation within the tolerance.
-      const skipReason = quick ? 'too few runs' : undefined;
-      cells.push({ row, figure: 'sd', simulated: sd, measured: roundsToAll.sd ?? Number.NaN, notGated: skipReason });
+      const notGated = quick ? 'too few runs' : undefined;
+      cells.push({ row, figure: 'sd', simulated: referenceSd, measured: sd ?? Number.NaN, notGated });
     }
     return {
       name: 'rounds',
