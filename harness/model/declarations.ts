@@ -20,6 +20,10 @@ export function isGoService(declaration: AnyDeclaration): boolean {
   return 'builtFrom' in declaration || ('go' in declaration && declaration.go !== undefined);
 }
 
+/** Whether `--upgrade-to` gave it another build to move to. */
+export const hasNewVersion = (declaration: AnyDeclaration | undefined): boolean =>
+  declaration !== undefined && 'newVersion' in declaration;
+
 /** Whether members identify each other by address, as in real systems and some libraries, and not by name. */
 export function hasAddresses(declaration: AnyDeclaration): boolean {
   return 'connect' in declaration || ('inRun' in declaration && declaration.hasAddresses === true);

@@ -1,6 +1,6 @@
 /** Turns the rollout of some trials into an upgrade: the new version has another value for one timer of the membership protocol. */
 
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { declarationOf, hasNewVersion } from '../../../harness/model/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { settingAccepts } from '../../../harness/plan/check-settings.ts';
@@ -42,7 +42,7 @@ export function planWithUpgrade(request: PlanRequest, catalog: PlanCatalog): Pla
 export function planWithNewBuild(request: PlanRequest, catalog: PlanCatalog): Plan {
   const plan = makePlan({ ...request, isUpgrade: true }, catalog);
   const channels = plan.channels.map((channel) =>
-    'newVersion' in (declarationOf(channel, catalog.protocols) ?? {})
+    hasNewVersion(declarationOf(channel, catalog.protocols))
       ? { ...channel, upgrade: { settings: {}, needsBuild: true as const } }
       : channel,
   );
