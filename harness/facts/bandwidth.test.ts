@@ -75,7 +75,7 @@ it('counts a second in which a fault starts or ends neither as during the fault 
   expect(metrics).toMatchObject({ 'during:loss/peak_bytes_per_second': 400, 'idle/peak_bytes_per_second': 100 });
 });
 
-it('case 28: is idle until the first data operation, unless that is only a gap in the load', () => {
+it('is idle until the first data operation, unless that is only a gap in the load', () => {
   const lines = seconds(30, (second) => (second < 20 ? 100 : 3000));
   const { metrics } = measure([...lines, read(20.5)]);
   expect(metrics).toMatchObject({ 'idle/bytes_per_member_second': 100, 'load/bytes_per_member_second': 3000 });

@@ -110,7 +110,7 @@ describe('client impact', () => {
     expect(faults[0]?.event).toMatchInlineSnapshot(`"n1 was killed"`);
   });
 
-  it('case 20: takes two timeouts of one key that are 20 s apart for two outages', () => {
+  it('takes two timeouts of one key that are 20 s apart for two outages', () => {
     const fixture = new ClientFixture();
     for (const atMs of [1000, 21_000]) fixture.request(atMs, 'n2', 'write', 'a', 'info', 5000);
     fixture.request(30_000, 'n2', 'write', 'a', 'ok');

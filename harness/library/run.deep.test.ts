@@ -20,7 +20,7 @@ it('returns the verdict and metrics of a run', async () => {
   expect(existsSync(join(result.folder, 'report.html'))).toBe(true);
 });
 
-it.each([undefined, 3])('case 16: a missed SLO is named and does not pass, with runs: %s', async (runs) => {
+it.each([undefined, 3])('a missed SLO is named and does not pass, with runs: %s', async (runs) => {
   const slo = join(tempDir, 'slo.yaml');
   writeFileSync(slo, 'detection_ms.max: "< 1ms"\nbytes_per_member_second: "< 1MB"\ndelivery_ms.max: "< 1s"');
   const result = await run({ ...sim, protocol: 'swim', kill: 'one', slo, runs, out: join(tempDir, `slo-${runs}`) });

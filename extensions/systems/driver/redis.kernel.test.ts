@@ -30,7 +30,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     expect(verdictOf('phantom-values')).toBe('valid');
     expect([verdictOf('detection'), verdictOf('failover')]).toEqual([expected, expected]);
     if (expected !== 'valid') return;
-    // Case 29: the probes agree with how long the members' own views left the slots without a master.
+    // The probes agree with how long the members' own views left the slots without a master.
     const unservedMs = verdict.serving?.unserved?.forMs ?? Number.NaN;
     const { low = 0, high = 0 } = readMetric(verdict, 'write_outage_ms') ?? {};
     const marginMs = 500 + (verdict.stalledMs ?? 0);

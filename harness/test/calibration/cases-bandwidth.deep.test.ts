@@ -15,7 +15,7 @@ async function metricsOf(name: string, flags: readonly string[]): Promise<Record
   return JSON.parse(stdout).metrics;
 }
 
-it('case 23: a burst shows as the peak of its sender and of its receiver', async () => {
+it('a burst shows as the peak of its sender and of its receiver', async () => {
   const settings = { fillPerSecond: 2, burst: 50 };
   const metrics = await metricsOf(
     'burst',
@@ -27,7 +27,7 @@ it('case 23: a burst shows as the peak of its sender and of its receiver', async
   expect(kB('peak_received_bytes_per_second')).toBeCloseTo(4 * 2 + 50, 0);
 });
 
-it('case 24: the mean covers the whole load, and each fault has its own', async () => {
+it('the mean covers the whole load, and each fault has its own', async () => {
   const metrics = await metricsOf('suite', ['--cluster', 'sim', '--partition', '--loss', '0.1', '--seed', 'x']);
   const history = readFileSync(join(root, 'suite', 'history.jsonl'), 'utf8').trim();
   const lines = history.split('\n').map((text) => JSON.parse(text) as HistoryLine);
@@ -41,7 +41,7 @@ it('case 24: the mean covers the whole load, and each fault has its own', async 
   expect(metrics['during:partition/received_bytes_per_member_second']).toBeLessThan(rate('received'));
 });
 
-it('case 31: capacity says that its values are simulated', async () => {
+it('capacity says that its values are simulated', async () => {
   const out = join(root, 'capacity');
   await callCli('capacity', '--protocol', 'swim', '--profile', 'quick', '--members', '4', '--seeds', '1', '--out', out);
   const [head = '', ...rows] = readFileSync(join(out, 'capacity.csv'), 'utf8').trim().split('\n');

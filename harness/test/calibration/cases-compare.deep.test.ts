@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 const unwrapped = (text: string): string => text.replaceAll('\n  ', ' ');
 
-test('case 1: runs in which no crash could be detected are left out, and do not hide a regression', {
+test('runs in which no crash could be detected are left out, and do not hide a regression', {
   timeout: TIMEOUT_MS,
 }, async () => {
   const flags = '--cluster sim --protocol swim --kill --partition --loss 0.1 --runs 10 --seed b'.split(' ');
@@ -38,7 +38,7 @@ test('case 1: runs in which no crash could be detected are left out, and do not 
   expect(code).toBe(3);
 });
 
-test('case 2: a slower tail is a regression although the median is the same', { timeout: TIMEOUT_MS }, async () => {
+test('a slower tail is a regression although the median is the same', { timeout: TIMEOUT_MS }, async () => {
   const late = await runs('late', ...BROADCAST, '--runs', '10', '--set', 'exact-broadcast.lateEvery=4');
   const { code, stdout } = await callCli('compare', flawless, late, '--gate', '--verbose');
   expect(stdout).toMatch(/✗ dissemination p95 +201 ms ±0 % +10\.2 s ±0 % +\+4,97\d % +\[.+\] +<0\.001 +10\n/);
@@ -47,7 +47,7 @@ test('case 2: a slower tail is a regression although the median is the same', { 
   expect(code).toBe(3);
 });
 
-test('case 3: sides whose load or faults differ are refused', { timeout: TIMEOUT_MS }, async () => {
+test('sides whose load or faults differ are refused', { timeout: TIMEOUT_MS }, async () => {
   const slow = await runs('slow', ...BROADCAST, '--runs', '2', '--rate', '1/s');
   const gate = await callCli('compare', flawless, slow, '--gate');
   expect([gate.code, gate.stdout]).toEqual([2, expect.stringContaining('load: broadcast 5/s → broadcast 1/s')]);

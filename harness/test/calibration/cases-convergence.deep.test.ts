@@ -18,13 +18,13 @@ function nemesis(slo: string, ...flags: string[]) {
 const store = (repairAtMs: number, ...flags: string[]): string[] =>
   flagsOf({ protocol: 'exact-store', settings: { repairAtMs }, flags: ['--partition', ...flags] });
 
-test('case 4: an SLO on convergence applies to a membership protocol', async () => {
+test('an SLO on convergence applies to a membership protocol', async () => {
   const flags = ['--cluster', 'sim', '--protocol', 'swim', '--partition', '--seed', 'x', '--runs', '3'];
   const { code } = await nemesis('convergence_ms.max: "< 1ms"\nbytes_per_member_second: "< 20 kB/s"', ...flags);
   expect(code).toBe(3);
 });
 
-test('case 5: convergence counts from the end of the partition, unless the scope is the load', async () => {
+test('convergence counts from the end of the partition, unless the scope is the load', async () => {
   expect((await nemesis('convergence_ms.max: "< 1s"', ...store(19_000))).code).toBe(3);
   expect((await nemesis('convergence_ms.max: "< 1s"', ...store(14_100))).code).toBe(0);
   expect((await nemesis('after:load/convergence_ms.max: "< 1s"', ...store(19_000))).code).toBe(0);

@@ -30,7 +30,7 @@ function expectWithinColumns(stdout: string): void {
     expect(line.length, line).toBeLessThanOrEqual(100);
 }
 
-test('case 2: several runs show their tail, although all their medians are equal', async () => {
+test('several runs show their tail, although all their medians are equal', async () => {
   const { stdout } = await run('tail', ...BROADCAST, ...set('lateEvery=4'), '--runs', '3');
   expect(cellsOf(stdout, 'broadcast_all_ms').slice(1)).toEqual(['201 ms', '10.2 s', '10.2 s', '10.2 s', '0', '201 ms']);
   expect(lastLine(stdout)).toBe('valid: 3 of 3 runs valid, 1 property not checked; exit code 0');
@@ -42,7 +42,7 @@ test('case 2: several runs show their tail, although all their medians are equal
   );
 });
 
-test('case 21: the row of several runs has all their samples, and the range of their medians', async () => {
+test('the row of several runs has all their samples, and the range of their medians', async () => {
   const { stdout } = await run('pooled', '--protocol', 'anti-entropy', '--partition', '--loss', '0.1', '--runs', '3');
   const each = [1, 2, 3].map((number) => JSON.parse(read('pooled', `run-${number}`, 'verdict.json')) as RunVerdict);
   const writes = each.map(({ metrics }) => metrics.write_all_ms as Metric);
@@ -56,7 +56,7 @@ test('case 21: the row of several runs has all their samples, and the range of t
   expect(cellsOf(stdout, 'total')[1]).toBe(`${formatMetric('peak_bytes_per_second', Math.max(...peaks))}/s`);
 });
 
-test('case 23: a burst shows as the peak, and its receiver as the busiest member', async () => {
+test('a burst shows as the peak, and its receiver as the busiest member', async () => {
   const { stdout } = await run('burst', ...BROADCAST, ...set('fillPerSecond=2', 'burst=50'), '--rate', '6/min');
   const kilobytes = (label: string): number[] => cellsOf(stdout, label).map(Number.parseFloat);
   const [, sentPeak = 0, receivedMean = 0, receivedPeak = 0] = kilobytes('total');
@@ -66,7 +66,7 @@ test('case 23: a burst shows as the peak, and its receiver as the busiest member
   expect(kilobytes('busiest member')[1]).toBeGreaterThan(3 * receivedMean);
 });
 
-test("case 24: the suite's bandwidth table has the verdict's values, with and without headers", async () => {
+test("the suite's bandwidth table has the verdict's values, with and without headers", async () => {
   const { stdout, stderr } = await run('suite', '--partition', '--loss', '0.1', '--json');
   const verdict = JSON.parse(stdout) as RunVerdict;
   const textOf = (name: string): string => formatReading(name, readMetric(verdict, name) as Reading);

@@ -26,28 +26,28 @@ const losing = (loseEvery: number, ...flags: string[]) =>
 const partitioned = (protocol: string) => ['--cluster', 'sim', '--protocol', protocol, '--partition', '--seed', 'x'];
 const MISSED = { verdict: 'valid', exitCode: 3, slos: [{ status: 'missed' }, { status: 'missed' }] };
 
-it('case 7: half of the broadcasts are lost', async () => {
+it('losing half of the broadcasts misses the SLOs on delivery', async () => {
   const metrics = { broadcast_all_ms: { count: 94, never: 47 } };
   expect(await run(losing(2), DELIVERY)).toMatchObject({ ...MISSED, metrics });
 });
 
-it('case 8: all broadcasts are lost', async () => {
+it('losing all broadcasts misses the SLOs on delivery', async () => {
   const metrics = { delivery_ms: { count: 376, never: 376 } };
   expect(await run(losing(1), DELIVERY)).toMatchObject({ ...MISSED, metrics });
 });
 
-it('case 9: rumors die out in a partition', async () => {
+it('rumors that die out in a partition miss the SLOs on delivery', async () => {
   const metrics = { delivery_ms: { count: 564, never: 92 } };
   expect(await run(partitioned('rumor'), DELIVERY)).toMatchObject({ ...MISSED, metrics });
 });
 
-it('case 13: operations time out', async () => {
+it('operations that time out miss the SLO on their latency', async () => {
   const flags = flagsOf({ protocol: 'exact-store', settings: { downAtMs: 2000, downForMs: 15_000, waits: 1 } });
   const metrics = { operation_ms: { count: 194, never: 100 } };
   expect(await run(flags, 'operation_ms.max: "< 5s"')).toMatchObject({ exitCode: 3, metrics });
 });
 
-it('case 22: replaced writes count', async () => {
+it('replaced writes count in the write latency', async () => {
   const { metrics } = await run(partitioned('anti-entropy'));
   expect(metrics.write_all_ms).toMatchObject({ count: 185, p50: expect.closeTo(1111, 0) });
 });

@@ -23,28 +23,28 @@ async function run(name: string, flags: readonly string[], slos: Record<string, 
   return { stdout, verdict, exitCode: verdict.exitCode, statuses: verdict.slos.map(({ status }) => status) };
 }
 
-it('case 6: partition recovery waits for suspicions', async () => {
+it('partition recovery waits for suspicions', async () => {
   const flags = ['--cluster', 'sim', '--protocol', 'akka', '--partition', '--seed', 'x'];
   expect(await run('6', flags, { 'merge_ms.max': '< 1ms' })).toMatchObject({ exitCode: 3, statuses: ['missed'] });
 });
 
-it('case 10: observers that never detect a crash count in every statistic', async () => {
+it('observers that never detect a crash count in every statistic', async () => {
   const slos = Object.fromEntries(['p50', 'p95', 'mean'].map((statistic) => [`detection_ms.${statistic}`, '< 4s']));
   const result = await run('10', detector({ blind: 3 }, '--kill', 'n2'), { ...slos, 'detection_ms.max': '< 15s' });
   expect(result).toMatchObject({ exitCode: 3, statuses: ['missed', 'missed', 'missed', 'unknown'] });
 });
 
-it('case 11: a crash that nobody detects misses the SLO on first detection', async () => {
+it('a crash that nobody detects misses the SLO on first detection', async () => {
   const result = await run('11', detector({ blind: 5 }, '--kill', 'n2'), { 'first_detection_ms.max': '< 4s' });
   expect(result).toMatchObject({ exitCode: 3, statuses: ['missed'] });
 });
 
-it('case 12: a mistake that is never refuted misses the SLO on refutation', async () => {
+it('a mistake that is never refuted misses the SLO on refutation', async () => {
   const { statuses } = await run('12', detector({ mistakeAtMs: 5000 }), { 'refutation_ms.max': '< 1s' });
   expect(statuses).toEqual(['missed']);
 });
 
-it('case 19: a partition is no mistake', async () => {
+it('a partition is no mistake', async () => {
   const result = await run('19', detector({}, '--partition'), { false_deaths_per_member_hour: '< 1/h' });
   expect(result).toMatchObject({ exitCode: 0, statuses: ['met'] });
   expect(result.verdict.members).toMatchObject({ falsePositives: 0, connectedDeaths: 0, separatedDeaths: 12 });
@@ -53,7 +53,7 @@ it('case 19: a partition is no mistake', async () => {
   );
 });
 
-it('case 25: a mistake that four observers share is one', async () => {
+it('a mistake that four observers share is one', async () => {
   const flags = detector({ mistakeAtMs: 5000, mistakeForMs: 2000 });
   const { verdict, stdout } = await run('25', flags, { 'refutation_ms.max': '< 3s' });
   expect(verdict.members).toMatchObject({ falsePositives: 1, connectedDeaths: 4, separatedDeaths: 0 });

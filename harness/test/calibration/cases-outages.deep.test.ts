@@ -40,8 +40,8 @@ function withoutProbes({ probes: _, ...plan }: Plan): string {
 const store = (settings: Record<string, number>): string[] => flagsOf({ protocol: 'exact-store', settings });
 
 it.each([
-  ['case 14: an outage of one shard', { shards: 3 }, '3.9-4.1 s'],
-  ['case 15: an outage by waiting', { waits: 1 }, '4-4.1 s'],
+  ['an outage of one shard', { shards: 3 }, '3.9-4.1 s'],
+  ['an outage by waiting', { waits: 1 }, '4-4.1 s'],
 ])('%s misses its SLO', async (_, settings, text) => {
   const slo = join(root, 'outage.yaml');
   writeFileSync(slo, 'write_outage_ms: "< 2s"\n');

@@ -43,28 +43,28 @@ const OUTAGE = { 'write_outage_ms: "< 2s"': 'missed' };
 
 it.each<[title: string, flags: string[], statuses: Record<string, string>, code: number]>([
   [
-    'case 5: slow convergence after a partition',
+    'slow convergence after a partition',
     store({ repairAtMs: 19_000 }, '--partition'),
     { 'convergence_ms.max: "< 1s"': 'missed' },
     EXIT.slo,
   ],
   [
-    'case 5: quick convergence after a partition',
+    'quick convergence after a partition',
     store({ repairAtMs: 14_100 }, '--partition'),
     { 'convergence_ms.max: "< 1s"': 'met' },
     EXIT.ok,
   ],
   [
-    'case 6: partition recovery without deaths',
+    'partition recovery without deaths',
     ['--protocol', 'akka', '--partition'],
     { 'merge_ms.max: "< 1ms"': 'missed' },
     EXIT.slo,
   ],
-  ['case 7: half of the broadcasts are lost', broadcast({ loseEvery: 2 }), LOST, EXIT.slo],
-  ['case 8: all broadcasts are lost', broadcast({ loseEvery: 1 }), LOST, EXIT.slo],
-  ['case 9: rumor loses broadcasts in a partition', ['--protocol', 'rumor', '--partition'], LOST, EXIT.slo],
+  ['half of the broadcasts are lost', broadcast({ loseEvery: 2 }), LOST, EXIT.slo],
+  ['all broadcasts are lost', broadcast({ loseEvery: 1 }), LOST, EXIT.slo],
+  ['rumor loses broadcasts in a partition', ['--protocol', 'rumor', '--partition'], LOST, EXIT.slo],
   [
-    'case 10: most members never detect a crash',
+    'most members never detect a crash',
     detector({ blind: 3 }, '--kill', 'n2'),
     {
       'detection_ms.p50: "< 4s"': 'missed',
@@ -75,33 +75,33 @@ it.each<[title: string, flags: string[], statuses: Record<string, string>, code:
     EXIT.slo,
   ],
   [
-    'case 10: the run is too short to tell',
+    'the run is too short to tell',
     detector({ blind: 3 }, '--kill', 'n2'),
     { 'detection_ms.max: "< 15s"': 'unknown', ...BANDWIDTH },
     EXIT.unknown,
   ],
   [
-    'case 11: no member detects a crash',
+    'no member detects a crash',
     detector({ blind: 5 }, '--kill', 'n2'),
     { 'first_detection_ms.max: "< 4s"': 'missed', ...BANDWIDTH },
     EXIT.slo,
   ],
   [
-    'case 12: a false positive is never refuted',
+    'a false positive is never refuted',
     detector({ mistakeAtMs: 5000 }),
     { 'refutation_ms.max: "< 1s"': 'missed', ...BANDWIDTH },
     EXIT.invalid,
   ],
   [
-    'case 13: operations time out',
+    'operations time out',
     store({ downAtMs: 2000, downForMs: 15_000, waits: 1 }),
     { 'operation_ms.max: "< 5s"': 'missed' },
     EXIT.slo,
   ],
-  ['case 14: one shard of three is out', store({ downForMs: 4000, shards: 3 }), OUTAGE, EXIT.slo],
-  ['case 15: writes wait instead of failing', store({ downForMs: 4000, waits: 1 }), OUTAGE, EXIT.slo],
+  ['one shard of three is out', store({ downForMs: 4000, shards: 3 }), OUTAGE, EXIT.slo],
+  ['writes wait instead of failing', store({ downForMs: 4000, waits: 1 }), OUTAGE, EXIT.slo],
   [
-    'case 19: a partitioned member is no false positive',
+    'a partitioned member is no false positive',
     detector({}, '--partition'),
     { 'false_deaths_per_member_hour: "< 1/h"': 'met' },
     EXIT.ok,
@@ -113,7 +113,7 @@ it.each<[title: string, flags: string[], statuses: Record<string, string>, code:
   expect([Object.fromEntries(found), code]).toEqual([statuses, expected]);
 });
 
-it('case 4: membership converges too, and an SLO that was not due is named with its reason', async () => {
+it('membership converges too, and an SLO that was not due is named with its reason', async () => {
   const flags = ['--protocol', 'swim', '--partition', '--runs', '3', '--slo'];
   const missed = await nemesis([...flags, sloFile('convergence_ms.max: "< 1ms"', ...Object.keys(BANDWIDTH))]);
   expect([missed.code, missed.stderr]).toEqual([EXIT.slo, expect.stringMatching(/^failed: .*convergence_ms\.max/m)]);
@@ -125,7 +125,7 @@ it('case 4: membership converges too, and an SLO that was not due is named with 
   expect([alone.code, alone.stdout]).toEqual([EXIT.unknown, named]);
 });
 
-it('case 17: a time from an overloaded host decides only a distant threshold', async () => {
+it('a time from an overloaded host decides only a distant threshold', async () => {
   const { out } = await nemesis(['--protocol', 'swim', '--kill', 'one']);
   const check = () => callCli('check', out, '--slo', sloFile('detection_ms.max: "< 1s"'));
   expect((await check()).code).toBe(EXIT.slo);
@@ -145,7 +145,7 @@ it('case 17: a time from an overloaded host decides only a distant threshold', a
 });
 
 describe('check of several runs', () => {
-  it('case 18: gives the result of --runs, and refuses if a run is gone', async () => {
+  it('gives the result of --runs, and refuses if a run is gone', async () => {
     const slo = sloFile('detection_ms.max: "< 1s"', 'detection_ms.p90: "< 9s over all runs"');
     const live = await nemesis(['--protocol', 'swim', '--kill', '--runs', '3', '--slo', slo]);
     const stored = await callCli('check', live.out, '--json');
@@ -176,7 +176,7 @@ describe('check of several runs', () => {
     expect(reported.runs[0]?.figures).toEqual(fresh.runs[0]?.figures);
   });
 
-  it('case 21: a pooled percentile is that of all samples, not the median of the runs', async () => {
+  it('a pooled percentile is that of all samples, not the median of the runs', async () => {
     // Every fourth broadcast takes 10.2 s, and the others 0.2 s.
     const slo = sloFile('broadcast_all_ms.p50: "< 1s over all runs"', 'broadcast_all_ms.p90: "< 1s over all runs"');
     const { out, stdout } = await nemesis(broadcast({ lateEvery: 4 }, '--runs', '2', '--slo', slo));

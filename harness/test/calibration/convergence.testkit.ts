@@ -43,7 +43,7 @@ export const CONVERGENCE_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   ...[19_000, 14_100].map((repairAtMs) => ({
-    name: `case 5: data is repaired ${repairAtMs - 14_000} ms after a partition`,
+    name: `data is repaired ${repairAtMs - 14_000} ms after a partition`,
     protocol: 'exact-store',
     settings: { repairAtMs },
     flags: ['--partition'],

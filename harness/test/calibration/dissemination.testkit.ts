@@ -82,7 +82,7 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'every broadcast is lost (case 8)',
+    name: 'every broadcast is lost',
     protocol: 'exact-broadcast',
     settings: { loseEvery: 1 },
     truths: {
@@ -117,7 +117,7 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'writes that are replaced count too (case 22)',
+    name: 'writes that are replaced count too',
     protocol: 'exact-store',
     settings: { delayMs: 3000 },
     truths: { 'write_all_ms.count': (plan) => writes(plan).length, 'write_all_ms.max': after(3000) },

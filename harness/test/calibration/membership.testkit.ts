@@ -113,7 +113,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'three of four observers never detect a crash (case 10)',
+    name: 'three of four observers never detect a crash',
     protocol,
     settings: { blind: 3 },
     flags: ['--kill', 'n2'],
@@ -127,7 +127,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'nobody detects a crash (case 11)',
+    name: 'nobody detects a crash',
     protocol,
     settings: { blind: 5 },
     flags: ['--kill', 'n2'],
@@ -177,7 +177,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'all observers are partitioned from the crashed member (case 1)',
+    name: 'all observers are partitioned from the crashed member',
     protocol,
     flags: ['--kill', 'n2', '--partition', 'n2'],
     truths: {
@@ -199,7 +199,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'one mistake of 2 s (case 25)',
+    name: 'one mistake of 2 s',
     protocol,
     settings: { mistakeAtMs: 5000, mistakeForMs: 2000 },
     truths: {
@@ -211,7 +211,7 @@ export const MEMBERSHIP_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'one mistake that is never refuted (case 12)',
+    name: 'one mistake that is never refuted',
     protocol,
     settings: { mistakeAtMs: 5000 },
     truths: {

@@ -51,7 +51,7 @@ export const OPERATIONS_CALIBRATIONS: readonly Calibration[] = [
     },
   },
   {
-    name: 'a fault that changes no answer degrades nothing (case 30)',
+    name: 'a fault that changes no answer degrades nothing',
     protocol: 'exact-store',
     flags: DUPLICATES,
     isAlsoReal: true,

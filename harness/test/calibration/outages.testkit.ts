@@ -22,7 +22,7 @@ export const OUTAGES_CALIBRATIONS: readonly Calibration[] = [
     truths: { ...all(4000), 'register/outage_ms': 4000, failed_share: (plan) => shareHit(plan, 8000, 12_000, 1) },
   },
   {
-    name: 'case 14: one shard of three is refused for 4 s',
+    name: 'one shard of three is refused for 4 s',
     protocol: 'exact-store',
     settings: { downAtMs: 2000, downForMs: 4000, shards: 3 },
     flags: ['--time', '8s'],
@@ -36,7 +36,7 @@ export const OUTAGES_CALIBRATIONS: readonly Calibration[] = [
     truths: all(4000),
   },
   {
-    name: 'case 15: requests wait for 4 s, and then succeed',
+    name: 'requests wait for 4 s, and then succeed',
     protocol: 'exact-store',
     settings: { downForMs: 4000, waits: 1 },
     truths: { ...all(4000), failed_share: 0 },

@@ -36,7 +36,7 @@ const timesOf = (plans: readonly Plan[]) => plans.map(({ faults }) => faults.map
 const partsOf = (plans: readonly Plan[], nominalMs: number, windowMs: number): number[] =>
   plans.map(({ faults }) => Math.floor((((faults[0]?.untilMs ?? 0) - nominalMs) * plans.length) / windowMs));
 
-test('case 26: recovery times cover the period of the retry timer', { timeout: 120_000 }, async () => {
+test('recovery times cover the period of the retry timer', { timeout: 120_000 }, async () => {
   const sides = [];
   for (const retryMs of [15_000, 13_900]) {
     const runs = await nemesis(...detector(retryMs, '--runs', '10'));
@@ -54,7 +54,7 @@ test('case 26: recovery times cover the period of the retry timer', { timeout: 1
   expect(sides[0]).toEqual(sides[1]);
 });
 
-test("case 27: a benchmark's partitions end all over Serf's reconnect interval, alike for default and tuned settings", async () => {
+test("a benchmark's partitions end all over Serf's reconnect interval, alike for default and tuned settings", async () => {
   const subject = await chooseSubject({ system: 'serf' });
   const contender = { name: 'serf', system: 'serf', tuned: { reconnectIntervalMs: 45_000 } } as unknown as Contender;
   const cuts = [{ from: ['n1'], to: ['n2'] }];
