@@ -5,21 +5,16 @@
  * impl/rumor/stopping.ts, decides when a member loses interest.
  */
 import { afterPullRound, afterPush, outOfRounds, REMOVED } from '../../../impl/rumor/stopping.ts';
-import type { GossipMode, StoppingRule } from '../../../impl/theory/dissemination.ts';
+import type { DisseminationModel } from '../../../impl/theory/coverage.ts';
+import type { StoppingRule } from '../../../impl/theory/dissemination.ts';
 import type { FastRandom } from './fast-random.ts';
 import type { Partners } from './partners.ts';
 
-export interface LockStepSpec {
-  readonly mode: GossipMode;
-  /** With `rounds` a member spreads the rumour for k cycles. With `never` it does so until all members are infected, which ends the run. */
-  readonly stop: 'coin' | 'counter' | 'rounds' | 'never';
-  readonly feedback: 'feedback' | 'blind';
-  readonly k: number;
-  /** Number of distinct partners of a member per cycle. */
-  readonly fanout: number;
-  /** Probability that a message (update, request or feedback) is lost. */
-  readonly loss: number;
-}
+/**
+ * With `stop: 'rounds'` a member spreads the rumour for k cycles. With `never` it does so until all members are infected, which ends the
+ * run. `fanout` is the number of distinct partners of a member per cycle, and `loss` applies to updates, requests and feedback.
+ */
+export type LockStepSpec = Omit<DisseminationModel, 'n' | 'absent'>;
 
 export interface LockStepResult {
   /** Number of infected members after each cycle. Entry 0 is 1, the origin. */
