@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { build } from 'esbuild';
+import { build, transform } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [name] = process.argv.splice(2, 1);
@@ -12,13 +12,10 @@ const outfile = join(root, `node_modules/.cache/tools/${name}.mjs`);
 const sourceLocations = {
   name: 'source-locations',
   setup: ({ onLoad }) =>
-    onLoad({ filter: /\.ts$/ }, ({ path }) => ({
-      loader: 'ts',
-      contents: readFileSync(path, 'utf8').replace(
-        /(?<=[(,] ?)import\.meta\.url/g,
-        JSON.stringify(pathToFileURL(path)),
-      ),
-    })),
+    onLoad({ filter: /\.ts$/ }, async ({ path }) => {
+      const define = { 'import.meta.url': JSON.stringify(pathToFileURL(path)) };
+      return { contents: (await transform(readFileSync(path, 'utf8'), { loader: 'ts', define })).code };
+    }),
 };
 
 await build({
