@@ -1,8 +1,8 @@
 /** Runs the compiled CLI as a process, with output streams that close early or cannot be written. */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, test } from 'vitest';
 import { errorLine } from './wording.testkit.ts';
@@ -43,10 +43,13 @@ test.runIf(existsSync('/dev/full'))('an unwritable stdout is a one-line error', 
 });
 
 test('source maps resolve to the source files', () => {
-  const program = new URL('program.js.map', `file://${CLI}`);
-  const { sourceRoot, sources }: { sourceRoot: string; sources: string[] } = JSON.parse(readFileSync(program, 'utf8'));
-  const swimSources = sources.filter((source) => source.endsWith('impl/swim/swim.ts'));
-  expect(swimSources.map((source) => fileURLToPath(new URL(sourceRoot + source, program)))).toEqual([
+  const maps = readdirSync(dirname(CLI)).filter((name) => /^program.*\.map$/.test(name));
+  const resolved = maps.flatMap((name) => {
+    const map = new URL(name, `file://${CLI}`);
+    const { sourceRoot, sources }: { sourceRoot: string; sources: string[] } = JSON.parse(readFileSync(map, 'utf8'));
+    return sources.map((source) => fileURLToPath(new URL(sourceRoot + source, map)));
+  });
+  expect(resolved.filter((path) => path.endsWith('impl/swim/swim.ts'))).toEqual([
     fileURLToPath(new URL('../../impl/swim/swim.ts', import.meta.url)),
   ]);
 });
