@@ -36,6 +36,7 @@ export function git(cwd: string, ...args: string[]): string {
 
 /** Creates the repository if needed, and returns the commit. */
 export function commit(root: string, files: Readonly<Record<string, string>> = {}): string {
+  mkdirSync(root, { recursive: true });
   writeFiles(root, files);
   git(root, 'init');
   git(root, 'add', '.');
