@@ -219,7 +219,9 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
     const lines = readFileSync(join(controller.run, 'history.jsonl'), 'utf8').trim().split('\n');
     const events = lines
       .map((line) => JSON.parse(line) as HistoryLine)
-      .flatMap((line) => (line.type === 'member' && line.member === 'c' ? [line] : []));
+      .flatMap((line) => (line.type === 'member' && line.member === 'c' ? [line] : []))
+      // A poll may fail before the engine reports the crash.
+      .filter(({ event }) => event !== 'unready' && event !== 'ready');
     expect(events).toMatchObject([{ event: 'up' }, { event: 'crash' }, { event: 'up', boot: 2 }, { event: 'stop' }]);
     expect(events[1]).toHaveProperty('reason', expect.stringMatching(/^unexpected/));
   });
