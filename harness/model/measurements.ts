@@ -20,8 +20,14 @@ export type Metrics = { readonly [key: string]: Metric | number };
 /** The range in which a true value lies. `high` is null if there is no upper bound, because the event never completed. */
 export type Bounds = readonly [low: number, high: number | null];
 
+/** A count of failures, and the number of items among which they were counted: 3 of 80 keys were lost. */
+export type Amount = readonly [count: number, of: number];
+export type Amounts = { readonly [metric: string]: Amount };
+
 export interface Measurements {
   readonly metrics: Metrics;
+  /** The metrics that count failures, each with its denominator. Undefined in older files. */
+  readonly amounts?: Amounts | undefined;
   /** The values that are not exact, by key and statistic: `write_outage_ms`, `rumor/delivery_ms.p99`. Undefined in older files. */
   readonly metricBounds?: { readonly [name: string]: Bounds } | undefined;
   /** Why the event that a metric measures did not occur, by key. Undefined in older files. */

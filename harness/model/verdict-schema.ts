@@ -161,6 +161,7 @@ export function createVerdictSchema(z: typeof Zod) {
     slos: z.array(slo),
     slosLeftOut: z.array(z.strictObject({ metric: z.string(), threshold: z.string(), reason: z.string() })).optional(),
     metrics: z.record(z.string(), z.union([z.number(), distribution])),
+    amounts: z.record(z.string(), z.tuple([count, count])).optional(),
     metricBounds: z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional(),
     notDue: z.record(z.string(), z.string()).optional(),
     clients: clients.optional(),

@@ -160,6 +160,7 @@ export function createPlanSchema(z: typeof Zod) {
         isCompared: z.boolean(),
         readsPerSecond: z.number().min(1).max(2000).optional(),
         hasLocalReads: flag,
+        writeOnceKeys: z.int().min(1).max(10_000).optional(),
       })
       .optional(),
     tracksReadiness: flag,

@@ -7,6 +7,7 @@ import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedC
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
+import { withAmounts } from '../facts/metrics/amounts.ts';
 import { MetricRecorder } from '../facts/metrics/recorder.ts';
 import { type Intervals, mergeIntervals } from '../facts/timeline.ts';
 import { checkedChannels, type Declarations, explicitGuarantees, hasDefaultClaims } from '../model/channel-claims.ts';
@@ -119,7 +120,8 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
           const reported = facts.serving.end(timeline);
           serving = reported && { ...reported, unserved: facts.ownership.gaps(timeline, reported.refused) };
           members = membershipAnomalies(context);
-          measurements = recorder.end(context, clients);
+          const counted = guarded.flatMap(({ checker, error }) => (error ? [] : [...(checker?.amounts?.() ?? [])]));
+          measurements = withAmounts(recorder.end(context, clients), counted);
         }
       } catch (error) {
         metricsError = describe(error);

@@ -16,7 +16,15 @@ const MAX_FRACTION = 0.99;
 const PEAK_WINDOW_MS = 1000;
 
 /** Counts of what missed a timeout or the end of the run. Their fractions have the suffix `_share`. */
-const FAILURES = ['failed', 'impaired_operations', 'operations_fail', 'operations_info', 'broadcasts_missing'];
+const FAILURES = [
+  'failed',
+  'impaired_operations',
+  'operations_fail',
+  'operations_info',
+  'broadcasts_missing',
+  'missed_deliveries',
+  'stale_reads',
+];
 const SUCCESSES = ['operations_ok', 'running_ok', 'broadcasts_complete'];
 /** One stall can cause any number of these. */
 const MISSED_DEADLINES = [
@@ -24,6 +32,12 @@ const MISSED_DEADLINES = [
   'false_deaths_per_member_hour',
   'partitions_unmerged',
   'channels_unequal',
+  'unreadable_keys',
+  'diverged_keys',
+  'unready_members',
+  'failed_stops',
+  'failed_leaves',
+  'ghosts',
 ];
 
 const UNMEASURED_WAIT: CpuWait = { fraction: 1, maxMs: Number.POSITIVE_INFINITY };
@@ -57,5 +71,5 @@ export function loadMargin({ spec, statistic, metric }: Slo, run: SloInput): Mar
 /** Returns the number of which a count is a part, or 0 if the run does not tell. */
 function totalOf(key: string, run: SloInput): number {
   const [count = 0, share = 0] = [key, `${key}_share`].map((name) => readMetric(run, name)?.value);
-  return share === 0 ? 0 : Math.round(count / share);
+  return run.amounts?.[key]?.[1] ?? (share === 0 ? 0 : Math.round(count / share));
 }

@@ -3,7 +3,7 @@
  * time has passed. Entries that it keeps for longer than a run waits are counted, and leave the property unchecked.
  */
 
-import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
+import type { CheckContext, Checker, CountedAmount } from '../../harness/facts/checker.ts';
 import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../harness/facts/membership/ghosts.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
 import { groupByForm } from '../../harness/facts/violations.ts';
@@ -32,11 +32,26 @@ const WITNESS_LINES = 10;
 
 export function createGhostsChecker(context: CheckContext): Checker {
   const channels = context.channels.filter(({ role }) => role === 'membership');
-  return { end: () => channels.flatMap((channel) => checkGhosts(context, channel)) };
+  return {
+    end: () => channels.flatMap((channel) => checkGhosts(context, channel)),
+    amounts: () => channels.flatMap((channel) => countGhosts(context, channel)),
+  };
+}
+
+const countDeparted = ({ facts, timeline }: CheckContext, channel: CheckedChannel, time: number): number =>
+  facts.entries.get(channel.name)?.source?.countDeparted(time, upAtEnd(timeline)) ?? 0;
+
+function countGhosts(context: CheckContext, channel: CheckedChannel): CountedAmount[] {
+  const { finalAt } = context.timeline;
+  if (finalAt === undefined || !tracksGhosts(context, channel)) return [];
+  const { length } = [...ghostsAt(context, channel, finalAt)];
+  const possible = countDeparted(context, channel, finalAt) * context.facts.correctAtEnd(channel.name).size;
+  // Without departures the count is still due: a view may have an entry that matches no member.
+  return [['ghosts', length, Math.max(length, possible, 1)]];
 }
 
 function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {
-  const { facts, timeline, conditions, plan } = context;
+  const { timeline, conditions, plan } = context;
   const claimed = claimOf(context, channel, PROPERTY);
   if (claimed === undefined && channel.isSystem !== true) return [];
   if (!tracksGhosts(context, channel)) {
@@ -46,8 +61,7 @@ function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly P
     return [conclude(claimed, { ...NOTHING_CHECKED, inapplicable })];
   }
   const time = timeline.finalAt ?? timeline.lastTime;
-  const running = upAtEnd(timeline);
-  const departed = facts.entries.get(channel.name)?.source?.countDeparted(time, running) ?? 0;
+  const departed = countDeparted(context, channel, time);
   const ghosts = [...ghostsAt(context, channel, time)];
   if (ghosts.length === 0 && (departed === 0 || claimed === undefined)) return [];
   const claim = claimed ?? unclaimed(channel);

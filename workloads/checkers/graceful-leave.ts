@@ -11,11 +11,18 @@ import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../harness/util/format.ts';
 import { claimOf, concludeInModel, type Findings, whyIncomplete } from './claims.ts';
-import type { Exemptions } from './exemptions.ts';
+import { type Exemptions, NO_EXEMPTIONS } from './exemptions.ts';
 import { falsePositiveScaleMs, observedImpairments, severeIntervals } from './mild-faults.ts';
 
 export function createGracefulLeaveChecker(context: CheckContext): Checker {
-  return { end: () => context.channels.flatMap((channel) => check(context, channel)) };
+  return {
+    end: () => context.channels.flatMap((channel) => check(context, channel)),
+    amounts: () =>
+      context.channels.flatMap((channel) => {
+        const { violations, checked } = findMissedLeaves(context, channel, NO_EXEMPTIONS);
+        return checked === 0 ? [] : [['failed_leaves', violations, checked] as const];
+      }),
+  };
 }
 
 function check(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {

@@ -4,12 +4,15 @@
  * lost their readiness while the cluster cannot serve clients, those of `final-availability` apply as well.
  */
 
-import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
+import type { CheckContext, Checker, CountedAmount } from '../../harness/facts/checker.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
 import { groupByForm } from '../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import { targetsOf } from '../../harness/model/fault.ts';
+import { nonCoreMembers } from '../../harness/model/liveness-core.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../harness/util/format.ts';
+import { addedBy, isPermanent } from '../../nemesis/registry.ts';
 import { claimOf, concludeInModel, faultFreeSince, whyIncomplete } from './claims.ts';
 import { recoveryTimes, whyOutageIsAllowed } from './final-availability.ts';
 
@@ -17,7 +20,25 @@ const MS = 1e6;
 
 export function createReadinessChecker(context: CheckContext): Checker {
   const memberships = context.channels.filter(({ role }) => role === 'membership');
-  return { end: () => memberships.flatMap((channel) => checkReadiness(context, channel)) };
+  return {
+    end: () => memberships.flatMap((channel) => checkReadiness(context, channel)),
+    amounts: () => countUnready(context),
+  };
+}
+
+function countUnready(context: CheckContext): CountedAmount[] {
+  const { plan, timeline, facts } = context;
+  if (whyIncomplete(context) !== undefined) return [['unready_members', 0, 0]];
+  const removed = plan.faults.filter(isPermanent).flatMap(targetsOf);
+  const absent = new Set([...removed, ...nonCoreMembers(plan), ...addedBy(plan.skipped ?? []).keys()]);
+  const expected = plan.members.filter(({ name }) => !absent.has(name));
+  const up = upAtEnd(timeline);
+  const showsReadiness = up.size > 1 && [...facts.detectors.values()].some(({ isObserved }) => isObserved);
+  const unready = expected.filter(({ name }) => {
+    const { isDeployed, readyAt, unreadySince } = timeline.uptimes.get(name)?.at(-1) ?? {};
+    return !up.has(name) || (showsReadiness && isDeployed && (readyAt === undefined || unreadySince !== undefined));
+  });
+  return expected.length === 0 ? [] : [['unready_members', unready.length, expected.length]];
 }
 
 function checkReadiness(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {

@@ -108,9 +108,12 @@ function processesOf({ timeline }: CheckContext, views: ViewHistory | undefined)
   return processes.sort((a, b) => a.fromMs - b.fromMs);
 }
 
-function writesOf({ facts: { operations }, timeline }: CheckContext, channel: CheckedChannel): ObservedWrite[] {
+/** Keys that were stored before the run count as writes of the first member at time 0. */
+function writesOf({ facts, timeline, plan }: CheckContext, channel: CheckedChannel): ObservedWrite[] {
+  const { operations, storedKeys } = facts;
   const keys = operations.keysOf(channel.name);
-  const writes: ObservedWrite[] = [];
+  const early = { member: plan.members[0]?.name ?? '', isDelete: false, fromMs: 0, untilMs: 0, outcome: 'ok' } as const;
+  const writes = storedKeys.names.map((key): ObservedWrite => ({ ...early, key, error: undefined }));
   for (let op = 0; op < operations.size; op++) {
     const key = keys.get(operations.key.get(op));
     if (key === undefined || operations.isRead(op)) continue;

@@ -1,6 +1,7 @@
 /** All metrics. */
 import type { MetricSpec } from './declaration.ts';
 import { ADAPTATION_METRICS } from './declarations/adaptation.ts';
+import { AMOUNT_METRICS } from './declarations/amounts.ts';
 import { BANDWIDTH_METRICS } from './declarations/bandwidth.ts';
 import { CONVERGENCE_METRICS } from './declarations/convergence.ts';
 import { DISSEMINATION_METRICS } from './declarations/dissemination.ts';
@@ -11,6 +12,7 @@ import { VIEW_SIZE_METRICS } from './declarations/view-size.ts';
 
 /** Ordered as in release comparisons: most important first. */
 export const METRICS: readonly MetricSpec[] = [
+  ...AMOUNT_METRICS,
   ...OUTAGES_METRICS,
   ...MEMBERSHIP_METRICS,
   ...VIEW_SIZE_METRICS,

@@ -3,6 +3,7 @@ import { addTo } from '../../../impl/primitives/entries.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../../facts/metrics/declaration.ts';
 import { ADAPTATION_METRICS } from '../../facts/metrics/declarations/adaptation.ts';
+import { AMOUNT_SPECS } from '../../facts/metrics/declarations/amounts.ts';
 import { CONVERGENCE_METRICS } from '../../facts/metrics/declarations/convergence.ts';
 import { DISSEMINATION_METRICS } from '../../facts/metrics/declarations/dissemination.ts';
 import { MEMBERSHIP_METRICS } from '../../facts/metrics/declarations/membership.ts';
@@ -65,6 +66,9 @@ const PROTOCOL_METRICS = [...ADAPTATION_METRICS.map(({ name }) => name), 'formin
 
 /** Returns the workloads of which a metric needs one. */
 function workloadsOf(spec: MetricSpec): readonly string[] {
+  const amount = AMOUNT_SPECS.get(spec.name);
+  if (amount?.operations?.includes('add')) return spec.name === 'unreadable_keys' ? ['register'] : DATA;
+  if (amount !== undefined) return PROPERTIES.get(amount.property) ?? [];
   if (VIEW_METRICS.includes(spec)) return VIEWS;
   if (DISSEMINATION_METRICS.includes(spec)) return spec.operations?.includes('broadcast') ? BROADCAST_WORKLOADS : DATA;
   if (OUTAGES_METRICS.includes(spec)) return spec.operations === 'any' ? CLIENT_WORKLOADS : KEYS;
