@@ -38,7 +38,12 @@ export function outagesOf<Cause>(
     !stalls.some(([from, until]) => contains({ from, until }, streak));
   for (const each of evidence) {
     const { channel, probes } = each;
-    const probed = [...probeGaps(context, probes, start, isConclusive)];
+    const { isSparse, keys = 1 } = planned?.channels.find((one) => one.channel === channel) ?? {};
+    const isDense = ({ key }: ProbesLine): boolean => isSparse !== true || key % keys === 0;
+    const end = probes.reduce((latest, { time }) => Math.max(latest, time), 0);
+    const gapsIn = (lines: readonly ProbesLine[]) => [...probeGaps(context, lines, [start, end], isConclusive)];
+    const dense = gapsIn(probes.filter(isDense));
+    const probed = [...dense, ...sparseGaps(gapsIn(probes.filter((line) => !isDense(line))), dense)];
     for (const [gap, member] of probed) tally.add(gap, member);
     const coversAll =
       planned?.members === context.plan.members.length &&
@@ -70,16 +75,31 @@ function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak
   return outer.from - PATIENCE_NS <= from && until <= outer.until + PATIENCE_NS;
 }
 
+type PathGap = readonly [gap: Gap, member: string];
+
+/** A sparse path's gaps say nothing unless it failed. If a dense path was failing by then, the two are taken to have begun together. */
+function sparseGaps(sparse: readonly PathGap[], dense: readonly PathGap[]): PathGap[] {
+  const outages = dense.map(([gap]) => gap).filter(({ failures }) => failures.length > 0);
+  return sparse.flatMap(([gap, member]): PathGap[] => {
+    const [first] = gap.failures;
+    if (first === undefined) return [];
+    const onsets = outages
+      .filter(({ from, until }) => from <= first.from && first.from <= until)
+      .map(({ from }) => from);
+    const from = onsets.length === 0 ? gap.from : Math.max(gap.from, Math.min(...onsets));
+    return from < gap.until ? [[{ ...gap, from }, member]] : [];
+  });
+}
+
 function* probeGaps(
   { timeline }: CheckContext,
   lines: readonly ProbesLine[],
-  start: number,
+  [start, end]: readonly [number, number],
   isConclusive: (streak: Streak) => boolean,
 ): Generator<readonly [Gap, string]> {
   const { finalAt = Number.POSITIVE_INFINITY } = timeline;
   const paths = new Map<string, ProbesLine[]>();
   for (const line of lines) addTo(paths, `${line.member} ${line.key}`, line);
-  const end = lines.reduce((latest, { time }) => Math.max(latest, time), 0);
   for (const streaks of paths.values()) {
     const member = streaks[0]?.member ?? '';
     streaks.sort((a, b) => a.until - b.until || Number(a.served) - Number(b.served));

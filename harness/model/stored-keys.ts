@@ -31,6 +31,8 @@ export const plannedStoredKeys = ({ systemData, preload }: Pick<Plan, 'systemDat
   preload: preload?.keys ?? 0,
 });
 
+export const hasStoredKeys = ({ writeOnce, preload }: StoredKeyCounts): boolean => writeOnce + preload > 0;
+
 /** Returns how long a member may take to read them. What it has not read by then counts as unread. */
-export const readBudgetMs = ({ writeOnce, preload }: StoredKeyCounts): number =>
-  writeOnce + preload === 0 ? 0 : 10_000 + 5 * (writeOnce + preload);
+export const readBudgetMs = (counts: StoredKeyCounts): number =>
+  hasStoredKeys(counts) ? 10_000 + 5 * (counts.writeOnce + counts.preload) : 0;

@@ -99,6 +99,7 @@ export function createPlanSchema(z: typeof Zod) {
     coversShards: flag,
     addsTraffic: flag,
     isPaced: flag,
+    isSparse: flag,
     writesOneKey: flag,
   });
   const probes = z.strictObject({
@@ -160,7 +161,7 @@ export function createPlanSchema(z: typeof Zod) {
         isCompared: z.boolean(),
         readsPerSecond: z.number().min(1).max(2000).optional(),
         hasLocalReads: flag,
-        writeOnceKeys: z.int().min(1).max(10_000).optional(),
+        writeOnceKeys: z.int().min(0).max(10_000).optional(),
       })
       .optional(),
     tracksReadiness: flag,

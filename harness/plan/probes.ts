@@ -11,7 +11,7 @@ const LEAD_MS = 2200;
 /** In a larger cluster only this many members are probed. */
 const MAX_MEMBERS = 16;
 /** Keys per member if the shards are not declared. A real system has to serve each; a dry run costs almost nothing. */
-const SYSTEM_KEYS = 2;
+const SYSTEM_KEYS = 4;
 const MIN_DRY_RUN_KEYS = 8;
 
 /** Probes each protocol that runs the `register` workload. On an attached cluster, choosing that workload is what allows writes. */
@@ -31,16 +31,9 @@ export function withProbes(plan: Plan, protocols: readonly AnyDeclaration[]): Pl
     const shards = probing.shards?.(settings, initialSize(plan));
     if (shards !== undefined) return [{ channel, keys: shards, coversShards: true, ...cost }];
     const keys = probing.answersLocally === true ? 1 : system === true ? SYSTEM_KEYS : dryRunKeys;
-    return [{ channel, keys, ...cost, ...(addsTraffic && { writesOneKey: true }) }];
+    return [{ channel, keys, ...cost, ...(system === true && { isSparse: true }) }];
   });
   if (channels.length === 0) return plan;
   const lead = channels.some(({ addsTraffic }) => addsTraffic) ? { leadMs: LEAD_MS } : {};
   return { ...plan, probes: { everyMs: EVERY_MS, members, ...lead, channels } };
-}
-
-/** Lets probes write all their keys. That meets more shards, and may cost more bandwidth. */
-export function withAllProbeWrites(plan: Plan): Plan {
-  if (plan.probes === undefined) return plan;
-  const channels = plan.probes.channels.map(({ writesOneKey: _, ...channel }) => channel);
-  return { ...plan, probes: { ...plan.probes, channels } };
 }

@@ -32,6 +32,7 @@ export function duePaths<Path extends PacedPath>(
   round: number,
   now: number,
   timeout: number,
+  slots = Math.ceil(paths.length / PATHS_PER_SLOT),
 ): Path[] {
   const isOverdue = (path: Path): boolean => {
     const min = path.pending.size < FAST_RETRIES ? MIN_RETRY_NS : timeout / SLOW_RETRIES;
@@ -42,7 +43,7 @@ export function duePaths<Path extends PacedPath>(
   const waiting = paths.filter(isWaiting);
   // A silent path gives up its slot and adds one, since the next path may be silent too.
   const silent = waiting.filter((path) => path.last?.isRetry === true || isOverdue(path)).length;
-  const freeSlots = Math.ceil(paths.length / PATHS_PER_SLOT) + silent - (waiting.length - silent);
+  const freeSlots = slots + silent - (waiting.length - silent);
   const idle = paths.filter((path) => !isWaiting(path) && isAllowed(path)).sort((a, b) => sentAtOf(a) - sentAtOf(b));
   return [...idle.slice(0, Math.max(0, freeSlots)), ...waiting.filter((path) => isAllowed(path) && isOverdue(path))];
 }

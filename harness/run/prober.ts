@@ -8,14 +8,17 @@ import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
 import { isMutation } from '../model/workload.ts';
-import { duePaths, isWaiting, type PacedPath } from './probe-pacing.ts';
+import { ProbeDensity, type SampledPath } from './probe-density.ts';
+import { duePaths, isWaiting } from './probe-pacing.ts';
 
 const NS_PER_MS = 1e6;
 /** With this many unanswered probes, a path that is not paced is probed half as often. */
 const BACKLOG = 20;
+/** Concurrent probes of a member's sparse paths. */
+const SPARSE_SLOTS = 2;
 
 /** Reads or writes of one key through one member. */
-interface Path extends Omit<Probe, 'id'>, PacedPath {
+interface Path extends Omit<Probe, 'id'>, SampledPath {
   readonly target: Target;
   readonly streaks: StreakEncoder;
   /** When each unanswered probe was sent, by id, oldest first. */
@@ -26,6 +29,8 @@ interface Target {
   readonly member: string;
   readonly channel: string;
   readonly isPaced: boolean;
+  /** Undefined if all paths are probed in every round. */
+  readonly density: ProbeDensity | undefined;
   readonly paths: Path[];
 }
 
@@ -36,6 +41,7 @@ export class Prober {
   readonly #firstRound: number;
   readonly #timeoutNs: number;
   readonly #targets: readonly Target[];
+  readonly #density: ProbeDensity;
   readonly #pathsById = new Map<number, Path>();
   #lastId = 0;
   #round = 0;
@@ -62,19 +68,20 @@ export class Prober {
       { length: count },
       (_, i) => plan.members[Math.floor((i * plan.members.length) / count)],
     );
-    this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, writesOneKey }) =>
+    this.#density = new ProbeDensity(plan.faults.map(({ atMs }) => atMs));
+    this.#targets = written.flatMap(({ channel, keys, coversShards, isPaced = false, isSparse, writesOneKey }) =>
       members.map((planned, place) => {
         const member = planned?.name ?? '';
         // Where the shards are unknown, members probe different keys, to meet more of them.
         const first = coversShards === true ? 0 : place * keys;
         const numbers = Array.from({ length: keys }, (_, index) => first + index);
-        const target: Target = { member, channel, isPaced, paths: [] };
+        const target: Target = { member, channel, isPaced, density: isSparse && this.#density, paths: [] };
         const addPath = (f: Probe['f'], key: number): void => {
           const streaks = new StreakEncoder(
             (streak) => record({ type: 'probes', time: cluster.now(), member, channel, f, key, ...streak }),
             Number.POSITIVE_INFINITY,
           );
-          target.paths.push({ target, f, key, streaks, pending: new Map() });
+          target.paths.push({ target, f, key, isFirstKey: key === first, streaks, pending: new Map() });
         };
         for (const key of writesOneKey === true ? [0] : numbers) addPath('write', key);
         for (const key of numbers) addPath('read', key);
@@ -93,6 +100,7 @@ export class Prober {
     if (this.#isStopped) return;
     const now = this.#cluster.now();
     this.#round = round;
+    this.#density.advance(now);
     for (const target of this.#targets) {
       if (!this.#isRunning(target.member)) {
         for (const path of target.paths) this.#abandon(path, now);
@@ -106,11 +114,29 @@ export class Prober {
     this.#cluster.at(next * this.#everyNs, () => this.#sendRound(next));
   }
 
-  #sendDue({ member, channel, isPaced, paths }: Target, now: number): void {
+  /** Call when a fault begins or ends, or a member starts. */
+  faultsChanged(isNewFault: boolean): void {
+    this.#density.change(this.#cluster.now(), isNewFault);
+  }
+
+  #duePaths({ isPaced, density, paths }: Target, now: number): Path[] {
     const round = this.#round;
-    const due = isPaced
-      ? duePaths(paths, round, now, this.#timeoutNs)
-      : paths.filter(({ pending }) => pending.size < BACKLOG || round % 2 === 0);
+    if (!isPaced) return paths.filter(({ pending }) => pending.size < BACKLOG || round % 2 === 0);
+    if (density === undefined) return duePaths(paths, round, now, this.#timeoutNs);
+    // Each group has its own slots, so that no other path holds up a dense one. A silent path holds a slot until it counts as failing.
+    const [dense, due] = density.select(paths, now);
+    const inFlight = paths.filter((path) => isWaiting(path) && now - (path.last?.sentAt ?? 0) < PATIENCE_NS);
+    const sparse = [...new Set([...due, ...inFlight])].filter((path) => !dense.includes(path));
+    return [
+      ...duePaths(dense, round, now, this.#timeoutNs),
+      ...duePaths(sparse, round, now, this.#timeoutNs, SPARSE_SLOTS).filter((path) => due.includes(path)),
+    ];
+  }
+
+  #sendDue(target: Target, now: number): void {
+    const { member, channel } = target;
+    const round = this.#round;
+    const due = this.#duePaths(target, now);
     const probes = due.map((path): Probe => {
       const id = --this.#lastId;
       path.last = { id, sentAt: now, round, isRetry: isWaiting(path) };
@@ -130,6 +156,9 @@ export class Prober {
     else if (outcome.type === 'fail' && outcome.nothingToDo === true) path.streaks.flush();
     else path.streaks.failed(sentAt, time);
     const { target } = path;
+    if (outcome.type === 'ok') target.density?.recovered(path, time);
+    // A probe may time out long after a later one has succeeded.
+    else if (sentAt >= path.streaks.lastSuccess) target.density?.failed(path, sentAt);
     if (target.isPaced && this.#isRunning(target.member)) this.#sendDue(target, this.#cluster.now());
   }
 
@@ -148,6 +177,7 @@ export class Prober {
   }
 
   memberDown(member: string, time: number): void {
+    this.#density.change(time, false);
     for (const target of this.#targets) {
       if (target.member === member) for (const path of target.paths) this.#abandon(path, time);
     }
@@ -160,6 +190,9 @@ export class Prober {
   }
 
   #expire(path: Path, now: number): void {
+    const { density } = path.target;
+    const silentSince = density && [...path.pending.values()].find((sentAt) => sentAt >= path.streaks.lastSuccess);
+    if (silentSince !== undefined && now - silentSince > PATIENCE_NS) density?.failed(path, silentSince);
     for (const [id, sentAt] of path.pending) {
       if (now - sentAt < this.#timeoutNs) return;
       this.#forget(path, id);
@@ -175,6 +208,7 @@ export class Prober {
       path.streaks.waited(sentAt, time);
     }
     path.streaks.flush();
+    path.target.density?.recovered(path, time);
   }
 
   #forget(path: Path, id: number): void {

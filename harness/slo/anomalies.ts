@@ -1,4 +1,6 @@
-/** Regressions that no metric shows: a new violation, and an anomaly, an expected failure or an unchecked property that became more frequent. */
+/** Regressions that no time or rate shows: a new violation, more failures of any kind, and a property that is checked less often. */
+import { VIOLATION_TEXTS } from '../model/verdict-display.ts';
+import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
 import { ALPHA, type ComparedRow, estimateOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
 import { holm, mannWhitneyP } from './rank-tests.ts';
@@ -11,11 +13,12 @@ type Runs = readonly SummarizedRun[];
 interface Finding {
   readonly name: 'violation' | 'anomaly' | 'unchecked';
   readonly doc: string;
+  readonly property?: string | undefined;
   occursIn(run: SummarizedRun): boolean | undefined;
 }
 
 /** On zeros and ones, the Mann-Whitney test is Fisher's exact test. For pairs that share their seed or their noise, it is conservative. */
-function testFrequency({ name, doc, occursIn }: Finding, before: Runs, after: Runs) {
+function testFrequency({ name, doc, property, occursIn }: Finding, before: Runs, after: Runs): CountTest {
   const sampleIn = (runs: Runs) =>
     sampleOf(
       runs.flatMap((run) => occursIn(run) ?? []).map((occurs) => ({ figures: { [name]: Number(occurs) } })),
@@ -23,9 +26,10 @@ function testFrequency({ name, doc, occursIn }: Finding, before: Runs, after: Ru
     );
   const [a, b] = [sampleIn(before), sampleIn(after)];
   const [from = 0, to = 0] = [a, b].map(({ values }) => values.filter(Boolean).length / values.length);
-  const p = mannWhitneyP(a.values, b.values);
-  const estimate = estimateOf({ name, doc, least: 0, isFrequency: true }, a, b, Math.min(1, 2 * p), undefined);
-  return { p, varies: new Set([...a.values, ...b.values]).size > 1, row: { ...estimate, before: from, after: to } };
+  const higherP = mannWhitneyP(a.values, b.values);
+  const figure = { name, doc, least: 0, isFrequency: true, ...(property && { property }) } as const;
+  const row = { ...estimateOf(figure, a, b, Math.min(1, 2 * higherP), undefined), before: from, after: to };
+  return { row, higherP, lowerP: 1, varies: new Set([...a.values, ...b.values]).size > 1 };
 }
 
 /** One violation proves a defect, so it needs no test if no run of the baseline violated that property. */
@@ -40,39 +44,48 @@ export function newViolations(before: Runs, after: Runs): ComparedRow[] {
   });
 }
 
-function anomaliesIn(runs: Runs): Finding[] {
-  return [...new Set(runs.flatMap(({ harm = [] }) => harm))].map((doc) => ({
-    name: 'anomaly',
-    doc,
-    occursIn: ({ harm = [] }) => harm.includes(doc),
-  }));
+const PROPERTY_OF_ANOMALY = new Map(Object.entries(VIOLATION_TEXTS).map(([property, text]) => [text, property]));
+
+/** The anomalies that are excused violations are left out if those are counted. */
+function anomaliesIn(runs: Runs, areExcusedCounted: boolean): Finding[] {
+  const all = [...new Set(runs.flatMap(({ harm = [] }) => harm))].map(
+    (doc): Finding => ({
+      name: 'anomaly',
+      doc,
+      property: PROPERTY_OF_ANOMALY.get(doc),
+      occursIn: ({ harm = [] }) => harm.includes(doc),
+    }),
+  );
+  const isCounted = ({ property = '' }: Finding) => runs.some(({ excusedBy = {} }) => property in excusedBy);
+  return areExcusedCounted ? all.filter((anomaly) => !isCounted(anomaly)) : all;
 }
 
-/** Checkers also excuse single violations within a valid property, which are not listed as anomalies. */
-const EXCUSED: Finding = {
+function excusedViolations(selected: SelectedRuns): CountTest[] {
+  return [...new Set(selected.after.flatMap(({ excusedBy = {} }) => Object.keys(excusedBy)))].map((property) =>
+    testCounts(
+      { name: 'excused', doc: `excused violations of ${property}`, least: 0, property },
+      ({ excusedBy }) => [excusedBy?.[property] ?? 0],
+      selected,
+    ),
+  );
+}
+
+/** For files that count no violations by property. Checkers also excuse some within a valid property, which are no anomalies. */
+export const EXCUSED: Finding = {
   name: 'anomaly',
   doc: 'violations were excused',
   occursIn: ({ excused = 0 }) => excused > 0,
 };
 
-/** An expected failure may occur in more runs, or more often in each. The second finding makes this Mood's median test. */
-function expectedFailuresIn(runs: Runs): Finding[] {
-  return [...new Set(runs.flatMap(({ expected = {} }) => Object.keys(expected)))].flatMap((label) => {
-    const countIn = ({ expected, verdict }: SummarizedRun): number | undefined =>
-      expected?.[label] ?? (verdict === 'valid' ? 0 : undefined);
-    const counts = runs.flatMap((run) => countIn(run) ?? []).sort((a, b) => a - b);
-    const median = counts[(counts.length - 1) >> 1] ?? 0;
-    // No count exceeds a median that is also the maximum.
-    const split = median === counts.at(-1) ? median - 1 : median;
-    return [...new Set([0, split])].map((limit) => ({
-      name: 'violation' as const,
-      doc: `${label} violated${limit === 0 ? '' : ` at least ${limit + 1} times`}`,
-      occursIn(run: SummarizedRun) {
-        const count = countIn(run);
-        return count === undefined ? undefined : count > limit;
-      },
-    }));
-  });
+function expectedFailures(selected: SelectedRuns): CountTest[] {
+  return [...new Set(selected.after.flatMap(({ expected = {} }) => Object.keys(expected)))].map((label) =>
+    testCounts(
+      { name: 'expected', doc: `expected failures of ${label}`, least: 0, property: label.replace(/^.*\/| .*/g, '') },
+      ({ expected, verdict }) =>
+        expected?.[label] === undefined && verdict !== 'valid' ? undefined : [expected?.[label] ?? 0],
+      selected,
+    ),
+  );
 }
 
 function lostChecks(before: Runs, hasSameProtocols: boolean): Finding[] {
@@ -85,30 +98,44 @@ function lostChecks(before: Runs, hasSameProtocols: boolean): Finding[] {
   }));
 }
 
-/** For what only one side ever shows, these p-values ask for more runs (3 of 10), and keep a comparison from passing (5 of 10). */
-const NEW_SUSPECTED_P = 0.125;
-const NEW_UNDECIDED_P = 0.02;
-
-/** Returns a row for each anomaly or unchecked property that became more frequent, or may have. Together they have the level `alpha`. */
-export function anomalyRows({ before, after }: SelectedRuns, alpha: number, hasSameProtocols: boolean): ComparedRow[] {
-  const anomalies = anomaliesIn(after);
+/** Tests the anomalies, the excused and expected violations, and the unchecked properties. Only those that differ between runs are returned. */
+export function testAnomalies(selected: SelectedRuns, hasSameProtocols: boolean): CountTest[] {
+  const { before, after } = selected;
+  const areCounted = hasAmounts([...before, ...after]);
+  const anomalies = anomaliesIn(after, areCounted);
   const isListed = anomalies.some(({ occursIn }) =>
     [...before, ...after].every((run) => occursIn(run) === EXCUSED.occursIn(run)),
   );
-  const tests = [
+  const findings = [
     ...anomalies,
-    ...(isListed ? [] : [EXCUSED]),
+    ...(areCounted || isListed ? [] : [EXCUSED]),
     ...lostChecks(before, hasSameProtocols),
-    ...expectedFailuresIn([...before, ...after]),
-  ]
-    .map((finding) => testFrequency(finding, before, after))
-    .filter(({ varies }) => varies);
-  const isSignificant = holm(tests, ({ p }) => p, tests.length, alpha);
-  return tests.flatMap(({ row, p }, index): ComparedRow[] => {
-    if (isSignificant[index]) return [{ ...row, change: 'worse' }];
-    const isNew = row.figure.name === 'unchecked' ? row.after === 1 : row.before === 0;
-    if (p > (isNew ? NEW_SUSPECTED_P : ALPHA)) return [];
-    const isFarWorse = (isNew && p <= NEW_UNDECIDED_P) || undefined;
-    return [{ ...row, change: 'unclear', isSuspected: true, isFarWorse, runsNeeded: 3 * after.length }];
+  ];
+  return [
+    ...(areCounted ? excusedViolations(selected) : []),
+    ...expectedFailures(selected),
+    ...findings.map((finding) => testFrequency(finding, before, after)),
+  ].filter(({ varies }) => varies);
+}
+
+/** For what only one side ever shows, these p-values ask for more runs (3 of 10; 2 for data), and keep a comparison from passing (6 of 10). */
+const NEW_SUSPECTED_P = { data: 0.25, other: 0.125 };
+const NEW_UNDECIDED_P = 0.02;
+
+/** Decides the tests, which together have the level `alpha`. A rise of a count must also exceed the relative margin. */
+export function decideCounts(tests: readonly CountTest[], alpha: number, margin: number): ComparedRow[] {
+  const varying = tests.filter(({ varies }) => varies).length;
+  const isHigher = holm(tests, ({ higherP }) => higherP, varying, alpha);
+  const isLower = holm(tests, ({ lowerP }) => lowerP, varying, alpha);
+  return tests.map(({ row, higherP }, index): ComparedRow => {
+    const { figure, before, after, totals, sides } = row;
+    const least = totals === undefined ? 0 : Math.max(figure.least, margin * before);
+    if (before - after > least && isLower[index]) return { ...row, change: 'better' };
+    if (after - before <= least) return { ...row, change: before - after <= least ? 'same' : 'unclear' };
+    if (isHigher[index]) return { ...row, change: 'worse' };
+    const isNew = figure.name === 'unchecked' ? after === 1 : before === 0;
+    const isSuspected = higherP <= (isNew ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other'] : ALPHA) || undefined;
+    const isFarWorse = (isNew && higherP <= NEW_UNDECIDED_P) || undefined;
+    return { ...row, change: 'unclear', isSuspected, isFarWorse, runsNeeded: isSuspected && 3 * sides[1].n };
   });
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
-import { anomalyRows } from './anomalies.ts';
+import { decideCounts, testAnomalies } from './anomalies.ts';
 import { expectationResults, verdictExpecting, violationsOf } from './expectations.ts';
 
 const KNOWN = { property: 'lost-writes', form: 'during-fault', reason: 'replication is asynchronous' };
@@ -80,6 +80,6 @@ it.each([
       const count = counts[run % counts.length] ?? 0;
       return { seed: `${run}`, verdict: 'valid', figures: {}, expected: count === 0 ? undefined : { ghosts: count } };
     });
-  const rows = anomalyRows({ before: runsWith(before), after: runsWith(after) }, 0.005, true);
-  expect(rows.map(({ change }) => change)).toEqual(isRegression ? ['worse'] : []);
+  const rows = decideCounts(testAnomalies({ before: runsWith(before), after: runsWith(after) }, true), 0.005, 0.1);
+  expect(rows.some(({ change }) => change === 'worse')).toBe(isRegression);
 });

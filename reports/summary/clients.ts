@@ -82,12 +82,14 @@ export function formatOutage({ outageMs, boundsMs: [low, high] = [outageMs, outa
 /** Says what limits the probes, which measure outages, and which of hearsay's own requests count as load. */
 export function probesText({ probes }: ClientSummary, { systemData }: Pick<Plan, 'systemData'>): string | undefined {
   const mayForwardReads = systemData?.readsPerSecond !== undefined && systemData.hasLocalReads !== true;
-  const requests = [probes?.addsTraffic && 'outage probes', mayForwardReads && 'reads that time writes'].filter(
-    Boolean,
-  );
+  const requests = [
+    probes?.addsTraffic && 'outage probes',
+    mayForwardReads && 'reads that time writes',
+    systemData?.writeOnceKeys && `gossiping ${plural(systemData.writeOnceKeys, 'write-once key')}`,
+  ].flatMap((text) => text || []);
   const parts = [
     probes && probes.members < probes.of && `${probes.members} of ${formatNumber(probes.of)} members were probed`,
-    requests.length > 0 && `bandwidth includes any traffic caused by ${requests.join(' and by ')}`,
+    requests.length > 0 && `bandwidth includes any traffic caused by ${listed(requests)}`,
   ];
   return parts.filter(Boolean).join('; ') || undefined;
 }

@@ -64,8 +64,10 @@ export function outagesText(
   const texts = shown.map(({ name, text }) => `${specOfName(name)?.title} ${text} (${name})`);
   const longest = measurements.clients?.asked?.toSorted((a, b) => b.outageMs - a.outageMs)[0];
   const requests = isOther && longest !== undefined ? ` for ${requestsText(longest, workloads)}` : '';
+  const share = readValue(measurements, 'outage_share');
+  const keys = share?.value ? `, for up to ${share.text} of the probed keys` : '';
   const isCensored = shown.some(({ high }) => high === Number.POSITIVE_INFINITY);
-  return `${texts.join(', ')}${requests}${isCensored ? '; its end was not observed: the affected member got no later request of this kind, or none that succeeded' : ''}`;
+  return `${texts.join(', ')}${requests}${keys}${isCensored ? '; its end was not observed: the affected member got no later request of this kind, or none that succeeded' : ''}`;
 }
 
 /** Returns what wrappers and adapters did towards convergence. */

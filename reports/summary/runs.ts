@@ -34,7 +34,7 @@ export interface RunsContext {
   readonly reports?: readonly (string | undefined)[];
   /** The outcome of a comparison with a baseline. */
   readonly comparison?:
-    | { readonly exitCode: number; readonly text: string; readonly brief: string; readonly isSkipped?: true }
+    | { readonly exitCode: number; readonly text: string; brief(detail: Detail): string; readonly isSkipped?: true }
     | undefined;
   /** How many runs were requested, if they were interrupted. */
   readonly interruptedOf?: number | undefined;
@@ -209,7 +209,7 @@ function resultOfRuns(
       ...unlisted,
       ...(runsCode === EXIT.ok ? gaps : []),
     ];
-    const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief];
+    const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief(detail)];
     // What passed is left out beside a failure.
     const own =
       runsCode === EXIT.ok && exitCode !== EXIT.ok ? [] : [[...ofRuns, ...sloPhrases(slos, detail)].join(', ')];

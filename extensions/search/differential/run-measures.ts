@@ -3,6 +3,7 @@
  * counted until the heal, because a run's length after it depends on the build.
  */
 import { metricSpec } from '../../../harness/facts/metrics/catalogue.ts';
+import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amounts.ts';
 import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
 import { readMetric } from '../../../harness/model/measurements.ts';
 import { excusedViolations } from '../../../harness/model/verdict-display.ts';
@@ -50,8 +51,6 @@ const LEAST: Readonly<Record<string, number>> = {
   false_suspicions_per_member_hour: 0.5,
   false_deaths_per_member_hour: 0.5,
   partitions_unmerged: 0.5,
-  ghost_entries: 0.5,
-  broadcasts_missing: 0.5,
 };
 
 export class RunMeasures {
@@ -94,6 +93,10 @@ export class RunMeasures {
       const reading = readMetric(result, shape === 'distribution' ? `${key}.mean` : key);
       if (reading !== undefined)
         this.#add(title, { ...TIME, unit, least, margin: unit === 'ms' ? 1 : 2 }, reading.value);
+    }
+    for (const [key, { title }] of AMOUNT_SPECS) {
+      const reading = readMetric(result, key);
+      if (reading !== undefined) this.#add(title, EVENTS, reading.value);
     }
     for (const { topic, time, arrivedAt } of new Set(this.#sends.values())) {
       if (arrivedAt === undefined) this.#add(`sends of ${topic} that reached nobody`, EVENTS, 1);

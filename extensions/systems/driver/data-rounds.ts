@@ -8,11 +8,11 @@ import type { Data } from '../../../impl/protocol.ts';
 
 const SWEEP_EVERY_NS = 2e9;
 /** Between two reads of all keys, only this many of those that differed are read: the last written, which tend to converge last. */
-const MAX_RECHECKED = 10;
+export const MAX_RECHECKED = 10;
 /** A member that responds later than this many rounds is not waited for. */
 const KEPT_ROUNDS = 100;
 
-class DataRound {
+export class DataRound {
   readonly keys: readonly string[];
   readonly differing = new Set<string>();
   readonly #first = new Map<string, string>();

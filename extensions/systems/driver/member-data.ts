@@ -5,12 +5,18 @@ import type { MemberClient } from '../../../harness/model/system.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { DataRounds } from './data-rounds.ts';
 import { ReadBack } from './read-back.ts';
+import type { StoredKeyReads } from './stored-key-reads.ts';
 import { SET, type Write } from './write-tracker.ts';
 
 /** The poll at the heal may come a little before its planned time. */
 const HEAL_MARGIN_MS = 50;
 
 type Fields = { readonly [field: string]: Data | undefined };
+
+interface PolledData {
+  readonly compared: Fields;
+  readonly full: Fields;
+}
 
 export interface WrittenData {
   /** The last written comes last. */
@@ -19,6 +25,8 @@ export interface WrittenData {
   hasNumbers: boolean;
   /** Offset added to this run's g-set elements. Smaller ones belong to earlier runs. */
   readonly firstNumber: number;
+  /** Set once keys were stored before the run, if the plan reads them. */
+  stored?: StoredKeyReads | undefined;
 }
 
 export type DataPlan = PlannedSystemData & { readonly healAtMs: number };
@@ -96,16 +104,16 @@ export class MemberData {
 
   /** Returns a key's value, or undefined if it cannot be read. */
   async read(key: string): Promise<Data | undefined> {
-    const { member, checks, observe, now } = this.#options;
+    const { member, checks, keyPrefix, observe, now } = this.#options;
     const startedAt = now();
-    const value = await (key === SET ? this.#numbers().catch(() => undefined) : this.#value(key));
+    const value = await (key === SET ? this.#numbers().catch(() => undefined) : this.#value(keyPrefix + key));
     if (value !== undefined && !this.#isStopped)
       for (const change of checks?.readBack?.tracker.read(member, key, value, startedAt) ?? []) observe(change);
     return value;
   }
 
   async #value(key: string): Promise<Data | undefined> {
-    const outcome = await this.#options.operate('read', { key: this.#options.keyPrefix + key });
+    const outcome = await this.#options.operate('read', { key });
     return outcome.type === 'ok' ? (outcome.value as Fields).value : undefined;
   }
 
@@ -118,7 +126,18 @@ export class MemberData {
   }
 
   /** Reads the data for a poll. Returns the fields to add to its digest and to its full view, or undefined if it has none. */
-  poll(number: number, isFull: boolean): Promise<{ readonly compared: Fields; readonly full: Fields }> | undefined {
+  poll(number: number, isFull: boolean): Promise<PolledData> | undefined {
+    const { written, checks } = this.#options;
+    const ofClients = this.#pollWritten(number, isFull);
+    const stored = written.stored?.poll(number, isFull, (key) => this.#value(key));
+    if (stored === undefined) return ofClients;
+    return Promise.all([ofClients, stored]).then(([data, { differences, report }]) => ({
+      compared: { ...data?.compared, ...(checks?.rounds && differences.length > 0 && { stored: differences }) },
+      full: { ...data?.full, stored: { ...report } },
+    }));
+  }
+
+  #pollWritten(number: number, isFull: boolean): Promise<PolledData> | undefined {
     const { client, written, checks, now } = this.#options;
     const hasKeys = written.keys.size > 0 && (checks !== undefined || !written.hasNumbers);
     const keys = [...(hasKeys ? written.keys : []), ...(written.hasNumbers ? [SET] : [])];

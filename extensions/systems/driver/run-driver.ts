@@ -5,6 +5,7 @@
 
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
 import type { StepScheduler } from '../../../harness/model/operator-steps.ts';
+import { type StoredKeyCounts, writeOnceKey } from '../../../harness/model/stored-keys.ts';
 import type { Member, MemberClient } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
@@ -20,9 +21,10 @@ import { createDataChecks, type DataChecks, type DataPlan, type WrittenData } fr
 import { MemberLists } from './member-lists.ts';
 import { MemberProxy, nameProblem } from './member-proxy.ts';
 import { createStepRunner } from './operators.ts';
-import { type PreloadResponse, type PreloadResult, preloadKeys } from './preload.ts';
+import { type PreloadResponse, type PreloadResult, preloadKeys, writeOnce } from './preload.ts';
 import { ProbeKeys } from './probe-keys.ts';
 import { PublishedValues } from './published-values.ts';
+import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
 import { findDisagreement } from './view-disagreement.ts';
 import { warmUp } from './warm-up.ts';
@@ -91,6 +93,7 @@ export class RunDriver {
   readonly #probeKeys: ProbeKeys;
   readonly #written: WrittenData;
   #dataChecks: DataChecks | undefined;
+  #readsStoredKeys = false;
   #originNs = 0n;
   readonly #published: PublishedValues;
   /** Of each member's latest boot. */
@@ -144,6 +147,7 @@ export class RunDriver {
     this.#startsCold ||= isColdStart === true;
     const { data } = driverCommand;
     this.#dataChecks ??= data && createDataChecks(data, () => Number(process.hrtime.bigint() - this.#originNs));
+    this.#readsStoredKeys ||= data?.writeOnceKeys !== undefined;
     if (command?.type === 'start') this.#originNs = BigInt(command.originNs);
     if (probe === true) void this.#reportSilence(boot);
     if (member !== undefined) this.#register(member, driverCommand);
@@ -184,12 +188,20 @@ export class RunDriver {
     };
   }
 
-  async preload(keys: number): Promise<void> {
-    const client = this.#system.connect(this.#initialMembers[0] as Member);
+  async preload({ preload, writeOnce: keys }: StoredKeyCounts): Promise<void> {
+    const members = this.#initialMembers.slice(0, keys > 0 ? MAX_CHECKED_MEMBERS : 1);
+    const clients = members.map((member) => this.#system.connect(member));
     // A client of an adapter in another process has its methods only after its first response.
-    await client.view().catch(() => undefined);
-    this.#preloaded = await preloadKeys(client, keys);
-    client.close();
+    await Promise.all(clients.map((client) => client.view().catch(() => undefined)));
+    if (preload > 0) this.#preloaded = await preloadKeys(clients[0] as MemberClient, preload);
+    for (const deliveries of this.#deliveries.values()) deliveries.ignore(PROBE_VALUE);
+    for (let index = 0; index < keys; index++) this.#probeKeys.written.add(writeOnceKey(index));
+    const stored = {
+      writeOnce: await writeOnce(clients, keys, this.#keyPrefix),
+      preload: this.#preloaded?.refused === undefined ? preload : 0,
+    };
+    if (this.#readsStoredKeys) this.#written.stored = new StoredKeyReads(stored, this.#keyPrefix);
+    for (const client of clients) client.close();
     this.#options.send({ isPreloaded: true });
   }
 

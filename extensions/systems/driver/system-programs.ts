@@ -12,6 +12,7 @@ import { excerpt, UnavailableError, type UserError } from '../../../harness/mode
 import { formatExitReason } from '../../../harness/model/exit-reason.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Discovery } from '../../../harness/model/seeds.ts';
+import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/stored-keys.ts';
 import type { Access } from '../../../harness/model/system.ts';
 import { type GracefulStop, gracefulStopOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
 import { names } from '../../../harness/util/format.ts';
@@ -200,10 +201,10 @@ export class SystemLauncher implements Launcher {
 
   async beforeRun(): Promise<void> {
     await this.#checkClients();
-    const { preload } = this.#context.plan;
-    if (preload === undefined) return;
+    const preload = plannedStoredKeys(this.#context.plan);
+    if (!hasStoredKeys(preload)) return;
     const response = new Promise<void>((resolve) => (this.#onPreloaded = resolve));
-    this.#driver.write(JSON.stringify({ preload: preload.keys } satisfies PreloadCommand));
+    this.#driver.write(JSON.stringify({ preload } satisfies PreloadCommand));
     await Promise.race([response, this.#driver.ended]);
   }
 

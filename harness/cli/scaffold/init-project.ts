@@ -106,7 +106,7 @@ async function measureAgain(path: string, { options, go, build, measure }: InitR
 async function measureText(draft: string, path: string, options: Partial<SuiteOptions>, io: CliIo) {
   const suite = parseSuite(draft, path);
   io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
-  const { result, proposals } = await measureSuite(suite, { ...options, ...suiteProgress(io) });
+  const { result, proposals, shared } = await measureSuite(suite, { ...options, ...suiteProgress(io) });
   const [first] = result.scenarios;
   if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))
     throw new UserError(
@@ -115,10 +115,12 @@ async function measureText(draft: string, path: string, options: Partial<SuiteOp
       `check with ${checkCommand(suite.scenarios[0]?.options ?? {})}`,
       first.exitCode,
     );
-  const text = withProposals(draft, suite, proposals);
+  const text = withProposals(draft, suite, proposals, shared);
   await writeSuiteFiles(result);
   const copy = join(result.dir, 'proposed.yaml');
-  io.stdout.write(`\n${proposalsText(proposals)}report: ${join(result.dir, FILES.report)}\n`);
+  io.stdout.write(
+    `\n${proposalsText(new Map([['all scenarios', { slos: shared, expect: [], notes: [] }], ...proposals]))}report: ${join(result.dir, FILES.report)}\n`,
+  );
   writeNewFiles([{ path: copy, text }], io);
   const isReady = [...proposals.values()].every(({ problem }) => problem === undefined);
   return { text, copy, exitCode: exitCodeFor({ unknown: !isReady }) };

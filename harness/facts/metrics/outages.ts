@@ -1,12 +1,19 @@
 import { addTo } from '../../../impl/primitives/entries.ts';
+import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import type { ProbesLine } from '../../model/history.ts';
 import type { ClientSummary, Failures, Outage } from '../../model/verdict.ts';
 import type { CheckContext } from '../checker.ts';
 import { VIEW_OPERATION } from '../clients.ts';
+import { runningIntervals } from '../outages.ts';
+import { PATIENCE_NS } from '../streaks.ts';
+import type { Intervals } from '../timeline.ts';
 import { OUTAGES_METRICS } from './declarations/outages.ts';
 import type { MetricSink } from './sink.ts';
 
 /** Takes the values from the summary that the terminal and the report show. */
-export function measureOutages(sink: MetricSink, { facts }: CheckContext, clients: ClientSummary | undefined): void {
+export function measureOutages(sink: MetricSink, context: CheckContext, clients: ClientSummary | undefined): void {
+  const { facts } = context;
+  measureShare(sink, context);
   if (facts.operations.kinds.every(({ f }) => f === VIEW_OPERATION)) {
     for (const { name } of OUTAGES_METRICS) sink.notDue(name, 'no client read or changed data');
   }
@@ -31,4 +38,36 @@ export function measureOutages(sink: MetricSink, { facts }: CheckContext, client
     if (Number.isFinite(high)) sink.set(key, Math.max(...values.map(({ outageMs }) => outageMs)), [low, high]);
     else sink.set(key, low, [low, null]);
   }
+}
+
+function measureShare(sink: MetricSink, { facts: { probes }, timeline }: CheckContext): void {
+  if (probes.length === 0) sink.notDue('outage_share', 'no key was probed');
+  const byType = new Map<string, ProbesLine[]>();
+  for (const line of probes) addTo(byType, `${line.channel} ${line.f}`, line);
+  const running = new Map(
+    [...timeline.actualUptimes.keys()].map((name) => [name, runningIntervals(timeline, name, Infinity)]),
+  );
+  const shares = [...byType.values()].map((lines) => {
+    const paths = new Map(lines.map(({ member, key }) => [`${member} ${key}`, member]));
+    const watchedAt = coverageOf([...paths.values()].flatMap((member) => running.get(member) ?? []));
+    const failures = lines
+      .filter(({ served, from, until }) => !served && until - from > PATIENCE_NS)
+      .flatMap(({ member, from, until }) =>
+        (running.get(member) ?? []).map(([start, stop]) => [Math.max(from, start), Math.min(until, stop)] as const),
+      )
+      .filter(([from, until]) => from < until);
+    const failingAt = coverageOf(failures);
+    return failures.reduce((max, [from]) => Math.max(max, failingAt(from) / watchedAt(from)), 0);
+  });
+  if (shares.length > 0) sink.set('outage_share', Math.min(1, Math.max(...shares)));
+}
+
+/** Returns a function that counts the intervals which contain a time. */
+function coverageOf(intervals: Intervals): (time: number) => number {
+  const upTo = (end: 0 | 1) => {
+    const times = Float64Array.from(intervals, (interval) => interval[end]).sort();
+    return (time: number): number => countBefore(times.length, (index) => (times[index] as number) <= time);
+  };
+  const [begun, ended] = [upTo(0), upTo(1)];
+  return (time) => begun(time) - ended(time);
 }

@@ -118,6 +118,9 @@ function notesOf(
     ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
       `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}).`,
+    ...(shown.some(({ totals }) => totals)
+      ? ['Failures are totals of all runs. The test ranks the runs by their rate of failures.']
+      : []),
     'Each run gives one value, whereas the summary of a series pools the samples of all runs.',
   ];
 }

@@ -1,11 +1,13 @@
 /** Compares two sets of runs, and states the result: its exit code and its conclusion. */
 
-import { formatMetric, formatReading } from '../../facts/metrics/format-metric.ts';
+import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { missingEvidence } from '../../model/evidence.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
-import { anomalyRows, newViolations } from '../../slo/anomalies.ts';
+import { isDataRow } from '../../slo/amounts.ts';
+import { newViolations } from '../../slo/anomalies.ts';
 import {
   COMPARED_METRICS,
+  type ComparedMetric,
   type ComparedRow,
   type ComparisonScope,
   compareMetrics,
@@ -17,7 +19,8 @@ import { selectRuns } from '../../slo/compared-runs.ts';
 import { DEFINITIONS, isComparable, isEstimatedTraffic } from '../../slo/definitions.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
-import { formatChange, names, plural } from '../../util/format.ts';
+import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
+import { compareFailures, whySampledApart } from './compare-failures.ts';
 
 const MAX_CHANGES_SHOWN = 5;
 
@@ -28,10 +31,10 @@ export interface ComparedRuns extends RunComparison {
   readonly nextLook?: number | undefined;
 }
 
-/** Anomalies are tested as a family of their own, at this fraction of the metrics' significance level. */
+/** Counts of failures are tested as a family of their own, at this fraction of the metrics' significance level. */
 const ANOMALY_LEVEL = 0.5;
 
-type ComparedSummary = Pick<Summary, 'runs' | 'definitions' | 'pairing' | 'subject'>;
+type ComparedSummary = Pick<Summary, 'runs' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
 
 /** Compares two sets of runs. Relative changes below `change` are ignored. `comparisons` share the significance level. */
 export function compareRuns(
@@ -52,7 +55,14 @@ export function compareRuns(
       has(mayLackBaseline && before.definitions !== undefined ? a : [...a, ...b], name) &&
       (isOutdated(before, name) || isOutdated(after, name)),
   );
-  const metrics = COMPARED_METRICS.filter((metric) => !outdated.includes(metric)).map(({ name }) => name);
+  const current = COMPARED_METRICS.filter((metric) => !outdated.includes(metric));
+  const sampledApart = current.flatMap((figure) => {
+    const reason = has([...a, ...b], figure.name) && whySampledApart(figure.name, before, after);
+    return reason ? { figure, reason, isDue: false } : [];
+  });
+  const metrics = current
+    .filter((metric) => sampledApart.every(({ figure }) => figure !== metric))
+    .map(({ name }) => name);
   const scope = { metrics, comparisons, look };
   const counted = compareMetrics(a, b, change, {
     ...scope,
@@ -64,14 +74,16 @@ export function compareRuns(
   const rows = [...certain, ...counted.rows.filter(isOpen)];
   const checked = (runs: typeof a): number => runs.filter(({ verdict }) => verdict !== 'unknown').length;
   const tooFew = missingEvidence('noRegression', { before: checked(a), after: checked(b), isEnough: isConclusive });
-  const all = [...skipped.filter(isOpen), ...outdated.map((figure) => ({ figure, reason: OUTDATED, isDue: true }))];
-  // Anomalies are stored as text, which files without a revision word differently.
-  const anomalies =
-    before.definitions !== undefined && after.definitions !== undefined
-      ? anomalyRows(selected, ANOMALY_LEVEL * levelOf(scope), before.subject?.protocols === after.subject?.protocols)
-      : [];
-  const violations = newViolations(before.runs, after.runs);
-  const comparison = { rows: [...violations, ...anomalies, ...rows], skipped: all, isConclusive };
+  const failures = compareFailures(before, after, selected, { alpha: ANOMALY_LEVEL * levelOf(scope), margin: change });
+  const all = [
+    ...failures.skipped,
+    ...skipped.filter(isOpen),
+    ...sampledApart,
+    ...outdated.map((figure) => ({ figure, reason: OUTDATED, isDue: true })),
+  ];
+  const [data, others] = [failures.rows.filter(isDataRow), failures.rows.filter((row) => !isDataRow(row))];
+  const inOrderOfHarm = [...data, ...newViolations(before.runs, after.runs), ...others, ...rows];
+  const comparison = { rows: inOrderOfHarm, skipped: all, isConclusive };
   if (look !== undefined && !hasRegression(comparison)) {
     const isUndecided = tooFew !== undefined || comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
     const nextLook = a.length < look.runs ? look.runs : isUndecided ? look.next : undefined;
@@ -161,19 +173,38 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
     const found = rows.filter((row) => row.change === change).map(describeChange);
     return found.length === 0 ? [] : [`${plural(found.length, noun)}: ${names(found, maxNamed)}`];
   };
-  const [regressions, improvements] = [describeAll('worse', 'regression'), describeAll('better', 'improvement')];
+  const atRisk = rows.filter(isDataAtRisk);
+  const isDataInDoubt = atRisk.length > 0 || skipped.some(isDataRow);
+  const regressions = describeAll('worse', 'regression');
+  const improvements = isDataInDoubt ? [] : describeAll('better', 'improvement');
   if (regressions.length > 0) {
     const due = skipped.filter(({ isDue }) => isDue).length;
     return [`${regressions}${due === 0 ? '' : `; ${plural(due, 'metric')} not compared`}`, ...improvements].join('\n');
   }
   if (missing !== undefined) return missing;
   const inconclusive = rows.filter(({ change }) => change === 'unclear').length;
-  return [`no regression${inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`}`, ...improvements].join('; ');
+  const uncompared = skipped.filter(({ figure }) => figure.property !== undefined).length;
+  return [
+    `no regression${inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`}`,
+    ...atRisk.slice(0, 1).map(describeChange),
+    ...(uncompared === 0 ? [] : [`${plural(uncompared, 'count')} of failures not compared`]),
+    ...improvements,
+  ].join('; ');
 }
 
-/** Formats the median of one side: `2.49 s`, or `> 12 s` if the event never completed. For an anomaly, it counts the runs: `3 of 10`. */
-export function medianText({ figure, sides, before, after }: ComparedRow, side: 0 | 1): string {
+/** Whether the new side loses keys at all, or may lose more of any data. No improvement is then named in the conclusion. */
+function isDataAtRisk(row: ComparedRow): boolean {
+  const isRising = row.after > row.before && row.change !== 'same';
+  return isDataRow(row) && (isRising || (row.figure.name === 'lost_keys' && row.after > 0));
+}
+
+/** Formats the median of one side: `2.49 s`, or `> 12 s` if the event never completed. For an anomaly, it counts the runs: `3 of 10`. Failures are added up. */
+export function medianText({ figure, sides, before, after, totals }: ComparedRow, side: 0 | 1): string {
   const { median, n } = sides[side];
+  if (totals !== undefined) {
+    const [count, of] = totals[side];
+    return `${formatNumber(count)} ${of === undefined ? `in ${plural(n, 'run')}` : `of ${formatNumber(of)}`}`;
+  }
   if (figure.isFrequency) return `${Math.round(n * (side === 0 ? before : after))} of ${n}`;
   return formatReading(figure.name, median);
 }
@@ -187,11 +218,13 @@ export function amountText(row: ComparedRow, amount: number): string {
   if (!Number.isFinite(amount)) return `${sign}∞`;
   if (row.figure.isFrequency) return formatChange(Number(amount.toFixed(2)));
   if (isRelative(row)) return formatChange(Number((amount / Math.abs(row.before)).toFixed(3)));
+  if (row.totals !== undefined && amount !== 0) return 'new';
   return amount === 0 ? '0' : `${sign}${formatMetric(row.figure.name, Math.abs(amount))}`;
 }
 
 /** Formats as `convergence max +67 %`, or `failure detection p50 from 800 ms to > 12 s`. */
-function describeChange(row: ComparedRow): string {
+export function describeChange(row: ComparedRow): string {
+  if (row.totals !== undefined) return `${row.figure.doc} ${medianText(row, 1)} (was ${medianText(row, 0)})`;
   if (row.figure.isFrequency) return `${row.figure.doc} in ${medianText(row, 1)} runs (was ${medianText(row, 0)})`;
   const isExact = isRelative(row) && Number.isFinite(row.after);
   const change = isExact
@@ -212,3 +245,6 @@ export function setupChanges({ subject: before = {} }: Summary, { subject: after
     ? [...shown, plural(listedNames.length - shown.length, 'more change')]
     : shown;
 }
+
+/** Whether runs have a value of this name. Anomalies, and excused or expected violations, are known only by their description. */
+export const isMetric = ({ name }: ComparedMetric): boolean => name === 'broken' || specOfName(name) !== undefined;

@@ -11,7 +11,7 @@ import { type RunSample, sampleOf } from '../../slo/run-values.ts';
 import { countedRuns, type Summary } from '../../slo/summary.ts';
 import { capitalize, formatChange, plural } from '../../util/format.ts';
 import { distributionChart, type HistogramSeries } from './chart.ts';
-import { type ComparedRuns, medianText } from './comparison.ts';
+import { type ComparedRuns, isMetric, medianText } from './comparison.ts';
 import { shownMetricsOf } from './metrics.ts';
 
 export interface ChartedRuns {
@@ -34,7 +34,7 @@ const sampleIn = ({ runs }: Summary, name: string): RunSample => sampleOf(counte
 
 const regressionsOf = ({ comparison }: ChartedRuns): ComparedMetric[] =>
   (comparison?.rows ?? [])
-    .filter(({ change, figure }) => change === 'worse' && !figure.isFrequency)
+    .filter(({ change, figure }) => change === 'worse' && isMetric(figure))
     .map(({ figure }) => figure);
 
 /** Shows both sides of each regression: their values by run and, for a latency, their pooled samples by percentile. */

@@ -9,7 +9,7 @@ import { makeDirectories, removeFile } from '../../host/directories.ts';
 import type { Expectation } from '../../model/expectation.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runLabel, scenarioLabel } from '../../model/run-label.ts';
-import type { RunVerdict } from '../../model/verdict.ts';
+import { type RunVerdict, sloStatus } from '../../model/verdict.ts';
 import { FILES, MARKERS } from '../../run/store/store.ts';
 import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
@@ -32,7 +32,7 @@ export interface SeriesRequest {
   readonly expect?: readonly Expectation[] | undefined;
 }
 
-export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'expect'> {
+export interface SeriesArm extends Arm, Pick<SeriesRequest, 'dir' | 'name' | 'expect' | 'pairing'> {
   readonly series: RunSeries;
 }
 
@@ -73,6 +73,19 @@ export interface SeriesExperiment
   onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
 }
 
+/** With a higher CPU wait, the noise would hide even a large change between the two runs of a pair. */
+const MAX_PAIRED_CPU_WAIT = 0.35;
+
+/**
+ * Whether a run on an overloaded host is kept. An expected failure does not decide a run. Both runs of a pair meet the same load, so such a
+ * run counts if its verdict and its SLOs are decided.
+ */
+function standsUnderLoad(run: RunVerdict, { expect, pairing }: SeriesArm): boolean {
+  const { verdict, slos, cpuWait } = verdictExpecting(run, expect);
+  if (verdict !== 'valid' || pairing === undefined) return verdict === 'invalid';
+  return slos.every((slo) => sloStatus(slo) !== 'unknown') && (cpuWait?.fraction ?? 1) <= MAX_PAIRED_CPU_WAIT;
+}
+
 /** Those of an earlier call may describe another build. */
 const RESULT_FILES = [SUMMARY_FILE, FILES.report, FILES.markdown, FILES.junit, FILES.openMetrics];
 
@@ -93,9 +106,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     parallel: experiment.parallel ?? (experiment.arms.length === 1 && experiment.host === undefined ? 1 : undefined),
     replacesOtherBuilds: true,
     measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),
-    // An expected failure does not decide a run, so it is repeated if the host was overloaded.
-    isConclusive: ({ verdict }) =>
-      experiment.arms.every(({ expect }) => verdictExpecting(verdict, expect).verdict === 'invalid'),
+    isConclusive: ({ verdict }) => experiment.arms.every((arm) => standsUnderLoad(verdict, arm)),
     onRound(results, run) {
       for (const { arm, result } of results) {
         const { dir, series } = arm;

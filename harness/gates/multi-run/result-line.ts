@@ -1,7 +1,7 @@
 /** The result line of `compare`: whether it passed, and if not, why. */
 
 import type { Result } from '../../../reports/summary/model.ts';
-import { fitResult, wordOf } from '../../../reports/summary/result.ts';
+import { type Detail, fitResult, inBrackets, wordOf } from '../../../reports/summary/result.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
@@ -27,16 +27,17 @@ export function comparisonOutcome(
 ): ComparisonOutcome | undefined {
   if (comparison === undefined) {
     if (whyNotCompared === undefined) return undefined;
-    const brief = acceptsRegressions ? 'accepted without a comparison' : 'nothing was compared';
+    const brief = () => (acceptsRegressions ? 'accepted without a comparison' : 'nothing was compared');
     return { exitCode: exitCodeFor({ unknown: !acceptsRegressions }), text: whyNotCompared, brief, isSkipped: true };
   }
   const exitCode = exitCodeOf(comparison);
-  const regressions = comparison.rows.filter(({ change }) => change === 'worse').length;
+  const regressions = comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.doc);
   const passed = exitCode === EXIT.ok ? 'no regression' : 'the comparison is inconclusive';
-  const brief = regressions > 0 ? plural(regressions, 'regression') : passed;
+  const brief = (detail: Detail): string =>
+    regressions.length > 0 ? plural(regressions.length, 'regression') + inBrackets(regressions, detail) : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');
   if (!acceptsRegressions || exitCode === EXIT.ok) return { exitCode, text, brief };
-  return { exitCode: exitCodeFor({}), text: `accepted: ${text}`, brief: `accepted: ${brief}` };
+  return { exitCode: exitCodeFor({}), text: `accepted: ${text}`, brief: (detail) => `accepted: ${brief(detail)}` };
 }
 
 const statusOf = (code: number): string => (code === EXIT.ok ? 'passed' : code === EXIT.unknown ? 'unknown' : 'failed');

@@ -8,7 +8,7 @@ import type { Change, NextStep, Outcome, RunsSummary } from '../../../reports/su
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import type { Summary } from '../../slo/summary.ts';
-import { type ComparedRuns, compareRuns, medianText } from './comparison.ts';
+import { type ComparedRuns, compareRuns, isMetric, medianText } from './comparison.ts';
 import { type ComparisonTable, markdownChanges, markdownTable } from './comparison-table.ts';
 import { runReportsIn } from './output-files.ts';
 import { comparisonOutcome, type GateContext, resultLineOf, resultOfComparison } from './result-line.ts';
@@ -80,7 +80,7 @@ function changesOf({ rows, skipped }: ComparedRuns, acceptsRegressions = false):
   return [
     ...rows.map(
       (row): Change => ({
-        name: row.figure.isFrequency ? row.figure.doc : row.figure.name,
+        name: isMetric(row.figure) ? row.figure.name : row.figure.doc,
         status: row.change === 'worse' && acceptsRegressions ? 'accepted' : row.change,
         detail: `${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
       }),

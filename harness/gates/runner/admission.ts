@@ -5,6 +5,10 @@ import { MAX_CPU_WAIT, MAX_PROGRAM_CPU_WAIT } from '../../model/overload.ts';
 
 /** The host is measured over this time after each admission. */
 const WINDOW_MS = 1000;
+/** Faults come in bursts, so the waits of this longer time count too. */
+const MEMORY_MS = 10_000;
+/** How long after the start of a fault its work shows in the measurements. */
+const FAULT_SHOWS_MS = 2000;
 /** These leave room for a fault's burst of work, and for the clusters that are admitted next. */
 const MAX_CPU_BUSY = 0.7;
 const MAX_EVENT_LOOP_BUSY = 0.5;
@@ -23,25 +27,37 @@ export class Admission {
   readonly #readUsage: () => HostUsage;
   readonly #starting = new Set<object>();
   #sinceMs = performance.now();
-  /** Each member's and controller's CPU wait in this window, as a share of the wait at which a run is overloaded. */
-  #waits: number[] = [];
+  /** Each member's and controller's recent CPU wait, as a share of the wait at which a run is overloaded. */
+  #waits: { readonly atMs: number; readonly share: number }[] = [];
+  /** The clusters whose probes have yet to begin, and when the load of the first such cluster was known. */
+  readonly #unprobed = new Set<object>();
+  #probedAtMs = Number.POSITIVE_INFINITY;
 
   constructor(readUsage = createUsageReader()) {
     this.#readUsage = readUsage;
   }
 
-  /** Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. */
-  watch(): { line(line: HistoryLine): void; end(): void } {
-    const end = (): void => void this.#starting.delete(watcher);
+  /**
+   * Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. With `probesLater`, most of its
+   * load begins only with its first fault.
+   */
+  watch(): { line(line: HistoryLine): void; probesLater(): void; end(): void } {
+    const end = (): void => {
+      this.#starting.delete(watcher);
+      this.#unprobed.delete(watcher);
+    };
     const line = (recorded: HistoryLine): void => {
+      if (recorded.type === 'fault' && this.#unprobed.has(watcher))
+        this.#probedAtMs = Math.min(this.#probedAtMs, performance.now() + FAULT_SHOWS_MS);
       if (recorded.type !== 'traffic' && recorded.type !== 'lateness') return;
-      end();
+      this.#starting.delete(watcher);
       const { lateMs, time, since } = recorded;
       if (lateMs === undefined || time <= since) return;
       const programMs = (recorded.type === 'traffic' && recorded.programLateMs) || 0;
-      this.#waits.push((Math.max(lateMs / MAX_CPU_WAIT, programMs / MAX_PROGRAM_CPU_WAIT) * 1e6) / (time - since));
+      const share = (Math.max(lateMs / MAX_CPU_WAIT, programMs / MAX_PROGRAM_CPU_WAIT) * 1e6) / (time - since);
+      this.#waits.push({ atMs: performance.now(), share });
     };
-    const watcher = { line, end };
+    const watcher = { line, end, probesLater: () => void this.#unprobed.add(watcher) };
     this.#starting.add(watcher);
     this.#beginWindow();
     return watcher;
@@ -49,7 +65,8 @@ export class Admission {
 
   hasRoom(): boolean {
     if (performance.now() - this.#sinceMs < WINDOW_MS) return false;
-    const wait = this.#waits.reduce((sum, each) => sum + each, 0) / Math.max(1, this.#waits.length);
+    if (this.#unprobed.size > 0 && performance.now() < this.#probedAtMs) return false;
+    const wait = Math.max(this.#meanWaitSince(this.#sinceMs), this.#meanWaitSince(performance.now() - MEMORY_MS));
     const { cpuBusy, eventLoopBusy, freeMemory } = this.#beginWindow();
     if (wait > MAX_SHARE_OF_OVERLOAD || eventLoopBusy > MAX_EVENT_LOOP_BUSY || freeMemory < MIN_FREE_MEMORY)
       return false;
@@ -57,9 +74,14 @@ export class Admission {
     return this.#starting.size < (cpuBusy > MAX_CPU_BUSY ? 1 : 3 * availableParallelism());
   }
 
+  #meanWaitSince(ms: number): number {
+    const recent = this.#waits.filter(({ atMs }) => atMs >= ms);
+    return recent.reduce((sum, { share }) => sum + share, 0) / Math.max(1, recent.length);
+  }
+
   #beginWindow(): HostUsage {
     this.#sinceMs = performance.now();
-    this.#waits = [];
+    this.#waits = this.#waits.filter(({ atMs }) => atMs >= this.#sinceMs - MEMORY_MS);
     return this.#readUsage();
   }
 }

@@ -181,6 +181,7 @@ class Runner<A extends Arm, Result> {
     try {
       const listeners = { onLine: watcher?.line, onProgress: arm.progressOf?.(run) };
       const options = { ...target, ...listeners, plan: await arm.planOf(run), signal, run: arm.labelOf?.(run) };
+      if (options.plan.probes?.leadMs !== undefined) watcher?.probesLater();
       const outcome = await (executor?.execute(options, { arm, run, directory }) ?? this.#runOnce(options, arm, run));
       if (outcome === undefined) return undefined;
       this.hasRuns = true;

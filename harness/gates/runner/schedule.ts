@@ -178,7 +178,9 @@ class Scheduler<Arm, Result extends Attempt> {
     const isOverloaded = result?.isOverloaded === true || (mayBeLoad && isStartFailure(error));
     if (!isOverloaded) this.#host.limit += 0.5;
     else if (decreases === this.#host.decreases) {
-      this.#host.limit = Math.ceil(Math.min(this.#host.limit, this.#host.running.size) / 2);
+      // Arms whose results stand under load stay side by side.
+      const floor = result?.isConclusive === true ? this.#groupSize : 1;
+      this.#host.limit = Math.max(floor, Math.ceil(Math.min(this.#host.limit, this.#host.running.size) / 2));
       this.#host.decreases++;
     }
     const isDiscarded = isOverloaded && result?.isConclusive !== true;

@@ -19,6 +19,7 @@ import { describeExitReason } from '../../../../harness/model/exit-reason.ts';
 import type { TrafficLine } from '../../../../harness/model/history.ts';
 import type { Inspection } from '../../../../harness/model/idle.ts';
 import type { Discovery } from '../../../../harness/model/seeds.ts';
+import { hasStoredKeys, plannedStoredKeys } from '../../../../harness/model/stored-keys.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
 import { type SystemWith, startupOf } from '../../../../harness/model/system-capabilities.ts';
 import { firstVersionOf } from '../../../../harness/model/upgrade.ts';
@@ -116,8 +117,9 @@ export class SystemCluster implements Cluster {
       this.#waitFor(() => boots.every(({ isReady }) => isReady));
       onResponse?.();
     }
-    if (plan.preload !== undefined) {
-      this.#driver.send({ preload: plan.preload.keys });
+    const preload = plannedStoredKeys(plan);
+    if (hasStoredKeys(preload)) {
+      this.#driver.send({ preload });
       this.#waitFor(() => this.#isPreloaded);
     }
     // With a whole origin, times convert between the two clocks without rounding.

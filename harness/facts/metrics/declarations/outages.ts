@@ -25,6 +25,9 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'only around a failure); successes at most 250 ms apart are kept as one streak with its longest gap. ' +
         'With probes every 100 ms they are 200 ms apart, or more if a real system responds slowly or not at all; operations alone give much wider bounds. ' +
         'Up to 2 s of failed probes while the host stalled count only for the upper bound. ' +
+        'Of a real system without declared shards, only the first key of each member is probed that often. Its other keys are probed ' +
+        'every 2 s and at each change, and count only around a failure. If their first failure falls in a time without a success of a first ' +
+        'key that failed too, they count from the start of that time at the earliest. ' +
         'Probes that cause traffic between members begin 2.2 s before the first fault; until then only failed operations count.',
       absolute: 200,
     },
@@ -61,6 +64,18 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
     doc: 'The longest time in which a running member served no read from some shard.',
     ...outage('reads of keys'),
     compared: [{ least: 200 }],
+  }),
+  number('outage_share', 'share', [], {
+    title: 'keys in an outage',
+    operations: ['write', 'delete', 'cas'],
+    doc: 'The largest fraction of the probed keys whose reads, or whose writes, failed at the same time.',
+    sample:
+      'the paths (see write_outage_ms) of one type of probe at the members that run when a streak of failed probes begins. A path fails ' +
+      'during each of its streaks of failed probes that lasts more than 250 ms',
+    resolution: {
+      text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system.',
+      absolute: 0.25,
+    },
   }),
   number('outage_ms', 'ms', ['workload', 'during'], {
     title: 'longest outage',

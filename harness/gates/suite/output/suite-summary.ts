@@ -2,12 +2,13 @@
 
 import { relative } from 'node:path';
 import type { Outcome, Result } from '../../../../reports/summary/model.ts';
-import { fitResult, inBrackets, withWarning, wordOf } from '../../../../reports/summary/result.ts';
+import { type Detail, fitResult, inBrackets, withWarning, wordOf } from '../../../../reports/summary/result.ts';
 import { sloDetail } from '../../../../reports/summary/slos.ts';
 import { expectedPhrase } from '../../../model/expectation.ts';
 import { configPhrase } from '../../../model/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
+import { harmsOf } from '../../multi-run/harm.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { ScenarioError, ScenarioResult, SuiteResult } from '../suite.ts';
 
@@ -94,9 +95,22 @@ function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly S
     'accepted',
   );
   const all = plural(rows.length, 'scenario');
-  const reasonAt: Parameters<typeof fitResult>[2] = (detail) =>
+  const harms = rows
+    .flatMap(({ series, word, outcome: { result } }) => {
+      if (word === 'error')
+        return { rank: 1, title: result.reason.replace(/[:;(].*/s, '').trim(), text: result.reason };
+      return series === undefined || word === 'valid' ? [] : harmsOf(series);
+    })
+    .sort((a, b) => a.rank - b.rank);
+  const harmAt = (detail: Detail): string => {
+    const titles = [...new Set(harms.map(({ title }) => title))].slice(0, detail === 'names' ? 2 : 1);
+    return harms[0] === undefined ? '' : `${detail === 'values' ? harms[0].text : titles.join(', ')}; `;
+  };
+  const reasonAt = (detail: Detail): string =>
     [
-      red.length === 0 ? `${all} passed` : `${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
+      red.length === 0
+        ? `${all} passed`
+        : `${harmAt(detail)}${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
       red.length === 0 && met > 0 && `${plural(met, 'SLO')} met`,
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,

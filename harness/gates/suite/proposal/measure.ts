@@ -8,8 +8,8 @@ import { withDefaultReadBack } from '../../../plan/read-back.ts';
 import type { PlannedScenario } from '../plan-scenario.ts';
 import { runSuite, type SuiteOptions } from '../run-suite.ts';
 import type { Suite, SuiteResult } from '../suite.ts';
-import { type Proposal, propose } from './propose.ts';
-import { candidatesFor } from './propose-slos.ts';
+import { type Proposal, propose, proposeShared } from './propose.ts';
+import { candidatesFor, type ProposedSlo } from './propose-slos.ts';
 
 /** A host carries far fewer clusters of containers at once. */
 export const MEASURED_RUNS = { processes: 10, containers: 5 } as const;
@@ -17,6 +17,8 @@ export const MEASURED_RUNS = { processes: 10, containers: 5 } as const;
 export interface Measured {
   readonly result: SuiteResult;
   readonly proposals: ReadonlyMap<string, Proposal>;
+  /** The thresholds for all scenarios. */
+  readonly shared: readonly ProposedSlo[];
 }
 
 export async function measureSuite(suite: Suite, options: SuiteOptions): Promise<Measured> {
@@ -46,13 +48,14 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
   );
   if (isCutShort || result.exitCode === EXIT.interrupted)
     throw Object.assign(new InterruptedError(), { message: 'interrupted; nothing was proposed' });
+  const shared = proposeShared([...plans].map(([name, plan]) => ({ plan, runs: runs.get(name) ?? [] })));
   const proposals = result.scenarios.map((each): [string, Proposal] => [
     each.name,
     'error' in each
       ? { slos: [], expect: [], notes: [], problem: each.error }
-      : propose(runs.get(each.name) ?? [], plans.get(each.name) as Plan),
+      : propose(runs.get(each.name) ?? [], plans.get(each.name) as Plan, shared),
   ]);
-  return { result, proposals: new Map(proposals) };
+  return { result, proposals: new Map(proposals), shared };
 }
 
 /** A simulated store is read back only for an SLO on write propagation, which is yet to be proposed. */

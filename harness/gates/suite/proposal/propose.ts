@@ -7,6 +7,7 @@ import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
 import { parseSlo, UNKNOWN_RUNS } from '../../../slo/slo-file.ts';
 import { plural } from '../../../util/format.ts';
+import { proposeAmounts, proposeZeros } from './propose-amounts.ts';
 import { candidatesFor, MIN_RUNS, type ProposedSlo, proposeSlo } from './propose-slos.ts';
 
 /** Marks what a person must decide. */
@@ -21,8 +22,26 @@ export interface Proposal {
   readonly problem?: string | undefined;
 }
 
-/** `plan` is that of any of the runs. */
-export function propose(measured: readonly RunVerdict[], plan: Plan): Proposal {
+export interface MeasuredScenario {
+  readonly runs: readonly RunVerdict[];
+  readonly plan: Plan;
+}
+
+/** Returns the thresholds for all scenarios: a failure that no run of any scenario had must stay absent. */
+export function proposeShared(scenarios: readonly MeasuredScenario[]): ProposedSlo[] {
+  const all = scenarios.flatMap(({ runs }) => runs);
+  const isDecided = (slo: ProposedSlo, { runs, plan }: MeasuredScenario): boolean =>
+    runs.every(
+      (run) =>
+        run.verdict !== 'valid' || evaluateProposed([slo], [run], plan).every((one) => one.met || one.runs === 0),
+    );
+  return all.length < MIN_RUNS
+    ? []
+    : proposeZeros(all).filter((slo) => scenarios.every((each) => isDecided(slo, each)));
+}
+
+/** `plan` is that of any of the runs. The `shared` SLOs get no threshold of the scenario's own. */
+export function propose(measured: readonly RunVerdict[], plan: Plan, shared: readonly ProposedSlo[] = []): Proposal {
   const expect = expectationsFor(measured);
   const runs = measured.map((run) => verdictExpecting(run, expect));
   const counted = runs.filter((run) => run.isOverloaded !== true);
@@ -35,8 +54,8 @@ export function propose(measured: readonly RunVerdict[], plan: Plan): Proposal {
   const isSimulated = valid.every(({ cluster }) => cluster === 'sim');
   const slos: ProposedSlo[] = [];
   const notes = counted.length < runs.length ? [`${overloaded}, which are left out`] : [];
-  for (const candidate of candidatesFor(plan)) {
-    const slo = proposeSlo(candidate, valid, isSimulated);
+  const amounts = proposeAmounts(valid).filter(({ name }) => shared.every((slo) => slo.name !== name));
+  for (const slo of [...amounts, ...candidatesFor(plan).map((each) => proposeSlo(each, valid, isSimulated))]) {
     if (slo === undefined) continue;
     if ('reason' in slo) notes.push(`no SLO on ${slo.name}: ${slo.reason}`);
     else if (evaluateProposed([slo], valid, plan).every(({ met }) => met)) slos.push(slo);

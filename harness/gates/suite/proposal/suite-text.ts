@@ -1,8 +1,9 @@
 /** Writes the text of hearsay.yaml. */
-import { Document, isMap, isScalar, parseDocument, Scalar, visit, YAMLMap } from 'yaml';
+import { Document, isMap, isScalar, Pair, parseDocument, Scalar, visit, YAMLMap } from 'yaml';
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type Proposal, REVIEW } from './propose.ts';
+import type { ProposedSlo } from './propose-slos.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
 /** Small enough for two cores to run all sizes at once. */
@@ -66,15 +67,42 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
 }
 
 /** Keeps comments, expected failures, and the SLOs for which nothing is proposed. `suite` is what `text` describes. */
-export function withProposals(text: string, suite: Suite, proposals: ReadonlyMap<string, Proposal>): string {
+export function withProposals(
+  text: string,
+  suite: Suite,
+  proposals: ReadonlyMap<string, Proposal>,
+  shared: readonly ProposedSlo[] = [],
+): string {
   const lines = text.split(/\r\n?|\n/).filter((line) => !line.trimStart().startsWith(`#${NOTE}`));
   const document = parseDocument(lines.join('\n'), { merge: true });
-  const scenarios = ownMap(document, document.contents as YAMLMap, 'scenarios');
+  const root = document.contents as YAMLMap<Scalar<string>>;
+  const scenarios = ownMap(document, root, 'scenarios');
+  // An SLO file at the top is the user's, so each scenario then gets the shared thresholds.
+  const isFile = isScalar(root.get('slo', true));
+  if (shared.length > 0 && !isFile) setThresholds(sharedSloMap(document, root), shared);
   for (const scenario of suite.scenarios) {
     const proposal = proposals.get(scenario.name);
-    if (proposal !== undefined) applyProposal(document, ownMap(document, scenarios, scenario.name), scenario, proposal);
+    if (proposal === undefined) continue;
+    const slos = [...(isFile ? shared : []), ...proposal.slos];
+    applyProposal(document, ownMap(document, scenarios, scenario.name), scenario, { ...proposal, slos });
   }
   return document.toString(FORMAT);
+}
+
+/** A new mapping stands before the scenarios. */
+function sharedSloMap(document: Document, root: YAMLMap<Scalar<string>>): YAMLMap {
+  if (!root.has('slo')) {
+    const commentBefore = ' These apply to every scenario. No measured run had any of these failures.';
+    const key = Object.assign(new Scalar('slo'), { commentBefore, spaceBefore: true });
+    const place = root.items.findIndex((item) => item.key.value === 'scenarios');
+    root.items.splice(place, 0, new Pair(key, new YAMLMap(document.schema)));
+  }
+  return ownMap(document, root, 'slo');
+}
+
+function setThresholds(map: YAMLMap, slos: readonly ProposedSlo[]): void {
+  for (const { name, threshold, comment } of slos)
+    map.set(name, Object.assign(new Scalar(threshold), { type: Scalar.QUOTE_DOUBLE, comment: ` ${oneLine(comment)}` }));
 }
 
 function applyProposal(document: Document, entry: YAMLMap, scenario: Scenario, proposal: Proposal): void {
@@ -83,11 +111,7 @@ function applyProposal(document: Document, entry: YAMLMap, scenario: Scenario, p
     const map = ownMap(document, entry, 'slo');
     // These come from an SLO file.
     for (const { name, text } of scenario.slos) if (!map.has(name)) map.set(name, text);
-    for (const { name, threshold, comment } of slos)
-      map.set(
-        name,
-        Object.assign(new Scalar(threshold), { type: Scalar.QUOTE_DOUBLE, comment: ` ${oneLine(comment)}` }),
-      );
+    setThresholds(map, slos);
   }
   for (const { property } of expect) {
     const forms = [...scenario.expect, ...expect].filter((each) => each.property === property);
@@ -104,7 +128,7 @@ function applyProposal(document: Document, entry: YAMLMap, scenario: Scenario, p
 
 /** Returns a block mapping under the key. One that is an alias or was merged in is copied. */
 function ownMap(document: Document, parent: YAMLMap, name: string): YAMLMap {
-  const key = parent.items.find(({ key }) => isScalar(key) && key.source === name)?.key ?? name;
+  const key = parent.items.find(({ key }) => isScalar(key) && (key.source ?? key.value) === name)?.key ?? name;
   const node: unknown = parent.get(key, true);
   const copy: unknown = isMap(node)
     ? node

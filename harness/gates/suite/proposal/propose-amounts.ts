@@ -1,0 +1,40 @@
+/** Derives thresholds for the counts of failures. */
+import { AMOUNT_SPECS } from '../../../facts/metrics/declarations/amounts.ts';
+import type { Measurements } from '../../../model/measurements.ts';
+import { median } from '../../../slo/rank-tests.ts';
+import { formatNumber, plural } from '../../../util/format.ts';
+import type { OmittedSlo, ProposedSlo } from './propose-slos.ts';
+
+/** A count is stable if its highest value is within this factor of the median, plus the slack of a small count. */
+const [FACTOR, SLACK] = [2, 2];
+
+const countsOf = (name: string, runs: readonly Measurements[]): number[] =>
+  runs.flatMap(({ amounts }) => amounts?.[name]?.[0] ?? []);
+
+/** Returns a threshold for each amount that no run had. It allows no exception, which makes its property binding. */
+export function proposeZeros(runs: readonly Measurements[]): ProposedSlo[] {
+  return [...AMOUNT_SPECS.keys()].flatMap((name) => {
+    const counts = countsOf(name, runs);
+    if (counts.length === 0 || counts.some(Boolean)) return [];
+    return { name, threshold: '<= 0', comment: `measured 0 in ${plural(counts.length, 'run')}` };
+  });
+}
+
+/** Returns a threshold for each amount that was stable in the runs of one scenario, and the reason for each that was not. */
+export function proposeAmounts(runs: readonly Measurements[]): (ProposedSlo | OmittedSlo)[] {
+  return [...AMOUNT_SPECS.keys()].flatMap((name): ProposedSlo | OmittedSlo | [] => {
+    const counts = countsOf(name, runs);
+    if (counts.length < runs.length) return [];
+    const [lowest, typical, highest] = [Math.min(...counts), median(counts), Math.max(...counts)];
+    const range = [...new Set([lowest, highest])].map(formatNumber).join('-');
+    const limit = highest === 0 ? 0 : Math.ceil(FACTOR * typical + SLACK);
+    if (highest > limit) return { name, reason: `it varied between runs (${range}); test --against compares it` };
+    // No build could exceed such a threshold.
+    if (runs.every(({ amounts }) => (amounts?.[name]?.[1] ?? 0) <= limit)) return [];
+    return {
+      name,
+      threshold: `<= ${limit} in 2 of 3 runs`,
+      comment: `measured ${range} in ${plural(runs.length, 'run')}`,
+    };
+  });
+}
