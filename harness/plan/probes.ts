@@ -7,7 +7,7 @@ import type { Plan, PlannedProbes } from '../model/plan.ts';
 
 const EVERY_MS = 100;
 /** Probes that cause traffic count as load, so they begin only shortly before the first fault. */
-const LEAD_MS = 2200;
+const LEAD_MS = { dense: 2200, sparse: 700 };
 /** In a larger cluster only this many members are probed. */
 const MAX_MEMBERS = 16;
 /** Keys per member if the shards are not declared. A real system has to serve each; a dry run costs almost nothing. */
@@ -34,6 +34,7 @@ export function withProbes(plan: Plan, protocols: readonly AnyDeclaration[]): Pl
     return [{ channel, keys, ...cost, ...(system === true && { isSparse: true }) }];
   });
   if (channels.length === 0) return plan;
-  const lead = channels.some(({ addsTraffic }) => addsTraffic) ? { leadMs: LEAD_MS } : {};
+  const costly = channels.find(({ addsTraffic }) => addsTraffic);
+  const lead = costly && { leadMs: LEAD_MS[costly.isSparse ? 'sparse' : 'dense'] };
   return { ...plan, probes: { everyMs: EVERY_MS, members, ...lead, channels } };
 }

@@ -10,10 +10,8 @@ const MS = 1e6;
 const SPARSE_NS = 2000 * MS;
 /** A path is probed in every round for this long after it first fails, so that two chance failures are not taken for an outage. */
 const CONFIRM_NS = 300 * MS;
-/** A member's first key is probed in every round for this long after a change, and until there is an outage. */
-const AFTER_CHANGE_NS = 1500 * MS;
-/** From then on, gaps of this fraction of that outage leave its upper bound as it is. */
-const [OUTAGE_FRACTION, MAX_RELAXED_NS] = [0.25, 1000 * MS];
+/** A member's first key is probed in every round until a fault has caused an outage. Shorter gaps cannot raise its upper bound then. */
+const [OUTAGE_FRACTION, MIN_RELAXED_NS, MAX_RELAXED_NS] = [0.125, 100 * MS, 1000 * MS];
 /** All paths are probed in the round that is this far ahead of a planned fault. */
 const [MIN_LEAD_NS, MAX_LEAD_NS] = [100 * MS, 200 * MS];
 
@@ -30,7 +28,6 @@ export class ProbeDensity {
   /** The longest outage since the latest fault began. */
   #longest = { read: 0, write: 0 };
   #faultAt = 0;
-  #changedAt = 0;
   /** Paths that were last probed before these times are due: all of them, and those that fail. */
   #sweptAt = 0;
   #recoveredAt = 0;
@@ -42,7 +39,7 @@ export class ProbeDensity {
   /** Call in each round. */
   advance(now: number): void {
     while ((this.#faultsAt.at(-1) ?? Infinity) <= now + MAX_LEAD_NS) {
-      if ((this.#faultsAt.pop() ?? 0) > now + MIN_LEAD_NS) this.#sweptAt = this.#changedAt = now;
+      if ((this.#faultsAt.pop() ?? 0) > now + MIN_LEAD_NS) this.#sweptAt = now;
     }
     for (const f of ['read', 'write'] as const) {
       const [since = now] = this.#failing[f].values();
@@ -50,9 +47,9 @@ export class ProbeDensity {
     }
   }
 
-  /** Call when a fault begins or ends, and when a member starts or exits. */
+  /** Call when a fault begins, and when a member exits. */
   change(now: number, isNewFault: boolean): void {
-    this.#sweptAt = this.#changedAt = now;
+    this.#sweptAt = now;
     if (!isNewFault) return;
     this.#faultAt = now;
     this.#longest = { read: 0, write: 0 };
@@ -77,7 +74,7 @@ export class ProbeDensity {
       if (since !== undefined) return path === oldest || now - since < CONFIRM_NS ? 0 : SPARSE_NS;
       if (!path.isFirstKey) return SPARSE_NS;
       const relaxed = Math.min(MAX_RELAXED_NS, OUTAGE_FRACTION * this.#longest[path.f]);
-      return now - this.#changedAt < AFTER_CHANGE_NS ? 0 : relaxed;
+      return relaxed < MIN_RELAXED_NS ? 0 : relaxed;
     };
     const isDue = (path: Path): boolean => {
       const sentAt = path.last?.sentAt ?? -Infinity;

@@ -114,9 +114,8 @@ export class Prober {
     this.#cluster.at(next * this.#everyNs, () => this.#sendRound(next));
   }
 
-  /** Call when a fault begins or ends, or a member starts. */
-  faultsChanged(isNewFault: boolean): void {
-    this.#density.change(this.#cluster.now(), isNewFault);
+  faultBegan(): void {
+    this.#density.change(this.#cluster.now(), true);
   }
 
   #duePaths({ isPaced, density, paths }: Target, now: number): Path[] {

@@ -25,10 +25,10 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'only around a failure); successes at most 250 ms apart are kept as one streak with its longest gap. ' +
         'With probes every 100 ms they are 200 ms apart, or more if a real system responds slowly or not at all; operations alone give much wider bounds. ' +
         'Up to 2 s of failed probes while the host stalled count only for the upper bound. ' +
-        'Of a real system without declared shards, only the first key of each member is probed that often. Its other keys are probed ' +
-        'every 2 s and at each change, and count only around a failure. If their first failure falls in a time without a success of a first ' +
+        'Of a real system without declared shards, only the first key of each member and the oldest failure are probed that often, the first keys only until there is a longer outage. Other keys are probed ' +
+        'every 2 s and when a fault begins or a member exits, and count only around a failure. If their first failure falls in a time without a success of a first ' +
         'key that failed too, they count from the start of that time at the earliest. ' +
-        'Probes that cause traffic between members begin 2.2 s before the first fault; until then only failed operations count.',
+        'Probes that cause traffic between members begin 0.7 s before the first fault, or 2.2 s with declared shards; until then only failed operations count.',
       absolute: 200,
     },
     changed:
