@@ -11,6 +11,9 @@ import { SET, type Write } from './write-tracker.ts';
 /** The poll at the heal may come a little before its planned time. */
 const HEAL_MARGIN_MS = 50;
 
+/** Enough for an adapter to batch reads. All at once would make an HTTP client open a connection for each. A slow read frees its place. */
+const [CONCURRENT_READS, SLOW_READ_MS] = [8, 250];
+
 type Fields = { readonly [field: string]: Data | undefined };
 
 interface PolledData {
@@ -156,12 +159,24 @@ export class MemberData {
     });
   }
 
-  /** Reads the keys concurrently, so that an adapter can batch them, and omits what cannot be read. */
+  /** Omits what cannot be read. */
   async #readAll(keys: readonly string[]): Promise<ReadonlyMap<string, Data>> {
-    const reads = keys.toSorted().map(async (key) => {
-      const value = await this.read(key);
-      return value === undefined ? [] : [[key, value] as const];
-    });
-    return new Map((await Promise.all(reads)).flat());
+    const sorted = keys.toSorted();
+    const reads: Promise<Data | undefined>[] = [];
+    const startReads = async (): Promise<void> => {
+      while (reads.length < sorted.length) {
+        const read = this.read(sorted[reads.length] as string);
+        reads.push(read);
+        await new Promise((resolve) => {
+          const timer = setTimeout(resolve, SLOW_READ_MS);
+          void read.then(() => clearTimeout(timer)).then(resolve);
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: CONCURRENT_READS }, startReads));
+    const values = await Promise.all(reads);
+    return new Map(
+      sorted.flatMap((key, index) => (values[index] === undefined ? [] : [[key, values[index]] as const])),
+    );
   }
 }
