@@ -59,11 +59,12 @@ export class ProbeDensity {
     if (!this.#failing[path.f].has(path)) this.#failing[path.f].set(path, since);
   }
 
-  /** Call when a path succeeds, or its member stops running. */
-  recovered(path: SampledPath, now: number): void {
+  /** Call when a path succeeds, or its member stops running. Returns whether the other failing paths are due now. */
+  recovered(path: SampledPath, now: number): boolean {
     const [oldest] = this.#failing[path.f].keys();
     if (path === oldest) this.#recoveredAt = now;
     this.#failing[path.f].delete(path);
+    return path === oldest;
   }
 
   /** Returns the paths that are probed in every round, and those of the others that are due. */

@@ -25,7 +25,12 @@ function probe(respondsAt: (nowMs: number, probe: Probe) => number | undefined) 
       }
     },
   };
-  const plan = { members: [{ name: 'n1' }], operations: [{ channel: 'kv', f: 'write' }], operationTimeoutMs: 5000 };
+  const plan = {
+    members: [{ name: 'n1' }],
+    operations: [{ channel: 'kv', f: 'write' }],
+    faults: [],
+    operationTimeoutMs: 5000,
+  };
   const prober: Prober = new Prober(
     plan as unknown as Plan,
     { everyMs: 100, members: 1, channels: [{ channel: 'kv', keys: 2, isPaced: true }] },

@@ -57,7 +57,12 @@ it('records an outage in which probes were dropped, although the next one is ans
       if (now < 1e9 || now >= 2e9) for (const { id } of probes) prober.reply(id, { type: 'ok' }, now + 1e6);
     },
   };
-  const plan = { members: [{ name: 'n1' }], operations: [{ channel: 'kv', f: 'write' }], operationTimeoutMs: 5000 };
+  const plan = {
+    members: [{ name: 'n1' }],
+    operations: [{ channel: 'kv', f: 'write' }],
+    faults: [],
+    operationTimeoutMs: 5000,
+  };
   const probes = { everyMs: 100, members: 1, channels: [{ channel: 'kv', keys: 1 }] };
   const prober: Prober = new Prober(
     plan as unknown as Plan,

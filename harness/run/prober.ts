@@ -155,10 +155,11 @@ export class Prober {
     else if (outcome.type === 'fail' && outcome.nothingToDo === true) path.streaks.flush();
     else path.streaks.failed(sentAt, time);
     const { target } = path;
-    if (outcome.type === 'ok') target.density?.recovered(path, time);
-    // A probe may time out long after a later one has succeeded.
-    else if (sentAt >= path.streaks.lastSuccess) target.density?.failed(path, sentAt);
-    if (target.isPaced && this.#isRunning(target.member)) this.#sendDue(target, this.#cluster.now());
+    const endsOutage = outcome.type === 'ok' && target.density?.recovered(path, time) === true;
+    if (outcome.type !== 'ok') target.density?.failed(path, sentAt);
+    for (const each of endsOutage ? this.#targets : [target]) {
+      if (each.isPaced && this.#isRunning(each.member)) this.#sendDue(each, this.#cluster.now());
+    }
   }
 
   #succeed(path: Path, sentAt: number, time: number): void {
@@ -173,6 +174,8 @@ export class Prober {
       path.streaks.waited(waitingSince, knownUntil);
       path.streaks.succeeded(sentAt, time);
     } else path.streaks.succeeded(waitingSince, time);
+    // The next success may be far off, so an earlier probe that was dropped would look like a new outage.
+    if (path.target.density !== undefined) for (const [id, at] of path.pending) if (at < sentAt) this.#forget(path, id);
   }
 
   memberDown(member: string, time: number): void {

@@ -37,7 +37,7 @@ const MISSED_DEADLINES = [
   'unready_members',
   'failed_stops',
   'failed_leaves',
-  'ghosts',
+  'remaining_ghosts',
 ];
 
 const UNMEASURED_WAIT: CpuWait = { fraction: 1, maxMs: Number.POSITIVE_INFINITY };

@@ -47,7 +47,7 @@ function countGhosts(context: CheckContext, channel: CheckedChannel): CountedAmo
   const { length } = [...ghostsAt(context, channel, finalAt)];
   const possible = countDeparted(context, channel, finalAt) * context.facts.correctAtEnd(channel.name).size;
   // Without departures the count is still due: a view may have an entry that matches no member.
-  return [['ghosts', length, Math.max(length, possible, 1)]];
+  return [['remaining_ghosts', length, Math.max(length, possible, 1)]];
 }
 
 function checkGhosts(context: CheckContext, channel: CheckedChannel): readonly PropertyResult[] {

@@ -27,7 +27,7 @@ function evictions({ isAttached }: Durability, { config, load }: Conditions, run
   const { evictionPolicy, maxMemoryBytes } = redisDirectives(config);
   if (evictionPolicy === undefined) return [];
   const freeBytes = isAttached ? 0 : Math.max(0, maxMemoryBytes - IDLE_BYTES - COPIES * run.preloadBytes);
-  const duringRun = run.writes().filter(({ untilMs }) => untilMs > 0);
+  const duringRun = run.writes().filter(({ untilMs }) => untilMs !== 0);
   const filling = duringRun[Math.floor(freeBytes / (KEY_BYTES + COPIES * (load.get('write')?.valueBytes ?? 0)))];
   const why = `configured: the data may have reached maxmemory, where ${evictionPolicy} evicts any key`;
   return filling === undefined ? [] : [{ why, fromMs: filling.fromMs }];

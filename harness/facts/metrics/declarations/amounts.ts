@@ -102,9 +102,9 @@ export const AMOUNTS = {
       'then marked it left or dead. Leaves during packet loss or another severe fault are left out, as for the property graceful-leave',
     notDue: 'no observer marked a member that had left',
   },
-  ghosts: {
+  remaining_ghosts: {
     property: 'ghosts',
-    title: 'ghosts',
+    title: 'remaining ghosts',
     doc: 'Entries of departed members and old incarnations in all views at the end.',
     sample:
       'the entries of all views that ghost_entries counts, of the departed members and old incarnations times the number of views, but at least of 1',
