@@ -1,7 +1,7 @@
 /** What the last final reads of a real system found of the keys that it got before the run. */
 import type { Data } from '../../impl/protocol.ts';
 import type { ViewLine } from '../model/history.ts';
-import { type StoredKeysReport, storedKeyNames } from '../model/stored-keys.ts';
+import { type StoredKeyCounts, type StoredKeysReport, storedKeyNames } from '../model/stored-keys.ts';
 import { fieldsOf } from './data-fields.ts';
 
 export interface StoredKey {
@@ -16,6 +16,12 @@ export class StoredKeys {
   #reports: { readonly report: StoredKeysReport; readonly unread: ReadonlySet<string>; readonly source: ViewLine }[] =
     [];
 
+  readonly #planned: StoredKeyCounts;
+
+  constructor(planned: StoredKeyCounts) {
+    this.#planned = planned;
+  }
+
   add(source: ViewLine): void {
     const report = fieldsOf(source.view).stored as StoredKeysReport | undefined;
     if (report === undefined) return;
@@ -25,7 +31,12 @@ export class StoredKeys {
   }
 
   get names(): string[] {
-    return this.#reports[0] === undefined ? [] : storedKeyNames(this.#reports[0].report);
+    const { writeOnce = 0, preload = 0 } = this.#reports[0]?.report ?? {};
+    const planned = this.#planned;
+    return storedKeyNames({
+      writeOnce: Math.min(writeOnce, planned.writeOnce),
+      preload: Math.min(preload, planned.preload),
+    });
   }
 
   get keys(): StoredKey[] {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { STATISTICS } from '../../model/measurements.ts';
 import { METRICS } from './catalogue.ts';
 import type { MetricSpec } from './declaration.ts';
+import { AMOUNT_METRICS } from './declarations/amounts.ts';
 import { SCOPE_FORMS } from './describe-metric.ts';
 
 const code = (list: string): string => `\`${list.replaceAll(', ', '`, `')}\``;
@@ -75,9 +76,17 @@ function row({ name, title, doc }: MetricSpec): string {
   return `| \`${name}\` | ${title} | ${doc} |`;
 }
 
+const AMOUNTS = `## Counts of failures
+
+The first ${AMOUNT_METRICS.length} metrics below count failures, whatever the subject claims and whether or not a violation was excused. Each has a denominator, such as the
+keys that could have been lost. \`amounts\` in \`verdict.json\` has both: \`"lost_keys": [19, 82]\`. With a denominator of 0 there is no value, and an SLO is not met.
+
+A [comparison](releases.md#read-the-comparison) fails if one of them rises. To allow no loss at all, write \`lost_keys: "<= 0"\`.
+`;
+
 test('docs/metrics.md is current', async () => {
   const table = ['| key | name | definition |', '|---|---|---|', ...METRICS.map(row)].join('\n');
-  await expect([INTRODUCTION, SLOS, `## All metrics\n\n${table}\n`].join('\n')).toMatchFileSnapshot(
+  await expect([INTRODUCTION, SLOS, AMOUNTS, `## All metrics\n\n${table}\n`].join('\n')).toMatchFileSnapshot(
     '../../../docs/metrics.md',
   );
 });

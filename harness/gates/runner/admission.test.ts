@@ -28,3 +28,30 @@ it.each([
 it('waits until the last cluster shows in the measurements', () => {
   expect(hasRoom({}, 0, 200)).toBe(false);
 });
+
+const IDLE = () => ({ cpuBusy: 0.1, eventLoopBusy: 0.1, freeMemory: 0.9 });
+const waited = (lateMs: number) => ({ type: 'lateness', since: 0, time: 1e9, lateMs }) as const;
+
+it('admits nothing in a quiet second after a burst', () => {
+  const admission = new Admission(IDLE);
+  const cluster = admission.watch();
+  const answers = [400, ...Array(11).fill(0)].map((lateMs) => {
+    cluster.line(waited(lateMs));
+    vi.advanceTimersByTime(1000);
+    return admission.hasRoom();
+  });
+  expect([answers[1], answers.at(-1)]).toEqual([false, true]);
+});
+
+it('waits once for the load that probes bring', () => {
+  const admission = new Admission(IDLE);
+  const hasRoomAfter = (ms: number) => vi.advanceTimersByTime(ms) && admission.hasRoom();
+  const first = admission.watch();
+  first.probesLater();
+  first.line(waited(0));
+  expect(hasRoomAfter(4000)).toBe(false);
+  first.line({ type: 'fault', time: 4e9, fault: 'kill-1', kind: 'kill', event: 'start' });
+  expect(hasRoomAfter(2000)).toBe(true);
+  admission.watch().probesLater();
+  expect(hasRoomAfter(1000)).toBe(true);
+});

@@ -95,6 +95,11 @@ it('keeps an overloaded run whose result is conclusive', async () => {
   expect((await schedule({ runs: 1 }, () => ({ ...OVERLOADED, isConclusive: true }))).starts).toBe('a1@0');
 });
 
+it('keeps a pair side by side if its overloaded runs count', async () => {
+  const { starts } = await schedule({ arms, runs: 3, parallel: 2 }, () => ({ ...OVERLOADED, isConclusive: true }));
+  expect(starts).toBe('a1@0 b1@0 b2@1 a2@1 a3@2 b3@2');
+});
+
 it('starts no round or retry that would exceed the time budget', async () => {
   const options = { runs: 9, deadlineMs: 2500 };
   expect(await schedule(options)).toMatchObject({ starts: 'a1@0 a2@1', reported: 'a1 a2', ended: 'budget' });

@@ -4,7 +4,8 @@ import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';
 import { parseSuite } from '../file/read-suite.ts';
-import { evaluateProposed, propose } from './propose.ts';
+import type { Scenario } from '../suite.ts';
+import { evaluateProposed, propose, proposeShared } from './propose.ts';
 import { proposeSlo } from './propose-slos.ts';
 import { withProposals } from './suite-text.ts';
 
@@ -108,4 +109,35 @@ scenarios:
     scenarios.map((each) => [...each.slos.map((slo) => slo.text), ...each.expect.map(({ form }) => form)]),
   ).toEqual([['< 2s in 2 of 3 runs', 'diverged'], kept, kept]);
   expect(withProposals(written, suite, proposals).match(/remark/g)).toHaveLength(3);
+});
+
+const counting = (lost: number, stale: number, ghosts = 0): RunVerdict => {
+  const amounts = { lost_keys: [lost, 80], stale_reads: [stale, 40], remaining_ghosts: [ghosts, 2] } as const;
+  const { metrics, ...rest } = run(1000);
+  return { ...rest, amounts, metrics: { ...metrics, lost_keys: lost, stale_reads: stale, remaining_ghosts: ghosts } };
+};
+const LOADED = { ...PLAN, operations: [{ f: 'write' }, { f: 'read' }] } as unknown as Plan;
+
+test('an amount gets a threshold if it was stable, and can be exceeded', () => {
+  const { slos, notes } = propose([counting(0, 3, 2), counting(0, 4, 2), counting(30, 5, 2)], LOADED);
+  expect(slos.map(({ name, threshold }) => `${name} ${threshold}`)).toEqual([
+    'stale_reads <= 10 in 2 of 3 runs',
+    'detection_ms.p50 < 2s in 2 of 3 runs',
+  ]);
+  expect(notes).toEqual([expect.stringContaining('lost_keys')]);
+});
+
+test('a failure that no scenario had is ruled out in all of them', () => {
+  const [steady, crash] = [0, 4].map((stale) => ({ plan: LOADED, runs: Array(3).fill(counting(0, stale, 2)) }));
+  const shared = proposeShared([steady, crash].flatMap((each) => each ?? []));
+  const own = propose(steady?.runs ?? [], LOADED, shared);
+  const text = 'scenarios:\n  steady:\n  crash: { kill: one }\n';
+  const written = withProposals(text, parseSuite(text, 'hearsay.yaml'), new Map([['steady', own]]), shared);
+  const slosOf = ({ sharedSlos, slos }: Scenario) =>
+    [...sharedSlos, ...slos].map(({ name, text }) => `${name} ${text}`);
+  expect(parseSuite(written, 'hearsay.yaml').scenarios.map(slosOf)).toEqual([
+    ['lost_keys <= 0', 'stale_reads <= 0 in 2 of 3 runs', 'detection_ms.p50 < 2s in 2 of 3 runs'],
+    ['lost_keys <= 0'],
+  ]);
+  expect(evaluateProposed(shared, [counting(0, 0), counting(1, 0)], LOADED)).toMatchObject([{ status: 'missed' }]);
 });

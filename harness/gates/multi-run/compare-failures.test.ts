@@ -1,0 +1,83 @@
+import { expect, it } from 'vitest';
+import type { Amounts } from '../../model/measurements.ts';
+import type { SummarizedRun } from '../../slo/summary.ts';
+import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
+
+/** A run that also took `ms` to detect a crash. */
+function run(amounts: Amounts, ms = 3000, rest: Partial<SummarizedRun> = {}): Partial<SummarizedRun> {
+  const counts = Object.entries(amounts).map(([name, [count]]) => [name, count]);
+  return { amounts, figures: { 'detection_ms.p50': ms, ...Object.fromEntries(counts) }, ...rest };
+}
+const losing = (keys: number, ms?: number) => run({ lost_keys: [keys, 80] }, ms);
+const tenOf = (pairOf: (index: number) => Pair) => sidesOf(Array.from({ length: 10 }, (_, index) => pairOf(index)));
+
+it.each([
+  ['a few keys in every run', () => 0, (i: number) => 1 + (i % 4), 3],
+  ['more keys, although every run loses some', (i: number) => 2 + (i % 3), (i: number) => 20 + (i % 5), 3],
+  [
+    'many keys in most runs, against one now and then',
+    (i: number) => Number(i % 4 === 0),
+    (i: number) => (i === 3 ? 0 : 25),
+    3,
+  ],
+  ['as many keys', (i: number) => 20 + (i % 5), (i: number) => 24 - (i % 5), 0],
+  ['fewer keys', () => 20, () => 2, 0],
+])('losing %s ends a gate at the first look', (_, before, after, code) => {
+  const pairOf = (i: number): Pair => [losing(before(i)), losing(after(i))];
+  expect(pairedGate(pairOf)).toMatchObject({ code, pairs: { length: 10 } });
+  expect(exitCodeOf(compareRuns(...tenOf(pairOf)))).toBe(code);
+});
+
+it('takes more runs for a loss that only the new build has shown', () => {
+  expect(pairedGate((i) => [losing(0), losing(i % 3 === 1 ? 5 : 0)])).toMatchObject({ code: 3, pairs: { length: 30 } });
+});
+
+it('uses the pairs where the seed decides most of the count', () => {
+  const missing = (count: number) => run({ missed_deliveries: [count, 4000] });
+  expect(pairedGate((i) => [missing(100 * (i + 1)), missing(130 * (i + 1))]).code).toBe(3);
+});
+
+it('names lost data first, and no improvement beside it', () => {
+  const headline = (before: number, after: number, ms: number) =>
+    conclusion(pairedGate((i) => [losing(before, 3000 + i), losing(i < 8 ? after : before, ms + i)]).comparison);
+  expect(headline(0, 9, 9000)).toMatch(/^2 regressions: lost keys [\d]+ of \d+ \(was 0 of \d+\)/);
+  expect(headline(0, 0, 1000)).toContain('improvement');
+  for (const [before, after] of [
+    [0, 9],
+    [5, 5],
+  ] as const) {
+    expect(headline(before, after, 1000)).toContain('lost keys');
+    expect(headline(before, after, 1000)).not.toContain('improvement');
+  }
+});
+
+it('compares how many violations were excused, and not only whether any was', () => {
+  const excusing = (accuracy: number) => run({}, 3000, { excused: accuracy, excusedBy: { accuracy } });
+  const { rows } = pairedGate((i) => [excusing(1 + (i % 2)), excusing(6 + (i % 3))]).comparison;
+  expect(rows.filter(({ change }) => change === 'worse')).toMatchObject([{ figure: { property: 'accuracy' } }]);
+});
+
+it('does not pass if the new build leaves an amount unmeasured', () => {
+  expect(pairedGate(() => [losing(0), run({})]).code).toBe(2);
+});
+
+it('compares a baseline without amounts on the rest, and says so', () => {
+  const compared = (ms: number) =>
+    compareRuns(...tenOf((i) => [{ figures: { 'detection_ms.p50': 3000 + i } }, losing(0, ms + i)]));
+  expect([exitCodeOf(compared(3000)), exitCodeOf(compared(9000))]).toEqual([0, 3]);
+  expect(compared(3000).skipped).toMatchObject([{ figure: { name: 'lost_keys' }, isDue: false }]);
+  expect(conclusion(compared(3000))).toContain('not compared');
+});
+
+it('blames no build for what a larger sample of keys reveals', () => {
+  const lossy = { excused: 17, excusedBy: { 'lost-writes': 17 } };
+  const [before, after] = tenOf(() => [
+    { amounts: { lost_keys: [0, 22] }, figures: { lost_keys: 0, write_outage_ms: 0 } },
+    { amounts: { lost_keys: [17, 80] }, figures: { lost_keys: 17, write_outage_ms: 12_000 }, ...lossy },
+  ]);
+  const sampling = { hasWriteOnceKeys: true, hasSparseProbes: true };
+  const comparison = compareRuns(before, { ...after, sampling });
+  expect(comparison.skipped.map(({ figure }) => figure.name)).toEqual(['lost_keys', 'write_outage_ms']);
+  expect([exitCodeOf(comparison), exitCodeOf(compareRuns(before, after))]).toEqual([0, 3]);
+});

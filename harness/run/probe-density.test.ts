@@ -1,0 +1,91 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import type { Probe } from '../../impl/protocol.ts';
+import type { CheckContext } from '../facts/checker.ts';
+import { outagesOf } from '../facts/outage-paths.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { ProbesLine } from '../model/history.ts';
+import type { Plan, PlannedProbes } from '../model/plan.ts';
+import { Prober } from './prober.ts';
+
+beforeEach(() => void vi.useFakeTimers({ now: 0 }));
+afterEach(() => void vi.useRealTimers());
+
+const MEMBERS = ['n1', 'n2', 'n3'];
+const FAULT_MS = 4030;
+
+/** Probes 3 members for 20 s, and returns the bounds of the write outage. A probe that `fails` gets an error, or with `isSilent` nothing. */
+function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = false, isSparse = true } = {}) {
+  const lines: ProbesLine[] = [];
+  let sent = 0;
+  const now = () => Date.now() * 1e6;
+  const respond = ({ id, key }: Probe): void => {
+    const hasFailed = fails(Date.now(), key);
+    if (!(hasFailed && isSilent))
+      setTimeout(() => prober.reply(id, hasFailed ? { type: 'fail', error: 'down' } : { type: 'ok' }, now()), 2);
+    sent++;
+  };
+  const cluster: Partial<Cluster> = {
+    now,
+    at: (time, callback) => void setTimeout(callback, (time - now()) / 1e6),
+    probe: (_member, _channel, probes) => probes.forEach(respond),
+  };
+  const channel = { channel: 'kv', keys: 4, isPaced: true, ...(isSparse && { isSparse }) } as const;
+  const probes: PlannedProbes = { everyMs: 100, members: 3, leadMs: 700, channels: [channel] };
+  const plan = {
+    members: MEMBERS.map((name) => ({ name })),
+    operations: [{ channel: 'kv', f: 'write' }],
+    faults: [{ atMs: FAULT_MS }],
+    operationTimeoutMs: 5000,
+    probes,
+  } as unknown as Plan;
+  const record = (line: unknown): void => void lines.push(line as ProbesLine);
+  const prober: Prober = new Prober(plan, probes, cluster as Cluster, record, () => true);
+  prober.begin();
+  setTimeout(() => prober.faultBegan(), FAULT_MS);
+  vi.advanceTimersByTime(20_050);
+  prober.stop(now());
+  const actualUptimes = new Map(MEMBERS.map((name) => [name, [{ from: 0, until: Infinity, pauses: [] }]]));
+  const context = {
+    plan,
+    timeline: { actualUptimes, stalls: [], lastTime: now() },
+    facts: {},
+  } as unknown as CheckContext;
+  const evidence = { channel: 'kv', workload: 'register', ops: [], probes: lines.filter(({ f }) => f === 'write') };
+  const [low = 0, high] =
+    outagesOf(context, [evidence], { boundaries: [], causeOf: () => undefined }).outage()?.boundsMs ?? [];
+  return { low, high: high ?? Infinity, sent };
+}
+
+const SHARDS = { 'a first key': (key: number) => key % 3 === 1, 'no first key': (key: number) => key === 6 };
+const CASES = Object.keys(SHARDS).flatMap((shard) =>
+  [600, 2450, 12_000].flatMap((ms) =>
+    [false, true].map((isSilent) => ({ shard: shard as keyof typeof SHARDS, ms, isSilent })),
+  ),
+);
+
+it.each(CASES)('bounds an outage of $ms ms in a shard with $shard (silent: $isSilent)', ({ shard, ms, isSilent }) => {
+  const fails = (nowMs: number, key: number) => SHARDS[shard](key) && nowMs >= FAULT_MS && nowMs < FAULT_MS + ms;
+  const { low, high } = measure(fails, { isSilent });
+  // A dropped probe counts as failed until a later one is sent.
+  expect(low).toBeLessThanOrEqual(ms + (isSilent ? 250 : 0));
+  expect(high).toBeGreaterThanOrEqual(ms);
+  vi.setSystemTime(0);
+  const dense = measure(fails, { isSilent, isSparse: false });
+  expect(high - low).toBeLessThanOrEqual(dense.high - dense.low + (shard === 'a first key' ? 10 : 110));
+});
+
+it('keeps the bounds narrow if nothing fails', () => {
+  expect(measure(() => false)).toMatchObject({ low: 0, high: expect.toSatisfy((ms: number) => ms <= 110) });
+});
+
+it('takes no two chance failures of a sparse key for an outage', () => {
+  const { low } = measure((nowMs, key) => key === 5 && nowMs % 200 >= 100);
+  expect(low).toBeLessThan(100);
+});
+
+it('needs a fifth of the requests of dense probes during a long outage', () => {
+  const fails = (nowMs: number, key: number) => key % 3 > 0 && nowMs >= FAULT_MS && nowMs < 16_000;
+  const { sent } = measure(fails);
+  vi.setSystemTime(0);
+  expect(sent).toBeLessThan(measure(fails, { isSparse: false }).sent / 5);
+});
