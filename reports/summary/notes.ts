@@ -10,6 +10,7 @@ import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { unclaimedAnomalies } from '../../harness/model/verdict-display.ts';
 import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { amountsText } from './amounts.ts';
 import { servingText } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
@@ -23,12 +24,14 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
   const { workloads, faults } = plan;
   const { clients, serving, properties } = run;
   const allowed = unclaimedAnomalies({ properties });
+  const reported = properties.filter(({ violations }) => violations > 0).map(({ name }) => name);
   const isClientsNotable = clients !== undefined && (clients.failed > 0 || clients.operations === 0);
   const whyUnchecked = whyDetectionUnchecked(run);
   const stall = run.slos.every(({ met }) => met) ? undefined : stallText(run);
   const overload = run.isOverloaded && `${OVERLOADED}, so times may be longer than the cluster needs`;
   return [
     ...notes('data-loss', allowed.length > 0 && `allowed anomalies: ${listed(allowed)}`),
+    ...notes('data-loss', amountsText([run], reported)),
     ...notes('coverage', ...incompleteBroadcasts(run)),
     ...notes(
       'outage',

@@ -17,6 +17,7 @@ import {
 } from '../../harness/slo/summary.ts';
 import { plural } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
+import { amountsText } from './amounts.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
@@ -114,7 +115,7 @@ function notesOfRuns({ runs, totals, expectations = [] }: Summary): Note[] {
   const open = runs.every((run) => run.open !== undefined) ? runs[0]?.open : undefined;
   return [
     ...notes('expected', ...expectations.map((each) => describeExpectation(each))),
-    ...notes('data-loss', ...anomalyLines(runs)),
+    ...notes('data-loss', amountsText(runs), ...anomalyLines(runs)),
     ...notes('outage', outages && `in the worst run: ${outages}`),
     ...notes('clients', totals && downMembersText(totals)),
     ...notes(
