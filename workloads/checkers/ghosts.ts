@@ -43,7 +43,7 @@ const countDeparted = ({ facts, timeline }: CheckContext, channel: CheckedChanne
 
 function countGhosts(context: CheckContext, channel: CheckedChannel): CountedAmount[] {
   const { finalAt } = context.timeline;
-  if (finalAt === undefined || !tracksGhosts(context, channel)) return [];
+  if (finalAt === undefined || context.facts.entries.get(channel.name)?.source === undefined) return [];
   const { length } = [...ghostsAt(context, channel, finalAt)];
   const possible = countDeparted(context, channel, finalAt) * context.facts.correctAtEnd(channel.name).size;
   // Without departures the count is still due: a view may have an entry that matches no member.
