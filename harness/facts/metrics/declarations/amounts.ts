@@ -26,7 +26,7 @@ export const AMOUNTS = {
     sample:
       `in ${FINAL_READS}: the keys with an acknowledged write or delete that some member could read, including write-once and preloaded ` +
       'keys. One is lost if each of those members has an older version or, without versions, a value whose writes all ended before the ' +
-      'last acknowledged one began. Each acknowledged element of a set counts as a key',
+      'last acknowledged one began (a delete writes the empty value). Each acknowledged element of a set counts as a key',
   },
   unreadable_keys: {
     ...KEYS,
@@ -43,6 +43,7 @@ export const AMOUNTS = {
     doc: 'Keys for which members have different values at the end.',
     sample:
       'the keys of lost_keys that at least two members could read. They differ in version or, without versions, in value',
+    notDue: 'no key was written, or only one member could read each',
   },
   missed_deliveries: {
     ...BROADCASTS,
@@ -57,7 +58,8 @@ export const AMOUNTS = {
     property: 'delivery',
     title: 'duplicate deliveries',
     doc: 'Deliveries of a broadcast that the member had already delivered in the same life.',
-    sample: 'the deliveries at members that are not Byzantine, including the origin',
+    sample:
+      'the deliveries at the origin and at other members, except those that delivery_ms leaves out as Byzantine or as losing their state',
   },
   stale_reads: {
     ...KEYS,
@@ -83,7 +85,8 @@ export const AMOUNTS = {
     property: 'no-crash',
     title: 'failed starts',
     doc: 'Processes that exited by themselves before they were up, or whose join was refused.',
-    sample: 'the processes that came up, and those that exited before that without a planned kill',
+    sample:
+      'the processes that came up, and those that exited before that without a planned kill. A protocol is up once `init` has returned',
     notDue: 'no process started',
   },
   failed_stops: {
@@ -107,7 +110,8 @@ export const AMOUNTS = {
     title: 'remaining ghosts',
     doc: 'Entries of departed members and old incarnations in all views at the end.',
     sample:
-      'the entries of all views that ghost_entries counts, of the departed members and old incarnations times the number of views, but at least of 1',
+      'the entries of all views that ghost_entries counts. The denominator is the number of views times that of the old ids that were ' +
+      'ever listed (without ids: of the members with such a life), and at least the count and 1',
     notDue: 'no final view listed its entries',
   },
 } as const satisfies Readonly<Record<string, AmountSpec>>;

@@ -27,7 +27,7 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'Up to 2 s of failed probes while the host stalled count only for the upper bound. ' +
         'Of a real system without declared shards, only the first key of each member and the oldest failure are probed that often, the first keys only until there is a longer outage. Other keys are probed ' +
         'every 2 s and when a fault begins or a member exits, and count only around a failure. If their first failure falls in a time without a success of a first ' +
-        'key that failed too, they count from the start of that time at the earliest. ' +
+        'key that failed too, they count from the start of that time (of several, the first) at the earliest. ' +
         'Probes that cause traffic between members begin 0.7 s before the first fault, or 2.2 s with declared shards; until then only failed operations count.',
       absolute: 200,
     },
@@ -70,8 +70,8 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
     operations: ['write', 'delete', 'cas'],
     doc: 'The largest fraction of the probed keys whose reads, or whose writes, failed at the same time.',
     sample:
-      'the paths (see write_outage_ms) of one type of probe at the members that run when a streak of failed probes begins. A path fails ' +
-      'during each of its streaks of failed probes that lasts more than 250 ms',
+      'the paths (see write_outage_ms) of one type of probe at the members that are up and not paused when a path begins to fail. A path ' +
+      'fails during each of its streaks of failed probes that lasts more than 250 ms',
     resolution: {
       text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system.',
       absolute: 0.25,
