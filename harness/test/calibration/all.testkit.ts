@@ -1,5 +1,6 @@
 /** All calibrations. */
 
+import { AMOUNTS_CALIBRATIONS } from './amounts.testkit.ts';
 import { BANDWIDTH_CALIBRATIONS } from './bandwidth.testkit.ts';
 import type { Calibration } from './calibration.testkit.ts';
 import { CONVERGENCE_CALIBRATIONS } from './convergence.testkit.ts';
@@ -16,5 +17,6 @@ export const CALIBRATIONS: readonly Calibration[] = [
   ...DISSEMINATION_CALIBRATIONS,
   ...OPERATIONS_CALIBRATIONS,
   ...OUTAGES_CALIBRATIONS,
+  ...AMOUNTS_CALIBRATIONS,
   ...BANDWIDTH_CALIBRATIONS,
 ];

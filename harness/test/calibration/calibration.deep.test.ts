@@ -15,7 +15,8 @@ function uncalibrated(calibrations: readonly Calibration[], metrics = METRICS): 
 }
 
 it('every metric has a calibration, also on real clusters', () => {
-  expect(uncalibrated(CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal))).toEqual([]);
+  // Only real systems have unreadable keys; see system/.
+  expect(uncalibrated(CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal))).toEqual(['unreadable_keys']);
 });
 
 it('every time has a calibration in which the event never completes', async () => {

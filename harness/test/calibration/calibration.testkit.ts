@@ -27,7 +27,7 @@ export interface Calibration {
   readonly settings?: Readonly<Record<string, number>>;
   /** Further flags of `nemesis`. Five members and the seed are fixed. */
   readonly flags?: readonly string[];
-  /** By key and statistic, such as `detection_ms.p50`. `detection_ms.never` is the number of samples that never completed. */
+  /** By key and statistic, such as `detection_ms.p50`. `detection_ms.never` is the number of samples that never completed, and `lost_keys.of` is a denominator. */
   readonly truths: Readonly<Record<string, Truth | ((plan: Plan) => Truth)>>;
   /** Also run on `local` and `netns`, in real time. */
   readonly isAlsoReal?: true;
@@ -98,6 +98,10 @@ async function measure(calibration: Calibration, cluster: string): Promise<{ ver
 }
 
 function read(verdict: RunVerdict, name: string): { readonly value: number; readonly high: number } | undefined {
+  if (name.endsWith('.of')) {
+    const [, of] = verdict.amounts?.[metricOf(name)] ?? [];
+    return of === undefined ? undefined : { value: of, high: of };
+  }
   if (!name.endsWith('.never')) return readMetric(verdict, name);
   const never = readMetric(verdict, name.replace(/never$/, 'count'))?.never;
   return never === undefined ? undefined : { value: never, high: never };

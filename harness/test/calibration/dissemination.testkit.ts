@@ -18,6 +18,7 @@ function watchedSince({ closing }: Plan, atMs: number | undefined, waitMs: numbe
 const BROADCAST_WAIT_MS = 1200;
 
 const lost = ({ operations }: Plan, every: number) => operations.filter(({ id }) => id % every === 0);
+const repeated = (plan: Plan, every: number): number => lost(plan, every).length;
 const writes = ({ operations }: Plan) => operations.filter(({ f }) => f !== 'read');
 
 /** Without replication, a write or a newer version is only at the members that wrote its key since. */
@@ -55,6 +56,8 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
       'broadcast_all_ms.max': after(200),
       broadcasts_complete_share: 1,
       broadcasts_missing: 0,
+      missed_deliveries: 0,
+      duplicate_deliveries: 0,
       'write_all_ms.max': 'not due',
     },
   },
@@ -65,9 +68,9 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
     truths: { 'delivery_ms.p50': after(200), 'delivery_ms.p95': after(10_200), 'broadcast_all_ms.p95': after(10_200) },
   },
   {
-    name: 'every third broadcast is lost, and the others take 600 ms',
+    name: 'every third broadcast is lost, the others take 600 ms, and every fourth is delivered twice at its origin',
     protocol: 'exact-broadcast',
-    settings: { loseEvery: 3, delayMs: 600 },
+    settings: { loseEvery: 3, repeatEvery: 4, delayMs: 600 },
     flags: ['--time', '5s'],
     isAlsoReal: true,
     truths: {
@@ -76,6 +79,11 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
       'delivery_ms.never': (plan) => OTHERS * lost(plan, 3).length,
       'broadcast_all_ms.p50': after(600),
       'broadcast_all_ms.never': (plan) => lost(plan, 3).length,
+      missed_deliveries: (plan) => OTHERS * lost(plan, 3).length,
+      'missed_deliveries.of': ({ operations }) => OTHERS * operations.length,
+      duplicate_deliveries: (plan) => repeated(plan, 4),
+      'duplicate_deliveries.of': (plan) =>
+        (OTHERS + 1) * plan.operations.length - OTHERS * lost(plan, 3).length + repeated(plan, 4),
       broadcasts_missing: (plan) => lost(plan, 3).length,
       broadcasts_missing_share: (plan) => lost(plan, 3).length / plan.operations.length,
       broadcasts_complete_share: (plan) => 1 - lost(plan, 3).length / plan.operations.length,

@@ -15,11 +15,12 @@ const delayOf = ({ sequence }, { delayMs, lateEvery }) =>
   delayMs + (lateEvery > 0 && sequence % lateEvery === 0 ? 10_000 : 0);
 
 function accept(state, { id: operation, value }, ctx) {
-  const { loseEvery } = ctx.settings;
+  const { loseEvery, repeatEvery } = ctx.settings;
   const id = { origin: ctx.self, life: ctx.life, sequence: ++state.sequence };
   ctx.persist(id.sequence);
   ctx.emit({ kind: 'broadcast', operation, sequence: id.sequence });
   deliver({ ...id, value }, ctx);
+  if (repeatEvery > 0 && operation % repeatEvery === 0) deliver({ ...id, value }, ctx);
   if (loseEvery === 0 || operation % loseEvery !== 0) {
     for (const name of ctx.roster) if (name !== ctx.self) ctx.send(name, { ...id, value });
   }
@@ -40,6 +41,11 @@ export default {
       0,
       'messages',
       'Each broadcast whose operation has a number that this divides stays at its origin; 0: none.',
+    ),
+    repeatEvery: setting(
+      0,
+      'messages',
+      'Each broadcast whose operation has a number that this divides is delivered twice at its origin; 0: none.',
     ),
     lateEvery: setting(
       0,

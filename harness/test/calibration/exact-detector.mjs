@@ -15,6 +15,7 @@ function mark(state, name, life, status, ctx) {
 }
 
 function sendHeartbeats(state, isRetry, ctx) {
+  if (state.hasLeft) return;
   for (const name of ctx.roster) {
     const isDead = state.known.get(name)?.status === 'dead';
     if (name !== ctx.self && (ctx.settings.retryMs === 0 || isDead === isRetry)) ctx.send(name, { beat: true });
@@ -33,6 +34,19 @@ function onHeartbeat(state, { from, fromLife }, ctx) {
   const index = ctx.roster.indexOf(ctx.self);
   if (index >= ctx.roster.length - blind) return;
   ctx.setTimer(timeoutMs + (index === 0 ? slowMs : 0), { type: 'silence', name: from, count });
+}
+
+function leave(state, ctx) {
+  const { failsToLeave, farewells } = ctx.settings;
+  if (ctx.roster.indexOf(ctx.self) >= ctx.roster.length - failsToLeave) throw new Error('seeded crash');
+  state.hasLeft = farewells > 0;
+  for (const name of ctx.roster.slice(0, farewells)) if (name !== ctx.self) ctx.send(name, { beat: false });
+}
+
+function onFarewell(state, { from, fromLife }, ctx) {
+  // Cancels the timeout of the last heartbeat.
+  state.beats.set(from, (state.beats.get(from) ?? 0) + 1);
+  mark(state, from, fromLife, 'left', ctx);
 }
 
 function onTimer(state, { type, name, life, count }, ctx) {
@@ -74,6 +88,13 @@ export default {
     retryMs: setting(0, 'ms', 'Members marked dead are contacted only this often.'),
     readmitMs: setting(0, 'ms', 'A member marked dead is listed as alive only this long after its next heartbeat.'),
     forgetMs: setting(0, 'ms', 'A member that stays silent is forgotten this long after it was marked dead.'),
+    farewells: setting(0, 'members', 'A member that leaves tells this many members, from n1 up, which mark it left.'),
+    failsToLeave: setting(
+      0,
+      'members',
+      'This many members, from the last one down, crash when they are told to leave.',
+    ),
+    failsToRestart: setting(0, 'entries', '1: a member crashes when it starts in a new life.'),
     failAtMs: setting(0, 'ms', 'At this time n5 crashes permanently.'),
     mistakeAtMs: setting(0, 'ms', 'At this time all others mark n2 dead, although it runs: one false positive.'),
     suspectForMs: setting(0, 'ms', 'They only suspect it for this long at first.'),
@@ -100,11 +121,15 @@ export default {
     convergenceMs: timeoutMs + slowMs + retryMs + 1000,
   }),
   retentionMs: ({ forgetMs }) => forgetMs || Infinity,
-  init: ({ self, life }) => ({
-    known: new Map([[self, { life, status: 'alive' }]]),
-    beats: new Map(),
-    mistaken: undefined,
-  }),
+  init: ({ self, life, settings }) => {
+    if (settings.failsToRestart === 1 && life > 1) throw new Error('seeded crash');
+    return {
+      known: new Map([[self, { life, status: 'alive' }]]),
+      beats: new Map(),
+      mistaken: undefined,
+      hasLeft: false,
+    };
+  },
   handle(state, event, ctx) {
     const { retryMs, mistakeAtMs, failAtMs } = ctx.settings;
     if (event.type === 'start') {
@@ -112,11 +137,13 @@ export default {
       if (retryMs > 0) ctx.setTimer(retryMs, { type: 'retry' });
       if (failAtMs > 0 && ctx.self === 'n5') ctx.setTimer(failAtMs, { type: 'fail' });
       if (mistakeAtMs > 0 && ctx.self !== 'n2') ctx.setTimer(mistakeAtMs, { type: 'mistake' });
-    } else if (event.type === 'message') onHeartbeat(state, event, ctx);
+    } else if (event.type === 'leave') leave(state, ctx);
+    else if (event.message?.beat === false) onFarewell(state, event, ctx);
+    else if (event.type === 'message') onHeartbeat(state, event, ctx);
     else if (event.type === 'timer') onTimer(state, event.timer, ctx);
     else if (event.type === 'operation') ctx.reply(event.id, { type: 'ok', value: view(state) });
   },
   view,
-  decode: (raw) => (raw?.beat === true ? raw : undefined),
+  decode: (raw) => (typeof raw?.beat === 'boolean' ? raw : undefined),
   kindOf: () => 'beat',
 };

@@ -18,6 +18,7 @@ function apply(state, entry, operation, ctx) {
 function execute(state, { id, f, value: { key, value = null } }, ctx) {
   if (f === 'read') return { value: state.get(key)?.value ?? null, version: state.get(key)?.version ?? null };
   const entry = { key, value, version: String(id).padStart(9, '0') };
+  if (divides(ctx.settings.dropEvery, id)) return { version: entry.version };
   apply(state, entry, id, ctx);
   for (let steps = 1; steps < ctx.roster.length && ctx.settings.replicates === 1; steps++) {
     ctx.send(ctx.roster[(ctx.roster.indexOf(ctx.self) + steps) % ctx.roster.length], { entry, steps });
@@ -41,6 +42,7 @@ export default {
   settings: {
     stepMs: setting(300, 'ms', 'How much later than the previous member each one applies a write.'),
     replicates: setting(1, 'entries', '0: a write stays at its writer.'),
+    dropEvery: setting(0, 'entries', 'Acknowledges, but drops, the writes whose number this divides; 0: none.'),
     reportsApplies: setting(1, 'entries', '0: members do not report what they apply.'),
     answerMs: setting(10, 'ms', 'From a request to its response.'),
     flawsFrom: setting(0, 'entries', 'The first operation that the following flaws affect.'),

@@ -14,19 +14,25 @@ function shareHit({ operations }: Plan, fromMs: number, untilMs: number, shards:
 const all = <T>(truth: T) => ({ write_outage_ms: truth, read_outage_ms: truth, outage_ms: truth });
 
 export const OUTAGES_CALIBRATIONS: readonly Calibration[] = [
-  { name: 'no outage', protocol: 'exact-store', truths: { ...all(0), failed_share: 0 } },
+  { name: 'no outage', protocol: 'exact-store', truths: { ...all(0), failed_share: 0, outage_share: 0 } },
   {
     name: 'all keys are refused for 4 s',
     protocol: 'exact-store',
     settings: { downForMs: 4000 },
-    truths: { ...all(4000), 'register/outage_ms': 4000, failed_share: (plan) => shareHit(plan, 8000, 12_000, 1) },
+    truths: {
+      ...all(4000),
+      'register/outage_ms': 4000,
+      outage_share: 1,
+      failed_share: (plan) => shareHit(plan, 8000, 12_000, 1),
+    },
   },
   {
     name: 'one shard of three is refused for 4 s',
     protocol: 'exact-store',
     settings: { downAtMs: 2000, downForMs: 4000, shards: 3 },
     flags: ['--time', '8s'],
-    truths: { ...all(4000), failed_share: (plan) => shareHit(plan, 2000, 6000, 3) },
+    // The probed keys are k0 to k39.
+    truths: { ...all(4000), failed_share: (plan) => shareHit(plan, 2000, 6000, 3), outage_share: 13 / 40 },
     isAlsoReal: true,
   },
   {
@@ -58,7 +64,7 @@ export const OUTAGES_CALIBRATIONS: readonly Calibration[] = [
     protocol: 'exact-store',
     settings: { downForMs: 4000 },
     flags: ['--kill', 'n2', '--pause', 'n3'],
-    truths: all(4000),
+    truths: { ...all(4000), outage_share: 1 },
   },
   {
     name: 'a shard is refused from 8 s on, and never served again',

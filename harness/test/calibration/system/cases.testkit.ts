@@ -2,7 +2,8 @@
 import { CLIENTS, OUTAGES } from './clients.testkit.ts';
 import { PROPAGATION } from './data.testkit.ts';
 import { MEMBERS, type Truths } from './event-log.testkit.ts';
-import { HOST_FAILURE, MEMBERSHIP, PARTITION, VICTIM } from './membership.testkit.ts';
+import { KEYS } from './keys.testkit.ts';
+import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, VICTIM } from './membership.testkit.ts';
 import { REDUNDANCY, TRAFFIC } from './traffic.testkit.ts';
 
 export interface SystemCalibration {
@@ -12,8 +13,12 @@ export interface SystemCalibration {
   readonly truths: Truths;
 }
 
-const ALWAYS = { ...TRAFFIC, ...PROPAGATION, ...MEMBERSHIP, ...CLIENTS };
-const ghosts = (count: number): Truths => ({ view_entries: () => MEMBERS.length + count, ghost_entries: () => count });
+const ALWAYS = { ...TRAFFIC, ...PROPAGATION, ...MEMBERSHIP, ...CLIENTS, ...KEYS, ...PROCESSES };
+const ghosts = (count: number): Truths => ({
+  view_entries: () => MEMBERS.length + count,
+  ghost_entries: () => count,
+  ghosts: () => MEMBERS.length * count,
+});
 
 export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
   { flags: [], isFlawed: true, truths: { ...ALWAYS, ...ghosts(1) } },
@@ -26,6 +31,11 @@ export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
     flags: ['--host-failure', VICTIM, '--loss', '0.1', '--workload', 'broadcast'],
     isFlawed: false,
     truths: { ...HOST_FAILURE, ...REDUNDANCY },
+  },
+  {
+    flags: ['--nodes', '5', '--scale=-2,+1', '--grace', '1s', '--time', '8s', '--workload', 'register'],
+    isFlawed: true,
+    truths: { ...KEYS, ...PROCESSES, ...LEAVES },
   },
 ];
 

@@ -60,7 +60,20 @@ function degraded(log: EventLog, measure: (times: number[], all: number) => numb
   return [beyond(Infinity), beyond(SLOW_MS)];
 }
 
+/** Returns the most members that refused writes at the same time, because they listed no peer as alive. */
+function mostIsolated(log: EventLog): number {
+  const statuses = new Map<string, string>();
+  const isIsolated = (member: string): boolean =>
+    MEMBERS.every((peer) => peer === member || (statuses.get(member + peer) ?? 'alive') !== 'alive');
+  const counts = log.events('status').map(({ member, subject, status }) => {
+    statuses.set(member + subject, status);
+    return MEMBERS.filter(isIsolated).length;
+  });
+  return Math.max(...counts);
+}
+
 export const OUTAGES: Truths = {
+  outage_share: (log) => mostIsolated(log) / MEMBERS.length,
   write_outage_ms: (log) => longestIsolation(log, ['suspect', 'dead']),
   read_outage_ms: (log) => longestIsolation(log, ['dead']),
   'register/outage_ms': (log) => longestIsolation(log, ['suspect', 'dead']),

@@ -106,6 +106,14 @@ export const PROPAGATION: Truths = {
   ...ofWriteMetrics(writesTo),
   ...distribution('delivery_ms', (log) => broadcasts(log).flat()),
   ...distribution('broadcast_all_ms', (log) => broadcasts(log).map((waits) => Math.max(...waits))),
+  missed_deliveries: (log) =>
+    broadcasts(log)
+      .flat()
+      .filter((wait) => wait === Infinity).length,
+  duplicate_deliveries: (log) => {
+    const deliveries = log.events('deliver').map(({ member, value }) => JSON.stringify([member, value]));
+    return deliveries.length - new Set(deliveries).size;
+  },
   broadcasts_missing: missing,
   broadcasts_missing_share: (log) => missing(log) / broadcasts(log).length,
   broadcasts_complete_share: (log) => 1 - missing(log) / broadcasts(log).length,

@@ -1,5 +1,5 @@
 /** What the reference service logged in a run. The history contributes only what hearsay did, and when. Times are in ms of the run. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HistoryLine, InvokeLine } from '../../../model/history.ts';
 
@@ -7,6 +7,10 @@ export const MEMBERS = ['n1', 'n2', 'n3'];
 export const MS = 1e6;
 
 interface Fields {
+  readonly start: unknown;
+  readonly listening: unknown;
+  readonly terminate: { readonly exits: boolean };
+  readonly deliver: { readonly value: unknown };
   readonly sent: { readonly bytes: number };
   readonly received: { readonly bytes: number };
   readonly status: { readonly subject: string; readonly status: string };
@@ -55,11 +59,9 @@ export class EventLog {
 
   constructor(directory: string, history: readonly HistoryLine[]) {
     this.#history = history;
-    this.#events = MEMBERS.flatMap((member) =>
-      readFileSync(join(directory, `${member}.jsonl`), 'utf8')
-        .trim()
-        .split('\n'),
-    )
+    this.#events = readdirSync(directory)
+      .filter((file) => file.endsWith('.jsonl'))
+      .flatMap((file) => readFileSync(join(directory, file), 'utf8').trim().split('\n'))
       .map((line) => JSON.parse(line))
       .sort((a, b) => a.at - b.at);
     const [origin, latest] = this.#findOrigin();

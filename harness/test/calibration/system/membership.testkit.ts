@@ -62,6 +62,29 @@ export const PARTITION: Truths = {
   'after:partition/convergence_ms.max': (log) => convergenceFrom(log, log.fault[1]),
 };
 
+/** Returns the members that logged this event, and were not told to stop. */
+const staying = (log: EventLog, type: 'start' | 'listening'): string[] =>
+  [...new Set(log.events(type).map(({ member }) => member))].filter(
+    (name) => !log.events('terminate').some(({ member }) => member === name),
+  );
+
+export const runningAtEnd = (log: EventLog): string[] => staying(log, 'listening');
+
+export const PROCESSES: Truths = {
+  failed_starts: (log) => log.events('start').length - log.events('listening').length,
+  unready_members: (log) => staying(log, 'start').length - runningAtEnd(log).length,
+};
+
+export const LEAVES: Truths = {
+  failed_stops: (log) => log.events('terminate').filter(({ exits }) => !exits).length,
+  failed_leaves: (log) => {
+    const { member, at: leftAt = Infinity } = log.events('terminate').find(({ exits }) => exits) ?? {};
+    return log
+      .events('status')
+      .filter(({ subject, status, at }) => subject === member && status === 'dead' && at > leftAt).length;
+  },
+};
+
 const restartedAt = (log: EventLog): number =>
   (log.lines('member').findLast(({ member, event }) => member === VICTIM && event === 'up')?.time ?? Number.NaN) / MS;
 

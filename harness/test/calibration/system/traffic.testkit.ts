@@ -49,7 +49,8 @@ export const TRAFFIC: Truths = {
   ...ratesOf('received_bytes', 'received', 0),
   ...ratesOf('received_wire_bytes', 'received', UDP_HEADERS),
   messages_per_member_second: (log) => rate(log, 'sent', loadOf(log), () => 1),
-  messages_per_operation: (log) => countOf(log, 'sent') / log.events('response').filter(({ f }) => f !== 'read').length,
+  messages_per_operation: (log) =>
+    countOf(log, 'sent') / log.operations.filter(({ response }) => response.f !== 'read').length,
 };
 
 export const REDUNDANCY: Truths = {
