@@ -1,6 +1,7 @@
 /** Recounts a run, and lists where the measured values differ. */
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { type Measurements, notDueReason, readMetric, STATISTICS } from '../../model/measurements.ts';
+import { recountAmounts } from './amounts.testkit.ts';
 import { recountBandwidth } from './bandwidth.testkit.ts';
 import { recountConvergence } from './convergence.testkit.ts';
 import { recountDetection, recountPartitionDetection, recountRejoin } from './detection.testkit.ts';
@@ -9,10 +10,11 @@ import { recountOperations } from './operations.testkit.ts';
 import { recountOutages } from './outages.testkit.ts';
 import type { Run } from './run.testkit.ts';
 import { recountSuspicions } from './suspicions.testkit.ts';
-import { isCensored, type Range, statisticOf, Tally } from './tally.testkit.ts';
+import { isCensored, type Range, statisticOf, Tally, unique } from './tally.testkit.ts';
 import { recountViewSize } from './view-size.testkit.ts';
 
 const FAMILIES = [
+  recountAmounts,
   recountBandwidth,
   recountConvergence,
   recountDetection,
@@ -56,6 +58,10 @@ export function disagreements(run: Run, tally: Tally, measured: Measurements): s
       agrees(`${key}.${statistic}`, { low: statisticOf(lows, statistic), high: statisticOf(highs, statistic) }),
     );
     if (isEqual && never !== measuredNever) found.push(`${key}: recounted ${never} never, measured ${measuredNever}`);
+  }
+  for (const name of unique([...tally.amounts.keys(), ...Object.keys(measured.amounts ?? {})])) {
+    const [recounted, amount] = [tally.amounts.get(name), measured.amounts?.[name]].map((each) => each?.join(' of '));
+    if (recounted !== amount) found.push(`${name}: recounted ${recounted}, measured ${amount}`);
   }
   const keys = [...tally.numbers.keys(), ...tally.samples.keys()];
   for (const [key, value] of Object.entries(measured.metrics))

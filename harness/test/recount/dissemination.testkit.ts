@@ -17,7 +17,7 @@ const BROADCAST_METRICS = [
   'broadcasts_complete_share',
 ];
 
-function isExcepted(run: Run, channel: string, member: string): boolean {
+export function isExcepted(run: Run, channel: string, member: string): boolean {
   const isReliable = run.channels.some(({ name, role }) => name === channel && role === 'reliable-broadcast');
   const losesState = run.plan.faults.some(
     (fault) =>

@@ -85,6 +85,13 @@ function silencesOf(run: Run, member: string | undefined, streaks: readonly Stre
     });
 }
 
+const pathsOf = (probes: readonly ProbesLine[]) => groupBy(probes, ({ member, key }) => `${member} ${key}`);
+
+/** Whether this is a real system's path, and not that of its member's first key. */
+const isSparse = (run: Run, { channel, member, key }: ProbesLine): boolean =>
+  run.plan.probes?.channels.some((planned) => planned.channel === channel && planned.isSparse) === true &&
+  run.lines('probes').some((other) => other.member === member && other.key < key);
+
 /** Returns the silences of all paths of one type of request. */
 function silencesOfType(run: Run, operations: readonly Operation[], probes: readonly ProbesLine[]): Silence[] {
   const end = Math.max(run.loadEnd, ...operations.map((op) => op.end.time));
@@ -99,12 +106,22 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
       .filter(({ failures }) => failures.length > 0),
   ];
   const final = run.lines('phase').findLast(({ phase }) => phase === 'final')?.time ?? Infinity;
-  const ofProbes = groupBy(probes, ({ member, key }) => `${member} ${key}`).flatMap((lines) =>
+  const watched = (lines: readonly ProbesLine[]): Silence[] =>
     silencesOf(run, lines[0]?.member, lines, run.end).flatMap((silence) => {
       if (silence.until <= final || silence.failures.some(({ from }) => final - from > PATIENCE)) return [silence];
       return silence.from < final ? [{ ...silence, until: final, failures: [] }] : [];
-    }),
-  );
+    });
+  const dense = pathsOf(probes.filter((line) => !isSparse(run, line))).flatMap(watched);
+  const sparse = pathsOf(probes.filter((line) => isSparse(run, line)))
+    .flatMap(watched)
+    .flatMap((silence) => {
+      const [first] = silence.failures;
+      if (first === undefined) return [];
+      const around = dense.filter((each) => each.failures.length > 0 && contains(each, first.from));
+      const onset = around.length === 0 ? 0 : Math.min(...around.map(({ from }) => from));
+      return [{ ...silence, from: Math.max(silence.from, onset) }];
+    });
+  const ofProbes = [...dense, ...sparse];
   if (usable.length === 0) return [...ofProbes, ...ofOperations];
 
   const covers = (outer: Span, { from, until }: Span) =>
@@ -138,7 +155,22 @@ function outageIn(silence: Silence, part: Span): Required<Range> {
   };
 }
 
+function recountOutageShare(run: Run, tally: Tally): void {
+  const isOutage = ({ served, from, until }: ProbesLine): boolean => !served && until - from > PATIENCE;
+  const runs = (member: string, time: number): boolean =>
+    run.bootAt(member, time) !== undefined && !run.pausesOf(member).some((pause) => contains(pause, time));
+  const all = run.lines('probes');
+  const shares = groupBy(all, probeType).flatMap((probes) =>
+    probes.filter(isOutage).map(({ from }) => {
+      const paths = pathsOf(probes.filter(({ member }) => runs(member, from)));
+      return paths.filter((path) => path.some((line) => isOutage(line) && contains(line, from))).length / paths.length;
+    }),
+  );
+  if (all.length > 0) tally.set('outage_share', Math.max(0, ...shares));
+}
+
 export function recountOutages(run: Run, tally: Tally): void {
+  recountOutageShare(run, tally);
   const sent = run.operations.filter(({ f }) => f !== 'members');
   if (sent.length > 0)
     for (const name of ['failed_share', 'outage_ms', 'read_outage_ms', 'write_outage_ms']) tally.due.add(name);

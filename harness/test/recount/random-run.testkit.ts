@@ -1,17 +1,21 @@
 /** Random small plans, with random flaws in the reference protocols, and their histories in the simulator. */
 
+import type { Data } from '../../../impl/protocol.ts';
 import { loadProtocols } from '../../app/load-custom-protocols.ts';
 import { createOpenSim } from '../../clusters/sim/sim.ts';
-import type { HistoryLine } from '../../model/history.ts';
+import type { HistoryLine, MemberLine } from '../../model/history.ts';
 import type { Measurements } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
+import { storedKeyNames } from '../../model/stored-keys.ts';
 import { makePlan } from '../../plan/make-plan.ts';
+import { withProbes } from '../../plan/probes.ts';
 import { createAnalyzer } from '../../run/analyzer.ts';
 import { runPlanSync } from '../../run/run-plan.ts';
 import { split } from '../../util/rng.ts';
 import { protocolFile } from '../calibration/calibration.testkit.ts';
 import { requestOf } from '../e2e/scenario.testkit.ts';
-import { type Run, readRun } from './run.testkit.ts';
+import { fieldOf, type Run, readRun } from './run.testkit.ts';
+import { unique } from './tally.testkit.ts';
 
 /** The values from which each setting of a reference protocol is drawn. */
 const FLAWS: Readonly<Record<string, Readonly<Record<string, readonly number[]>>>> = {
@@ -19,20 +23,30 @@ const FLAWS: Readonly<Record<string, Readonly<Record<string, readonly number[]>>
     beatMs: [200, 330],
     timeoutMs: [450, 900, 2100],
     slowMs: [0, 700],
-    blind: [0, 0, 1],
-    retryMs: [0, 0, 1700, 600_000],
-    readmitMs: [0, 0, 1300],
+    blind: [0, 1, 2],
+    retryMs: [0, 0, 1700, 600_000, 600_000],
+    readmitMs: [0, 0, 1300, 600_000],
     failAtMs: [0, 0, 4321],
     mistakeAtMs: [0, 1234, 5432],
     suspectForMs: [0, 410],
     mistakeForMs: [0, 290, 1510, 1510],
     forgetMs: [0, 620],
+    farewells: [0, 1, 2],
+    failsToLeave: [0, 0, 0, 3],
+    failsToRestart: [0, 0, 1],
   },
   'exact-traffic': { firstBeatMs: [250, 1400], deaf: [0, 1] },
-  'exact-broadcast': { delayMs: [20, 700], loseEvery: [0, 5], fillPerSecond: [0, 3], burst: [0, 20] },
+  'exact-broadcast': {
+    delayMs: [20, 700],
+    loseEvery: [0, 5],
+    repeatEvery: [0, 3],
+    fillPerSecond: [0, 3],
+    burst: [0, 20],
+  },
   'exact-replica': {
     stepMs: [30, 400],
     replicates: [1, 1, 1, 0],
+    dropEvery: [0, 0, 4],
     reportsApplies: [1, 1, 0],
     answerMs: [10, 60],
     flawsFrom: [0, 25],
@@ -45,7 +59,7 @@ const FLAWS: Readonly<Record<string, Readonly<Record<string, readonly number[]>>
   'exact-store': {
     delayMs: [20, 600],
     downAtMs: [1210, 3330],
-    downForMs: [0, 170, 1900, 600_000],
+    downForMs: [0, 170, 700, 1900, 1900, 600_000],
     shards: [1, 3],
     repairAtMs: [0, 2500, 9000],
     waits: [0, 1],
@@ -87,10 +101,8 @@ function randomFault(random: Random, id: string, members: readonly string[], tim
     { ...onMember, type: 'host-failure', restart: 'without-state' },
     { ...onMember, type: 'pause' },
     { ...onMember, type: 'leave', rejoin: true },
-    pick<Fault>([
-      { ...forGood, type: 'kill', restart: 'never' },
-      { ...forGood, type: 'leave', rejoin: false },
-    ]),
+    { ...forGood, type: 'leave', rejoin: false },
+    { ...forGood, type: 'kill', restart: 'never' },
     { ...base, type: 'partition', shape: 'chosen', cuts: bothWays },
     { ...base, type: 'partition', shape: 'chosen', cuts: pick([[oneWay], bridged]) },
     { ...base, type: 'loss', links: pick(['all', [oneWay]] as const), probability: pick([0.2, 0.5, 0.8]) },
@@ -121,7 +133,7 @@ function randomPlan(seed: string): Plan {
     faults: [...plan.faults, ...faults.filter((a, index) => !faults.slice(0, index).some((b) => conflict(a, b)))],
     operationTimeoutMs: pick([900, 2000]),
     closing: { healAtMs: plan.closing.healAtMs, pollEveryMs: 250, deadlineMs: 4000 },
-    probes: random.next() < 0.7 ? plan.probes : undefined,
+    probes: random.next() < 0.7 ? withProbes(plan, protocols.catalog.protocols).probes : undefined,
   };
 }
 
@@ -146,6 +158,91 @@ export function randomRun(seed: string): MeasuredRun & { readonly history: reado
     return { name, role, converges };
   });
   return { run: readRun(plan, history, channels), measured, history };
+}
+
+/** A real system has the role `membership`, whatever it stores. */
+const STORES_AS_SYSTEMS = new Map(
+  [...protocols.byName].map(([name, one]) => [
+    name,
+    one.role === 'map' ? { ...one, role: 'membership' as const } : one,
+  ]),
+);
+
+const addOf = (value: number) => ({ workload: 'g-set', f: 'add', value });
+
+/** Randomly makes a leave or a join refused, and a restart part of a deployment, which may not become or stay ready. */
+function withRefusals(line: MemberLine, channel: string, random: Random): HistoryLine[] {
+  const { time, member, life, event } = line;
+  const refusal = (action: 'join' | 'leave'): HistoryLine[] =>
+    random.next() < 0.3
+      ? [{ type: 'observe', kind: 'refusal', time, member, life, channel, action, error: 'refused' }]
+      : [];
+  if (event === 'leave') return [line, ...refusal('leave')];
+  if (event !== 'up' || (life === 1 && line.boot === 1)) return [line];
+  const changes = (['ready', 'unready', 'ready'] as const).slice(0, random.int(4));
+  return [
+    { ...line, isDeployed: true },
+    ...refusal('join'),
+    ...changes.map((change): HistoryLine => ({ type: 'member', time, member, life, event: change })),
+  ];
+}
+
+/**
+ * A random run of a store in the shape of a real system's: it has no versions, is probed sparsely, and has keys from before the run.
+ * Random keys cannot be read at the end, random stored ones are gone, and members refuse to join or leave.
+ * Random reads become additions to a set, which loses some.
+ */
+export function randomStoreRun(seed: string): MeasuredRun | undefined {
+  const { run, history } = randomRun(seed);
+  const store = run.plan.workloads.find(({ name }) => name === 'register')?.channel;
+  if (store === undefined) return undefined;
+  const random = split(seed, 'store');
+  const counts = { writeOnce: random.int(12), preload: random.int(2) * 5 };
+  const [written, stored] = [
+    unique(run.operations.flatMap(({ value }) => fieldOf(value, 'key') ?? [])),
+    storedKeyNames(counts),
+  ];
+  /** Returns a function that draws keys: some at no member, some at each, and some by chance. */
+  const sampler = (keys: readonly string[]) => {
+    const chances = keys.map(() => pickWith(random)([0, 0, 0, 0.6, 1]));
+    return () => keys.filter((_, index) => random.next() < (chances[index] ?? 0));
+  };
+  const [drawUnread, drawGone] = [sampler([...written, ...stored]), sampler(stored)];
+  const adds = run.operations.flatMap(({ f, op }) => (f === 'read' && random.next() < 0.3 ? op : []));
+  const drawMissing = sampler(adds.map(String));
+  const lines = history.flatMap((line): HistoryLine | HistoryLine[] => {
+    if (line.type === 'invoke' && adds.includes(line.op)) return { ...line, ...addOf(line.op) };
+    if ('op' in line && adds.includes(line.op)) return { ...line, f: 'add', value: null };
+    if (line.type === 'member') return withRefusals(line, store, random);
+    if (line.type === 'ok' && fieldOf(line.value, 'version') !== undefined)
+      return { ...line, value: line.f === 'read' ? { value: fieldOf(line.value, 'value') } : undefined };
+    if (line.type !== 'view' || line.channel !== store || line.view === undefined) return line;
+    const [entries, unread] = [line.view as Readonly<Record<string, readonly Data[]>>, drawUnread()];
+    const isRead = (key: string): boolean => !unread.includes(key);
+    const values = Object.fromEntries(written.filter(isRead).map((key) => [key, entries[key]?.[1] ?? null]));
+    const wrong = Object.fromEntries(
+      drawGone()
+        .filter(isRead)
+        .map((key) => [key, null]),
+    );
+    const missing = drawMissing();
+    const view = {
+      values,
+      numbers: adds.filter((number) => !missing.includes(String(number))),
+      stored: { ...counts, wrong, unread: stored.filter((key) => !isRead(key)) },
+    };
+    return { ...line, view, digest: JSON.stringify(view) };
+  });
+  const { probes } = run.plan;
+  const plan: Plan = {
+    ...run.plan,
+    operations: run.plan.operations.map((one) => (adds.includes(one.id) ? { ...one, ...addOf(one.id) } : one)),
+    probes: probes && { ...probes, channels: probes.channels.map((channel) => ({ ...channel, isSparse: true })) },
+    systemData: { isCompared: true, writeOnceKeys: counts.writeOnce },
+  };
+  const analyzer = createAnalyzer(plan, 'sim', { ...protocols.analyzerDeps, protocols: STORES_AS_SYSTEMS });
+  for (const line of lines) analyzer.line(line);
+  return { run: readRun(plan, lines, run.channels), measured: analyzer.end() };
 }
 
 /** A random run in the shape of a real system's: its membership protocol takes the writes, and random reads show them. */

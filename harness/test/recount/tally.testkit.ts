@@ -37,6 +37,7 @@ export function statisticOf(values: readonly number[], statistic: Statistic): nu
 export class Tally {
   readonly samples = new Map<string, Range[]>();
   readonly numbers = new Map<string, Range>();
+  readonly amounts = new Map<string, readonly [count: number, of: number]>();
   /** Metrics that are due even if they have no value. */
   readonly due = new Set<string>();
 
@@ -50,6 +51,16 @@ export class Tally {
 
   set(key: string, value: number | Range): void {
     this.numbers.set(key, typeof value === 'number' ? exactly(value) : value);
+  }
+
+  setAmount(name: string, count: number, of: number): void {
+    this.set(name, count);
+    this.amounts.set(name, [count, of]);
+  }
+
+  /** Counts the failures among some items. Without items, the metric is not due. */
+  count<T>(name: string, items: readonly T[], isFailure: (item: T, index: number) => boolean): void {
+    if (items.length > 0) this.setAmount(name, items.filter(isFailure).length, items.length);
   }
 }
 

@@ -1,6 +1,6 @@
 /** The size of views, and their entries of members that are gone. */
 import { type Boot, contains, type Observed, type Run } from './run.testkit.ts';
-import { byScope, type Tally } from './tally.testkit.ts';
+import { byScope, sum, type Tally } from './tally.testkit.ts';
 
 type Line = Observed<'status' | 'recall' | 'forget'>;
 
@@ -30,11 +30,28 @@ export function recountViewSize(run: Run, tally: Tally): void {
           const lines = reports.filter((line) => isOf(boot, line) && line.subject !== boot.member);
           const size = 1 + Math.max(0, ...lines.map(({ time }) => viewAt(lines, time).size));
           const ghosts = [...viewAt(lines, finalAt)].filter(([name, life]) => run.bootAt(name, finalAt)?.life !== life);
-          return { channel, size, ghosts: contains(boot, finalAt) ? ghosts.length : 0 };
+          return {
+            channel,
+            size,
+            isFinal: contains(boot, finalAt),
+            ghosts: contains(boot, finalAt) ? ghosts.length : 0,
+          };
         });
     });
   for (const [prefix, group] of byScope(views, ({ channel }) => [channel])) {
     tally.set(`${prefix}view_entries`, Math.max(...group.map(({ size }) => size)));
     tally.set(`${prefix}ghost_entries`, Math.max(...group.map(({ ghosts }) => ghosts)));
   }
+  const finalViews = views.filter(({ isFinal }) => isFinal);
+  const hasDeparted = (member: string): boolean =>
+    reports.some(
+      (line) =>
+        line.kind !== 'forget' &&
+        line.member !== member &&
+        line.subject === member &&
+        line.subjectLife < (run.bootAt(member, finalAt)?.life ?? Infinity),
+    );
+  const possible = run.members.filter(hasDeparted).length * finalViews.length;
+  if (finalViews.length > 0)
+    tally.setAmount('ghosts', sum(finalViews.map(({ ghosts }) => ghosts)), Math.max(1, possible));
 }

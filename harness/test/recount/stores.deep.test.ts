@@ -1,0 +1,36 @@
+/** The recount of what only real systems have: values without versions, unreadable and write-once keys, sets, sparse probes, refusals and readiness. */
+import { expect, it } from 'vitest';
+import { seedCount } from '../e2e/scenario.testkit.ts';
+import { disagreements, recount } from './compare.testkit.ts';
+import { randomStoreRun } from './random-run.testkit.ts';
+
+const NAMES = [
+  'lost_keys',
+  'unreadable_keys',
+  'diverged_keys',
+  'stale_reads',
+  'outage_share',
+  'outage_ms',
+  'failed_starts',
+  'failed_stops',
+  'unready_members',
+];
+
+it('the failures and outages of a real system equal a naive recount', () => {
+  const found: string[] = [];
+  const nonZero = new Set<string>();
+  for (let index = 0; index < seedCount(60); index++) {
+    const seed = `${process.env.HEARSAY_PREFIX ?? ''}${index}`;
+    const { run, measured } = randomStoreRun(seed) ?? {};
+    if (run === undefined || measured === undefined) continue;
+    const tally = recount(run);
+    const relevant = disagreements(run, tally, measured).filter((text) => NAMES.some((name) => text.includes(name)));
+    found.push(...relevant.map((text) => `seed ${seed}: ${text}`));
+    for (const [name, { low }] of tally.numbers) if (low > 0) nonZero.add(name);
+  }
+  expect(found).toEqual([]);
+  expect(
+    NAMES.filter((name) => !nonZero.has(name)),
+    'never above 0',
+  ).toEqual([]);
+});
