@@ -19,6 +19,8 @@ export class KeyUpdates {
   readonly #latest: KeyUpdate[] = [];
   /** For each value, the latest time at which its update may have taken effect. Infinity if the update is indeterminate. */
   readonly #until = new Map<Data, number>();
+  /** When each delete began, and that time for the empty value as of then. */
+  readonly #deletes: (readonly [from: number, until: number])[] = [];
 
   /** `updates` must be in invocation order. */
   constructor(updates: readonly KeyUpdate[]) {
@@ -26,6 +28,7 @@ export class KeyUpdates {
     for (const [at, update] of updates.entries()) {
       const end = update.ended?.type === 'ok' ? update.ended.time : Number.POSITIVE_INFINITY;
       this.#until.set(update.value, Math.max(end, this.#until.get(update.value) ?? 0));
+      if (update.value === null) this.#deletes.push([update.invoked.time, this.#until.get(null) ?? end]);
       if (update.ended?.type === 'ok') acknowledged.push({ update, at, end });
     }
     acknowledged.sort((a, b) => a.end - b.end);
@@ -50,8 +53,14 @@ export class KeyUpdates {
     return last;
   }
 
-  /** Returns whether `value` predates the update `last`: every update that wrote it had ended before `last` began. */
-  isOlder(value: Data, last: KeyUpdate): boolean {
-    return !((this.#until.get(value) ?? -1) >= last.invoked.time);
+  /**
+   * Returns whether `value` predates the update `last`: every update that wrote it had ended before `last` began. A delete that began
+   * after `readUntil` does not explain an empty key.
+   */
+  isOlder(value: Data, last: KeyUpdate, readUntil = Number.POSITIVE_INFINITY): boolean {
+    const deletes = this.#deletes;
+    const begun = (): number => countBefore(deletes.length, (index) => (deletes[index]?.[0] ?? 0) <= readUntil);
+    const until = value === null ? deletes[begun() - 1]?.[1] : this.#until.get(value);
+    return !((until ?? -1) >= last.invoked.time);
   }
 }

@@ -29,12 +29,13 @@ const keyOf = ({ value }: Operation): string => fieldOf(value, 'key') ?? '';
 const versionOf = ({ end }: Operation): string | undefined => fieldOf(end.value, 'version');
 
 /** Whether a value is older than this acknowledged write. A key is empty before its first write. */
-function isOlder(run: Run, held: Held, write: Operation): boolean {
+function isOlder(run: Run, held: Held, write: Operation, readUntil = Infinity): boolean {
   const version = versionOf(write);
   if (version !== undefined) return (held.version ?? '') < version;
   return run.operations
     .filter((other) => other.channel === write.channel && keyOf(other) === keyOf(write) && other.f !== 'read')
     .filter(({ value, end }) => end.type !== 'fail' && (fieldOf(value, 'value') ?? null) === held.value)
+    .filter(({ time }) => held.value !== null || time <= readUntil)
     .every(({ end }) => end.type === 'ok' && end.time < write.time);
 }
 
@@ -107,7 +108,9 @@ function recountKeys(run: Run, tally: Tally): void {
   tally.count('stale_reads', reads, (read) =>
     writes
       .filter((write) => write.channel === read.channel && keyOf(write) === keyOf(read) && write.end.time < read.time)
-      .some((write) => isOlder(run, { value: fieldOf(read.end.value, 'value'), version: versionOf(read) }, write)),
+      .some((write) =>
+        isOlder(run, { value: fieldOf(read.end.value, 'value'), version: versionOf(read) }, write, read.end.time),
+      ),
   );
 }
 

@@ -53,5 +53,5 @@ export function recountViewSize(run: Run, tally: Tally): void {
     );
   const possible = run.members.filter(hasDeparted).length * finalViews.length;
   if (finalViews.length > 0)
-    tally.setAmount('ghosts', sum(finalViews.map(({ ghosts }) => ghosts)), Math.max(1, possible));
+    tally.setAmount('remaining_ghosts', sum(finalViews.map(({ ghosts }) => ghosts)), Math.max(1, possible));
 }

@@ -13,7 +13,11 @@ export interface AmountSpec extends Pick<MetricSpec, 'title' | 'doc' | 'sample' 
 }
 
 const FINAL_READS = 'the last final reads of the running members that are not Byzantine';
-const KEYS = { operations: ['write', 'delete', 'add'], notDue: 'no key was written', isData: true } as const;
+const KEYS = {
+  operations: ['write', 'delete', 'add'],
+  notDue: 'no key was written and read at the end',
+  isData: true,
+} as const;
 const BROADCASTS = { operations: ['broadcast'], notDue: 'no broadcast was sent', isData: true } as const;
 
 /** In the order of harm. */
@@ -68,7 +72,7 @@ export const AMOUNTS = {
     title: 'stale reads',
     doc: 'Reads that missed a write which had been acknowledged, at any member, before they began.',
     sample:
-      'the successful reads of keys by clients, at members that are not Byzantine. Older is meant as in lost_keys',
+      'the successful reads of keys by clients, at members that are not Byzantine. Older is meant as in lost_keys, without the deletes that began after the read',
     notDue: 'no key was read',
     least: 0.01,
   },

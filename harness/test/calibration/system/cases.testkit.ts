@@ -17,7 +17,7 @@ const ALWAYS = { ...TRAFFIC, ...PROPAGATION, ...MEMBERSHIP, ...CLIENTS, ...KEYS,
 const ghosts = (count: number): Truths => ({
   view_entries: () => MEMBERS.length + count,
   ghost_entries: () => count,
-  ghosts: () => MEMBERS.length * count,
+  remaining_ghosts: () => MEMBERS.length * count,
 });
 
 export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
