@@ -239,6 +239,7 @@ export function randomStoreRun(seed: string): MeasuredRun | undefined {
     operations: run.plan.operations.map((one) => (adds.includes(one.id) ? { ...one, ...addOf(one.id) } : one)),
     probes: probes && { ...probes, channels: probes.channels.map((channel) => ({ ...channel, isSparse: true })) },
     systemData: { isCompared: true, writeOnceKeys: counts.writeOnce },
+    ...(counts.preload > 0 && { preload: { keys: counts.preload, channels: [] } }),
   };
   const analyzer = createAnalyzer(plan, 'sim', { ...protocols.analyzerDeps, protocols: STORES_AS_SYSTEMS });
   for (const line of lines) analyzer.line(line);
