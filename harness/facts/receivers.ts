@@ -70,6 +70,6 @@ export class Receivers {
   /** Like `waited`, until the member was stopped at the end of the run. */
   watched(member: number, from: number): number {
     const stoppedAt = this.#uptimes[member]?.at(-1)?.until ?? from;
-    return this.waited(member, from, Math.min(stoppedAt, this.#timeline.lastTime));
+    return this.waited(member, from, Math.min(stoppedAt, this.#timeline.finalBroadcastsAt ?? this.#timeline.lastTime));
   }
 }

@@ -135,6 +135,7 @@ export function createPlanSchema(z: typeof Zod) {
       watchMs: timeMs.optional(),
       afterDetectionMs: timeMs.optional(),
       awaitsCompleteEpoch: z.literal(true).optional(),
+      hasFinalBroadcasts: z.literal(true).optional(),
     }),
     network: z.strictObject({ latencyMs: linkMs, jitterMs: linkMs, links: perMember(baseLink).optional() }),
     idle: z

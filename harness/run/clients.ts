@@ -13,6 +13,7 @@ interface PendingOperation {
   readonly operation: PlannedOperation;
   readonly process: number;
   readonly deadline: number;
+  readonly onRejected: (() => void) | undefined;
 }
 
 export class ClientPool {
@@ -30,6 +31,7 @@ export class ClientPool {
   #processes = 0;
   #done = 0;
   #hasTimer = false;
+  #nextId: number | undefined;
 
   constructor(plan: Plan, cluster: Cluster, record: HistorySink, isUp: (member: string) => boolean) {
     this.#plan = plan;
@@ -68,13 +70,23 @@ export class ClientPool {
     this.#schedule();
   }
 
-  #invoke(operation: PlannedOperation): void {
+  /** Invokes a broadcast that is not in the plan, and returns its unique value. */
+  broadcast(member: string, channel: string, onRejected: () => void): string {
+    this.#nextId ??= this.#plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
+    const [id, atMs] = [this.#nextId++, this.#cluster.now() / NS_PER_MS];
+    const value = `${member}:${id}`;
+    this.#invoke({ id, atMs, member, workload: 'broadcast', channel, f: 'broadcast', value }, onRejected);
+    return value;
+  }
+
+  #invoke(operation: PlannedOperation, onRejected?: () => void): void {
     const { id: op, member, workload, channel, f, value } = operation;
     const process = this.#idle.get(member)?.pop() ?? this.#processes++;
     const time = this.#cluster.now();
     const planned = operation.atMs * NS_PER_MS;
     this.#record({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned });
-    this.#pending.set(op, { operation, process, deadline: time + this.#plan.operationTimeoutMs * NS_PER_MS });
+    const deadline = time + this.#plan.operationTimeoutMs * NS_PER_MS;
+    this.#pending.set(op, { operation, process, deadline, onRejected });
     if (!this.#isUp(member)) {
       // Nothing was sent, so the operation certainly did not take effect.
       this.#complete(op, { type: 'fail', error: MEMBER_DOWN }, time);
@@ -129,8 +141,9 @@ export class ClientPool {
     const pending = this.#pending.get(op);
     if (pending === undefined) return;
     this.#pending.delete(op);
-    this.#done++;
-    const { operation, process } = pending;
+    const { operation, process, onRejected } = pending;
+    if (onRejected === undefined) this.#done++;
+    else if (outcome.type === 'fail') this.#cluster.at(this.#cluster.now(), onRejected);
     const line = { time, process, op, member: operation.member, f: operation.f };
     if (outcome.type === 'ok') {
       const { value } = outcome;
