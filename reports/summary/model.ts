@@ -52,7 +52,10 @@ export interface FaultRow {
     | undefined;
 }
 
-/** `allowed`: violated outside the fault model, which is no defect, or only as expected. `unchecked`: does not apply, or could not be checked. */
+/**
+ * `allowed`: violated outside the fault model, which is no defect, or only as expected. A row also has it if the property is valid but was
+ * only partly checked; that still counts as `valid`. `unchecked`: does not apply, or could not be checked.
+ */
 export type PropertyStatus = Exclude<Verdict, 'not-applicable'> | 'allowed' | 'unchecked';
 
 export interface PropertyRow {

@@ -1,7 +1,12 @@
 /** The properties of a run, and their counts. */
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
-import { excusedViolations, isUnchecked, propertiesHeld } from '../../harness/model/verdict-display.ts';
+import {
+  excusedViolations,
+  isUnchecked,
+  propertiesHeld,
+  whyPartlyChecked,
+} from '../../harness/model/verdict-display.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
@@ -20,14 +25,16 @@ export function propertyRows(run: Pick<RunVerdict, 'verdict' | 'properties' | 'm
   const isNoted = (name: string): boolean => name === 'detection' && whyDetectionUnchecked(run) !== undefined;
   return run.properties.map((property) => {
     const { name, channel, witness, isOpen = false } = property;
-    const status = propertyStatus(property);
+    const status = whyPartlyChecked(property) === undefined ? propertyStatus(property) : 'allowed';
     const isGap = (isUntested || isOpen) && !isNoted(name);
     const isNotable = status === 'unchecked' ? isGap : status !== 'valid';
     return { name, protocol: channel, status, reason: reasonOf(property), witness, isNotable };
   });
 }
 
-function reasonOf(property: PropertyResult): string {
+export function reasonOf(property: PropertyResult): string {
+  const partly = whyPartlyChecked(property);
+  if (partly !== undefined) return `${partly}: ${property.reason}`;
   const outOfModel = outOfModelOf(property);
   return outOfModel === undefined ? property.reason : `${outOfModel.found}; not a defect: ${outOfModel.why}`;
 }

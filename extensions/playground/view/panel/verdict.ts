@@ -1,10 +1,10 @@
 /** The verdict panel. Anomalies that no guarantee covers are listed first, so that they cannot hide behind "valid". */
 
 import type { PropertyResult } from '../../../../harness/model/verdict.ts';
-import { unclaimedAnomalies } from '../../../../harness/model/verdict-display.ts';
+import { unclaimedAnomalies, whyPartlyChecked } from '../../../../harness/model/verdict-display.ts';
 import { sentence } from '../../../../harness/util/format.ts';
 import { runDisplay } from '../../../../reports/summary/guarantees.ts';
-import { outOfModelOf } from '../../../../reports/summary/out-of-scope.ts';
+import { reasonOf } from '../../../../reports/summary/properties.ts';
 import { namesOf, runSuffix } from '../fault-labels.ts';
 import { el, note } from '../page/dom.ts';
 import { PlaybackState } from '../playback-state.ts';
@@ -64,8 +64,8 @@ export function anomalyTexts(run: Recording, analysis: RecordedVerdict): readonl
 }
 
 function rowOf(property: PropertyResult, kind: RowKind): HTMLElement {
-  const outOfModel = outOfModelOf(property);
-  const finding = outOfModel === undefined ? property.reason : `${outOfModel.found}; not a defect: ${outOfModel.why}`;
+  const finding = reasonOf(property);
+  const sign = SIGNS[whyPartlyChecked(property) === undefined ? kind : 'anomaly'];
   const text = kind === 'invalid' ? (property.witness?.summary ?? finding) : finding;
-  return el('li', {}, el('b', {}, `${SIGNS[kind]} ${property.name}`), ` ${text}`);
+  return el('li', {}, el('b', {}, `${sign} ${property.name}`), ` ${text}`);
 }

@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import type { PropertyResult } from '../../harness/model/verdict.ts';
+import { badge } from '../sections/properties.ts';
+import { propertyCounts, propertyRows } from './properties.ts';
+
+it.each<[Partial<PropertyResult>, boolean]>([
+  [{}, false],
+  [{ judgedShare: 1, details: { unjudged: 0, notObliged: 0 } }, false],
+  [{ judgedShare: 0.99 }, true],
+  [{ details: { excused: 1 } }, true],
+  [{ details: { unjudged: 2 } }, true],
+  [{ details: { notObliged: 3 } }, true],
+  [{ details: { goneWithNodes: 3 } }, true],
+])('a valid property with %j lacks its tick: %s', (fields, isPartial) => {
+  const property = {
+    name: 'lost-writes',
+    verdict: 'valid',
+    reason: 'none',
+    judged: 9,
+    violations: 0,
+    ...fields,
+  } as const;
+  const run = { verdict: 'valid', properties: [property], metrics: {} } as const;
+  expect(propertyRows(run)).toMatchObject([{ status: isPartial ? 'allowed' : 'valid', isNotable: isPartial }]);
+  expect(JSON.stringify(badge(property)).includes('✓')).toBe(!isPartial);
+  expect(propertyCounts(run)).toMatchObject({ valid: 1, allowed: 0 });
+});
