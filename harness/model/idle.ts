@@ -9,6 +9,8 @@ export interface IdleBaseline {
   readonly untilMs: number;
   /** No operation precedes `untilMs`, when Go processes report their resources. Otherwise the traffic is an upper bound of the idle level. */
   readonly isQuiet?: true | undefined;
+  /** The final traffic is that among live members. Plans that predate this count all that is sent, and so excuse more. */
+  readonly isAmongLive?: true | undefined;
   /** The final levels are measured no sooner than this after the heal. */
   readonly retentionMs: number;
   /** The size of all that the operations write, which members may still store at the end. */

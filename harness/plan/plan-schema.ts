@@ -146,6 +146,7 @@ export function createPlanSchema(z: typeof Zod) {
             fromMs: timeMs,
             untilMs: timeMs,
             isQuiet: flag,
+            isAmongLive: flag,
             retentionMs: timeMs,
             dataBytes: z.number().min(0).optional(),
           })

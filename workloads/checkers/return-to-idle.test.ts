@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { claim, MEMBERS, TestHistory, type TestOptions } from '../../harness/facts/history.testkit.ts';
 import type { MessageCount } from '../../harness/model/history.ts';
 import type { ResourceUsage } from '../../harness/model/idle.ts';
+import { whyPartlyChecked } from '../../harness/model/verdict-display.ts';
 import { createReturnToIdleChecker } from './return-to-idle.ts';
 
 const channel = { name: 'gossip', role: 'dissemination' };
@@ -54,6 +55,72 @@ describe('traffic', () => {
     const channels = [{ ...channel, claims: [claim('return-to-idle', { strength: 'none' })] }];
     expect(verdictOf(historyOf(() => BUSY, { channels }))).toBeUndefined();
     expect(verdictOf(historyOf(() => BUSY, { idle: undefined }))).toBeUndefined();
+  });
+});
+
+describe('traffic among live members', () => {
+  type Counts = Record<string, MessageCount>;
+  const amongLive = { ...idle, baseline: { ...idle.baseline, isAmongLive: true } } as const;
+  const QUIET: Counts = { 'gossip.udp': IDLE, 'gossip.tcp': [40, 4000] };
+  // All messages together stay below twice the idle level.
+  const GOSSIPING: Counts = { ...QUIET, 'gossip.udp': BUSY };
+
+  /** After the baseline, each member that runs sends and receives so much in a second. At 9 s, `event` happens to n3. */
+  function runOf(sent: Counts, received: Counts, event?: 'crash' | 'leave', options: Partial<TestOptions> = {}) {
+    const history = new TestHistory({ channels: [channel], idle: amongLive, ...options });
+    for (let second = 0; second < 33; second++) {
+      if (second === 9 && event !== undefined) history.member('n3', 9000, event);
+      if (second === 10) history.phase(10_000, 'heal');
+      if (second === 13) history.phase(13_000, 'final');
+      const line = { since: second * 1e9, time: (second + 1) * 1e9, life: 1, wallAheadMs: 0, monotonicMs: 1000 };
+      for (const member of MEMBERS) {
+        const isGone = member === 'n3' && second >= 9 && event !== undefined;
+        if (isGone && event === 'crash') continue;
+        const flood: Counts = { 'gossip.udp': [900, 90_000] };
+        const counts =
+          second < 5
+            ? { sent: QUIET, received: QUIET }
+            : isGone
+              ? { sent: flood, received: flood }
+              : { sent, received };
+        history.add({ type: 'traffic', ...line, member, ...counts, dropped: {} });
+      }
+    }
+    return history;
+  }
+
+  it.each(['crash', 'leave'] as const)('is checked after a %s', (event) => {
+    expect(verdictOf(runOf(GOSSIPING, GOSSIPING, event))).toBe('invalid');
+    expect(verdictOf(runOf(GOSSIPING, QUIET, event))).toBe('valid');
+    expect(verdictOf(runOf(QUIET, GOSSIPING, event))).toBe('valid');
+  });
+
+  it('is checked after an operator step, except in an older plan', () => {
+    const faults = [
+      { id: 'step', type: 'operator', step: 'force-leave', targets: ['n3'], atMs: 6000, untilMs: 8000 },
+    ] as const;
+    const busy: Counts = { ...QUIET, 'gossip.udp': [200, 20_000] };
+    expect(verdictOf(runOf(busy, busy, undefined, { faults }))).toBe('invalid');
+    expect(verdictOf(runOf(QUIET, QUIET, undefined, { faults }))).toBe('valid');
+    expect(verdictOf(runOf(busy, busy, undefined, { faults, idle }))).toBe('not-applicable');
+  });
+
+  it('tells refused connections from messages over TCP', () => {
+    const resets: Counts = { ...QUIET, 'gossip.tcp': [200, 4000] };
+    const messages: Counts = { ...QUIET, 'gossip.tcp': [200, 20_000] };
+    expect(verdictOf(runOf(resets, resets, 'crash'))).toBe('not-applicable');
+    expect(verdictOf(runOf(resets, resets))).toBe('invalid');
+    expect(verdictOf(runOf(messages, messages, 'crash'))).toBe('invalid');
+  });
+
+  it('makes the property partly checked if it is excused', () => {
+    const resets: Counts = { ...QUIET, 'gossip.tcp': [200, 4000] };
+    const partly = (counts: Counts) =>
+      report(runOf(counts, counts, 'crash'), 33, 2)
+        .check(createReturnToIdleChecker)
+        .map((result) => [result.verdict, whyPartlyChecked(result) !== undefined]);
+    expect(partly(resets)).toEqual([['valid', true]]);
+    expect(partly(QUIET)).toEqual([['valid', false]]);
   });
 });
 

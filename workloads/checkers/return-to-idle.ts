@@ -39,9 +39,13 @@ function check(context: CheckContext): PropertyResult {
   const isUndecided = all.some(({ excesses }) => excesses.length > 0);
   const gap = isUndecided ? 'the run ended before all levels had to be back' : traffic.whyUnchecked;
   const judged = passed.reduce((sum, { checked }) => sum + checked, 0);
-  const reason = [...passed.map(({ text }) => text), ...(gap === undefined ? [] : [gap])].join('; ');
   const verdict = judged === 0 || isUndecided ? 'not-applicable' : 'valid';
-  return { name: RETURN_TO_IDLE, verdict, reason, judged, violations: 0, ...(details && { details }) };
+  const isPartial = verdict === 'valid' && gap !== undefined;
+  const unjudged = idlingChannels(context).length - traffic.checked;
+  const gapText = isPartial ? `the traffic of ${plural(unjudged, 'protocol')} was not checked: ${gap}` : gap;
+  const reason = [...passed.map(({ text }) => text), ...(gapText === undefined ? [] : [gapText])].join('; ');
+  const result = { name: RETURN_TO_IDLE, verdict, reason, judged, violations: 0 } as const;
+  return isPartial ? { ...result, details: { ...details, unjudged } } : { ...result, ...(details && { details }) };
 }
 
 /** Returns the result for one or more excesses. */

@@ -23,7 +23,7 @@ export interface Assessment {
   /** How many protocols or processes were compared with their limits. */
   readonly checked: number;
   readonly excesses: readonly Excess[];
-  /** Why others were not. */
+  /** Why others were not, or only in part. */
   readonly whyUnchecked?: string | undefined;
 }
 
@@ -63,7 +63,7 @@ export function baselineOf(context: CheckContext): IdleBaseline | string {
   if (plan.closing.healAtMs < baseline.untilMs) return 'the load ended before the idle level was measured';
   if (conditions.n > 1 && conditions.n - (conditions.added?.length ?? 0) < 2)
     return 'the cluster began with one member';
-  if (plan.closing.core !== undefined) return 'the plan does not heal all members';
+  if (plan.closing.core !== undefined && !baseline.isAmongLive) return 'the plan does not heal all members';
   if (conditions.byzantine.length > 0) return 'Byzantine members can keep the others busy';
   if (formedAtMs(context, baseline) > baseline.untilMs - 1000)
     return 'the formed cluster did not run for a second before the first fault';
