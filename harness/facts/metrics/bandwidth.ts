@@ -2,9 +2,10 @@
 import { isMutation } from '../../model/workload.ts';
 import { type BandwidthLog, BYTE_COUNTS, type ScopeTraffic } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
+import { finalWindows } from '../idle/traffic-level.ts';
 import { channelOf } from '../traffic.ts';
 import { ADAPTATION_METRICS } from './declarations/adaptation.ts';
-import { busiestKey, MIN_IDLE_SECONDS, meanKey, peakKey, RATE_KEYS } from './declarations/bandwidth.ts';
+import { busiestKey, MIN_IDLE_SECONDS, meanKey, peakKey, RATE_KEYS, SETTLED_KEY } from './declarations/bandwidth.ts';
 import type { MetricSink } from './sink.ts';
 
 const MS = 1e6;
@@ -16,6 +17,7 @@ export function measureBandwidth(sink: MetricSink, context: CheckContext): void 
   const log = isCounted ? bandwidth : undefined;
   log?.flush();
   if (log !== undefined) measureRates(sink, context, log);
+  if (isCounted) measureSettledRate(sink, context);
   measureBootstrap(sink, context, log);
   measureOverhead(sink, context, isCounted);
   for (const { name } of ADAPTATION_METRICS) sink.notDue(name, 'no member adapted its parameters');
@@ -39,6 +41,17 @@ function measureRates(sink: MetricSink, { facts, timeline }: CheckContext, log: 
   if (log.firstDataOperationAt === Number.POSITIVE_INFINITY) notDue('load', 'no client read or wrote data');
   else if (log.firstDataOperationAt < MIN_IDLE_SECONDS * 1000 * MS) notDue('idle', 'clients read or wrote data');
   for (const [scope, traffic] of scopes) setRates(sink, scope === '' ? '' : `${scope}/`, traffic);
+}
+
+function measureSettledRate(sink: MetricSink, context: CheckContext): void {
+  const { traffic } = context.facts;
+  // A part of a second may fall between two rounds of gossip.
+  const rates = finalWindows(context, 1, 0.9).map((window) => {
+    const counts = [...traffic.kinds.keys()].map((kind) => traffic.amongLive(kind, window).messages);
+    return counts.reduce((total, count) => total + count, 0) / traffic.liveSeconds(window);
+  });
+  if (rates.length === 0) sink.notDue(SETTLED_KEY, 'the run ended within a second of its last fault');
+  else sink.set(SETTLED_KEY, Math.min(...rates));
 }
 
 function setRates(sink: MetricSink, prefix: string, traffic: ScopeTraffic): void {

@@ -56,6 +56,7 @@ export const BANDWIDTH_CALIBRATIONS: readonly Calibration[] = [
       forming_bytes_per_member: 4 * 100,
       messages_per_member_second: (9 * 5) / (5 - BOOT_S),
       'idle/messages_per_member_second': 9,
+      settled_messages_per_member_second: 9,
       ...rates('bytes', 5, even(PAYLOAD), 'idle/'),
       ...rates('wire_bytes', 5, even(WIRE), 'idle/'),
       ...rates('received_bytes', 5, even(PAYLOAD), 'idle/'),
@@ -103,6 +104,12 @@ export const BANDWIDTH_CALIBRATIONS: readonly Calibration[] = [
       ...rates('received_bytes', 0, [600 + (3 * 3000) / 4, 600 + 3000, 600 + 3000], 'during:kill/'),
       'idle/peak_bytes_per_second': PAYLOAD,
     },
+  },
+  {
+    name: 'once n5 is gone, 6 of 8 heartbeats and 3 of 4 streams are among live members',
+    protocol: 'exact-traffic',
+    flags: ['--scale', '-1'],
+    truths: { settled_messages_per_member_second: 6 + 3 / 4 },
   },
   {
     name: 'one round of heartbeats of 46 bytes forms the cluster; 40 follow in each second',

@@ -106,7 +106,29 @@ function recountRatios(run: Run, tally: Tally): void {
   }
 }
 
+function recountSettledRate(run: Run, tally: Tally): void {
+  const finalAt = run.lines('phase').find(({ phase }) => phase === 'final')?.time ?? Infinity;
+  const { timeoutMs = 0, baseline } = run.plan.idle ?? {};
+  const settledAt = Math.max(finalAt, run.loadEnd + (baseline?.retentionMs ?? 0) * MS);
+  const faultsEnd = Math.min(run.loadEnd, Math.max(0, ...run.faults.map(({ until }) => until)));
+  const first = Math.max(Math.round(faultsEnd / SECOND), Math.floor(settledAt / SECOND) - 3);
+  const live = Math.max(1, run.boots.filter(({ until }) => until === Infinity).length);
+  const rates: number[] = [];
+  for (let second = first; second * SECOND <= Math.min(run.end, settledAt + timeoutMs * MS - SECOND); second++) {
+    const lines = run.lines('traffic').filter(({ member, since, time }) => {
+      const middle = (since + time) / 2;
+      return Math.floor(middle / SECOND) === second && run.bootAt(member, middle) !== undefined;
+    });
+    const total = (direction: Direction, kind: string) => sum(lines.map((line) => line[direction][kind]?.[0] ?? 0));
+    const kinds = unique(lines.flatMap(({ sent }) => Object.keys(sent)));
+    const messages = sum(kinds.map((kind) => Math.min(total('sent', kind), total('received', kind))));
+    if (seconds(lines) >= 0.9 * live) rates.push(messages / seconds(lines));
+  }
+  if (rates.length > 0) tally.set('settled_messages_per_member_second', Math.min(...rates));
+}
+
 export function recountBandwidth(run: Run, tally: Tally): void {
+  recountSettledRate(run, tally);
   const formed = formedAt(run);
   if (formed !== undefined) recountBootstrap(run, tally, formed);
 

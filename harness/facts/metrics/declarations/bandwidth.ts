@@ -7,6 +7,7 @@ export const MIN_IDLE_SECONDS = 10;
 export const meanKey = (count: ByteCount | 'messages'): string => `${count}_per_member_second`;
 export const busiestKey = (count: ByteCount): string => `busiest_${count}_per_second`;
 export const peakKey = (count: ByteCount): string => `peak_${count}_per_second`;
+export const SETTLED_KEY = 'settled_messages_per_member_second';
 export const RATE_KEYS = [
   meanKey('messages'),
   ...BYTE_COUNTS.flatMap((count) => [meanKey(count), busiestKey(count), peakKey(count)]),
@@ -140,6 +141,21 @@ export const BANDWIDTH_METRICS: readonly MetricSpec[] = [
     resolution: { text: INTERVAL + PROBES, relative: 0.1 },
     changed: `${WHOLE_LOAD}.`,
     compared: [{ least: 0.1 }],
+  }),
+  number(SETTLED_KEY, 'messages/s', [], {
+    title: 'message rate after the heal',
+    doc: 'Messages among live members per member and second, in the quietest second at the end of the run; for a real system, packets.',
+    sample:
+      'the minimum over windows of 1 s (doubled until the run has at most 1,024). A window has the `traffic` lines whose midpoint is in it, of members that are ' +
+      'then up, not leaving and not permanently isolated. Its value is the lesser of their messages in `sent` and in `received`, summed over the kinds, divided by their total duration. ' +
+      'Windows start with the third before that of the final read (or of the end of `idle.baseline.retentionMs` after the heal, if later), but not before the last fault ' +
+      'or, if earlier, the load has ended, rounded to a window. They end by `idle.timeoutMs` after that read or retention. One counts if its lines cover 90% of it for ' +
+      'as many members as are live at the end; not due if none does',
+    resolution: {
+      text: `${INTERVAL}. Timers with a longer period may not fire in the quietest one. TCP resets from the host of a member that is gone count as received`,
+      relative: 0.25,
+    },
+    compared: [{ least: 3, mayLackBaseline: true }],
   }),
   number('messages_per_operation', 'ratio', ['channel'], {
     title: 'messages per operation',

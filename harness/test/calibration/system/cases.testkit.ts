@@ -4,7 +4,7 @@ import { PROPAGATION } from './data.testkit.ts';
 import { MEMBERS, type Truths } from './event-log.testkit.ts';
 import { KEYS } from './keys.testkit.ts';
 import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, VICTIM } from './membership.testkit.ts';
-import { REDUNDANCY, TRAFFIC } from './traffic.testkit.ts';
+import { REDUNDANCY, SETTLED, TRAFFIC } from './traffic.testkit.ts';
 
 export interface SystemCalibration {
   readonly flags: readonly string[];
@@ -21,7 +21,7 @@ const ghosts = (count: number): Truths => ({
 });
 
 export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
-  { flags: [], isFlawed: true, truths: { ...ALWAYS, ...ghosts(1) } },
+  { flags: [], isFlawed: true, truths: { ...ALWAYS, ...ghosts(1), ...SETTLED } },
   {
     flags: ['--partition', '--loss', '0.1'],
     isFlawed: false,

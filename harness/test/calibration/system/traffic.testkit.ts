@@ -53,6 +53,16 @@ export const TRAFFIC: Truths = {
     countOf(log, 'sent') / log.operations.filter(({ response }) => response.f !== 'read').length,
 };
 
+/** The quietest second lies between the quietest of the run's last lines, of any member, and their mean. */
+export const SETTLED: Truths = {
+  settled_messages_per_member_second: (log) => {
+    const finalAt = log.lines('phase').find(({ phase }) => phase === 'final')?.time ?? 0;
+    const last = log.lines('traffic').filter(({ since, time }) => time > finalAt - 4e9 && time - since > 0.9e9);
+    const rates = last.map((line) => rate(log, 'received', [line], () => 1));
+    return [Math.min(...rates), sum(rates) / rates.length];
+  },
+};
+
 export const REDUNDANCY: Truths = {
   redundancy: (log) =>
     countOf(log, 'received') / log.events('apply').filter(({ origin, member }) => origin !== member).length,
