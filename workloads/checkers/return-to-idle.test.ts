@@ -99,10 +99,11 @@ describe('traffic among live members', () => {
     const faults = [
       { id: 'step', type: 'operator', step: 'force-leave', targets: ['n3'], atMs: 6000, untilMs: 8000 },
     ] as const;
+    const conditions = { effects: [{ ...faults[0], fault: 'step', operatorStep: 'force-leave' }] };
     const busy: Counts = { ...QUIET, 'gossip.udp': [200, 20_000] };
-    expect(verdictOf(runOf(busy, busy, undefined, { faults }))).toBe('invalid');
-    expect(verdictOf(runOf(QUIET, QUIET, undefined, { faults }))).toBe('valid');
-    expect(verdictOf(runOf(busy, busy, undefined, { faults, idle }))).toBe('not-applicable');
+    expect(verdictOf(runOf(busy, busy, undefined, { faults, conditions }))).toBe('invalid');
+    expect(verdictOf(runOf(QUIET, QUIET, undefined, { faults, conditions }))).toBe('valid');
+    expect(verdictOf(runOf(busy, busy, undefined, { faults, conditions, idle }))).toBe('not-applicable');
   });
 
   it('tells refused connections from messages over TCP', () => {
