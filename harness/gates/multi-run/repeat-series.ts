@@ -74,7 +74,7 @@ export interface SeriesExperiment
 }
 
 /** With a higher CPU wait, the noise would hide even a large change between the two runs of a pair. */
-const MAX_PAIRED_CPU_WAIT = 0.35;
+const MAX_PAIRED_CPU_WAIT = 0.5;
 
 /**
  * Whether a run on an overloaded host is kept. An expected failure does not decide a run. Both runs of a pair meet the same load, so such a

@@ -84,6 +84,9 @@ export async function runExperiment<A extends Arm, Result>(experiment: AnyExperi
   }
 }
 
+/** About as long as a cluster's start, its response to a fault, or its final reads. */
+const STAGGER_MS = 2500;
+
 type Outcome<Result> = ExecutedRun<Result> & { readonly isInvalid?: boolean };
 type Measured<A, Result> = Attempt & { readonly arm: A; readonly result: Result };
 
@@ -117,6 +120,7 @@ class Runner<A extends Arm, Result> {
         rounds: order(range(done + 1, runs)),
         signal: this.#signal,
         host: this.#host,
+        staggerMs: STAGGER_MS,
         concurrencyOf: ({ target }) => executor?.threads ?? concurrencyOf(target, parallel),
         hasRoom: ({ target }) => target.cluster === 'sim' || this.#host.admission.hasRoom(),
         reuse: (arm, run) => reused.get(arm)?.get(run),

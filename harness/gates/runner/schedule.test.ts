@@ -95,9 +95,10 @@ it('keeps an overloaded run whose result is conclusive', async () => {
   expect((await schedule({ runs: 1 }, () => ({ ...OVERLOADED, isConclusive: true }))).starts).toBe('a1@0');
 });
 
-it('keeps a pair side by side if its overloaded runs count', async () => {
-  const { starts } = await schedule({ arms, runs: 3, parallel: 2 }, () => ({ ...OVERLOADED, isConclusive: true }));
-  expect(starts).toBe('a1@0 b1@0 b2@1 a2@1 a3@2 b3@2');
+it('keeps a pair side by side, but staggered, if its overloaded runs count', async () => {
+  const options = { arms, runs: 3, parallel: 2, staggerMs: 1000, tookMs: () => 10_000 };
+  const { starts } = await schedule(options, () => ({ ...OVERLOADED, isConclusive: true }));
+  expect(starts).toBe('a1@0 b1@0 b2@10 a2@11 a3@21 b3@22');
 });
 
 it('starts no round or retry that would exceed the time budget', async () => {

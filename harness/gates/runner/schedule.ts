@@ -31,6 +31,8 @@ export interface Schedule<Arm, Result extends Attempt> {
   concurrencyOf(arm: Arm): number;
   /** Whether the host carries more. Not asked if no run is under way. */
   hasRoom(arm: Arm): boolean;
+  /** Once the host has been overloaded, the runs of a round start this far apart, so that their bursts of work do not coincide. */
+  readonly staggerMs?: number;
   /** Returns the result of a run that need not be executed. */
   reuse(arm: Arm, round: number): Result | undefined;
   /** Resolves to undefined if aborted. */
@@ -145,11 +147,12 @@ class Scheduler<Arm, Result extends Attempt> {
     if (running.size > 0 && (running.size + group.length > limit || !hasRoom(next.arm))) return false;
     const entry = this.#unreported.find(({ round }) => round === next.round);
     if (entry !== undefined) entry.startMs ??= performance.now();
-    for (const task of group) {
+    const { staggerMs = 0 } = this.#host.decreases > 0 ? this.#schedule : {};
+    for (const [place, task] of group.entries()) {
       this.#queue.splice(this.#queue.indexOf(task), 1);
       this.#running.add(task);
       running.set(task, concurrencyOf(task.arm));
-      void this.#execute(task)
+      void this.#execute(task, place * staggerMs)
         .catch((error: unknown) => this.#failure.abort(error))
         .finally(() => {
           this.#running.delete(task);
@@ -160,10 +163,10 @@ class Scheduler<Arm, Result extends Attempt> {
     return true;
   }
 
-  async #execute(task: Task<Arm, Result>): Promise<void> {
+  async #execute(task: Task<Arm, Result>, delayMs: number): Promise<void> {
     const { run, onError, log } = this.#schedule;
     // Yield to the event loop: short simulations never do, so Ctrl-C would be handled only after the last one.
-    await new Promise((resolve) => setImmediate(resolve));
+    await new Promise((resolve) => (delayMs > 0 ? setTimeout(resolve, delayMs) : setImmediate(resolve)));
     if (this.#signal.aborted) return;
     const [startMs, decreases, wasAlone] = [performance.now(), this.#host.decreases, this.#host.limit < 2];
     const outcome: Task<Arm, Result>['outcome'] = await run(task.arm, task.round, this.#signal).then(
