@@ -30,12 +30,7 @@ export function outagesOf<Cause>(
   const tally = new OutageTally(attribution);
   const planned = context.plan.probes;
   const start = planned === undefined ? 0 : probesStartMs(context.plan, planned) * MS;
-  const stalls = mergeIntervals([...context.timeline.stalls]);
-  // Probes that may have waited only for the host's CPU count for the upper bound alone.
-  const isConclusive = (streak: Streak): boolean =>
-    streak.served ||
-    streak.until - streak.from > MAX_STALLED_NS ||
-    !stalls.some(([from, until]) => contains({ from, until }, streak));
+  const isConclusive = conclusiveStreaks(context);
   for (const each of evidence) {
     const { channel, probes } = each;
     const { isSparse, keys = 1 } = planned?.channels.find((one) => one.channel === channel) ?? {};
@@ -69,6 +64,15 @@ export function outagesOf<Cause>(
     }
   }
   return tally;
+}
+
+/** Probes that may have waited only for the host's CPU count for the upper bound alone. */
+export function conclusiveStreaks({ timeline }: CheckContext): (streak: Streak) => boolean {
+  const stalls = mergeIntervals([...timeline.stalls]);
+  return (streak) =>
+    streak.served ||
+    streak.until - streak.from > MAX_STALLED_NS ||
+    !stalls.some(([from, until]) => contains({ from, until }, streak));
 }
 
 function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak): boolean {

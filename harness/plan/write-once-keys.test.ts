@@ -12,6 +12,7 @@ function planned(steps: readonly (readonly [atMs: number, f: string, key: string
     channels: [{ name: 'store', protocol: 'store', system: true }],
     workloads: [{ name: 'register', channel: 'store' }],
     operations: steps.map(([atMs, f, key], id) => ({ id, atMs, f, workload: 'register', value: { key } })),
+    seed: '1',
     faults: [KILL],
     systemData: { isCompared: true },
     ...changes,
@@ -20,11 +21,13 @@ function planned(steps: readonly (readonly [atMs: number, f: string, key: string
   return { keys: operations.map(({ value }) => (value as { key: string }).key), count: systemData?.writeOnceKeys };
 }
 
-it('never overwrites a cold key that was written around a fault, except by a concurrent write', () => {
-  const times = [1000, 3000, 3002, 6000, 9000, 12_000];
-  const writes = times.map((atMs) => [atMs, 'write', 'k7'] as const);
-  expect(planned([...writes, [13_000, 'read', 'k7']]).keys).toEqual(['k7', 'k7', 'k7', 'k7w3', 'k7w4', 'k7w4', 'k7w4']);
-  expect(planned(times.map((atMs) => [atMs, 'write', 'k0'])).keys).toEqual(times.map(() => 'k0'));
+it('keeps a write of a cold key from before or during the faults, and adds no key', () => {
+  const writes = [1000, 3000, 3002, 6000, 9000].map((atMs) => [atMs, 'write', 'k7'] as const);
+  const outcomes = Array.from({ length: 30 }, (_, seed) =>
+    planned([...writes, [13_000, 'read', 'k7']], { seed: `${seed}` }).keys.join(' '),
+  );
+  expect([...new Set(outcomes)].sort()).toEqual(['k7 k1 k1 k1 k1 k7', 'k7 k7 k7 k1 k1 k7', 'k7 k7 k7 k7 k1 k7']);
+  expect(planned(writes.map(([atMs]) => [atMs, 'write', 'k0'])).keys).toEqual(writes.map(() => 'k0'));
 });
 
 it('stores no keys where they would distort the bandwidth, or the system wants no extra requests', () => {

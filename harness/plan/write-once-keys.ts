@@ -1,16 +1,17 @@
 /** Makes the writes to a real system leave evidence of a loss, which a later write of the same key would erase. */
+
+import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
-import { CONFLICT_WINDOW_MS, isHotKey } from '../../workloads/register.ts';
+import { CONFLICT_WINDOW_MS, hotKeyFor, isHotKey } from '../../workloads/register.ts';
 import { initialSize } from '../model/added-members.ts';
 import { declarationOf } from '../model/declarations.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { maxPreloadKeys } from '../model/preload.ts';
+import { randomAt, streamKeyOf } from '../util/rng.ts';
 
 /** With 8 keys per member, a member owns none of them in one of 3,000 runs. Each key adds to the state that a system may gossip. */
 const [KEYS_PER_MEMBER, MIN_KEYS, MAX_KEYS] = [8, 48, 512];
-/** A fault also endangers the writes that were not yet replicated when it began. */
-const LEAD_MS = 2000;
 
 /** A run without faults measures bandwidth, so it gets no keys. Nor does a system that wants no probes. */
 export function withWriteOnceKeys(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
@@ -25,20 +26,26 @@ export function withWriteOnceKeys(plan: Plan, protocols: readonly AnyDeclaration
   return { ...plan, systemData: { ...systemData, writeOnceKeys }, operations: withoutOverwrites(plan) };
 }
 
-/** Once a cold key has been written around a fault, the load moves on to a fresh key in its place. No operation is added. */
-function withoutOverwrites({ operations, faults }: Plan): PlannedOperation[] {
-  const current = new Map<string, { readonly key: string; readonly keptAtMs?: number | undefined }>();
+/**
+ * Keeps one write of each cold key, drawn from those until the last fault ends, by sending its later writes to a hot key. No operation and
+ * no key is added, so the state is as large as without this.
+ */
+function withoutOverwrites({ operations, faults, seed }: Plan): PlannedOperation[] {
+  const coldKeyOf = ({ workload, f, value }: PlannedOperation): string | undefined => {
+    const { key } = (value ?? {}) as { readonly key?: string };
+    return workload === 'register' && f === 'write' && key !== undefined && !isHotKey(key) ? key : undefined;
+  };
+  const faultsEndMs = faults.reduce((last, { untilMs }) => Math.max(last, untilMs), 0);
+  const timesByKey = new Map<string | undefined, number[]>();
+  for (const each of operations) if (each.atMs <= faultsEndMs) addTo(timesByKey, coldKeyOf(each), each.atMs);
+  const stream = streamKeyOf(seed, 'write-once');
+  const keptAtMs = new Map(
+    [...timesByKey].map(([key, times], index) => [key, times[Math.floor(randomAt(stream, index) * times.length)]]),
+  );
   return operations.map((operation) => {
-    const { id, workload, f, atMs } = operation;
-    const { key: planned } = (operation.value ?? {}) as { readonly key?: string };
-    if (workload !== 'register' || planned === undefined || isHotKey(planned)) return operation;
-    let { key, keptAtMs = Infinity } = current.get(planned) ?? { key: planned };
-    if (f === 'write') {
-      // Concurrent writes stay on one key.
-      if (atMs > keptAtMs + CONFLICT_WINDOW_MS) key = `${planned}w${id}`;
-      const isAtRisk = faults.some((fault) => fault.atMs - LEAD_MS <= atMs && atMs <= fault.untilMs);
-      current.set(planned, { key, keptAtMs: isAtRisk ? atMs : undefined });
-    }
-    return key === planned ? operation : { ...operation, value: { ...(operation.value as object), key } };
+    const key = coldKeyOf(operation);
+    // Concurrent writes stay on one key.
+    if (key === undefined || operation.atMs <= (keptAtMs.get(key) ?? Infinity) + CONFLICT_WINDOW_MS) return operation;
+    return { ...operation, value: { ...(operation.value as object), key: hotKeyFor(key) } };
   });
 }

@@ -85,7 +85,7 @@ export function probesText({ probes }: ClientSummary, { systemData }: Pick<Plan,
   const requests = [
     probes?.addsTraffic && 'outage probes',
     mayForwardReads && 'reads that time writes',
-    systemData?.writeOnceKeys && `gossiping ${plural(systemData.writeOnceKeys, 'write-once key')}`,
+    systemData?.writeOnceKeys && 'the state of write-once keys',
   ].flatMap((text) => text || []);
   const parts = [
     probes && probes.members < probes.of && `${probes.members} of ${formatNumber(probes.of)} members were probed`,

@@ -35,9 +35,11 @@ exec ${program} "$@"
 `;
 
 function readPackets(directory: string, address: string): Packet[] {
-  const pattern = /^([\d.]+) .* length (\d+): ([\d.]+)\.\d+ > [\d.]+: (?:tcp|UDP, length) (\d+)$/gm;
+  // The first fragment of a datagram states its whole payload, and the others have no ports.
+  const pattern =
+    /^([\d.]+) .* length (\d+): (\d+(?:\.\d+){3})[\d.]* > [\d.]+: (?:(?:tcp|UDP,(?: bad)? length) (\d+)|ip-proto-17|udp)/gm;
   return [...readFileSync(join(directory, address), 'utf8').matchAll(pattern)].map(
-    ([, at, frame, source, payload]) => ({
+    ([, at, frame, source, payload = 0]) => ({
       at: Number(at),
       isSent: source === address,
       wire: Number(frame) - ETHERNET_HEADER,

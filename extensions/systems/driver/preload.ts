@@ -105,7 +105,8 @@ export async function writeOnce(
   return written;
 }
 
-async function operate(client: Pick<MemberClient, 'operate'>, f: string, value: Data): Promise<Outcome> {
+/** Never rejects. */
+export async function operate(client: Pick<MemberClient, 'operate'>, f: string, value: Data): Promise<Outcome> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<Outcome>((resolve) => {
     timer = setTimeout(() => resolve({ type: 'info', error: `no response within ${TIMEOUT_MS / 1000} s` }), TIMEOUT_MS);

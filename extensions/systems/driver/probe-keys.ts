@@ -1,10 +1,18 @@
 /** Names the keys that availability probes use in a real system. No workload uses these names. */
+
+import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import type { MemberClient } from '../../../harness/model/system.ts';
+import { operate } from './preload.ts';
 
 /** Enough to hit a shard that has a thousandth of the keys. */
 const CANDIDATES = 10_000;
+const FIRST_KEY = 'probe0';
+/** Enough that one of these writes falls between two rounds of gossip. */
+export const TRIAL_VALUES = Array.from({ length: 8 }, (_, index) => `trial${index}`);
 
 export class ProbeKeys {
+  /** Every member stores every key. One key then stands for all, and more would add to a state that is often gossiped whole. */
+  isReplicated = false;
   /** The keys that probes may have written, without the run's prefix. */
   readonly written = new Set<string>();
   readonly #prefix: string;
@@ -17,8 +25,24 @@ export class ProbeKeys {
 
   /** Returns the key with this number, without the run's prefix. `client` must have read a view. */
   nameOf(key: number, client: MemberClient): string {
+    if (this.isReplicated) return FIRST_KEY;
     if (this.#byShard.length === 0 && client.ownerOf !== undefined) this.#byShard = this.#choose(client);
     return this.#byShard[key % this.#byShard.length] ?? `probe${key}`;
+  }
+
+  /** A write that at first only its own member returns spreads by gossip. In a sharded store, other members ask the key's owner. */
+  async detectReplication(clients: readonly MemberClient[]): Promise<void> {
+    if (clients.length < 2 || clients.some(({ ownerOf }) => ownerOf !== undefined)) return;
+    this.isReplicated = clients.every(({ holdsAllData }) => holdsAllData === true);
+    const key = this.#prefix + FIRST_KEY;
+    this.written.add(FIRST_KEY);
+    for (const [index, value] of TRIAL_VALUES.entries()) {
+      const writer = clients[index % clients.length] as MemberClient;
+      if (this.isReplicated || (await operate(writer, 'write', { key, value })).type !== 'ok') return;
+      const reads = await Promise.all(clients.map((client) => operate(client, 'read', { key })));
+      const returned = reads.map((read) => read.type === 'ok' && fieldsOf(read.value).value === value);
+      this.isReplicated = reads.every((read, at) => read.type === 'ok' && returned[at] === (clients[at] === writer));
+    }
   }
 
   #choose(client: MemberClient): string[] {

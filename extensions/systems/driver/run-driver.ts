@@ -22,7 +22,7 @@ import { MemberLists } from './member-lists.ts';
 import { MemberProxy, nameProblem } from './member-proxy.ts';
 import { createStepRunner } from './operators.ts';
 import { type PreloadResponse, type PreloadResult, preloadKeys, writeOnce } from './preload.ts';
-import { ProbeKeys } from './probe-keys.ts';
+import { ProbeKeys, TRIAL_VALUES } from './probe-keys.ts';
 import { PublishedValues } from './published-values.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
@@ -188,13 +188,16 @@ export class RunDriver {
     };
   }
 
-  async preload({ preload, writeOnce: keys }: StoredKeyCounts): Promise<void> {
-    const members = this.#initialMembers.slice(0, keys > 0 ? MAX_CHECKED_MEMBERS : 1);
+  async preload({ preload, writeOnce: planned }: StoredKeyCounts): Promise<void> {
+    const members = this.#initialMembers.slice(0, planned > 0 ? MAX_CHECKED_MEMBERS : 1);
     const clients = members.map((member) => this.#system.connect(member));
     // A client of an adapter in another process has its methods only after its first response.
     await Promise.all(clients.map((client) => client.view().catch(() => undefined)));
     if (preload > 0) this.#preloaded = await preloadKeys(clients[0] as MemberClient, preload);
-    for (const deliveries of this.#deliveries.values()) deliveries.ignore(PROBE_VALUE);
+    for (const deliveries of this.#deliveries.values())
+      for (const value of [PROBE_VALUE, ...TRIAL_VALUES]) deliveries.ignore(value);
+    if (planned > 0) await this.#probeKeys.detectReplication(clients);
+    const keys = this.#probeKeys.isReplicated ? 0 : planned;
     for (let index = 0; index < keys; index++) this.#probeKeys.written.add(writeOnceKey(index));
     const stored = {
       writeOnce: await writeOnce(clients, keys, this.#keyPrefix),

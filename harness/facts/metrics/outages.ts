@@ -4,6 +4,7 @@ import type { ProbesLine } from '../../model/history.ts';
 import type { ClientSummary, Failures, Outage } from '../../model/verdict.ts';
 import type { CheckContext } from '../checker.ts';
 import { VIEW_OPERATION } from '../clients.ts';
+import { conclusiveStreaks } from '../outage-paths.ts';
 import { runningIntervals } from '../outages.ts';
 import { PATIENCE_NS } from '../streaks.ts';
 import type { Intervals } from '../timeline.ts';
@@ -40,7 +41,12 @@ export function measureOutages(sink: MetricSink, context: CheckContext, clients:
   }
 }
 
-function measureShare(sink: MetricSink, { facts: { probes }, timeline }: CheckContext): void {
+function measureShare(sink: MetricSink, context: CheckContext): void {
+  const {
+    timeline,
+    facts: { probes },
+  } = context;
+  const isConclusive = conclusiveStreaks(context);
   if (probes.length === 0) sink.notDue('outage_share', 'no key was probed');
   const byType = new Map<string, ProbesLine[]>();
   for (const line of probes) addTo(byType, `${line.channel} ${line.f}`, line);
@@ -52,6 +58,7 @@ function measureShare(sink: MetricSink, { facts: { probes }, timeline }: CheckCo
     const watchedAt = coverageOf([...paths.values()].flatMap((member) => running.get(member) ?? []));
     const failures = lines
       .filter(({ served, from, until }) => !served && until - from > PATIENCE_NS)
+      .filter(isConclusive)
       .flatMap(({ member, from, until }) =>
         (running.get(member) ?? []).map(([start, stop]) => [Math.max(from, start), Math.min(until, stop)] as const),
       )

@@ -71,7 +71,7 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
     doc: 'The largest fraction of the probed keys whose reads, or whose writes, failed at the same time.',
     sample:
       'the paths (see write_outage_ms) of one type of probe at the members that are up and not paused when a path begins to fail. A path ' +
-      'fails during each of its streaks of failed probes that lasts more than 250 ms',
+      'fails during each of its streaks of failed probes that lasts more than 250 ms, or 2 s while the host stalled',
     resolution: {
       text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system.',
       absolute: 0.25,

@@ -58,7 +58,11 @@ export class EventLog {
   readonly #events: Event<keyof Fields>[];
 
   constructor(directory: string, history: readonly HistoryLine[]) {
-    this.#history = history;
+    // The final broadcasts count for no metric.
+    const finalRead = history.findLastIndex((line) => line.type === 'phase' && line.phase === 'final');
+    const end = history.findIndex((line, index) => index > finalRead && line.type === 'invoke');
+    this.#history = end < 0 ? history : history.slice(0, end);
+    const endAt = (history[end]?.time ?? Infinity) / MS;
     this.#events = readdirSync(directory)
       .filter((file) => file.endsWith('.jsonl'))
       .flatMap((file) => readFileSync(join(directory, file), 'utf8').trim().split('\n'))
@@ -66,7 +70,9 @@ export class EventLog {
       .sort((a, b) => a.at - b.at);
     const [origin, latest] = this.#findOrigin();
     this.errorMs = latest - origin;
-    this.#events = this.#events.map((event) => ({ ...event, at: event.at - origin }));
+    this.#events = this.#events
+      .map((event) => ({ ...event, at: event.at - origin }))
+      .filter(({ at }) => at < endAt - this.errorMs);
     const unmatched = new Set(this.events('response'));
     this.operations = this.lines('invoke').flatMap((invoke) => {
       const response = [...unmatched].find((each) => each.at >= invoke.time / MS && isResponseTo(invoke, each));
