@@ -8,6 +8,8 @@ import type { OmittedSlo, ProposedSlo } from './propose-slos.ts';
 /** A count is stable if its highest value is within this factor of the median, plus the slack of a small count. */
 const [FACTOR, SLACK] = [2, 2];
 
+export const ZERO_COMMENT = 'measured 0 in';
+
 const countsOf = (name: string, runs: readonly Measurements[]): number[] =>
   runs.flatMap(({ amounts }) => amounts?.[name]?.[0] ?? []);
 
@@ -16,7 +18,7 @@ export function proposeZeros(runs: readonly Measurements[]): ProposedSlo[] {
   return [...AMOUNT_SPECS.keys()].flatMap((name) => {
     const counts = countsOf(name, runs);
     if (counts.length === 0 || counts.some(Boolean)) return [];
-    return { name, threshold: '<= 0', comment: `measured 0 in ${plural(counts.length, 'run')}` };
+    return { name, threshold: '<= 0', comment: `${ZERO_COMMENT} ${plural(counts.length, 'run')}` };
   });
 }
 

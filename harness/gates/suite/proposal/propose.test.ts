@@ -139,5 +139,7 @@ test('a failure that no scenario had is ruled out in all of them', () => {
     ['lost_keys <= 0', 'stale_reads <= 0 in 2 of 3 runs', 'detection_ms.p50 < 2s in 2 of 3 runs'],
     ['lost_keys <= 0'],
   ]);
+  const remeasured = withProposals(written, parseSuite(written, 'hearsay.yaml'), new Map(), []);
+  expect(parseSuite(remeasured, 'hearsay.yaml').scenarios.flatMap(({ sharedSlos }) => sharedSlos)).toEqual([]);
   expect(evaluateProposed(shared, [counting(0, 0), counting(1, 0)], LOADED)).toMatchObject([{ status: 'missed' }]);
 });

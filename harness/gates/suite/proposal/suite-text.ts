@@ -3,6 +3,7 @@ import { Document, isMap, isScalar, Pair, parseDocument, Scalar, visit, YAMLMap 
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type Proposal, REVIEW } from './propose.ts';
+import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
@@ -79,7 +80,7 @@ export function withProposals(
   const scenarios = ownMap(document, root, 'scenarios');
   // An SLO file at the top is the user's, so each scenario then gets the shared thresholds.
   const isFile = isScalar(root.get('slo', true));
-  if (shared.length > 0 && !isFile) setThresholds(sharedSloMap(document, root), shared);
+  if (!isFile) replaceShared(document, root, shared);
   for (const scenario of suite.scenarios) {
     const proposal = proposals.get(scenario.name);
     if (proposal === undefined) continue;
@@ -87,6 +88,15 @@ export function withProposals(
     applyProposal(document, ownMap(document, scenarios, scenario.name), scenario, { ...proposal, slos });
   }
   return document.toString(FORMAT);
+}
+
+/** Also removes those that were proposed earlier, since a scenario that was added since may have such failures. */
+function replaceShared(document: Document, root: YAMLMap<Scalar<string>>, shared: readonly ProposedSlo[]): void {
+  const old = root.get('slo', true);
+  if (isMap(old))
+    old.items = old.items.filter(({ value }) => !(isScalar(value) && value.comment?.startsWith(` ${ZERO_COMMENT}`)));
+  if (shared.length > 0) setThresholds(sharedSloMap(document, root), shared);
+  else if (isMap(old) && old.items.length === 0) root.delete('slo');
 }
 
 /** A new mapping stands before the scenarios. */
