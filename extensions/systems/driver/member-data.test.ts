@@ -85,6 +85,16 @@ describe('read-back', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
+  it('reads all old writes again as soon as one of them has arrived', async () => {
+    const healAt = Date.now() + 20_000;
+    const store = createStore({ read: (member) => (member === 2 && Date.now() < healAt ? FOREIGN : undefined) });
+    store.send(0, 'write', { key: 'old', value: 'a' });
+    await pass(18_900);
+    store.send(0, 'write', { key: 'recent', value: 'b' });
+    await pass(2100);
+    expect(store.arrivals.get('0 2')?.[1]).toBeLessThanOrEqual((store.arrivals.get('1 2')?.[1] ?? 0) + 10);
+  });
+
   it('times a write that spreads before it is acknowledged', async () => {
     const store = createStore({ lagMs: 200, ackMs: 1000 });
     store.send(0, 'write', { key: 'k', value: 'a' });

@@ -44,6 +44,8 @@ export class ReadBack {
   readonly #askedAt = new Map<Replica, number>();
   readonly #reads = new TokenBucket();
   readonly #writes = new TokenBucket();
+  /** When an old write last arrived. Others that a fault held up usually arrive with it, so all are read again. */
+  #caughtUpAt = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(readsPerSecond: number, now: () => number) {
@@ -106,7 +108,13 @@ export class ReadBack {
       if (!this.#reads.take(now, this.#readsPerSecond, this.#readsPerSecond / 10)) return;
       this.#askedAt.set(replica, now);
       process.inFlight.add(key);
-      void process.reader.read(key).then(() => process.inFlight.delete(key));
+      const missing = replica.awaited.filter(
+        ({ found, write }) => found !== true && now - write.invokedAt > OLD_MS * MS,
+      );
+      void process.reader.read(key).then(() => {
+        process.inFlight.delete(key);
+        if (missing.some(({ found }) => found === true)) this.#caughtUpAt = now;
+      });
     }
   }
 
@@ -115,6 +123,7 @@ export class ReadBack {
     const newest = replica.awaited.at(-1);
     const askedAt = this.#askedAt.get(replica) ?? -Infinity;
     if (newest === undefined || askedAt <= newest.write.invokedAt) return Number.MAX_VALUE;
+    if (askedAt < this.#caughtUpAt && newest.found !== true) return Number.MAX_VALUE;
     const ageMs = (askedAt - newest.write.invokedAt) / MS;
     const isMissing = replica.awaited.some(({ found }) => found === false);
     const isPromising = isMissing || ageMs < OLD_MS;
