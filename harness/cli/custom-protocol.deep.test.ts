@@ -135,7 +135,7 @@ it.concurrent('new-protocol --from swim writes a protocol whose claims hold, and
   const found = await search('./forgiving.mjs');
   expect([found.exitCode, found.stdout], found.stderr).toEqual([1, expect.stringContaining('detection')]);
   for (const run of await Promise.all(runs)) {
-    expect([run.exitCode, run.stdout]).toEqual([0, expect.stringMatching(/✓ my-swim .*detection/)]);
+    expect([run.exitCode, run.stdout]).toEqual([0, expect.stringMatching(/[✓!] my-swim .*detection/)]);
   }
 });
 

@@ -102,7 +102,7 @@ test('every file names the scenarios and agrees with the exit code', async () =>
   expect(suites.map(([, name, failures]) => `${name} ${failures}`)).toEqual(['steady 0', 'crash 2', 'known 0']);
   expect(read('crash/run-1/junit.xml')).toMatch(/name="hearsay scenario crash, run 1 on sim".* failures="0"/);
   expect(read('metrics.prom')).toMatch(/^hearsay_exit_code\{.*scenario="crash"\} 3$/m);
-  expect(read('summary.md')).toContain('1 expected failure did not occur');
+  expect(read('summary.md')).toMatch(/failed: failure detection;.*expected failure convergence .* did not occur/is);
   expect(read('summary.md')).toMatch(/worst run: measured [\d.]+ s/);
   for (const file of ['report.html', 'summary.md', 'junit.xml']) expect(read(file)).not.toContain(MARKUP);
   for (const args of [
