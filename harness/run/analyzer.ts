@@ -7,8 +7,7 @@ import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedC
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
-import { withAmounts } from '../facts/metrics/amounts.ts';
-import { MetricRecorder } from '../facts/metrics/recorder.ts';
+import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
 import { type Intervals, mergeIntervals } from '../facts/timeline.ts';
 import { checkedChannels, type Declarations, explicitGuarantees, hasDefaultClaims } from '../model/channel-claims.ts';
 import { conditionsOf, plannedKinds } from '../model/conditions.ts';

@@ -8,8 +8,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
 import { isMutation } from '../model/workload.ts';
-import { ProbeDensity, type SampledPath } from './probe-density.ts';
-import { duePaths, isWaiting } from './probe-pacing.ts';
+import { duePaths, isWaiting, ProbeDensity, type SampledPath } from './probe-pacing.ts';
 
 const NS_PER_MS = 1e6;
 /** With this many unanswered probes, a path that is not paced is probed half as often. */

@@ -1,6 +1,7 @@
 /** What a reader should know about a run although it violates no property: data loss, outages, false positives, an overloaded host. */
 
 import { blocksLinks } from '../../harness/facts/membership/separations.ts';
+import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import type { Measurements } from '../../harness/model/measurements.ts';
@@ -10,7 +11,6 @@ import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { unclaimedAnomalies } from '../../harness/model/verdict-display.ts';
 import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import { amountsText } from './amounts.ts';
 import { servingText } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
@@ -146,4 +146,22 @@ function excusedDetectionsText({ verdict, details }: RunVerdict['properties'][nu
   if (verdict !== 'valid' || details?.excused === undefined) return undefined;
   const late = `${plural(Number(details.excused), 'detection')} took longer than the bound of ${formatDuration(Number(details.boundMs))}`;
   return `${late}, which other faults excuse; --kill alone decides whether the detector is too slow`;
+}
+
+/** Gossip is expected to have stale reads and missed deliveries, which the latency table shows. */
+const SHOWN_AMOUNTS = ['lost_keys', 'unreadable_keys', 'diverged_keys', 'duplicate_deliveries'];
+
+/** Names the data that was lost or wrong in all these runs. `reported` are the properties that already state their violations. */
+export function amountsText(
+  runs: readonly Pick<Measurements, 'amounts'>[],
+  reported: readonly string[] = [],
+): string | undefined {
+  const texts = SHOWN_AMOUNTS.flatMap((name) => {
+    const { title, property = '' } = AMOUNT_SPECS.get(name) ?? {};
+    const sum = (part: 0 | 1): number => runs.reduce((total, { amounts }) => total + (amounts?.[name]?.[part] ?? 0), 0);
+    return sum(0) === 0 || reported.includes(property)
+      ? []
+      : `${title}: ${formatNumber(sum(0))} of ${formatNumber(sum(1))} (${name})`;
+  });
+  return texts.length === 0 ? undefined : `${runs.length > 1 ? 'in all runs together, ' : ''}${texts.join('; ')}`;
 }

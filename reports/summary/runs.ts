@@ -17,13 +17,12 @@ import {
 } from '../../harness/slo/summary.ts';
 import { plural } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
-import { amountsText } from './amounts.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
 import { latencyRows } from './latency.ts';
 import type { Note, Result, RunRow, RunsFailure, RunsSummary, SloRow } from './model.ts';
-import { notes, outagesText } from './notes.ts';
+import { amountsText, notes, outagesText } from './notes.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
 import { sloDetail, sloRowOverRuns } from './slos.ts';
 import { readValue } from './values.ts';

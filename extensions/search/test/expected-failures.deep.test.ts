@@ -89,7 +89,9 @@ it.each([
   ['none', 3, ['worse']],
 ])('a gate against a baseline with the bug %s exits with %d', async (bug, code, changes) => {
   const { exitCode, series } = await test(`gate-${bug}`, KNOWN_BUG, {}, `generations.bug=${bug}`);
-  const rows = series.compared?.comparison.rows.filter(({ figure }) => figure.name === 'expected' || figure.name === 'remaining_ghosts');
+  const rows = series.compared?.comparison.rows.filter(
+    ({ figure }) => figure.name === 'expected' || figure.name === 'remaining_ghosts',
+  );
   expect([exitCode, rows?.map(({ change }) => change).filter((change) => change !== 'same')]).toEqual([code, changes]);
 });
 

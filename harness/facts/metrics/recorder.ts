@@ -1,11 +1,12 @@
 /** Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { Bounds, Measurements, Metric } from '../../model/measurements.ts';
+import type { Amount, Bounds, Measurements, Metric } from '../../model/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';
-import type { CheckContext } from '../checker.ts';
+import type { CheckContext, CountedAmount } from '../checker.ts';
 import { measureBandwidth } from './bandwidth.ts';
 import { metricSpec } from './catalogue.ts';
 import { measureConvergence } from './convergence.ts';
+import { AMOUNT_SPECS } from './declarations/amounts.ts';
 import { measureDissemination } from './dissemination.ts';
 import { Distribution } from './distribution.ts';
 import { measureMembership } from './membership.ts';
@@ -76,4 +77,19 @@ export class MetricRecorder implements MetricSink {
     }
     return merged;
   }
+}
+
+/** Adds what the checkers counted. */
+export function withAmounts(measured: Measurements, counted: readonly CountedAmount[]): Measurements {
+  const [metrics, notDue] = [{ ...measured.metrics }, { ...measured.notDue }];
+  const amounts: Record<string, Amount> = {};
+  for (const [name, spec] of AMOUNT_SPECS) {
+    const parts = counted.filter(([each]) => each === name);
+    const sum = (index: 1 | 2): number => parts.reduce((total, part) => total + part[index], 0);
+    if (parts.length === 0) notDue[name] = spec.notDue;
+    if (sum(2) === 0) continue;
+    amounts[name] = [sum(1), sum(2)];
+    metrics[name] = sum(1);
+  }
+  return { ...measured, metrics, amounts, notDue };
 }

@@ -62,7 +62,7 @@ export class EventLog {
     const finalRead = history.findLastIndex((line) => line.type === 'phase' && line.phase === 'final');
     const end = history.findIndex((line, index) => index > finalRead && line.type === 'invoke');
     this.#history = end < 0 ? history : history.slice(0, end);
-    const endAt = (history[end]?.time ?? Infinity) / MS;
+    const endAt = ((history[end] as InvokeLine | undefined)?.time ?? Infinity) / MS;
     this.#events = readdirSync(directory)
       .filter((file) => file.endsWith('.jsonl'))
       .flatMap((file) => readFileSync(join(directory, file), 'utf8').trim().split('\n'))
