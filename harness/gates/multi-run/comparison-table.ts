@@ -67,7 +67,7 @@ function cellsOf(row: ComparedRow): string[] {
 function sideText(row: ComparedRow, side: 0 | 1): string {
   const middle = side === 0 ? row.before : row.after;
   const { interval } = row.sides[side];
-  if (row.figure.isFrequency || interval === undefined || middle === 0 || !Number.isFinite(middle))
+  if (row.figure.isFrequency || row.totals || interval === undefined || middle === 0 || !Number.isFinite(middle))
     return medianText(row, side);
   const halfWidth = Math.max(middle - interval[0], interval[1] - middle) / middle;
   return `${medianText(row, side)} ±${Number.isFinite(halfWidth) ? percent(Number(halfWidth.toFixed(2))) : '∞'}`;
