@@ -64,6 +64,11 @@ export const SETTLED: Truths = {
 };
 
 export const REDUNDANCY: Truths = {
-  redundancy: (log) =>
-    countOf(log, 'received') / log.events('apply').filter(({ origin, member }) => origin !== member).length,
+  redundancy(log) {
+    const updates = log.events('apply').filter(({ origin, member }) => origin !== member).length;
+    // The kernel also counts what reaches a restarted host before its process listens, which that process cannot log.
+    const [backAt, listensAt] = [log.fault[1], log.events('listening').at(-1)?.at ?? 0];
+    const unheard = log.events('sent').filter(({ at }) => backAt <= at && at < listensAt).length;
+    return [countOf(log, 'received') / updates, (countOf(log, 'received') + unheard) / updates];
+  },
 };
