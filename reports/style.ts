@@ -25,6 +25,7 @@ const OVERVIEW_STYLE = `.bar{display:flex;align-items:baseline;gap:24px;font-siz
 .tiles div{padding:6px 12px;border:1px solid var(--line);border-radius:6px}.tiles dd{margin:0}.tiles b{display:block;font-size:20px;color:var(--ink)}
 .findings{list-style:none;margin:8px 0;padding:0;font-size:14px;line-height:1.4}.findings>li{margin:4px 0;padding:5px 12px;border-left:3px solid var(--line);background:var(--panel)}
 .findings>.invalid,.findings>.missed{border-color:var(--bad)}.findings>.unknown{border-color:var(--doubt)}.witness{margin:2px 0 0 1.3em;max-width:none}
+.witness code{overflow-wrap:anywhere}.more>summary{font-size:13px;cursor:pointer}
 .notes{margin:6px 0;padding-left:18px;font-size:13px;line-height:1.4}
 .mark{display:inline-block;width:1em;font-weight:700}.mark.valid,.mark.met{color:var(--good)}.mark.invalid,.mark.missed,.slo.missed b{color:var(--bad)}.mark.unknown{color:var(--doubt)}
 td code,th code,td small,th small{font-size:11.5px;font-weight:400;color:var(--soft)}td small,th small{display:block}.wraps{overflow-wrap:anywhere}

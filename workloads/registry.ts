@@ -32,6 +32,7 @@ import { createReadinessChecker } from './checkers/readiness.ts';
 import { createRefutationChecker } from './checkers/refutation.ts';
 import { createRegisterChecker } from './checkers/register.ts';
 import { createReinstatementChecker } from './checkers/reinstatement.ts';
+import { createResponsivenessChecker } from './checkers/responsiveness.ts';
 import { createReturnToIdleChecker } from './checkers/return-to-idle.ts';
 import { createServiceChecker } from './checkers/service.ts';
 import { createSurvivalChecker } from './checkers/survival.ts';
@@ -172,6 +173,9 @@ export const checkers: readonly RegisteredChecker[] = [
   },
   checker('no-crash', createNoCrashChecker, {
     'no-crash': 'no member crashes, apart from planned kills',
+  }),
+  checker('responsiveness', createResponsivenessChecker, {
+    responsiveness: 'after the faults, every running process of a real system responds within a bound',
   }),
   checker('return-to-idle', createReturnToIdleChecker, {
     'return-to-idle':

@@ -1,6 +1,6 @@
 /** Reads the run files that a user drops onto the playground. Each error is one sentence for the user. */
 
-import { HISTORY_FORMAT, HISTORY_VERSION, type HistoryLine } from '../../harness/model/history.ts';
+import { HISTORY_FORMAT, HISTORY_VERSIONS, type HistoryLine } from '../../harness/model/history.ts';
 import { PLAN_FORMAT, type Plan } from '../../harness/model/plan.ts';
 import { type RunVerdict, VERDICT_FORMAT } from '../../harness/model/verdict.ts';
 import { HistoryHash } from '../../harness/run/store/history-hash.ts';
@@ -79,7 +79,7 @@ function linesOf(history: string): HistoryLine[] {
   // Drop the text after the last newline, which is empty or a truncated line.
   for (const [index, text] of history.split('\n').slice(0, -1).entries()) {
     const line = lineOf(text);
-    if (index === 0 && line?.type === 'environment' && line.version !== HISTORY_VERSION)
+    if (index === 0 && line?.type === 'environment' && !HISTORY_VERSIONS.includes(line.version))
       throw new Error('This history is from another version of hearsay, and its format is not supported.');
     if (line === undefined || lineProblem(line) !== undefined)
       throw new Error(`Line ${index + 1} of the history is invalid.`);

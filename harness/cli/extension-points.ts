@@ -27,10 +27,18 @@ export const COMMANDS = new ExtensionPoint<readonly CommandEntry[]>('commands');
 
 export const commands = (...entries: CommandEntry[]): Contribution => COMMANDS.providedBy(async () => entries);
 
+/** The flags of `doctor --system`. */
+export interface AdapterCheckRequest {
+  readonly system?: string | undefined;
+  readonly binary?: string | undefined;
+  readonly image?: string | undefined;
+  readonly json?: boolean | undefined;
+}
+
 /** `doctor --system`. Resolves to the exit code. */
-export const ADAPTER_CHECK = new ExtensionPoint<(system: SystemSubject, json: boolean, io: CliIo) => Promise<number>>(
-  'support for real systems',
-);
+export const ADAPTER_CHECK = new ExtensionPoint<
+  (system: SystemSubject, request: AdapterCheckRequest, io: CliIo) => Promise<number>
+>('support for real systems');
 
 /** `compare`, for two searches. */
 export interface SearchComparison {

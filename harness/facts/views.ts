@@ -188,7 +188,7 @@ export class ViewHistory {
     if (this.#reportsLives) return all;
     return all.map((crash) => {
       const next = this.#timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at);
-      return { ...crash, until: next?.from ?? Number.POSITIVE_INFINITY };
+      return { ...crash, until: next?.from ?? crash.until };
     });
   }
 

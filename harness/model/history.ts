@@ -12,12 +12,13 @@ import type { EffectCounts } from './effects.ts';
 import type { Resources } from './idle.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
-export const HISTORY_VERSION = 2;
+/** Version 3 adds `process` lines. A history without them keeps version 2, so that earlier releases can read it. */
+export const HISTORY_VERSIONS = [2, 3] as const;
 
 export interface EnvironmentLine {
   readonly type: 'environment';
   readonly format: typeof HISTORY_FORMAT;
-  readonly version: typeof HISTORY_VERSION;
+  readonly version: (typeof HISTORY_VERSIONS)[number];
   readonly cluster: string;
   readonly hearsay: string;
   /** The version that a real system prints. Undefined for protocols, or if the system prints none. */
@@ -98,6 +99,39 @@ export interface MemberLine {
   readonly version?: 'new' | undefined;
   readonly reason?: string | undefined;
 }
+
+/** What hearsay sees of a real system's process, other than through the adapter. */
+export interface ProcessState {
+  /** The last lines of its output. */
+  readonly log: readonly string[];
+  /** The TCP ports on which it listens. Undefined if it has exited, or the backend cannot tell. */
+  readonly ports?: readonly number[] | undefined;
+}
+
+/**
+ * An event of a real system's process. Its first response and its exit are the member lines `up`, and `crash` or `stop`.
+ * - `start`: it was launched.
+ * - `unresponsive`: it was up, and the adapter has failed to read its view from `since` on. `responsive`: it has succeeded again.
+ * - `error`: a call of the adapter failed `count` times with this error, from `since` on. Errors that differ only in digits are folded.
+ * - `state`: it exited by itself, or did not respond when the run ended.
+ */
+export type ProcessLine = {
+  readonly type: 'process';
+  readonly time: number;
+  readonly member: string;
+  readonly life: number;
+} & (
+  | { readonly event: 'start' | 'responsive' }
+  | { readonly event: 'unresponsive'; readonly since: number }
+  | {
+      readonly event: 'error';
+      readonly call: string;
+      readonly error: string;
+      readonly count: number;
+      readonly since: number;
+    }
+  | ({ readonly event: 'state' } & ProcessState)
+);
 
 /**
  * An event of a foreign member, which belongs to another cluster. `view`: it responded to a poll, and `received` messages from our members
@@ -243,6 +277,7 @@ export type HistoryLine =
   | ObserveLine
   | FaultLine
   | MemberLine
+  | ProcessLine
   | ForeignLine
   | PhaseLine
   | TrafficLine
@@ -263,3 +298,10 @@ export const MEMBER_DOWN = 'member is down';
 
 /** Receives lines in order. */
 export type HistorySink = (line: HistoryLine) => void;
+
+export const MAX_LINES_PER_SECOND = 1000;
+
+/** Returns the interval between one member's traffic or view lines: a second, but more in a large cluster, to keep the history manageable. */
+export function secondsBetweenLines(members: number): number {
+  return Math.ceil(members / MAX_LINES_PER_SECOND);
+}

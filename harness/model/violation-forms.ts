@@ -205,6 +205,10 @@ const FORMS = {
     'busy-loop': 'a process was ended because it retried a failing system call without back-off',
     unresponsive: 'a process was ended because it did not respond',
   },
+  responsiveness: {
+    never: 'a process was started, and never responded',
+    stopped: 'a process stopped responding, and did not recover',
+  },
   'return-to-idle': {
     traffic: 'a protocol kept sending more messages than when idle',
     goroutines: 'a Go process kept more goroutines than when idle',

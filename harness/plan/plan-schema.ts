@@ -167,6 +167,7 @@ export function createPlanSchema(z: typeof Zod) {
       })
       .optional(),
     tracksReadiness: flag,
+    tracksProcesses: flag,
     overlay: perMember(z.strictObject({ member: name, knows: names })).optional(),
     shift: z.strictObject({ byMs: timeMs, windowMs: timeMs }).optional(),
     preload: z

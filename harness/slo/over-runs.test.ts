@@ -36,8 +36,8 @@ function evaluateRuns(text: string, runs: readonly Run[]) {
 }
 
 function outcomeOf(runs: Pick<Summary, 'runs' | 'slos'>) {
-  const { result, failures } = summarizeRuns({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: '', ...runs });
-  const texts = failures.map(({ text, runs: [first] }) =>
+  const { result, findings } = summarizeRuns({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: '', ...runs });
+  const texts = findings.map(({ text, runs: [first] }) =>
     first ? `${text} (run ${first.number}: ${first.detail})` : text,
   );
   return { code: result.exitCode, reason: result.reason, failures: texts };
@@ -142,8 +142,8 @@ it('unknown runs pass only within unknown_runs, never alone, and count towards n
   expect(missed).toMatchObject({ code: EXIT.slo, reason: expect.stringContaining('bytes_per_member_second') });
   expect(missed.failures).toMatchInlineSnapshot(`
     [
+      "SLO on bandwidth (bytes_per_member_second): < 10 B/s was met in 8 of 9 runs; required: 9 of 10",
       "fault-effect lacks evidence in 1 of 10 runs (run 10: the fault changed nothing)",
-      "bytes_per_member_second < 10 B/s was met in 8 of 9 runs; required: 9 of 10",
     ]
   `);
 });
@@ -161,12 +161,13 @@ it('counts every violated property of a run, not only its first', () => {
   const { failures } = outcomeOf({
     runs: [run('order', 'no-crash'), run('lost-writes', 'order'), run('lost-writes', 'order')],
   });
-  expect(failures).toEqual(['3 of 3', '2 of 3', '1 of 3'].map((count) => expect.stringContaining(count)));
+  // Lost data comes first, and then the most frequent.
+  expect(failures).toEqual(['2 of 3', '3 of 3', '1 of 3'].map((count) => expect.stringContaining(count)));
   expect(failures).toMatchInlineSnapshot(`
     [
-      "order was violated in 3 of 3 runs (run 1: order broke)",
-      "lost-writes was violated in 2 of 3 runs (run 2: lost-writes broke)",
-      "no-crash was violated in 1 of 3 runs (run 1: no-crash broke)",
+      "Acknowledged writes were lost in 2 of 3 runs (lost-writes) (run 2: lost-writes broke)",
+      "Order was violated in 3 of 3 runs (order) (run 1: order broke)",
+      "A member crashed in 1 of 3 runs (no-crash) (run 1: no-crash broke)",
     ]
   `);
 });

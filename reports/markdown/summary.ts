@@ -1,7 +1,9 @@
 /** Writes the summary of one run or of several as Markdown, for a CI job summary or a pull request. */
 import { capitalize, plural, sentence } from '../../harness/util/format.ts';
 import { markdownCodeBlock } from '../../harness/util/markdown.ts';
-import type { PropertyRow, RunSummary, RunsFailure, RunsSummary, SloRow } from '../summary/model.ts';
+import { firstScreen } from '../summary/findings.ts';
+import type { Finding, RunSummary, RunsSummary, SloRow } from '../summary/model.ts';
+import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';
 import { emojiOf, printable } from '../terminal/layout.ts';
 import { code, documentOf, folded, list, table, text } from './layout.ts';
@@ -13,14 +15,12 @@ const MAX_REASON_LENGTH = 500;
 const MAX_RUNS = 5;
 
 export function runMarkdown(summary: RunSummary): string {
-  const { properties, counts, faults } = summary;
+  const { counts, faults } = summary;
   const faultTypes = [...new Set(faults.map(({ type }) => type))].join(', ') || 'no faults';
   const held = `${counts.valid} of ${plural(counts.applicable, 'property holds', 'properties hold')}`;
-  const notable = properties.filter(({ isNotable }) => isNotable);
-  const violatedFirst = notable.toSorted((a, b) => Number(b.status === 'invalid') - Number(a.status === 'invalid'));
   return documentOf(summary.result, [
     setupLine(summary, [faultTypes, held]),
-    list(violatedFirst.map(propertyItem)),
+    findingList(summary.findings),
     sloTable(summary.slos),
     ...closingBlocks(summary, 'Latency'),
   ]);
@@ -28,10 +28,10 @@ export function runMarkdown(summary: RunSummary): string {
 
 /** `comparison` is Markdown that compares the runs with a baseline. */
 export function runsMarkdown(summary: RunsSummary, comparison = ''): string {
-  const { verdicts, runs, failures, pooledRuns } = summary;
+  const { verdicts, runs, pooledRuns } = summary;
   return documentOf(summary.result, [
     setupLine(summary, [`${verdicts.valid} of ${plural(runs.length, 'run')} valid`]),
-    list(failures.map(failureItem)),
+    findingList(summary.findings),
     sloTable(summary.slos),
     comparison,
     ...closingBlocks(summary, `Latency, ${plural(pooledRuns, 'run')} pooled`),
@@ -45,17 +45,27 @@ function setupLine({ setup: { subject, version, conditions, build } }: AnySummar
 const reasonText = (reason: string): string =>
   text(reason.length > MAX_REASON_LENGTH ? `${reason.slice(0, MAX_REASON_LENGTH)}...` : reason);
 
-function propertyItem({ status, name, protocol, reason, witness }: PropertyRow): string {
-  const label = `${emojiOf(status)} **${text(name)}**${protocol === undefined ? '' : ` (${text(protocol)})`}`;
-  return `${label}: ${reasonText(reason)}${witness === undefined ? '' : `\n  - ${reasonText(witness.summary)}`}`;
+/** Findings beyond the first screen are folded. */
+export function findingList(findings: readonly Finding[]): string {
+  const [shown] = firstScreen(findings);
+  const others = findings.filter((finding) => !shown.includes(finding));
+  const more =
+    others.length === 0 ? '' : folded(plural(others.length, 'more finding'), [list(others.map(findingItem))]);
+  return [list(shown.map(findingItem)), more].filter(Boolean).join('\n\n');
 }
 
-function failureItem({ status, text: title, runs }: RunsFailure): string {
-  const shown = runs
+function findingItem({ status, text: title, evidence, effects, runs }: Finding): string {
+  const [first = [], ...others] = runs
     .slice(0, MAX_RUNS)
-    .map(({ number, seed, detail }) => `run ${number}, seed ${code(seed)}${detail && `: ${reasonText(detail)}`}`);
-  const more = runs.length > MAX_RUNS ? [`and ${plural(runs.length - MAX_RUNS, 'more run')}`] : [];
-  return [`${emojiOf(status)} **${text(title)}**`, ...shown, ...more].join('\n  - ');
+    .map(({ number, seed, detail }) => [`run ${number}, seed ${code(seed)}${detail && `: ${reasonText(detail)}`}`]);
+  return [
+    `${emojiOf(status)} **${reasonText(title)}**`,
+    ...first,
+    ...evidence.map((line) => (line.startsWith('| ') ? code(line.slice(2)) : reasonText(line))),
+    ...effects.map((line) => `as a result, ${reasonText(line)}`),
+    ...others.flat(),
+    ...(runs.length > MAX_RUNS ? [`and ${plural(runs.length - MAX_RUNS, 'more run')}`] : []),
+  ].join('\n  - ');
 }
 
 export function sloTable(slos: readonly SloRow[]): string {
@@ -65,7 +75,13 @@ export function sloTable(slos: readonly SloRow[]): string {
     const [found, threshold, required, metIn] = tables.sloCells(slo);
     const remarks = [isMaximum && tables.MAXIMUM_REMARK, caveat, reason].filter(Boolean).join('; ');
     const cells = [stress(found), text(threshold), metIn && stress(metIn), text(required)];
-    return { status, title: stress(title), key: name, cells, details: remarks === '' ? [] : [reasonText(remarks)] };
+    return {
+      status: sloMark(slo),
+      title: stress(title),
+      key: name,
+      cells,
+      details: remarks === '' ? [] : [reasonText(remarks)],
+    };
   });
   const columns = tables.hasSeveralRuns(slos)
     ? ['Worst', 'Threshold', 'Met in', 'Required']

@@ -1,5 +1,3 @@
-/** The first screen of a run's report: the result, what failed, and the tables of the terminal with their charts. */
-import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
@@ -8,19 +6,15 @@ import { PALETTE } from '../palette.ts';
 import { faultLegend, protocolsOf, type ReportModel } from '../report-model.ts';
 import { protocolColour } from '../series-style.ts';
 import { errorRateHighlight, highlightsOf } from '../summary/highlights.ts';
-import type { PropertyRow, RunSummary } from '../summary/model.ts';
+import type { RunSummary } from '../summary/model.ts';
 import { sampledPercentiles } from '../summary/percentiles.ts';
-import { propertyGroups, worstFirst } from '../summary/properties.ts';
+import { propertyGroups } from '../summary/properties.ts';
 import { effectText, setupFacts } from '../summary/setup.ts';
-import { sloDetail } from '../summary/slos.ts';
-import { brief, latencyPanel, noteList, resultHeader, sloPanel } from './overview.ts';
+import { brief, findingsAndNotes, latencyPanel, resultHeader, sloPanel } from './overview.ts';
 import { bandwidthTable, mark } from './summary-tables.ts';
 
 /** The sections below list the rest. */
-const MAX_FINDINGS = 3;
 const MAX_FAULTS = 8;
-/** A witness prefix naming the violated safety clause of a broadcast or decision. `shrink --witness` uses it; the header omits it. */
-const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication): /;
 
 export function runHeader(model: ReportModel): Markup {
   const { summary, verdict, timeline } = model;
@@ -35,7 +29,7 @@ export function runHeader(model: ReportModel): Markup {
     result,
     [...facts, `exit code ${result.exitCode}`],
     [...highlightsOf(summary), errorRateHighlight(verdict)],
-    [findings(model), noteList(notes)],
+    findingsAndNotes(summary.findings, notes),
   );
 }
 
@@ -43,31 +37,6 @@ function faultCounts({ faults }: RunSummary): string {
   const counts = new Map<string, number>();
   for (const { type } of faults) counts.set(type, (counts.get(type) ?? 0) + 1);
   return [...counts].map(([type, count]) => (count === 1 ? type : `${count} × ${type}`)).join(', ') || 'no faults';
-}
-
-/** Lists the properties and SLOs that need explaining, worst first. Among violations, that of the space-time diagram leads. */
-function findings({ summary, spaceTime, verdict }: ReportModel): Markup | undefined {
-  const isDrawn = ({ name, protocol }: PropertyRow): number =>
-    Number(name === spaceTime?.property.name && protocol === spaceTime.property.channel);
-  const notable = summary.properties.filter(({ isNotable }) => isNotable).sort((a, b) => isDrawn(b) - isDrawn(a));
-  const properties = worstFirst(notable).map(({ name, protocol, status, reason, witness }) => {
-    // A note has the overload already.
-    const text = verdict.overrun === undefined ? reason : reason.replace(`${verdict.overrun}; `, '');
-    const item = html`<li class="${status}">${mark(status)} <b>${name}${protocol !== undefined && protocol !== MAELSTROM_PROTOCOL && ` (${protocol})`}</b>: ${brief(text)}${witness && html`<p class="witness">${brief(witness.summary.replace(SAFETY_CLAUSE, ''))}</p>`}</li>`;
-    return { isFailure: status === 'invalid' || status === 'unknown', item };
-  });
-  const slos = (['missed', 'unknown'] as const)
-    .flatMap((wanted) => summary.slos.filter(({ status }) => status === wanted))
-    .map(
-      (slo) =>
-        html`<li class="${slo.status}">${mark(slo.status)} <b>SLO ${slo.name}</b>: ${brief(sloDetail(slo))}</li>`,
-    );
-  const itemsOf = (wanted: boolean) =>
-    properties.filter(({ isFailure }) => isFailure === wanted).map(({ item }) => item);
-  const items = [...itemsOf(true), ...slos, ...itemsOf(false)];
-  if (items.length === 0) return undefined;
-  const hidden = items.length - MAX_FINDINGS;
-  return html`<ul class="findings">${items.slice(0, MAX_FINDINGS)}${hidden > 0 && html`<li>${hidden} more under <a href="#properties">Properties</a> and <a href="#slos">SLOs</a></li>`}</ul>`;
 }
 
 export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {

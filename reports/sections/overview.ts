@@ -1,15 +1,16 @@
 /** The parts of a first screen that one run and several runs share. They only lay out the summary. */
 import { isConfigCaveat } from '../../harness/model/omitted-keys.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
-import { capitalize, sentence } from '../../harness/util/format.ts';
+import { capitalize, plural, sentence } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { PERCENTILE_LEGEND, percentileChart } from '../charts/percentile-chart.ts';
 import { type HtmlValue, html, type Markup, noBreakUnits, shorten } from '../html.ts';
 import { seriesStyles } from '../series-style.ts';
+import { firstScreen, MAX_FINDINGS } from '../summary/findings.ts';
 import { type Highlight, latencyLabel } from '../summary/highlights.ts';
-import type { LatencyRow, Note, Result } from '../summary/model.ts';
+import type { Finding, LatencyRow, Note, Result, RunRow } from '../summary/model.ts';
 import type { PercentilePoint } from '../summary/percentiles.ts';
-import { latencyTable, sloTable } from './summary-tables.ts';
+import { latencyTable, mark, sloTable } from './summary-tables.ts';
 
 const MAX_CHARACTERS = 600;
 
@@ -42,14 +43,71 @@ export function resultHeader(
 ${tiles.length > 0 && html`<dl class="tiles">${tiles}</dl>`}${below}</header>`;
 }
 
-export function noteList(notes: readonly Note[]): Markup | undefined {
-  if (notes.length === 0) return undefined;
-  const items = notes.map(({ kind, text }) =>
-    kind === 'host' || isConfigCaveat(text)
-      ? html`<li class="warning">${brief(sentence(text))}</li>`
-      : html`<li>${brief(sentence(text))}</li>`,
+/** A finding lists this many of its runs with their reasons, and an SLO this many values. */
+const [MAX_EXAMPLES, MAX_VALUES] = [3, 40];
+
+const runLink = ({ number, report }: RunRow): Markup =>
+  report === undefined ? html`run ${number}` : html`<a href="${report}">run ${number}</a>`;
+
+/** An SLO shows its value in every run, or in the failing ones if they are many. A property shows its first runs. */
+function findingItem(
+  { status, text, evidence, effects, runs, slo }: Finding,
+  allRuns: readonly RunRow[],
+  more: HtmlValue,
+) {
+  const each = slo?.overRuns?.each ?? [];
+  const candidates = each.length > 0 && allRuns.length > 0 && allRuns.length <= MAX_VALUES ? allRuns : runs;
+  const shown = candidates.slice(0, slo === undefined ? MAX_EXAMPLES : MAX_VALUES);
+  const line = (content: HtmlValue): Markup => html`<p class="witness">${content}</p>`;
+  const values = shown.map((run) => {
+    const { status: inRun = 'not-due', measured = '–' } = each[run.number - 1] ?? {};
+    return html`<li class="${inRun}"><small>${runLink(run)}</small> ${mark(inRun)} ${measured}</li>`;
+  });
+  const [first, ...others] =
+    slo === undefined
+      ? runs
+          .slice(0, MAX_EXAMPLES)
+          .map((run) => line(html`${runLink(run)}, seed ${run.seed}${run.detail !== '' && `: ${brief(run.detail)}`}`))
+      : [values.length > 0 && html`<ul class="by-run">${values}</ul>`];
+  const hidden = candidates.length - shown.length;
+  const details = [
+    first,
+    evidence.map((each) => line(each.startsWith('| ') ? html`<code>${each.slice(2)}</code>` : brief(each))),
+    effects.map((effect) => line(`As a result, ${brief(effect)}`)),
+    others,
+    hidden > 0 && line(`and ${plural(hidden, 'more run')}`),
+  ];
+  return html`<li class="${status}">${mark(status)} <b>${brief(text)}</b>${details}${more}</li>`;
+}
+
+/** Shows five items at most, and folds the others. Warnings about the host or the configuration always stay open. */
+export function findingsAndNotes<Each extends Finding>(
+  findings: readonly Each[],
+  notes: readonly Note[],
+  allRuns: readonly RunRow[] = [],
+  closingOf: (finding: Each) => HtmlValue = () => undefined,
+): Markup {
+  const isWarning = ({ kind, text }: Note): boolean => kind === 'host' || isConfigCaveat(text);
+  const listsOf = (some: readonly Each[], remarks: readonly Note[]): Markup => {
+    const items = remarks.map(
+      (note) => html`<li${isWarning(note) && html` class="warning"`}>${brief(sentence(note.text))}</li>`,
+    );
+    return html`${some.length > 0 && html`<ul class="findings">${some.map((each) => findingItem(each, allRuns, closingOf(each)))}</ul>`}${items.length > 0 && html`<ul class="notes" aria-label="Notes">${items}</ul>`}`;
+  };
+  const [shown] = firstScreen(findings);
+  const room = Math.max(0, MAX_FINDINGS - shown.length - notes.filter(isWarning).length);
+  const folded = notes.filter((note) => !isWarning(note)).slice(room);
+  const others = findings.filter((finding) => !shown.includes(finding));
+  const counts = [
+    others.length && plural(others.length, 'more finding'),
+    folded.length && plural(folded.length, room > 0 ? 'more note' : 'note'),
+  ];
+  const title = counts.filter(Boolean).join(' and ');
+  const open = listsOf(
+    shown,
+    notes.filter((note) => !folded.includes(note)),
   );
-  return html`<ul class="notes" aria-label="Notes">${items}</ul>`;
+  return html`${open}${title !== '' && html`<details class="more"><summary>${title}</summary>${listsOf(others, folded)}</details>`}`;
 }
 
 export function sloPanel(slos: Parameters<typeof sloTable>[0]): Markup {

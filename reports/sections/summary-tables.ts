@@ -5,6 +5,7 @@ import { breakable, html, htmlTable, type Markup, tableCells, tableFrame } from 
 import type { SeriesStyle } from '../series-style.ts';
 import { latencyLabel } from '../summary/highlights.ts';
 import type { BandwidthRow, LatencyRow, SloRow } from '../summary/model.ts';
+import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';
 import type { Status } from '../table.ts';
 import { markOf } from '../terminal/layout.ts';
@@ -65,7 +66,7 @@ export function sloTable(slos: readonly SloRow[]): Markup {
     const { status, title, name, reason, caveat, isMaximum } = slo;
     const remarks = [reason, caveat, isMaximum && tables.MAXIMUM_REMARK];
     const [found, ...others] = tables.sloCells(slo);
-    return html`<tr class="slo ${status}"><th scope="row">${mark(status)} ${title} <code>${breakable(name)}</code>${remarks.map((remark) => remark && html` <small>${sentence(remark)}</small>`)}</th>${tableCells(columns, [html`<b>${found}</b>`, ...others])}</tr>`;
+    return html`<tr class="slo ${status}"><th scope="row">${mark(sloMark(slo))} ${title} <code>${breakable(name)}</code>${remarks.map((remark) => remark && html` <small>${sentence(remark)}</small>`)}</th>${tableCells(columns, [html`<b>${found}</b>`, ...others])}</tr>`;
   });
   return tableFrame([{ text: 'metric' }, ...columns], html`<tbody>${rows}</tbody>`);
 }

@@ -27,11 +27,15 @@ function worstLatency(latency: readonly LatencyRow[]): LatencyRow | undefined {
 
 export function highlightsOf({ latency, bandwidth }: Pick<RunSummary, 'latency' | 'bandwidth'>): Highlight[] {
   const worst = worstLatency(latency);
-  const never = worst?.never ? `; ${formatNumber(worst.never)} of ${formatNumber(worst.count)} never completed` : '';
+  const never = worst?.never ? `; ${formatNumber(worst.never)} never completed` : '';
   const [total] = bandwidth;
   const sent = (detail: string): string => (total === undefined ? 'no traffic was recorded' : detail);
   return [
-    { title: 'worst latency', value: worst?.max.text, detail: worst ? latencyLabel(worst) + never : 'no samples' },
+    {
+      title: worst ? `longest ${latencyLabel(worst)}` : 'latency',
+      value: worst?.max.text,
+      detail: worst ? `of ${plural(worst.count, 'sample')}${never}` : 'no samples',
+    },
     { title: 'peak bandwidth', value: total?.sentPeak?.text, detail: sent('sent by one member in one second') },
     { title: 'mean bandwidth', value: total?.sentMean?.text, detail: sent('sent per member, payload only') },
   ];

@@ -3,6 +3,7 @@
  * show the same counts and values. Texts are lower case and have no full stop.
  */
 import type { ExpectationResult } from '../../harness/model/expectation.ts';
+import type { Harm } from '../../harness/model/harm.ts';
 import type { Reading } from '../../harness/model/measurements.ts';
 import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
 
@@ -174,6 +175,8 @@ interface CommonSummary {
   readonly latency: readonly LatencyRow[];
   readonly bandwidth: readonly BandwidthRow[];
   readonly slos: readonly SloRow[];
+  /** In the order of harm. */
+  readonly findings: readonly Finding[];
   readonly notes: readonly Note[];
   readonly next: readonly NextStep[];
   readonly result: Result;
@@ -194,10 +197,19 @@ export interface RunRow {
   readonly report: string | undefined;
 }
 
-/** A violated property, a lack of evidence or a missed SLO, with the runs that show it. */
-export interface RunsFailure {
-  readonly status: 'invalid' | 'unknown' | 'missed';
+/** What the reader must look at: a violation, a loss of data, a missed SLO, a regression or a lack of evidence. */
+export interface Finding {
+  readonly harm: Harm;
+  readonly status: 'invalid' | 'missed' | 'unknown' | 'allowed' | 'unchecked';
+  /** In plain words, where the finding has any. */
   readonly text: string;
+  /** For a result line: without counts, and with as many as tell the size of the harm. */
+  readonly brief?: readonly [short: string, long: string] | undefined;
+  /** Lines that show it. Those of a log begin with `| `. */
+  readonly evidence: readonly string[];
+  /** The findings that follow from it, one line each. */
+  readonly effects: readonly string[];
+  /** Of several runs, those that show it. */
   readonly runs: readonly (RunRow & { readonly detail: string })[];
   /** The SLO, if it is evaluated in each run. */
   readonly slo?: SloRow | undefined;
@@ -210,7 +222,6 @@ export interface RunsSummary extends CommonSummary {
   readonly pooledRuns: number;
   /** How many properties held wherever they applied, and the names of those that no run checked. Undefined for older summaries. */
   readonly properties: { readonly held: number; readonly unchecked: readonly string[] } | undefined;
-  readonly failures: readonly RunsFailure[];
   readonly expectations?: readonly ExpectationResult[] | undefined;
 }
 

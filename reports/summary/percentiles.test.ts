@@ -27,8 +27,8 @@ it('ranks a latency that never completed above a longer one that did', () => {
   const { metrics, metricBounds } = censored();
   const latency = latencyRows({ metrics: { ...metrics, convergence_ms: slow.metric('ms') }, metricBounds }, []);
   expect(highlightsOf({ latency, bandwidth: [] })[0]).toEqual({
-    title: 'worst latency',
+    title: 'longest dissemination',
     value: '> 500 ms',
-    detail: 'dissemination; 20 of 100 never completed',
+    detail: 'of 100 samples; 20 never completed',
   });
 });

@@ -62,12 +62,12 @@ export function worstFirst(properties: readonly PropertyRow[]): PropertyRow[] {
 /** Longer reasons for not checking a property are left to the full list. */
 const MAX_INLINE_REASON = 30;
 
-/** Groups the names of properties by status, worst first, and then by protocol. Those of no protocol belong to `harness`. */
+/** Groups the names of properties by status, worst first, and then by protocol. Those of no protocol belong to the `run`. */
 export function propertyGroups(properties: readonly PropertyRow[]) {
   return STATUSES.flatMap((status) => {
     const byLabel = new Map<string, string[]>();
     const rows = properties.filter((property) => property.status === status);
-    for (const { name, reason, protocol = 'harness' } of rows.toSorted(
+    for (const { name, reason, protocol = 'run' } of rows.toSorted(
       (a, b) => Number(!a.protocol) - Number(!b.protocol),
     )) {
       if (status !== 'unchecked') addTo(byLabel, protocol === MAELSTROM_PROTOCOL ? 'program' : protocol, name);

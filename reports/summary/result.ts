@@ -1,8 +1,10 @@
 /** The result line: one word, the reason, and the exit code. */
+
+import { causesFirst } from '../../harness/model/harm.ts';
 import { configPhrase } from '../../harness/model/omitted-keys.ts';
 import { EXIT, type RunVerdict } from '../../harness/model/verdict.ts';
 import { names, plural } from '../../harness/util/format.ts';
-import type { PropertyCounts, PropertyRow, Result, SloRow } from './model.ts';
+import type { PropertyCounts, Result, SloRow } from './model.ts';
 
 /** Output fits this many columns. */
 export const MAX_COLUMNS = 100;
@@ -40,15 +42,12 @@ export function inBrackets(all: readonly string[], detail: Detail): string {
   return ` (${detail === 'name' && unique.length > 1 ? `${unique[0]}, ...` : names(unique, MAX_NAMES)})`;
 }
 
-/** `14 properties hold`, with a warning if the subject guarantees none of them, and with what that leaves out. */
+/** `14 properties hold`, with what that leaves out. If the subject guarantees none of them, they are hearsay's defaults. */
 function heldText(counts: PropertyCounts, detail: Detail): string {
-  const held = plural(counts.valid, 'property holds', 'properties hold');
+  const kind = counts.guaranteed === 0 ? 'default ' : '';
+  const held = plural(counts.valid, `${kind}property holds`, `${kind}properties hold`);
   const unchecked = counts.unchecked === 0 ? [] : [`${counts.unchecked} not checked`];
-  return [
-    counts.guaranteed === 0 ? `${held}, none of them guaranteed` : held,
-    ...unchecked,
-    ...excusedPhrase(counts.excused, detail),
-  ].join(', ');
+  return [held, ...unchecked, ...excusedPhrase(counts.excused, detail)].join(', ');
 }
 
 export const excusedPhrase = (count: number, detail: Detail): string[] =>
@@ -89,7 +88,6 @@ function explained({ status, name, measured, threshold, reason, overRuns }: SloR
 
 export function runResult(
   run: Pick<RunVerdict, 'verdict' | 'exitCode' | 'seed' | 'properties' | 'caveats'>,
-  properties: readonly PropertyRow[],
   counts: PropertyCounts,
   slos: readonly SloRow[],
   columns?: number,
@@ -98,7 +96,7 @@ export function runResult(
   const expected = run.properties.flatMap((property) => property.expected ?? []).length;
   const isInterrupted = exitCode === EXIT.interrupted;
   const counted = (wanted: 'invalid' | 'unknown', verb: string, detail: Detail): string => {
-    const all = properties.filter(({ status }) => status === wanted).map(({ name }) => name);
+    const all = causesFirst(run.properties).flatMap((each) => (each.verdict === wanted ? each.name : []));
     return `${all.length} of ${plural(counts.applicable, 'property', 'properties')} ${verb}${inBrackets(all, detail)}`;
   };
   const reasonAt = (detail: Detail): string => {

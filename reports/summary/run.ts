@@ -5,6 +5,7 @@ import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
+import { findingsOfRun } from './findings.ts';
 import { latencyRows } from './latency.ts';
 import type { NextStep, Result, RunSummary } from './model.ts';
 import { notes, notesOf } from './notes.ts';
@@ -24,14 +25,16 @@ export interface RunContext {
 
 export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context: RunContext = {}): RunSummary {
   const protocols = plan.channels.map(({ name }) => name);
+  const [properties, slos] = [propertyRows(verdict), sloRows(verdict)];
   return {
     setup: { ...setupOf(plan, verdict, context.version), build: context.build && describeBuild(context.build) },
     faults: faultRows(plan, verdict),
-    properties: propertyRows(verdict),
+    properties,
     counts: propertyCounts(verdict),
     latency: latencyRows(verdict, protocols),
     bandwidth: bandwidthRows(verdict, protocols),
-    slos: sloRows(verdict),
+    slos,
+    findings: findingsOfRun(verdict, properties, slos),
     notes: [...notesOf(verdict, plan), ...notes('setup', context.caveat)],
     next: context.next ?? [],
     result: resultOfRun(verdict),
@@ -40,5 +43,5 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
 
 /** The result alone, which needs no plan. */
 export function resultOfRun(verdict: RunVerdict, columns?: number): Result {
-  return runResult(verdict, propertyRows(verdict), propertyCounts(verdict), sloRows(verdict), columns);
+  return runResult(verdict, propertyCounts(verdict), sloRows(verdict), columns);
 }

@@ -3,28 +3,23 @@
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
 import { worstExit } from '../../harness/model/exit-code.ts';
 import { describeExpectation, expectedPhrase } from '../../harness/model/expectation.ts';
+import { byHarm, harmOfViolation, titleOf } from '../../harness/model/harm.ts';
 import type { Bounds, Measurements } from '../../harness/model/measurements.ts';
 import { configPhrase } from '../../harness/model/omitted-keys.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
 import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
 import { type RunTotals, sloKey } from '../../harness/slo/run-totals.ts';
-import {
-  anomalyLines,
-  type NamedReason,
-  type SummarizedRun,
-  type Summary,
-  uncountedLines,
-} from '../../harness/slo/summary.ts';
+import { anomalyLines, type Summary, uncountedLines } from '../../harness/slo/summary.ts';
 import { plural } from '../../harness/util/format.ts';
-import { addTo } from '../../impl/primitives/entries.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
+import { findingsOfRuns, reasonsOf } from './findings.ts';
 import { latencyRows } from './latency.ts';
-import type { Note, Result, RunRow, RunsFailure, RunsSummary, SloRow } from './model.ts';
+import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
 import { amountsText, notes, outagesText } from './notes.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
-import { sloDetail, sloRowOverRuns } from './slos.ts';
+import { sloRowOverRuns, worstBounds } from './slos.ts';
 import { readValue } from './values.ts';
 
 export interface RunsContext {
@@ -34,7 +29,14 @@ export interface RunsContext {
   readonly reports?: readonly (string | undefined)[];
   /** The outcome of a comparison with a baseline. */
   readonly comparison?:
-    | { readonly exitCode: number; readonly text: string; brief(detail: Detail): string; readonly isSkipped?: true }
+    | {
+        readonly exitCode: number;
+        readonly text: string;
+        brief(detail: Detail): string;
+        readonly isSkipped?: true;
+        /** Its regressions. */
+        readonly findings?: readonly Finding[];
+      }
     | undefined;
   /** How many runs were requested, if they were interrupted. */
   readonly interruptedOf?: number | undefined;
@@ -55,6 +57,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     ...row,
     runMedians: rangeText(totals, `${row.key}.p50`),
   }));
+  const findings = findingsOfRuns(summary.runs, runs, slos, context.comparison?.findings);
   const peaks = totals && withHighestPeaks(totals);
   return {
     setup: {
@@ -70,8 +73,8 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     latency,
     bandwidth: peaks === undefined ? [] : bandwidthRows(peaks, totals?.protocols ?? []),
     slos,
-    notes: [...notesOfRuns(summary), ...notes('setup', context.caveat)],
-    failures: [...propertyFailures(summary, runs), ...slos.flatMap((slo) => sloFailure(slo, runs))],
+    notes: [...notesOfRuns(summary, slos, findings), ...notes('setup', context.caveat)],
+    findings,
     expectations: summary.expectations,
     next: [],
     result: resultOfRuns(summary, verdicts, slos, context),
@@ -104,17 +107,46 @@ function atWorst(totals: RunTotals, isChosen: (key: string) => boolean): Measure
   return { metrics, metricBounds };
 }
 
+/** An SLO's worst run may be one that is not pooled, and a page gives a number one value. */
+function withSloValues(worst: Measurements, totals: RunTotals, slos: readonly SloRow[]): Measurements {
+  const [metrics, metricBounds] = [{ ...worst.metrics }, { ...worst.metricBounds }];
+  for (const { id, name } of slos) {
+    const bounds = name in metrics ? worstBounds(totals.slos[id] ?? [], '<') : undefined;
+    if (bounds === undefined) continue;
+    metrics[name] = bounds[1] ?? bounds[0];
+    metricBounds[name] = bounds;
+  }
+  return { metrics, metricBounds };
+}
+
 export const withHighestPeaks = (totals: RunTotals): Measurements => atWorst(totals, (key) => /(^|\/)peak_/.test(key));
 
-function notesOfRuns({ runs, totals, expectations = [] }: Summary): Note[] {
-  const outages = totals && outagesText(atWorst(totals, () => true));
+function notesOfRuns(
+  { runs, totals, expectations = [] }: Summary,
+  slos: readonly SloRow[],
+  findings: readonly Finding[],
+): Note[] {
+  const outages =
+    totals &&
+    outagesText(
+      withSloValues(
+        atWorst(totals, () => true),
+        totals,
+        slos,
+      ),
+    );
+  const isLossFound = findings.some(({ harm, status }) => harm === 'data' && status === 'allowed');
+  const lossTitles = runs.flatMap(({ loss }) => (loss === undefined ? [] : titleOf(loss)));
+  const anomalies = anomalyLines(runs).filter(
+    (line) => !(isLossFound && lossTitles.some((title) => line.startsWith(title))),
+  );
   const name = 'false_deaths_per_member_hour';
   const rate = totals && (totals.ranges[name]?.[1][0] ?? 0) > 0 ? readValue(totals, name) : undefined;
   const unguaranteed = runs.filter(({ isUnpromised }) => isUnpromised).length;
   const open = runs.every((run) => run.open !== undefined) ? runs[0]?.open : undefined;
   return [
     ...notes('expected', ...expectations.map((each) => describeExpectation(each))),
-    ...notes('data-loss', amountsText(runs), ...anomalyLines(runs)),
+    ...notes('data-loss', !isLossFound && amountsText(runs), ...anomalies),
     ...notes('outage', outages && `in the worst run: ${outages}`),
     ...notes('clients', totals && downMembersText(totals)),
     ...notes(
@@ -133,44 +165,6 @@ function notesOfRuns({ runs, totals, expectations = [] }: Summary): Note[] {
   ];
 }
 
-/** Groups the invalid and the unknown runs by property, most frequent first. */
-function propertyFailures(summary: Summary, rows: readonly RunRow[]): RunsFailure[] {
-  return (['invalid', 'unknown'] as const).flatMap((status) => {
-    const byName = new Map<string, RunsFailure['runs'][number][]>();
-    for (const [index, row] of rows.entries()) {
-      if (row.verdict !== status) continue;
-      for (const found of reasonsOf(summary.runs[index]))
-        addTo(byName, nameOf(found), { ...row, detail: found?.reason ?? '' });
-    }
-    const verb = status === 'invalid' ? 'was violated' : 'lacks evidence';
-    return [...byName]
-      .sort(([, a], [, b]) => b.length - a.length)
-      .map(([name, runs]) => ({
-        status,
-        text: `${name} ${verb} in ${runs.length} of ${plural(rows.length, 'run')}`,
-        runs,
-      }));
-  });
-}
-
-/** Older summaries have only the first violation, or none. */
-const reasonsOf = (run: SummarizedRun | undefined): readonly (NamedReason | undefined)[] => run?.broken ?? [run?.why];
-
-const nameOf = (found: NamedReason | undefined): string => found?.name ?? 'a property';
-
-function sloFailure(slo: SloRow, rows: readonly RunRow[]): RunsFailure[] {
-  const { status, name, threshold, overRuns } = slo;
-  if (status !== 'missed' && status !== 'unknown') return [];
-  if (overRuns?.tally === undefined) return [{ status, text: `${name}: ${sloDetail(slo)}`, runs: [] }];
-  const { tally, required, each } = overRuns;
-  const text = `${name} ${threshold} was met in ${tally.met} of ${plural(tally.due, 'run')}; required: ${required}`;
-  const runs = rows.flatMap((row, index) =>
-    each[index]?.status === status ? [{ ...row, detail: each[index].measured ?? 'not measured' }] : [],
-  );
-  // The table already says why an SLO is unknown in every run.
-  return status === 'unknown' && runs.length === rows.length ? [] : [{ status, text, runs, slo }];
-}
-
 function resultOfRuns(
   summary: Summary,
   verdicts: RunsSummary['verdicts'],
@@ -185,9 +179,24 @@ function resultOfRuns(
   const runsCode = exitCodeOfRuns(summary);
   const exitCode = worstExit([runsCode, comparison?.exitCode]);
   const counted = (wanted: 'invalid' | 'unknown', detail: Detail): string[] => {
-    const found = runs.filter(({ verdict }) => verdict === wanted).flatMap(reasonsOf);
+    const found = runs
+      .filter(({ verdict }) => verdict === wanted)
+      .flatMap(reasonsOf)
+      .filter(({ cause }) => cause === undefined)
+      .map((each) => ({
+        name: each.name,
+        harm: harmOfViolation({ ...each, details: { isData: each.isData ?? false } }),
+      }))
+      .sort(byHarm);
     const text = `${verdicts[wanted]} of ${plural(runs.length, 'run')} ${wanted}`;
-    return found.length === 0 ? [] : [`${text}${inBrackets(found.map(nameOf), detail)}`];
+    return found.length === 0
+      ? []
+      : [
+          `${text}${inBrackets(
+            found.map(({ name }) => name),
+            detail,
+          )}`,
+        ];
   };
   // Older summaries have the exit code of each run, but no SLOs.
   const unlisted = slos.length === 0 && runsCode === EXIT.slo ? ['an SLO was missed'] : [];

@@ -1,7 +1,7 @@
 /** The SLO table, for one run and for several. */
 
 import { formatReading, specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { splitStatistic } from '../../harness/model/measurements.ts';
+import { type Bounds, splitStatistic } from '../../harness/model/measurements.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../../harness/model/verdict.ts';
 import type { SloOverRuns } from '../../harness/slo/over-runs.ts';
 import { type SloInRun, sloKey } from '../../harness/slo/run-totals.ts';
@@ -9,6 +9,7 @@ import { UNKNOWN_RUNS } from '../../harness/slo/slo-file.ts';
 import { formatSlo } from '../../harness/slo/slo-text.ts';
 import { parseSloThreshold } from '../../harness/slo/threshold.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
+import type { Status } from '../table.ts';
 import type { SloRow } from './model.ts';
 import { isTooFewFor } from './values.ts';
 
@@ -55,8 +56,29 @@ export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | nu
   );
   const required = clause.replace(/ of (the|all)$| of$/, '');
   const met = each.length === 0 ? due - missed : each.filter(({ status }) => status === 'met').length;
-  return { ...sloRow(slo), overRuns: { required, tally: { due, met }, each } };
+  // A run in which the SLO is unknown may be the worst, although it decides nothing.
+  const bounds = worstBounds(inRuns, slo.threshold);
+  const worst = bounds === undefined ? slo : { ...slo, bounds, measured: bounds[1] ?? bounds[0] };
+  const row = sloRow(worst);
+  const allowance = row.status === 'met' && missed > 0 && `missed in ${plural(missed, 'run')}, which the SLO allows`;
+  const caveat = [row.caveat, allowance].filter(Boolean).join('; ') || undefined;
+  return { ...row, caveat, overRuns: { required, tally: { due, met }, each } };
 }
+
+/** Returns the bounds of the worst value of any run. Undefined if none has a value. */
+export function worstBounds(inRuns: readonly (SloInRun | null)[], threshold: string): Bounds | undefined {
+  const all = inRuns.flatMap((run): Bounds[] =>
+    run?.measured == null ? [] : [run.bounds ?? [run.measured, run.measured]],
+  );
+  if (all.length === 0) return undefined;
+  const pick = threshold.trimStart().startsWith('>') ? Math.min : Math.max;
+  const high = pick(...all.map(([, each]) => each ?? Infinity));
+  return [pick(...all.map(([low]) => low)), Number.isFinite(high) ? high : null];
+}
+
+/** An SLO that was met although some runs missed it gets a warning, and not a tick beside the worst run's value. */
+export const sloMark = ({ status, overRuns }: SloRow): Status =>
+  status === 'met' && overRuns?.each.some((run) => run.status === 'missed') ? 'allowed' : status;
 
 function formatBoth(
   slo: Pick<SloResult, 'metric' | 'threshold' | 'measured' | 'bounds'>,

@@ -84,9 +84,9 @@ test('prints setup, faults, properties, latency, bandwidth, SLOs, failures, next
       loss-1  1-19 s  10 % · all links  827 of 8,399 messages affected (9.85 %)
 
     Properties
-      ✗ swim     detection
-      ✓ swim     convergence
-      ✓ harness  no-crash, fault-effect
+      ✗ swim  detection
+      ✓ swim  convergence
+      ✓ run   no-crash, fault-effect
 
     Latency                            n     p50  p95  p99     max  never
       failure detection  detection_ms  4  > 12 s    -    -  > 12 s      3
@@ -105,8 +105,15 @@ test('prints setup, faults, properties, latency, bandwidth, SLOs, failures, next
       - partition recovery  merge_ms.max               not due     < 10 s
           no partition
 
-    ✗ detection (swim): too late
+    ✗ A crash was not detected in time
+        detection (swim): too late
         n1 says  [31mn2 is dead
+
+    ✗ SLO on failure detection (detection_ms.p50): measured > 12 s, threshold < 4 s; 3 of 4 samples
+      never completed
+
+    ? SLO on failure detection (detection_ms.max): measured > 12 s, threshold < 15 s; 3 of 4 samples
+      never completed; run longer
 
     report  runs/a/report.html
     invalid: 1 of 4 properties violated (detection); seed 42, exit code 1
@@ -140,7 +147,7 @@ describe('the result line', () => {
   const lacking = { ...held('detection', 'swim'), verdict: 'unknown' } as const;
   test.each<[Partial<RunVerdict>, string]>([
     [{}, 'valid: 3 properties hold'],
-    [{ unpromised: ['swim'] }, 'valid: 3 properties hold, none of them guaranteed'],
+    [{ unpromised: ['swim'] }, 'valid: 3 default properties hold'],
     [{ slos: [met], slosLeftOut }, 'valid: 3 properties hold, 1 SLO met, 1 not due (merge_ms.max: no partition)'],
     [{ slosLeftOut, exitCode: 2 }, 'unknown: no SLO was due (merge_ms.max: no partition)'],
     [{ slos: [met, unknown], exitCode: 2 }, 'unknown: 1 of 2 SLOs unknown (detection_ms.max: run longer)'],
@@ -164,7 +171,7 @@ describe('the result line', () => {
     const paint: Terminal['paint'] = (colour, text) => (colour === 'bold' ? text : `<${colour}>${text}`);
     const text = textOf({ properties: [...HELD, lost] }, { paint });
     expect(text).toContain('acknowledged writes were lost');
-    expect(text).toContain('! lost-writes (swim)');
+    expect(text).toContain('! Acknowledged writes were lost\n    lost-writes (swim)');
     expect(lastLine(text)).toMatch(/^<yellow>valid: .*3 violations excused/);
     const unchecked = { ...held('detection', 'swim'), verdict: 'not-applicable' } as const;
     expect(lastLine(textOf({ properties: [...HELD, unchecked] }, { paint }))).toMatch(/^<green>valid: .*1 not checked/);

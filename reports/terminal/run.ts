@@ -4,7 +4,15 @@ import type { FaultRow, PropertyRow, RunSummary } from '../summary/model.ts';
 import { propertyGroups, worstFirst } from '../summary/properties.ts';
 import { effectText } from '../summary/setup.ts';
 import { joinSections, markOf, paintMark, printable, type Terminal, widthOf, wrap } from './layout.ts';
-import { bandwidthLines, closingLines, latencyLines, noteLines, setupLines, sloLines } from './sections.ts';
+import {
+  bandwidthLines,
+  closingLines,
+  findingSections,
+  latencyLines,
+  noteLines,
+  setupLines,
+  sloLines,
+} from './sections.ts';
 
 /** The report lists all faults. */
 const MAX_FAULTS = 8;
@@ -12,7 +20,8 @@ const BANDWIDTH_LEGEND = "Payload, unless on the wire. Mean: over the load. Peak
 
 /** `remarks` are the caller's own lines, such as a similar known failure. They follow the failures. */
 export function runText(summary: RunSummary, terminal: Terminal, remarks: readonly string[] = []): string {
-  const explained = summary.properties.filter(({ isNotable }) => isNotable);
+  // With --verbose, the list of properties has the reasons of the others.
+  const findings = summary.findings.filter(({ harm }) => !terminal.isVerbose || harm === 'data' || harm === 'recovery');
   return joinSections([
     setupLines(summary.setup, terminal),
     faultLines(summary.faults, terminal),
@@ -21,7 +30,7 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
     bandwidthLines(summary.bandwidth, BANDWIDTH_LEGEND, terminal),
     noteLines(summary.notes, terminal),
     sloLines(summary.slos, terminal),
-    ...(terminal.isVerbose ? [] : worstFirst(explained).map((property) => reasonLines(property, '', terminal))),
+    ...findingSections(findings, terminal),
     remarks.flatMap((text) => wrap('', text, terminal, 2)),
     closingLines(summary.next, summary.result, terminal),
   ]);
@@ -51,8 +60,7 @@ function faultLines(faults: readonly FaultRow[], terminal: Terminal): string[] {
 function propertyLines(properties: readonly PropertyRow[], terminal: Terminal): string[] {
   if (properties.length === 0) return [];
   const heading = terminal.paint('bold', 'Properties');
-  if (terminal.isVerbose)
-    return [heading, ...worstFirst(properties).flatMap((row) => reasonLines(row, '  ', terminal))];
+  if (terminal.isVerbose) return [heading, ...worstFirst(properties).flatMap((row) => reasonLines(row, terminal))];
   const groups = propertyGroups(properties);
   const width = Math.max(...groups.map(({ label }) => label.length));
   const lines = groups.flatMap(({ status, label, names }) => {
@@ -62,9 +70,9 @@ function propertyLines(properties: readonly PropertyRow[], terminal: Terminal): 
   return [heading, ...lines];
 }
 
-function reasonLines({ name, protocol, status, reason, witness }: PropertyRow, indent: string, terminal: Terminal) {
+function reasonLines({ name, protocol, status, reason, witness }: PropertyRow, terminal: Terminal) {
   const label = protocol === undefined ? name : `${name} (${protocol})`;
-  const [first = '', ...rest] = wrap(`${indent}${markOf(status)} `, `${label}: ${reason}`, terminal);
-  const witnessLines = witness === undefined ? [] : wrap(`${indent}    `, witness.summary, terminal);
+  const [first = '', ...rest] = wrap(`  ${markOf(status)} `, `${label}: ${reason}`, terminal);
+  const witnessLines = witness === undefined ? [] : wrap('      ', witness.summary, terminal);
   return [paintMark(first, status, terminal), ...rest, ...witnessLines];
 }

@@ -1,11 +1,17 @@
 /** Prints the summary of several runs. */
 import { plural } from '../../harness/util/format.ts';
-import type { RunsFailure, RunsSummary } from '../summary/model.ts';
-import { joinSections, markOf, paintMark, type Terminal, wrap } from './layout.ts';
-import { bandwidthLines, closingLines, latencyLines, noteLines, setupLines, sloLines } from './sections.ts';
+import type { RunsSummary } from '../summary/model.ts';
+import { joinSections, type Terminal, wrap } from './layout.ts';
+import {
+  bandwidthLines,
+  closingLines,
+  findingSections,
+  latencyLines,
+  noteLines,
+  setupLines,
+  sloLines,
+} from './sections.ts';
 
-/** A failure lists this many of its runs. */
-const MAX_RUNS = 5;
 const BANDWIDTH_LEGEND =
   'Payload, unless on the wire. Mean: the median of the runs. Peak: the busiest second of any run.';
 
@@ -18,7 +24,7 @@ export function runsText(summary: RunsSummary, terminal: Terminal, remarks: read
     bandwidthLines(summary.bandwidth, BANDWIDTH_LEGEND, terminal),
     noteLines(summary.notes, terminal),
     sloLines(summary.slos, terminal),
-    ...summary.failures.map((failure) => failureLines(failure, terminal)),
+    ...findingSections(summary.findings, terminal),
     remarks,
     closingLines(summary.next, summary.result, terminal),
   ]);
@@ -30,7 +36,7 @@ export function gateText(summary: RunsSummary, terminal: Terminal): string {
     verdictLines(summary, terminal),
     noteLines(summary.notes, terminal),
     summary.slos.length === 0 ? [] : sloLines(summary.slos, terminal),
-    ...summary.failures.map((failure) => failureLines(failure, terminal)),
+    ...findingSections(summary.findings, terminal),
   ]);
 }
 
@@ -44,16 +50,4 @@ function verdictLines(
   const others = unchecked.length === 0 ? '' : `; not checked: ${unchecked.join(', ')}`;
   const text = `${held} ${held === 1 ? 'holds' : 'hold'} in every run in which ${held === 1 ? 'it applies' : 'they apply'}`;
   return [runs, ...wrap('Properties  ', text + others, terminal)];
-}
-
-function failureLines({ status, text, runs }: RunsFailure, terminal: Terminal): string[] {
-  const [first = '', ...rest] = wrap(`${markOf(status)} `, text, terminal);
-  const shown = terminal.isVerbose ? runs : runs.slice(0, MAX_RUNS);
-  const width = String(shown.at(-1)?.number ?? '').length;
-  const examples = shown.flatMap(({ number, seed, report, detail }) => {
-    const parts = [detail, `seed ${seed}`, report].filter(Boolean);
-    return wrap(`    run ${String(number).padEnd(width)}  `, parts.join(' · '), terminal);
-  });
-  const more = runs.length > shown.length ? [`    and ${plural(runs.length - shown.length, 'more run')}`] : [];
-  return [paintMark(first, status, terminal), ...rest, ...examples, ...more];
 }

@@ -1,8 +1,10 @@
 /** The sections that one run and several runs share. */
-import { sentence } from '../../harness/util/format.ts';
-import type { BandwidthRow, LatencyRow, NextStep, Note, Result, Setup, SloRow } from '../summary/model.ts';
+import { plural, sentence } from '../../harness/util/format.ts';
+import { firstScreen } from '../summary/findings.ts';
+import type { BandwidthRow, Finding, LatencyRow, NextStep, Note, Result, Setup, SloRow } from '../summary/model.ts';
+import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';
-import { markOf, printable, type Terminal, table, tableLines, wrap, wrapCommand } from './layout.ts';
+import { markOf, paintMark, printable, type Terminal, table, tableLines, wrap, wrapCommand } from './layout.ts';
 
 export function setupLines({ subject, conditions, version, build }: Setup, terminal: Terminal): string[] {
   const line = [subject, ...conditions].filter((part) => part !== '').join(' · ');
@@ -26,6 +28,43 @@ export function bandwidthLines(all: readonly BandwidthRow[], legend: string, ter
   return [...table('Bandwidth per member', tables.BANDWIDTH_COLUMNS, rows, terminal), ...wrap('  ', legend, terminal)];
 }
 
+/** A finding lists this many of its runs. */
+const MAX_RUNS = 5;
+
+/** Returns a section for each finding of the first screen. `closingOf` adds lines to one. */
+export function findingSections<Each extends Finding>(
+  findings: readonly Each[],
+  terminal: Terminal,
+  closingOf: (finding: Each) => readonly string[] = () => [],
+): string[][] {
+  const [shown, hidden] = firstScreen(findings, terminal.isVerbose ? Infinity : undefined);
+  const sections = shown.map((finding) => [...findingLines(finding, terminal), ...closingOf(finding)]);
+  return hidden === 0 ? sections : [...sections, [`and ${plural(hidden, 'more finding')} (--verbose)`]];
+}
+
+function findingLines({ status, text, evidence, effects, runs }: Finding, terminal: Terminal): string[] {
+  const [first = '', ...rest] = wrap(`${markOf(status)} `, text, terminal);
+  const shown = terminal.isVerbose ? runs : runs.slice(0, MAX_RUNS);
+  const width = String(shown.at(-1)?.number ?? '').length;
+  const examples = shown.map(({ number, seed, report, detail }) =>
+    wrap(
+      `    run ${String(number).padEnd(width)}  `,
+      [detail, `seed ${seed}`, report].filter(Boolean).join(' · '),
+      terminal,
+    ),
+  );
+  return [
+    paintMark(first, status, terminal),
+    ...rest,
+    ...(examples[0] ?? []),
+    // The evidence is that of the first run.
+    ...evidence.flatMap((line) => wrap('    ', line, terminal, line.startsWith('| ') ? 6 : 4)),
+    ...effects.flatMap((line) => wrap('    as a result, ', line, terminal, 6)),
+    ...examples.slice(1).flat(),
+    ...(runs.length > shown.length ? [`    and ${plural(runs.length - shown.length, 'more run')}`] : []),
+  ];
+}
+
 export function noteLines(notes: readonly Note[], terminal: Terminal): string[] {
   if (notes.length === 0) return [];
   return [terminal.paint('bold', 'Notes'), ...notes.flatMap(({ text }) => wrap('  ', sentence(text), terminal, 4))];
@@ -43,7 +82,7 @@ export function sloLines(slos: readonly SloRow[], terminal: Terminal): string[] 
     const marks = each.length > MAX_MARKS ? '' : each.map((run) => markOf(run.status)).join('');
     const details = [caveat, reason && (status === 'unknown' ? `unknown: ${reason}` : reason)];
     return {
-      status,
+      status: sloMark(slo),
       title,
       key: name,
       cells: [isMaximum ? `*${found}` : found, ...others, marks],

@@ -4,30 +4,22 @@
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
-import { fieldsOf, isRecord } from '../../harness/facts/data-fields.ts';
+import { FinalReads } from '../../harness/facts/stored-keys.ts';
 import { upAtEnd } from '../../harness/facts/timeline.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { HistoryLine } from '../../harness/model/history.ts';
 import type { Form } from '../../harness/model/violation-forms.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../harness/util/format.ts';
-import { entryOf } from '../../impl/primitives/entries.ts';
 import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from './claims.ts';
 import { recoveryMs } from './exempt-intervals.ts';
 import { NO_EXEMPTIONS } from './exemptions.ts';
+import { lastErrors } from './forms.ts';
 import { FaultEpisodes } from './time-bounds.ts';
 
 const PROPERTY = 'final-availability';
 const MS = 1e6;
 /** A shorter outage at the end may be a single failed request, so it is not a violation. */
 const MIN_OUTAGE_NS = 1e9;
-
-/** The keys with an acknowledged write, and those that some member returned in the last final read. */
-interface FinalReads {
-  readonly written: Set<string>;
-  readonly read: Set<string>;
-  /** -1 if no view contained values. */
-  round: number;
-}
 
 /** One sign that the cluster does not serve clients at the end. */
 interface Outage {
@@ -40,31 +32,13 @@ interface Outage {
 export function createFinalAvailabilityChecker(context: CheckContext): Checker {
   // Only members that expose their data through the membership view are read back key by key.
   const channels = context.channels.filter(({ role }) => role === 'membership');
-  const reads = new Map<string, FinalReads>();
-  /** Unfinished writes, by operation id. */
-  const writes = new Map<number, { readonly channel: string; readonly key: string }>();
-  const readsOf = (channel: string): FinalReads =>
-    entryOf(reads, channel, () => ({ written: new Set(), read: new Set(), round: -1 }));
+  const reads = new FinalReads();
   return {
     lineKinds: channels.length === 0 ? [] : ['invoke', 'ok', 'fail', 'info', 'view'],
     line(line: HistoryLine) {
-      if (line.type === 'invoke' && line.f === 'write' && channels.some(({ name }) => name === line.channel)) {
-        const { key } = fieldsOf(line.value);
-        if (typeof key === 'string') writes.set(line.op, { channel: line.channel, key });
-      } else if (line.type === 'ok' || line.type === 'fail' || line.type === 'info') {
-        const write = writes.get(line.op);
-        if (write !== undefined && line.type === 'ok') readsOf(write.channel).written.add(write.key);
-        writes.delete(line.op);
-      } else if (line.type === 'view' && line.view !== undefined) {
-        const { values } = fieldsOf(line.view);
-        if (!isRecord(values)) return;
-        const final = readsOf(line.channel);
-        if (line.round > final.round) final.read.clear();
-        final.round = line.round;
-        for (const key of Object.keys(values)) final.read.add(key);
-      }
+      if (!('channel' in line) || channels.some(({ name }) => name === line.channel)) reads.line(line);
     },
-    end: () => channels.flatMap((channel) => checkChannel(context, channel, readsOf(channel.name)) ?? []),
+    end: () => channels.flatMap((channel) => checkChannel(context, channel, reads) ?? []),
   };
 }
 
@@ -110,7 +84,7 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
     return conclude(binding, { ...failed, missing: `${found}, but the run ended too soon to tell; ${bound}` });
   const since = Math.min(...outages.map((outage) => outage.since ?? finalAt));
   const summary = `The outage began by ${formatTimestamp(since)} and lasted until the final reads at ${formatTimestamp(finalAt)}.`;
-  const lines = [{ type: 'phase', time: finalAt, phase: 'final' }];
+  const lines = [{ type: 'phase', time: finalAt, phase: 'final' }, ...lastErrors(context, 'operate', running)];
   return conclude(binding, {
     ...failed,
     violations: 1,
@@ -184,8 +158,7 @@ function failingProbes(
   };
 }
 
-function unreadableKeys({ words }: CheckedChannel, { written, read, round }: FinalReads): Outage | undefined {
-  const keys = round < 0 ? [] : [...written].filter((key) => !read.has(key));
+function unreadableKeys({ words }: CheckedChannel, { unreadable: keys }: FinalReads): Outage | undefined {
   if (keys.length === 0) return undefined;
   return {
     form: 'unreadable',

@@ -1,8 +1,8 @@
 /** Tells mild faults, under which a property is still checked, from severe ones. Faults that are active together count together. */
 
 import type { CheckContext } from '../../harness/facts/checker.ts';
-import { MAX_TOLERATED_LOSS } from '../../harness/facts/link-outages.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import { MAX_TOLERATED_LOSS } from '../../harness/model/conditions.ts';
 import { observedEffect } from '../../harness/model/effects.ts';
 import { combinedDelayMs, combinedLossRate } from '../../impl/primitives/effects.ts';
 import type { FaultEffect } from '../../impl/protocol.ts';

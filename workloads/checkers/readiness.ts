@@ -36,7 +36,11 @@ function countUnready(context: CheckContext): CountedAmount[] {
   const showsReadiness = up.size > 1 && [...facts.detectors.values()].some(({ isObserved }) => isObserved);
   const unready = expected.filter(({ name }) => {
     const { isDeployed, readyAt, unreadySince } = timeline.uptimes.get(name)?.at(-1) ?? {};
-    return !up.has(name) || (showsReadiness && isDeployed && (readyAt === undefined || unreadySince !== undefined));
+    return (
+      !up.has(name) ||
+      timeline.silences.has(name) ||
+      (showsReadiness && isDeployed && (readyAt === undefined || unreadySince !== undefined))
+    );
   });
   return expected.length === 0 ? [] : [['unready_members', unready.length, expected.length]];
 }

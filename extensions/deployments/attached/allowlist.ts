@@ -26,6 +26,7 @@ const PLAN_FIELDS = [
     'tracksLimits',
     'systemData',
     'tracksReadiness',
+    'tracksProcesses',
     'idle',
     'followsLinux',
     'caveats',

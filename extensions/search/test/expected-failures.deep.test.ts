@@ -69,7 +69,7 @@ it('follows the file when it reuses stored runs', async () => {
 it('fails for the second bug in the same runs, and names its form', async () => {
   const { exitCode, series } = await test('both', BOTH_BUGS, MIXED);
   expect([exitCode, series.model.expectations?.[0]?.occurred]).toEqual([1, 2]);
-  expect(series.model.failures[0]?.runs[0]?.detail).toContain('ghosts (removed-member)');
+  expect(series.model.findings[0]?.runs[0]?.detail).toContain('ghosts (removed-member)');
 });
 
 it('takes the old names of a rollout for old addresses', async () => {

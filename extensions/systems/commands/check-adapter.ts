@@ -1,102 +1,158 @@
 /** `hearsay doctor --system`: tests that an adapter works and that it can fail, and lists what it supports. */
 
 import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { shellQuote } from '../../../harness/app/execution/self-command.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { paragraphs, resultLine } from '../../../harness/app/text/terminal-text.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
-import { BASE_REQUEST } from '../../../harness/cli/common/plan-request.ts';
 import { createStepLogger } from '../../../harness/cli/common/progress.ts';
+import type { AdapterCheckRequest } from '../../../harness/cli/extension-points.ts';
 import { markedProcesses } from '../../../harness/clusters/common/marked-processes.ts';
-import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
+import { writeSuiteFiles } from '../../../harness/gates/suite/output/suite-files.ts';
+import type { PlannedScenario } from '../../../harness/gates/suite/plan-scenario.ts';
+import {
+  type Options,
+  standardScenarios,
+  withDefaults,
+} from '../../../harness/gates/suite/proposal/standard-scenarios.ts';
+import { runSuite } from '../../../harness/gates/suite/run-suite.ts';
+import { SUITE_FILE } from '../../../harness/gates/suite/suite.ts';
+import { UserError } from '../../../harness/model/errors.ts';
 import { exitCodeOfVerdicts } from '../../../harness/model/exit-code.ts';
+import { evidenceOf } from '../../../harness/model/harm.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { EXIT, hasViolation, type PropertyResult } from '../../../harness/model/verdict.ts';
-import { makePlan } from '../../../harness/plan/make-plan.ts';
+import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
+import { FILES } from '../../../harness/run/store/store.ts';
 import { AdapterSupport, type Support } from '../../../harness/subjects/adapter/adapter-support.ts';
+import { plural } from '../../../harness/util/format.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
-import { NEMESES } from '../../../nemesis/registry.ts';
-import { runControls } from '../controls/run-controls.ts';
+import { controlRuns } from '../controls/control-plans.ts';
+import { type AdapterCheck, runControls } from '../controls/run-controls.ts';
 
-const MEMBERS = 4;
+/** With two runs of a scenario, the seed member is the victim in one. */
+const RUNS = 2;
+/** For a run's start, the convergence after its heal, and its report. */
+const RUN_OVERHEAD_MS = 8000;
 
-/** Tests an adapter, prints a line for each check, and returns the exit code. */
-export async function checkSystem(system: SystemSubject, json: boolean, io: CliIo): Promise<number> {
-  const { name } = system.only;
+interface Row extends AdapterCheck {
+  /** Whose failure it is if the check fails. */
+  readonly party: 'adapter' | 'service';
+}
+
+/** Tests an adapter on two of the scenarios that `init` writes, prints a line for each check, and returns the exit code. */
+export async function checkSystem(system: SystemSubject, request: AdapterCheckRequest, io: CliIo): Promise<number> {
+  const { json, ...given } = request;
   const stream = json ? io.stderr : io.stdout;
-  const { timeMs, cluster } = system.defaults;
-  stream.write(`${name}: two runs in parallel, about ${Math.ceil(timeMs / 1000)} s, then negative controls\n`);
+  const log = (line: string): void => void io.stderr.write(`${line}\n`);
   const envMarker = `HEARSAY_CHECK=${randomUUID()}`;
   process.env.HEARSAY_CHECK = envMarker.slice(envMarker.indexOf('=') + 1);
-  let runs: readonly (readonly PropertyResult[])[] = [];
-  const log = (line: string): void => void io.stderr.write(`${line}\n`);
-  await runExperiment({
-    arms: (['kill', 'partition'] as const).map((fault) => ({
-      target: { cluster, subject: system },
-      planOf: () => adapterCheckPlan(system, fault),
-      progressOf: () => createStepLogger((step) => log(`run with a ${fault}: ${step}`)),
-    })),
-    runs: 1,
-    parallel: 2,
-    log,
-    measure: ({ verdict }) => verdict,
-    // No metric is used, so overload matters only if it left a property undecided.
-    isConclusive: ({ properties }) =>
-      hasViolation(properties) || properties.every(({ verdict }) => verdict !== 'unknown'),
-    onRound(results) {
-      runs = results.map(({ result }) => result.properties);
-    },
-  }).finally(() => delete process.env.HEARSAY_CHECK);
-  const [killed, partitioned] = runs;
-  if (killed === undefined || partitioned === undefined) return EXIT.interrupted;
+  const ran = await runScenarios(system, given, log).finally(() => delete process.env.HEARSAY_CHECK);
+  if (ran === undefined) return EXIT.interrupted;
   const cleanup = cleanupRow(system, envMarker);
   const controls = await runControls(system, log);
   if (controls === undefined) return EXIT.interrupted;
-  const lines: readonly (readonly [label: string, verdict: PropertyResult['verdict'], reason: string])[] = [
-    [
-      'starts and forms a cluster',
-      'valid',
-      system.only.role === 'dissemination' ? 'all members responded' : 'all members listed each other as alive',
-    ],
-    resultRow('detects a crash', killed, 'detection'),
-    resultRow('accepts a restarted member', killed, 'convergence'),
-    resultRow('recovers from a partition', partitioned, 'convergence'),
-    resultRow('does not crash', [...killed, ...partitioned], 'no-crash'),
-    cleanup,
-    ...controls.map(({ check, verdict, reason }) => [check, verdict, reason] as const),
+  const { suite, crash, partition } = ran;
+  const formed =
+    system.only.role === 'dissemination' ? 'all members responded' : 'all members listed each other as alive';
+  const all = [...crash, ...partition];
+  const checks: readonly Row[] = [
+    { party: 'adapter', check: 'starts and forms a cluster', verdict: 'valid', reason: formed },
+    ...[cleanup, ...controls].map((each) => ({ party: 'adapter' as const, ...each })),
+    resultRow('detects a crash', crash, 'detection'),
+    resultRow('accepts a restarted member', crash, 'convergence'),
+    resultRow('recovers from a partition', partition, 'convergence'),
+    resultRow('does not crash', all, 'no-crash'),
+    resultRow('keeps responding', all, 'responsiveness'),
   ];
   const { properties, metrics } = new AdapterSupport(system.only);
-  stream.write(`\n${describeSupport('Properties', properties)}\n${describeSupport('Metrics', metrics)}\n`);
-  for (const [label, verdict, reason] of lines) {
-    const badge = { valid: 'ok  ', invalid: 'FAIL', unknown: '?   ', 'not-applicable': '-   ' }[verdict];
-    stream.write(paragraphs(`${badge} ${label}: ${reason}`));
+  stream.write(`\n${describeSupport('Properties', properties)}\n${describeSupport('Metrics', metrics)}`);
+  for (const [party, heading] of Object.entries({ adapter: 'The adapter', service: 'The service' })) {
+    stream.write(`\n${heading}\n`);
+    for (const { check, verdict, reason } of checks.filter((each) => each.party === party)) {
+      const badge = { valid: 'ok  ', invalid: 'FAIL', unknown: '?   ', 'not-applicable': '-   ' }[verdict];
+      stream.write(paragraphs(`${badge} ${check}: ${reason}`));
+    }
   }
-  const checks = lines.map(([check, verdict, reason]) => ({ check, verdict, reason }));
-  if (json) io.stdout.write(jsonLine({ system: name, checks, properties, metrics }));
-  const verdicts = lines.map(([, verdict]) => verdict);
+  if (json) io.stdout.write(jsonLine({ system: system.only.name, checks, properties, metrics, runs: suite.dir }));
+  const verdicts = checks.map(({ verdict }) => verdict);
   const exitCode = exitCodeOfVerdicts(verdicts);
-  const nemesis = formatCommand(`nemesis ${system.flags.map(shellQuote).join(' ')}`);
-  const fault = hasViolation(killed) ? 'kill' : hasViolation(partitioned) ? 'partition' : undefined;
-  if (exitCode === EXIT.ok)
-    stream.write(`next: ${nemesis} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`);
-  else if (fault !== undefined)
-    stream.write(`for each member's views and log: ${nemesis} --${fault} --members ${MEMBERS} --profile quick\n`);
+  const failed = checks.find(({ verdict }) => verdict === 'invalid');
+  stream.write(`\nreport: ${join(suite.dir, FILES.report)}\n${nextStep(system, failed, exitCode)}`);
   const passed = verdicts.filter((verdict) => verdict === 'valid').length;
   const applicable = verdicts.filter((verdict) => verdict !== 'not-applicable').length;
-  stream.write(`${resultLine(exitCode, `${passed} of ${applicable} checks passed;`)}\n`);
+  const blame = failed === undefined ? '' : `${blameOf(failed)}; `;
+  stream.write(`${resultLine(exitCode, `${blame}${passed} of ${applicable} checks passed;`)}\n`);
   return exitCode;
 }
 
-/** Kills the processes that members left on this machine, and returns the result row. */
-function cleanupRow({ kind }: SystemSubject, envMarker: string) {
-  const label = 'leaves no process behind';
-  if (kind === 'image') return [label, 'not-applicable', 'processes end with their container'] as const;
-  const leftovers = markedProcesses(envMarker);
-  for (const line of leftovers) process.kill(Number.parseInt(line, 10), 'SIGKILL');
-  if (leftovers.length === 0) return [label, 'valid', 'no process is left'] as const;
-  return [label, 'invalid', `had to kill: ${leftovers.join('; ')}`] as const;
+/** A member that does not respond may be either's fault; its witness says which. */
+const blameOf = ({ party, check }: Row): string =>
+  party === 'adapter'
+    ? 'the adapter is wrong'
+    : check === 'keeps responding'
+      ? 'a member did not respond'
+      : 'the service failed';
+
+function nextStep({ flags }: SystemSubject, failed: Row | undefined, exitCode: number): string {
+  const nemesis = formatCommand(`nemesis ${flags.map(shellQuote).join(' ')}`);
+  if (exitCode === EXIT.ok)
+    return `next: ${nemesis} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`;
+  if (failed === undefined) return '';
+  return paragraphs(
+    failed.party === 'adapter'
+      ? "Fix the adapter first: until then, the service's results may be wrong too."
+      : "The report has each member's views and log. If the service only needs more time, raise the adapter's bounds. Otherwise fix the service, or go on with init, which lists its failures for review.",
+  );
+}
+
+/** Resolves to undefined if interrupted. Rejects with a UserError if the cluster does not start. */
+async function runScenarios(system: SystemSubject, given: Options, log: (line: string) => void) {
+  const shared = await withDefaults(given);
+  const standard = await standardScenarios(shared);
+  const scenarios = Object.entries({
+    crash: standard['crash-any'] ?? standard.crash,
+    partition: standard.partition,
+  }).flatMap(([name, own]) =>
+    typeof own === 'object'
+      ? { name, source: 'doctor', options: { ...shared, ...own }, sharedSlos: [], slos: [], expect: [] }
+      : [],
+  );
+  const results = new Map<string, PropertyResult[]>();
+  const ran = await runSuite(
+    { path: SUITE_FILE, scenarios },
+    {
+      ...{ runs: RUNS, seed: 'doctor', log },
+      onPlanned: (planned) => log(estimateOf(system, planned)),
+      progressOf: (name, run) => createStepLogger((step) => log(`${name}, run ${run}: ${step}`)),
+      onRun({ properties }, { scenario }) {
+        for (const property of properties) addTo(results, scenario, property);
+      },
+    },
+  );
+  if (ran.exitCode === EXIT.interrupted) return undefined;
+  const failure = ran.scenarios.find((each) => 'error' in each);
+  if (failure !== undefined)
+    throw Object.assign(new UserError('', undefined, '', failure.exitCode), { message: failure.error });
+  await writeSuiteFiles(ran);
+  return { suite: ran, crash: results.get('crash') ?? [], partition: results.get('partition') ?? [] };
+}
+
+function estimateOf(system: SystemSubject, planned: readonly PlannedScenario[]): string {
+  const lengthOf = ({ closing, members }: Plan): number =>
+    closing.healAtMs + members.length * (system.startMs ?? 0) + RUN_OVERHEAD_MS;
+  const runs = planned.flatMap(({ after }) =>
+    Array.from({ length: RUNS }, (_, index) => lengthOf(after.planOf(index + 1))),
+  );
+  const controls = controlRuns(system).map(({ plan }) => lengthOf(plan));
+  const [least, most] = [
+    Math.max(...runs) + Math.min(...controls),
+    [...runs, ...controls].reduce((sum, ms) => sum + ms),
+  ];
+  const seconds = (ms: number): number => 10 * Math.round(ms / 10_000);
+  return `${system.only.name}: ${plural(runs.length, 'run')} with faults, then negative controls; ${seconds(least)} to ${seconds(most)} s, depending on how many run at once, and longer if a member does not recover`;
 }
 
 /** Lists what is supported, and groups the rest by the one thing to add. */
@@ -106,24 +162,27 @@ function describeSupport(title: string, all: readonly Support[]): string {
   return paragraphs(title, ...[...groups].map(([label, names]) => `  ${label}: ${names.join(', ') || 'none'}`));
 }
 
+/** Kills the processes that members left on this machine, and returns the result row. */
+function cleanupRow({ kind }: SystemSubject, envMarker: string): AdapterCheck {
+  const check = 'leaves no process behind';
+  if (kind === 'image') return { check, verdict: 'not-applicable', reason: 'processes end with their container' };
+  const leftovers = markedProcesses(envMarker);
+  for (const line of leftovers) process.kill(Number.parseInt(line, 10), 'SIGKILL');
+  if (leftovers.length === 0) return { check, verdict: 'valid', reason: 'no process is left' };
+  return { check, verdict: 'invalid', reason: `had to kill: ${leftovers.join('; ')}` };
+}
+
 /** Returns a result row for the worst verdict of the property `name`. */
-function resultRow(label: string, properties: readonly PropertyResult[], name: string) {
+function resultRow(check: string, properties: readonly PropertyResult[], name: string): Row {
   const order = ['invalid', 'unknown', 'not-applicable', 'valid'];
   const [worst] = properties
     .filter((property) => property.name === name)
     .sort((a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict));
-  if (worst === undefined) return [label, 'not-applicable', `the adapter claims no ${name}`] as const;
-  return [label, worst.verdict, worst.witness?.summary ?? worst.reason] as const;
-}
-
-function adapterCheckPlan(
-  { only: system, defaults, choices: catalog }: SystemSubject,
-  type: 'kill' | 'partition',
-): Plan {
-  const faults = NEMESES.filter((nemesis) => nemesis.type === type).map((nemesis) => ({
-    nemesis,
-    argument: nemesis.parse(true),
-  }));
-  const run = { seed: `check-${type}`, nodes: MEMBERS, timeMs: defaults.timeMs, protocols: [system.name] };
-  return makePlan({ ...BASE_REQUEST, ...run, profile: 'quick', faults }, catalog);
+  const reason = worst && (evidenceOf(worst.witness).join(' ') || worst.reason);
+  return {
+    party: 'service',
+    check,
+    verdict: worst?.verdict ?? 'not-applicable',
+    reason: reason ?? `the adapter claims no ${name}`,
+  };
 }

@@ -7,6 +7,7 @@ import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { HistorySink } from '../../../harness/model/history.ts';
 import { runPlan } from '../../../harness/run/run-plan.ts';
+import { formatDuration } from '../../../harness/util/format.ts';
 import { type ControlRun, controlRuns } from './control-plans.ts';
 import type { Decision } from './controls.ts';
 import { ControlEvidence } from './evidence.ts';
@@ -18,6 +19,7 @@ export interface AdapterCheck extends Decision {
 async function execute(
   { subject, cluster, plan, signal: interrupt, onLine }: BatchRunOptions,
   controls: ControlRun['controls'],
+  log: (line: string) => void,
 ) {
   const evidence = new ControlEvidence();
   const decisions = new Map<string, Decision>();
@@ -26,8 +28,10 @@ async function execute(
   const decide = (isOver: boolean): void => {
     hasTimedOut ||= isOver && decisions.size < controls.size;
     for (const [check, control] of controls) {
-      const decision = decisions.get(check) ?? control(evidence, isOver);
-      if (decision !== undefined) decisions.set(check, decision);
+      const decision = decisions.has(check) ? undefined : control(evidence, isOver);
+      if (decision === undefined) continue;
+      decisions.set(check, decision);
+      if (decision.verdict !== 'not-applicable') log(`negative control: decided whether ${check}`);
     }
     // Deferred, because ending a run records lines.
     if (decisions.size === controls.size) queueMicrotask(() => decided.abort());
@@ -42,6 +46,7 @@ async function execute(
   decide(false);
   if (decisions.size < controls.size) {
     const signal = AbortSignal.any([interrupt, decided.signal]);
+    log(`negative control: a ${plan.faults[0]?.type}, for at most ${formatDuration(plan.closing.healAtMs)}`);
     try {
       const open = await openerOf(plan, cluster, subject, {});
       ({ isOverloaded } = await runPlan({
@@ -74,7 +79,7 @@ export async function runControls(
     runs: 1,
     parallel: 2,
     log,
-    executor: { execute: (options, { arm }) => execute(options, arm.controls) },
+    executor: { execute: (options, { arm }) => execute(options, arm.controls, log) },
     isConclusive: ({ hasTimedOut }) => !hasTimedOut,
     onRound(results) {
       checks = results.flatMap(({ result }) => result.checks);

@@ -23,8 +23,14 @@ export function errorMessageOf(error: unknown): string {
 
 /** Formats an error thrown by an adapter call. `ifRefused` is the message to show instead if the connection was refused. */
 export function describeMemberError(error: unknown, { ifRefused }: Pick<Member, 'ifRefused'> = {}): string {
-  const message = errorMessageOf(error);
+  const message = describeCallError(error);
   const hint = accessHintOf(message);
   if (hint !== undefined) return `${hint}: ${message}`;
   return ifRefused !== undefined && /ECONNREFUSED|no connection/.test(message) ? ifRefused : message;
+}
+
+/** An error of JavaScript itself arose in the adapter's code, and not in a request. It keeps its name, which says so. */
+export function describeCallError(error: unknown): string {
+  const isOfCode = (error instanceof TypeError || error instanceof SyntaxError) && error.cause === undefined;
+  return `${isOfCode ? `${error.name}: ` : ''}${errorMessageOf(error)}`;
 }

@@ -10,6 +10,8 @@
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { format } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
+import { V8_FLAGS } from '../../../harness/cli/v8-flags.ts';
 import type { ProxyCommand, SettingsReport } from '../../../harness/clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
 import { StallMonitor } from '../../../harness/clusters/common/stall-monitor.ts';
@@ -71,6 +73,8 @@ export interface AdapterOutput {
 }
 
 const COUNT_EVERY_MS = 1000;
+
+for (const flag of V8_FLAGS) setFlagsFromString(flag);
 
 // Stdout carries JSON reports, so wrap console output.
 for (const level of ['log', 'info', 'debug', 'warn', 'error'] as const) {

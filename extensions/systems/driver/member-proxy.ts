@@ -14,7 +14,7 @@ import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../i
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import type { ApiCaller } from './api-caller.ts';
 import type { DeliveryReporter } from './delivery-reporter.ts';
-import { describeMemberError } from './describe-error.ts';
+import { describeCallError, describeMemberError } from './describe-error.ts';
 import type { ConfigObservation } from './effective-config.ts';
 import { areEntries, type EntryReporter } from './entry-reporter.ts';
 import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
@@ -140,6 +140,8 @@ export class MemberProxy {
   /** The number of view reads started, and the sequence number of the last one that succeeded. */
   #reads = 0;
   #lastSuccessfulRead = 0;
+  /** When the first of the reads began that have failed since then, in ns, and whether that was reported. */
+  #failing: { readonly since: bigint; isReported: boolean } | undefined;
 
   constructor(options: MemberProxyOptions) {
     this.member = options.member;
@@ -266,11 +268,16 @@ export class MemberProxy {
       const requests = this.#requests;
       this.#requests = [];
       const read = ++this.#reads;
+      this.#failing ??= { since: process.hrtime.bigint(), isReported: false };
       const view = await this.#read();
       if (view === undefined) {
         this.#requests = [...requests, ...this.#requests];
-        if (read - this.#lastSuccessfulRead >= FAILURE_THRESHOLD && !this.#isClosed) this.#reportReadiness(false);
+        if (read - this.#lastSuccessfulRead >= FAILURE_THRESHOLD && !this.#isClosed) {
+          this.#reportReadiness(false);
+          this.#reportResponsiveness(false);
+        }
       } else {
+        this.#reportResponsiveness(true);
         this.view = view;
         this.#lastSuccessfulRead = read;
         this.#reportChanges();
@@ -298,7 +305,14 @@ export class MemberProxy {
   /** Reads the view. Returns undefined if the member does not respond because it is starting, paused or down. */
   async #read(): Promise<MemberView | undefined> {
     const { client, deliveries } = this.#options;
-    const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => deliveries?.isSubscribed || client.close());
+    const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => {
+      if (this.#isClosed) return;
+      // The call may never settle.
+      this.problem = `no response within ${READ_TIMEOUT_MS / 1000} s`;
+      reportError(this.#options, 'view', this.problem);
+      this.#reportResponsiveness(false);
+      if (deliveries?.isSubscribed !== true) client.close();
+    });
     try {
       const view = await client.view();
       if (deliveries !== undefined) await deliveries.open();
@@ -319,6 +333,7 @@ export class MemberProxy {
       // No response from a member can cause a ReferenceError, so it is a bug in the adapter.
       if (error instanceof ReferenceError) this.#options.onAdapterProblem(adapterProblemOf('view()', error));
       this.problem = describeMemberError(error, this.#options);
+      reportError(this.#options, 'view', error);
       return undefined;
     } finally {
       cancelTimeout();
@@ -365,6 +380,16 @@ export class MemberProxy {
     const isReady = isResponding && !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));
     if (isReady !== this.#wasReady) report({ type: 'readiness', time: this.#now(), isReady });
     this.#wasReady = isReady;
+  }
+
+  #reportResponsiveness(isResponding: boolean): void {
+    const failing = this.#failing;
+    if (failing?.isReported === isResponding && this.isUp) {
+      failing.isReported = true;
+      const forMs = Number(process.hrtime.bigint() - failing.since) / 1e6;
+      this.#options.report({ type: 'responsiveness', isResponding, forMs });
+    }
+    if (isResponding) this.#failing = undefined;
   }
 
   #reportAvailability(): void {
@@ -427,12 +452,19 @@ async function runOperation(options: MemberProxyOptions, f: string, value: Data)
       onAdapterProblem(problem);
       return { type: 'info', error: problem.what };
     }
+    if (outcome.type === 'info' || (outcome.type === 'fail' && outcome.nothingToDo !== true))
+      reportError(options, 'operate', outcome.error);
     if (!isRead || outcome.type !== 'ok') return outcome;
     const found = outcome.value as { readonly value?: Data };
     return { type: 'ok', value: { ...found, value: found.value ?? null } };
   } catch (error) {
+    reportError(options, 'operate', error);
     return { type: 'info', error: error instanceof Error ? error.message : String(error) };
   }
+}
+
+function reportError({ report }: MemberProxyOptions, call: 'view' | 'operate', error: unknown): void {
+  report({ type: 'error', call, error: describeCallError(error).slice(0, MAX_ERROR_LENGTH) });
 }
 
 function outcomeProblem(f: string, isRead: boolean, outcome: unknown): AdapterProblem | undefined {

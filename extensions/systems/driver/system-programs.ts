@@ -10,6 +10,8 @@ import { RunQueueMonitor } from '../../../harness/clusters/common/run-queue-moni
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../harness/model/errors.ts';
 import { formatExitReason } from '../../../harness/model/exit-reason.ts';
+import { describePorts } from '../../../harness/model/harm.ts';
+import type { ProcessState } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Discovery } from '../../../harness/model/seeds.ts';
 import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/stored-keys.ts';
@@ -23,6 +25,7 @@ import { accessHintOf } from './describe-error.ts';
 import { onReport } from './driver-lines.ts';
 import type { NameServerCommand, NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
+import { stateOf } from './process-state.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
 import type { DriverCommand, DriverReport } from './run-driver.ts';
 import { explainExit, SystemMembers } from './system-members.ts';
@@ -97,13 +100,18 @@ export class SystemLauncher implements Launcher {
       this.#driver.write(JSON.stringify({ boot: id, ...command } satisfies DriverCommand));
     };
     let fatalError: UserError | undefined;
+    // A run that is interrupted during startup removes its directory before the members have exited.
+    const readOutput = () => (existsSync(log) ? readFileSync(log).subarray(offset).toString() : undefined);
+    // On other backends, the process ID is not of the member's network namespace.
+    const readState = () => stateOf(readOutput(), backend.kind === 'netns' ? started.pid : undefined);
+    let lastState: ProcessState | undefined;
     const wrappedEvents: MemberEvents = {
       ...events,
       ended: (exitReason, details) => {
         sendToDriver({ command: { type: 'stop' } });
         this.#listeners.delete(id);
-        // A run that is interrupted during startup removes its directory before the members have exited.
-        const output = existsSync(log) ? readFileSync(log).subarray(offset).toString() : undefined;
+        const output = readOutput();
+        if (output !== undefined) events.report({ type: 'state', ...stateOf(output), ports: lastState?.ports });
         const isByDisk = backend.hadFullDisk?.(name) === true && exitedOnDiskError(exitReason, output ?? '');
         const detail = explainExit(system, exitReason, isByDisk ? diskErrorsIn(output ?? '').at(-1) : output);
         const why = isByDisk ? formatExitReason({ cause: 'disk', detail }) : detail;
@@ -132,7 +140,8 @@ export class SystemLauncher implements Launcher {
       report: (report) => {
         const withCpu = withCpuWait(report, cpuWait);
         const completed = backend.enrichReport === undefined ? withCpu : backend.enrichReport(name, withCpu);
-        if (completed !== undefined) events.report(completed);
+        if (completed?.type === 'failed') events.report(withState(completed, name, readState()));
+        else if (completed !== undefined) events.report(completed);
         if (report.type === 'failed') killOrRelease(started);
       },
       adapterFailed: (error) => {
@@ -148,7 +157,11 @@ export class SystemLauncher implements Launcher {
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
     const sendCommand = (command: ControllerCommand): void => sendToDriver({ command });
-    return new SystemMember(started, sendCommand, gracefulStopOf(system), started.needsPauseProbe && isSilent);
+    const beforeStop = (): void => {
+      lastState = readState();
+    };
+    const probe = started.needsPauseProbe && isSilent;
+    return new SystemMember(started, { sendCommand, beforeStop }, gracefulStopOf(system), probe);
   }
 
   /** Resolves once the driver answers the members' name lookups, if they make any. */
@@ -240,6 +253,22 @@ export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor,
   return programLateMs === undefined ? report : { ...report, line: { ...report.line, programLateMs } };
 }
 
+/** Adds what the process does to a report that its view cannot be read. */
+function withState(report: FailedReport, member: string, { log, ports }: ProcessState): FailedReport {
+  if (!report.reason.includes(`cannot read the view of ${member} `)) return report;
+  const listens = ports === undefined ? '' : ` and ${describePorts(ports)}`;
+  const output = log.length === 0 ? 'its log is empty' : `its log ends with: ${log.at(-1)}`;
+  return { ...report, reason: `${report.reason}; ${member} is running${listens}, and ${output}` };
+}
+
+type FailedReport = Extract<MemberReport, { type: 'failed' }>;
+
+interface MemberHooks {
+  /** Sends it to the driver. */
+  sendCommand(command: ControllerCommand): void;
+  beforeStop(): void;
+}
+
 function killOrRelease(handle: MemberHandle): void {
   if (handle.release === undefined) handle.signal('SIGKILL');
   else handle.release();
@@ -248,7 +277,7 @@ function killOrRelease(handle: MemberHandle): void {
 /** A member handle that sends signals to the process and commands to the driver. */
 class SystemMember implements MemberHandle {
   readonly #process: MemberHandle;
-  readonly #sendToDriver: (command: ControllerCommand) => void;
+  readonly #hooks: MemberHooks;
   readonly ended: Promise<void>;
   readonly isSilent: MemberHandle['isSilent'];
   readonly #gracefulStop: GracefulStop;
@@ -256,13 +285,13 @@ class SystemMember implements MemberHandle {
 
   constructor(
     started: MemberHandle,
-    sendToDriver: (command: ControllerCommand) => void,
+    hooks: MemberHooks,
     gracefulStop: GracefulStop,
     isSilent: MemberHandle['isSilent'],
   ) {
     this.isSilent = isSilent;
     this.#process = started;
-    this.#sendToDriver = sendToDriver;
+    this.#hooks = hooks;
     this.#gracefulStop = gracefulStop;
     this.ended = started.ended;
   }
@@ -275,7 +304,7 @@ class SystemMember implements MemberHandle {
     if (command.type === 'leave') this.#isLeaving = true;
     if (command.type === 'stop') this.#stop();
     // A leave signal makes the process exit immediately, which must not count as a crash. So it is sent only on `stop`.
-    else if (command.type !== 'leave' || this.#gracefulStop.leaveSignal === undefined) this.#sendToDriver(command);
+    else if (command.type !== 'leave' || this.#gracefulStop.leaveSignal === undefined) this.#hooks.sendCommand(command);
   }
 
   get release(): (() => void) | undefined {
@@ -284,6 +313,7 @@ class SystemMember implements MemberHandle {
 
   #stop(): void {
     if (!this.#isLeaving) {
+      this.#hooks.beforeStop();
       killOrRelease(this.#process);
       return;
     }

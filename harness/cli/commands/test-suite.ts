@@ -66,9 +66,12 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const suite = selectScenarios(all, names);
       const isSelection = suite.scenarios.length < all.scenarios.length;
       const progress = suiteProgress(io);
-      const result = await withBuilds(suite, { ...flags, log: progress.log }, (builds) =>
+      const ran = await withBuilds(suite, { ...flags, log: progress.log }, (builds) =>
         runSuite(suite, { ...flags, ...progress, builds, isSelection }),
       );
+      const { file, against, runs, maxRuns } = flags;
+      const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });
+      const result = { ...ran, flags: repeated.flatMap(([flag, value]) => (value ? [`--${flag}`, `${value}`] : [])) };
       await writeSuiteFiles(result);
       if (result.exitCode === EXIT.interrupted)
         progress.log(`to resume, repeat the command with --out ${shellQuote(result.dir)}`);

@@ -1,5 +1,7 @@
 /** Prints the result of a suite: scenarios against results, and then only what needs attention. */
 import { join } from 'node:path';
+import { MAX_FINDINGS } from '../../../reports/summary/findings.ts';
+import type { Note } from '../../../reports/summary/model.ts';
 import {
   joinSections,
   markOf,
@@ -9,25 +11,29 @@ import {
   wrap,
   wrapCommand,
 } from '../../../reports/terminal/layout.ts';
-import { closingLines, latencyLines, noteLines, sloLines } from '../../../reports/terminal/sections.ts';
-import { formatCommand } from '../../app/execution/artifacts.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
+import {
+  closingLines,
+  findingSections,
+  latencyLines,
+  noteLines,
+  sloLines,
+} from '../../../reports/terminal/sections.ts';
 import { suiteJson, suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
-import { findingsOf, notesOf, type ScenarioRow, summarizeSuite } from '../../gates/suite/output/suite-summary.ts';
+import {
+  findingsOf,
+  notesOf,
+  type ScenarioRow,
+  summarizeSuite,
+  WARNING_LEGEND,
+} from '../../gates/suite/output/suite-summary.ts';
 import type { SuiteResult } from '../../gates/suite/suite.ts';
 import { FILES } from '../../run/store/store.ts';
+import { plural } from '../../util/format.ts';
 import { type CliIo, terminalOf, textStreamOf } from './io.ts';
 import type { ShowFlags } from './show-runs.ts';
 
-interface SuiteFlags extends ShowFlags {
-  readonly file?: string | undefined;
-  readonly against?: string | undefined;
-  readonly runs?: number | undefined;
-  readonly maxRuns?: number | undefined;
-}
-
 /** `shownDir` may be a link to the suite's directory. */
-export function showSuite(suite: SuiteResult, flags: SuiteFlags, io: CliIo, shownDir = suite.dir): void {
+export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shownDir = suite.dir): void {
   const summary = summarizeSuite(suite);
   const { rows, heads, facts, result, cellsOf } = summary;
   const stream = textStreamOf(io, flags);
@@ -36,10 +42,18 @@ export function showSuite(suite: SuiteResult, flags: SuiteFlags, io: CliIo, show
   stream.write(
     joinSections([
       wrap('', facts.join(' · '), terminal),
-      table('Scenario', ['result', ...heads], lines, terminal),
+      [
+        ...table('Scenario', ['result', ...heads], lines, terminal),
+        ...(rows.some(({ status }) => status === 'allowed')
+          ? wrap(`  ${markOf('allowed')} `, WARNING_LEGEND, terminal)
+          : []),
+      ],
       uncheckedLines(rows, terminal),
-      noteLines(notesOf(summary), terminal),
-      ...rows.map((row) => detailLines(row, scenarioCommand(row, suite, flags), terminal)),
+      suiteNoteLines(notesOf(summary), terminal),
+      ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),
+      ...findingSections(findingsOf(summary), terminal, ({ scenario }) =>
+        wrapCommand('    replay  ', scenario.command, terminal),
+      ),
       closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),
     ]),
   );
@@ -47,35 +61,17 @@ export function showSuite(suite: SuiteResult, flags: SuiteFlags, io: CliIo, show
   if (flags.markdown) io.stdout.write(suiteMarkdown(summary));
 }
 
-/** Repeats what no single run shows: a regression, a pooled SLO or an error. */
-function scenarioCommand(
-  { name, series }: ScenarioRow,
-  suite: SuiteResult,
-  { file, against, runs, maxRuns }: SuiteFlags,
-): string {
-  // A scenario may have a seed of its own.
-  const seed = series?.model.runs[0]?.seed ?? suite.seed;
-  const args = Object.entries({ file, against, runs, 'max-runs': maxRuns, seed }).flatMap(([flag, value]) =>
-    value === undefined ? [] : [`--${flag}`, String(value)],
-  );
-  return formatCommand(['test', name, ...args].map(shellQuote).join(' '));
+/** Expected failures are always listed. */
+function suiteNoteLines(notes: readonly Note[], terminal: Terminal): string[] {
+  const shown = notes.filter(({ kind }, index) => terminal.isVerbose || index < MAX_FINDINGS || kind === 'expected');
+  const hidden = notes.length - shown.length;
+  return [...noteLines(shown, terminal), ...(hidden === 0 ? [] : [`  and ${plural(hidden, 'more note')} (--verbose)`])];
 }
 
-function detailLines(row: ScenarioRow, command: string, terminal: Terminal): string[] {
-  const { name, status, series } = row;
-  const findings = findingsOf(row);
-  if (findings.length === 0 && !terminal.isVerbose) return [];
-  const { next = [], latency = [], slos = [] } = series?.model ?? {};
-  const replay = next.find(({ label }) => label === 'replay')?.text ?? command;
-  return [
-    paintMark(`${markOf(status)} ${name}`, status, terminal),
-    ...findings.flatMap(({ text, witness }) => [
-      ...wrap('  ', text, terminal, 4),
-      ...(witness ? wrap('    ', witness, terminal) : []),
-    ]),
-    ...(findings.length > 0 ? wrapCommand('  replay  ', replay, terminal) : []),
-    ...(terminal.isVerbose ? [...latencyLines('Latency', latency, terminal), ...sloLines(slos, terminal)] : []),
-  ];
+function detailLines({ name, status, series }: ScenarioRow, terminal: Terminal): string[] {
+  const { latency = [], slos = [] } = series?.model ?? {};
+  const heading = paintMark(`${markOf(status)} ${name}`, status, terminal);
+  return [heading, ...latencyLines('Latency', latency, terminal), ...sloLines(slos, terminal)];
 }
 
 /** Names the properties that no run of a scenario checked. */

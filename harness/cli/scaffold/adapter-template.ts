@@ -26,6 +26,7 @@ export function adapterText(name: string, launch: Launch, docs: string): string 
   return `// Tells hearsay how to start a member and talk to it. The guide is ${docs}/adapters.md.
 ${script && "import { fileURLToPath } from 'node:url';\n"}
 const PORT = 8080;
+const DETECTION_MS = ${launch.type === 'go' ? '12_000' : '8000'};
 
 /** @type {import('hearsay/system').Adapter} */
 export default {
@@ -74,9 +75,9 @@ export default {
   workloads: ['membership'],
 
   // 3. The longest that the service may take to detect a crash, and to agree after a fault. Derive both from its timeouts.
-  bounds: () => ({ detectionMs: 15_000, convergenceMs: 30_000 }),
-  // The length of a run. A partition lasts half of it, which must be enough to notice it.
-  usualTimeMs: ${launch.type === 'go' ? '30_000' : '20_000'},
+  bounds: () => ({ detectionMs: DETECTION_MS, convergenceMs: 30_000 }),
+  // The length of a run. A partition lasts half of it, which must be enough to detect it.
+  usualTimeMs: 2.5 * DETECTION_MS,
   usualMembers: 3,
 };
 `;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { formatCommand } from '../../app/execution/artifacts.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { paragraphs } from '../../app/text/terminal-text.ts';
+import { unfinishedDirectory } from '../../gates/runner/resumable-directory.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
 import { readSuiteText, suiteFileIn } from '../../gates/suite/file/find-file.ts';
 import { parseSuite } from '../../gates/suite/file/read-suite.ts';
@@ -15,6 +16,7 @@ import { newSuiteText, withProposals } from '../../gates/suite/proposal/suite-te
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
+import { digestOf } from '../../model/canonical-json.ts';
 import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import { expectationLabel } from '../../model/expectation.ts';
@@ -106,7 +108,11 @@ async function measureAgain(path: string, { options, go, build, measure }: InitR
 async function measureText(draft: string, path: string, options: Partial<SuiteOptions>, io: CliIo) {
   const suite = parseSuite(draft, path);
   io.stderr.write('measuring; a real system takes five to ten minutes on two idle cores, and less with --runs 3\n');
-  const { result, proposals, shared } = await measureSuite(suite, { ...options, ...suiteProgress(io) });
+  // Only the same file with the same flags goes on. Runs of another build are replaced.
+  const kind = `init ${digestOf([draft, options.runs ?? null, options.seed ?? null])}`;
+  const out = unfinishedDirectory(kind);
+  if (out !== undefined) io.stderr.write(`resuming ${out}\n`);
+  const { result, proposals, shared } = await measureSuite(suite, { ...options, ...suiteProgress(io), kind, out });
   const [first] = result.scenarios;
   if (first !== undefined && 'error' in first && result.scenarios.every((each) => 'error' in each))
     throw new UserError(

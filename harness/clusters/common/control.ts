@@ -5,6 +5,7 @@
 import { createHmac } from 'node:crypto';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { ProcessReport } from '../../model/cluster.ts';
 import type { EffectCounts } from '../../model/effects.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import type { BaseLink, PlannedChannel } from '../../model/plan.ts';
@@ -93,6 +94,7 @@ export type MemberReport =
   | { readonly type: 'up'; readonly time: number }
   /** The result of a real system's readiness probe: once after `up`, and on each change. */
   | { readonly type: 'readiness'; readonly time: number; readonly isReady: boolean }
+  | ProcessReport
   | StepReport
   /**
    * The reports of event handlers that persisted something. `batch` counts from 1 within a life. If a process may have died before sending

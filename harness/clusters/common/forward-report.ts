@@ -16,6 +16,11 @@ export function forwardReport(
     case 'readiness':
       events.probed?.(member, report.isReady, report.time);
       break;
+    case 'error':
+    case 'responsiveness':
+    case 'state':
+      events.process?.(member, report);
+      break;
     case 'reply':
       events.reply(member, report.id, report.outcome, report.time);
       break;

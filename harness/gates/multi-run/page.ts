@@ -5,17 +5,16 @@ import { ChartRegistry } from '../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../reports/document.ts';
 import { html, htmlTable, type Markup } from '../../../reports/html.ts';
 import {
-  brief,
+  findingsAndNotes,
   latencyPanel,
   navigation,
-  noteList,
   resultHeader,
   sloPanel,
 } from '../../../reports/sections/overview.ts';
-import { bandwidthTable, latencyTable, mark } from '../../../reports/sections/summary-tables.ts';
+import { bandwidthTable, latencyTable } from '../../../reports/sections/summary-tables.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { highlightsOf, runsHighlight } from '../../../reports/summary/highlights.ts';
-import type { RunRow, RunsFailure, RunsSummary } from '../../../reports/summary/model.ts';
+import type { RunsSummary } from '../../../reports/summary/model.ts';
 import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
 import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.ts';
 import { setupFacts } from '../../../reports/summary/setup.ts';
@@ -38,10 +37,6 @@ export interface RunsPage extends GateContext, Pick<RunsContext, 'interruptedOf'
   readonly events: string | undefined;
 }
 
-/** A failure lists this many of its runs with their reasons, and an SLO this many values. */
-const MAX_EXAMPLES = 3;
-const MAX_VALUES = 40;
-
 export function runsPage(input: RunsPage, draw: ChartRenderer): string {
   const { summary, baseline, events, reports, change, interruptedOf } = input;
   const comparison = baseline && compareRuns(baseline, summary, change);
@@ -58,7 +53,6 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     changes.length === 0 ? undefined : `changed: ${changes.join('; ')}`,
     ...(baseline === undefined ? [setup.build] : comparedBuildLines(baseline.build, summary.build)),
   ];
-  const failures = model.failures.map((failure) => failureItem(failure, runs));
   const links = [
     ...(comparison === undefined ? [] : [['comparison', 'Comparison'] as const]),
     ['slos', 'SLOs'],
@@ -71,7 +65,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
     result,
     facts,
     [...highlightsOf(model), runsHighlight(model.verdicts)],
-    [failures.length > 0 && html`<ul class="findings">${failures}</ul>`, noteList(model.notes)],
+    findingsAndNotes(model.findings, model.notes, runs),
   );
   const body = html`${navigation(links)}${header}
 <main>${comparison && comparisonSection({ comparison, before: baseline, after: summary, change }, regressionCharts(charted))}
@@ -81,31 +75,6 @@ ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in det
 <details class="fold" id="all-figures"><summary>All metrics</summary>${allMetricsTable(summary, baseline)}</details></div>
 </main>${footerOf(html`summary.json, next to this file, has the metrics of each run.${events !== undefined && html` <a href="${events}" download>${events}</a> has a row for each crash, partition recovery, write and broadcast.`}`)}`;
   return documentOf(`${result.word} · ${plural(runs.length, 'run')} · hearsay`, body);
-}
-
-const runLink = ({ number, report }: RunRow): Markup =>
-  report === undefined ? html`run ${number}` : html`<a href="${report}">run ${number}</a>`;
-
-/** An SLO shows its value in every run, or in the failing ones if they are many. A property shows its first runs. */
-function failureItem({ status, text, runs, slo }: RunsFailure, allRuns: readonly RunRow[]): Markup {
-  const each = slo?.overRuns?.each ?? [];
-  const candidates = each.length > 0 && allRuns.length <= MAX_VALUES ? allRuns : runs;
-  const shown = candidates.slice(0, slo === undefined ? MAX_EXAMPLES : MAX_VALUES);
-  const values = shown.map((run) => {
-    const { status: inRun = 'not-due', measured = '–' } = each[run.number - 1] ?? {};
-    return html`<li class="${inRun}"><small>${runLink(run)}</small> ${mark(inRun)} ${measured}</li>`;
-  });
-  const details =
-    slo === undefined
-      ? runs
-          .slice(0, MAX_EXAMPLES)
-          .map(
-            (run) =>
-              html`<p class="witness">${runLink(run)}, seed ${run.seed}${run.detail !== '' && `: ${brief(run.detail)}`}</p>`,
-          )
-      : values.length > 0 && html`<ul class="by-run">${values}</ul>`;
-  const hidden = candidates.length - shown.length;
-  return html`<li class="${status}">${mark(status)} <b>${brief(text)}</b>${details}${hidden > 0 && html`<p class="witness">and ${plural(hidden, 'more run')}</p>`}</li>`;
 }
 
 function overview(model: RunsSummary, { totals }: Summary, charts: ChartRegistry): Markup {

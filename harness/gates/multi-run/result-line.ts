@@ -1,12 +1,13 @@
 /** The result line of `compare`: whether it passed, and if not, why. */
 
-import type { Result } from '../../../reports/summary/model.ts';
+import { harmOfMetric } from '../../../reports/summary/findings.ts';
+import type { Finding, Result } from '../../../reports/summary/model.ts';
 import { type Detail, fitResult, inBrackets, wordOf } from '../../../reports/summary/result.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
 import { exitCodeFor } from '../../model/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
-import { type ComparedRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { type ComparedRuns, conclusion, describeChange, exitCodeOf, medianText } from './comparison.ts';
 
 /** The maximum number of metrics in the result line. The table lists all. */
 const MAX_NAMED_METRICS = 3;
@@ -36,8 +37,27 @@ export function comparisonOutcome(
   const brief = (detail: Detail): string =>
     regressions.length > 0 ? plural(regressions.length, 'regression') + inBrackets(regressions, detail) : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');
-  if (!acceptsRegressions || exitCode === EXIT.ok) return { exitCode, text, brief };
-  return { exitCode: exitCodeFor({}), text: `accepted: ${text}`, brief: (detail) => `accepted: ${brief(detail)}` };
+  const findings = regressionFindings(comparison, acceptsRegressions);
+  if (!acceptsRegressions || exitCode === EXIT.ok) return { exitCode, text, brief, findings };
+  return {
+    exitCode: exitCodeFor({}),
+    text: `accepted: ${text}`,
+    brief: (detail) => `accepted: ${brief(detail)}`,
+    findings,
+  };
+}
+
+/** New violations are findings of the runs already. */
+function regressionFindings({ rows }: ComparedRuns, areAccepted = false): Finding[] {
+  return rows
+    .filter(({ change, figure }) => change === 'worse' && !['violation', 'broken'].includes(figure.name))
+    .map((row) => ({
+      harm: harmOfMetric(row.figure.name),
+      status: areAccepted ? 'allowed' : 'missed',
+      text: `${areAccepted ? 'accepted ' : ''}regression: ${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
+      brief: areAccepted ? undefined : [row.figure.doc, describeChange(row)],
+      ...{ evidence: [], effects: [], runs: [] },
+    }));
 }
 
 const statusOf = (code: number): string => (code === EXIT.ok ? 'passed' : code === EXIT.unknown ? 'unknown' : 'failed');

@@ -91,9 +91,9 @@ function changesOf({ rows, skipped }: ComparedRuns, acceptsRegressions = false):
   ];
 }
 
-function nextSteps({ dir, report, replay }: FinishedRuns, { failures }: RunsSummary): NextStep[] {
+function nextSteps({ dir, report, replay }: FinishedRuns, { findings }: RunsSummary): NextStep[] {
   if (dir === undefined) return [];
-  const failed = failures.flatMap(({ runs }) => runs).find((run) => run.report !== undefined)?.report;
+  const failed = findings.flatMap(({ runs }) => runs).find((run) => run.report !== undefined)?.report;
   return [
     report === undefined ? { label: 'runs', text: dir } : { label: 'report', text: report },
     ...(failed === undefined || replay === undefined

@@ -87,7 +87,7 @@ export async function runExperiment<A extends Arm, Result>(experiment: AnyExperi
 /** About as long as a cluster's start, its response to a fault, or its final reads. */
 const STAGGER_MS = 2500;
 
-type Outcome<Result> = ExecutedRun<Result> & { readonly isInvalid?: boolean };
+type Outcome<Result> = ExecutedRun<Result> & Pick<Attempt, 'overload'> & { readonly isInvalid?: boolean };
 type Measured<A, Result> = Attempt & { readonly arm: A; readonly result: Result };
 
 const range = (first: number, last: number): number[] =>
@@ -226,11 +226,15 @@ class Runner<A extends Arm, Result> {
     const { measure } = this.#experiment;
     if (measure === undefined) throw new InvariantError('an experiment that stores runs cannot measure them');
     const { isOverloaded, verdict } = checked.verdict;
-    return { result: measure(checked, arm, run), isOverloaded, isInvalid: verdict === 'invalid' };
+    const [overload] = checked.context.timeline.overload?.split('; ') ?? [];
+    return { result: measure(checked, arm, run), isOverloaded, overload, isInvalid: verdict === 'invalid' };
   }
 
-  #classify({ result, isOverloaded = false, isInvalid = false }: Outcome<Result>, arm: A): Measured<A, Result> {
+  #classify(
+    { result, isOverloaded = false, overload, isInvalid = false }: Outcome<Result>,
+    arm: A,
+  ): Measured<A, Result> {
     // The analyzer turns the violations that load can cause into `unknown`, so the others stand.
-    return { arm, result, isOverloaded, isConclusive: this.#experiment.isConclusive?.(result) ?? isInvalid };
+    return { arm, result, isOverloaded, overload, isConclusive: this.#experiment.isConclusive?.(result) ?? isInvalid };
   }
 }

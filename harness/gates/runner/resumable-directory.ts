@@ -1,5 +1,5 @@
 /** An output directory in which the same command can go on. It records what the command must repeat, also a seed that was generated. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type OutputDirectory, readText, writeOutputFiles } from '../../app/execution/files.ts';
 import { createRunDirectory } from '../../app/execution/run-directory.ts';
@@ -34,6 +34,22 @@ function storedSetup(out: string | undefined): Setup | undefined {
 }
 
 export const resumedSeed = (out: string | undefined): string | undefined => storedSetup(out)?.seed;
+
+/** Returns the newest directory below `root` whose experiment is of this kind, and was not finished. */
+export function unfinishedDirectory(kind: string, root = 'runs'): string | undefined {
+  const entries = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
+  const isOfKind = (path: string): boolean => {
+    try {
+      return storedSetup(path)?.kind === kind;
+    } catch {
+      return false;
+    }
+  };
+  return entries
+    .flatMap((entry) => (entry.isDirectory() ? join(root, entry.name) : []))
+    .sort()
+    .findLast(isOfKind);
+}
 
 /** If the request has no seed, gives it that of the experiment in its output directory. */
 export function withResumedSeed<Request extends Pick<RunRequest, 'planning' | 'output'>>(request: Request): Request {

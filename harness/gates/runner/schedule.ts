@@ -14,6 +14,8 @@ const POLL_MS = 100;
 
 export interface Attempt {
   readonly isOverloaded: boolean;
+  /** What waited for a CPU, and for how long, if that is known. */
+  readonly overload?: string | undefined;
   /** Its result holds whatever the load, so an overloaded run is not repeated. */
   readonly isConclusive: boolean;
 }
@@ -22,7 +24,7 @@ export interface Schedule<Arm, Result extends Attempt> {
   /** Each runs once per round, so that a slow period of the host affects all of them. Rounds may overlap. */
   readonly arms: readonly Arm[];
   /** The numbers of the rounds, in the order in which they start and are reported. */
-  readonly rounds: Iterable<number>;
+  readonly rounds: readonly number[];
   /** A round or a retry starts only if it is expected to finish by this value of `performance.now()`. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
@@ -54,7 +56,9 @@ interface Task<Arm, Result> {
 }
 
 export function runSchedule<Arm, Result extends Attempt>(schedule: Schedule<Arm, Result>): Promise<StopReason> {
-  return new Scheduler(schedule).run();
+  const { host, arms, rounds } = schedule;
+  host.remaining.set(schedule, arms.length * rounds.length);
+  return new Scheduler(schedule).run().finally(() => host.remaining.delete(schedule));
 }
 
 class Scheduler<Arm, Result extends Attempt> {
@@ -107,6 +111,7 @@ class Scheduler<Arm, Result extends Attempt> {
     const entry = { round, tasks };
     this.#unreported.push(entry);
     this.#queue.push(...missing);
+    this.#countDone(tasks.length - missing.length);
     this.#report();
     while (this.#queue.length > 0 && !this.#signal.aborted) {
       if (missing.length > 0 && !('startMs' in entry) && !this.#fitsBudget(this.#longestRoundMs)) {
@@ -117,6 +122,11 @@ class Scheduler<Arm, Result extends Attempt> {
       if (!this.#startSome()) await this.#nextEvent();
     }
     return this.#queue.length === 0;
+  }
+
+  #countDone(runs: number): void {
+    const { remaining } = this.#host;
+    remaining.set(this.#schedule, (remaining.get(this.#schedule) ?? 0) - runs);
   }
 
   #fitsBudget(ms: number): boolean {
@@ -190,7 +200,12 @@ class Scheduler<Arm, Result extends Attempt> {
     this.#futileRetries = isDiscarded ? this.#futileRetries + Number(task.retries > 0 && wasAlone) : 0;
     const mayRetry = task.retries < MAX_RETRIES && this.#futileRetries < MAX_FUTILE_RETRIES;
     if (isDiscarded && mayRetry && this.#fitsBudget(performance.now() - startMs)) {
-      log(`discarding and repeating a run: ${error instanceof Error ? error.message : OVERLOADED}`);
+      const concurrency = this.#schedule.concurrencyOf(task.arm);
+      const warning =
+        error instanceof Error
+          ? `repeating a run: ${error.message}`
+          : this.#host.overloadWarning(result?.overload ?? OVERLOADED, performance.now() - startMs, concurrency);
+      if (warning !== undefined) log(warning);
       task.retries++;
       // The most retried run goes first, while the concurrency is lowest.
       this.#queue.splice(this.#queue.filter(({ retries }) => retries >= task.retries).length, 0, task);
@@ -198,6 +213,7 @@ class Scheduler<Arm, Result extends Attempt> {
     }
     if (error !== undefined && (onError === undefined || asDiskFull(error) !== undefined)) throw error;
     task.outcome = outcome;
+    this.#countDone(1);
     this.#report();
   }
 

@@ -10,6 +10,7 @@ import { UserError } from '../../model/errors.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
 import type { GateSide } from '../multi-run/gate.ts';
 import { type GateFlags, type PlannedGate, planGate } from '../multi-run/plan-gate.ts';
+import { withRotatedVictims } from './rotate-victims.ts';
 import type { Scenario } from './suite.ts';
 
 export const DEFAULT_RUNS = 3;
@@ -59,13 +60,13 @@ export async function planScenario(scenario: Scenario, flags: ScenarioFlags): Pr
   const { target, planOf } = planned.after;
   const plan = planOf(1);
   const slos = await slosForPlan([...scenario.sharedSlos, ...scenario.slos], plan, target.subject);
-  return {
+  return withRotatedVictims({
     ...planned,
     scenario,
     parallel: request.parallel,
     after: { planOf, target: { ...target, slo: loadedSlos(slos) } },
     notes: [...planned.notes, ...slos.flatMap(({ remark }) => (remark === undefined ? [] : `note: ${remark}`))],
-  };
+  });
 }
 
 /** Adds the text of the SLO file that is stored with each run. */

@@ -1,6 +1,7 @@
 /** Runs one scenario into its directory, as a series or as a paired gate. */
 import { join } from 'node:path';
 import { repeatCommand } from '../../app/execution/artifacts.ts';
+import type { RunTarget } from '../../app/execution/run-once.ts';
 import { storeSummary } from '../../app/execution/run-summary.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { makeDirectories } from '../../host/directories.ts';
@@ -31,6 +32,8 @@ export interface ScenarioContext
   readonly dir: string;
   readonly allowRegression?: boolean | undefined;
   onRun(verdict: RunVerdict, position: RunPosition): void;
+  /** Returns a listener for a run of a series. */
+  progressOf?(scenario: string, run: number): RunTarget['onProgress'];
 }
 
 export function runScenario(planned: PlannedScenario, context: ScenarioContext): Promise<SeriesSummary> {
@@ -45,7 +48,8 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
   const { dir } = context;
   const arm = await seriesArm({ ...after, scenario: name, expect, dir, runs });
   const onRun = (verdict: RunVerdict, run: number): void => context.onRun(verdict, { scenario: name, run, runs });
-  await runSeries({ ...context, arms: [arm], runs, onRun });
+  const progressOf = (run: number) => context.progressOf?.(name, run);
+  await runSeries({ ...context, arms: [{ ...arm, progressOf }], runs, onRun });
   const summary = arm.series.summary();
   if (summary.runs.length === 0) throw new InterruptedError();
   const { cluster, subject, slo } = after.target;

@@ -18,10 +18,12 @@ import type { ScenarioError, ScenarioResult, Suite, SuiteResult } from './suite.
 
 export interface SuiteOptions
   extends Pick<ScenarioFlags, 'runs' | 'maxRuns'>,
-    Pick<ScenarioContext, 'parallel' | 'allowRegression' | 'log' | 'onRun'> {
+    Pick<ScenarioContext, 'parallel' | 'allowRegression' | 'log' | 'onRun' | 'progressOf'> {
   /** Overrides the file's. */
   readonly seed?: string | undefined;
   readonly out?: string | undefined;
+  /** Tells the directory from those of other commands. */
+  readonly kind?: string;
   /** The file has further scenarios. */
   readonly isSelection?: boolean;
   readonly builds?: Builds;
@@ -39,7 +41,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   const planned = await planAll(suite, seed, options);
   options.builds?.throwIfInterrupted?.();
   const setup = {
-    kind: against === undefined ? 'suite' : 'suite of gates',
+    kind: options.kind ?? (against === undefined ? 'suite' : 'suite of gates'),
     seed,
     scenarios: planned.map(({ scenario, runs }) => `${runs} × ${scenario.name}`).join(', '),
   };

@@ -47,6 +47,8 @@ export interface SuiteResult {
   readonly against?: string | undefined;
   /** Set if `--against` was given and skipped, such as `not compared with main: its build failed`. */
   readonly notCompared?: string | undefined;
+  /** What a command that repeats a scenario needs, apart from its name and seed. */
+  readonly flags?: readonly string[] | undefined;
   readonly scenarios: readonly (ScenarioResult | ScenarioError)[];
   readonly exitCode: number;
 }

@@ -52,7 +52,7 @@ const PROPERTIES = new Map<string, readonly string[]>([
   ...COMMON_PROPERTIES,
   ...each(['failover', 'needless-failover', 'survival', 'cluster-isolation'], VIEWS),
   ...each(['readiness', 'final-availability', 'join-before-serving'], VIEWS),
-  ...each(['no-crash', 'return-to-idle', 'fault-effect', 'preload', 'answered'], []),
+  ...each(['no-crash', 'responsiveness', 'return-to-idle', 'fault-effect', 'preload', 'answered'], []),
   ...each(['api-calls', 'assertions'], []),
   ...each(['isolation', 'availability'], ['txn-rw-register']),
   ['service', CLIENT_WORKLOADS],

@@ -111,7 +111,9 @@ test.each([
   "setTimeout(() => { throw new Error('lost') }, 10)",
   "void (async () => { await null; throw new Error('lost') })()",
 ])('an error that the adapter does not handle is its problem: %s', (body) => {
-  expect(simulate(body).reports).toMatchObject([{ adapterProblem: { what: "the adapter's connection failed: lost" } }]);
+  expect(simulate(body).reports[0]).toMatchObject({
+    adapterProblem: { what: "the adapter's connection failed: lost" },
+  });
 });
 
 test('the driver in the simulator has each built-in adapter that has a Go source', () => {

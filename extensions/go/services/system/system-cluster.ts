@@ -29,6 +29,7 @@ import { addedBy, type PlannedFault } from '../../../../nemesis/registry.ts';
 import { toUserError } from '../../../systems/adapter-errors.ts';
 import { startFailure } from '../../../systems/driver/check-system-plan.ts';
 import type { PreloadResponse } from '../../../systems/driver/preload.ts';
+import { stateOf } from '../../../systems/driver/process-state.ts';
 import type { DriverReport } from '../../../systems/driver/run-driver.ts';
 import { explainExit, SystemMembers } from '../../../systems/driver/system-members.ts';
 import { FIRST_MEMBER_IP } from '../network/sim-network.ts';
@@ -273,7 +274,10 @@ export class SystemCluster implements Cluster {
       : (boot.failure ?? explainExit(this.#system, status, this.#processes.outputOf(member)));
     if (this.#originNs === undefined)
       this.#startProblem ??= `member ${member} did not start: ${describeExitReason(reason)}`;
-    else if (boot.isStarted) this.#options.events.down(member, boot.life, this.now(), isExpected, reason);
+    else if (boot.isStarted) {
+      this.#options.events.process?.(member, { type: 'state', ...stateOf(this.#processes.outputOf(member)) });
+      this.#options.events.down(member, boot.life, this.now(), isExpected, reason);
+    }
   }
 
   #onTraffic(line: TrafficLine): void {

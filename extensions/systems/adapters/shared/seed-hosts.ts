@@ -1,7 +1,6 @@
 /** The seeds in the forms that the built-in adapters need. */
 
-import { MAX_TOLERATED_LOSS } from '../../../../harness/facts/link-outages.ts';
-import { SEEDS } from '../../../../harness/model/conditions.ts';
+import { MAX_TOLERATED_LOSS, SEEDS } from '../../../../harness/model/conditions.ts';
 import type { Member } from '../../../../harness/model/system.ts';
 import type { Conditions, Exemption } from '../../../../impl/protocol.ts';
 

@@ -1,17 +1,26 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
-import { sloTable } from '../../../../reports/markdown/summary.ts';
+import { findingList, sloTable } from '../../../../reports/markdown/summary.ts';
 import { suiteMetrics } from '../../../../reports/open-metrics.ts';
+import { MAX_FINDINGS } from '../../../../reports/summary/findings.ts';
 import { withHighestPeaks } from '../../../../reports/summary/runs.ts';
 import { emojiOf } from '../../../../reports/terminal/layout.ts';
 import { SUITE_RESULT_FILE } from '../../../app/execution/suite-directory.ts';
 import { HEARSAY_VERSION } from '../../../model/version.ts';
 import { FILES, writeAllAtomically } from '../../../run/store/store.ts';
+import { plural } from '../../../util/format.ts';
 import { markdownChanges } from '../../multi-run/comparison-table.ts';
 import type { SuiteResult } from '../suite.ts';
 import { suitePage } from './suite-page.ts';
-import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, summarizeSuite } from './suite-summary.ts';
+import {
+  findingsOf,
+  notesOf,
+  type ScenarioRow,
+  type SuiteSummary,
+  summarizeSuite,
+  WARNING_LEGEND,
+} from './suite-summary.ts';
 
 export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   const summary = summarizeSuite(suite);
@@ -54,17 +63,21 @@ export function suiteJson({ seed, revision, against, notCompared, exitCode }: Su
 
 export function suiteMarkdown(summary: SuiteSummary): string {
   const { result, facts, rows, heads, cellsOf } = summary;
-  const findings = rows.flatMap((row) =>
-    findingsOf(row).map(
-      (each) => `**${text(row.name)}**: ${text([each.text, each.witness].filter(Boolean).join('; '))}`,
-    ),
-  );
+  const findings = findingsOf(summary).map((each) => ({
+    ...each,
+    evidence: [...each.evidence, `| ${each.scenario.command}`],
+  }));
+  const notes = notesOf(summary).map((note) => text(note.text));
   const resultOf = ({ status, word }: ScenarioRow): string => `${emojiOf(status)} ${word}`;
   const lines = rows.map((row) => ({ title: text(row.name), cells: [resultOf(row), ...cellsOf(row)] }));
   return documentOf(result, [
     text(facts.join(' · ')),
     table({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
-    list([...findings, ...notesOf(summary).map((note) => text(note.text))]),
+    rows.some(({ status }) => status === 'allowed') ? `${emojiOf('allowed')} ${WARNING_LEGEND}` : '',
+    findingList(findings),
+    findings.length + notes.length > MAX_FINDINGS && notes.length > 0
+      ? folded(plural(notes.length, 'note'), [list(notes)])
+      : list(notes),
     ...rows.map(({ name, series }) =>
       series
         ? folded(name, [sloTable(series.model.slos), series.compared ? markdownChanges(series.compared) : ''])

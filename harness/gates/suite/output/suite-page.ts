@@ -1,12 +1,12 @@
 /** The page of a suite. It opens with scenarios against results, and links to each scenario's own page. */
 import { documentOf, footerOf } from '../../../../reports/document.ts';
 import { html, htmlTable, type Markup } from '../../../../reports/html.ts';
-import { brief, navigation, noteList, resultHeader } from '../../../../reports/sections/overview.ts';
+import { brief, findingsAndNotes, navigation, resultHeader } from '../../../../reports/sections/overview.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
 import { htmlChanges } from '../../multi-run/comparison-table.ts';
-import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary } from './suite-summary.ts';
+import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, WARNING_LEGEND } from './suite-summary.ts';
 
 const idOf = ({ name }: ScenarioRow): string => `scenario-${name}`;
 const link = ({ name, report }: ScenarioRow): Markup =>
@@ -18,22 +18,20 @@ export function suitePage(summary: SuiteSummary): string {
     const badge = html`<span class="badge ${row.status === 'allowed' ? 'doubt' : row.status}">${row.word}</span>`;
     return { title: html`${mark(row.status)} ${link(row)}`, cells: [badge, ...cellsOf(row)] };
   });
-  const findings = rows.flatMap((row) => {
-    const items = findingsOf(row).map(
-      ({ text, witness }) => html`<p class="witness">${brief(text)}${witness && html`<br>${brief(witness)}`}</p>`,
-    );
-    return items.length === 0
-      ? []
-      : html`<li class="${row.status}">${mark(row.status)} <b>${link(row)}</b>${items}</li>`;
-  });
   const header = resultHeader(
     result,
     [...facts, `exit code ${result.exitCode}`],
     [],
     [
       htmlTable({ title: 'scenario', columns: [{ text: 'result' }, ...heads], rows: lines }),
-      findings.length > 0 && html`<ul class="findings">${findings}</ul>`,
-      noteList(notesOf(summary)),
+      rows.some(({ status }) => status === 'allowed') && html`<p class="note">${mark('allowed')} ${WARNING_LEGEND}</p>`,
+      findingsAndNotes(
+        findingsOf(summary),
+        notesOf(summary),
+        [],
+        ({ scenario }) =>
+          html`<p class="witness">${scenario.report && html`<a href="${scenario.report}">report</a> · `}<code>${scenario.command}</code></p>`,
+      ),
     ],
   );
   const body = html`${navigation(rows.map((row) => [idOf(row), row.name]))}${header}

@@ -1,14 +1,16 @@
 /** What every format says about a suite. */
 
 import { relative } from 'node:path';
-import type { Outcome, Result } from '../../../../reports/summary/model.ts';
+import { inOrder } from '../../../../reports/summary/findings.ts';
+import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
 import { type Detail, fitResult, inBrackets, withWarning, wordOf } from '../../../../reports/summary/result.ts';
 import { sloDetail } from '../../../../reports/summary/slos.ts';
+import { formatCommand } from '../../../app/execution/artifacts.ts';
+import { shellQuote } from '../../../app/execution/self-command.ts';
 import { expectedPhrase } from '../../../model/expectation.ts';
 import { configPhrase } from '../../../model/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
-import { harmsOf } from '../../multi-run/harm.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { ScenarioError, ScenarioResult, SuiteResult } from '../suite.ts';
 
@@ -21,6 +23,8 @@ export interface ScenarioRow {
   readonly series?: SeriesSummary;
   /** Its own page, relative to the suite's directory. */
   readonly report?: string | undefined;
+  /** Shows its findings again: the replay of the first run that has the worst, or else the whole scenario. */
+  readonly command: string;
 }
 
 export interface SuiteSummary {
@@ -68,18 +72,23 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
   };
 }
 
-function rowOf(scenario: ScenarioResult | ScenarioError, { dir, notCompared }: SuiteResult): ScenarioRow {
+function rowOf(scenario: ScenarioResult | ScenarioError, suite: SuiteResult): ScenarioRow {
+  const { dir, notCompared, flags = [] } = suite;
   const { name } = scenario;
+  const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
+  // A scenario may have a seed of its own.
+  const args = ['test', name, ...flags, '--seed', runs[0]?.seed ?? suite.seed];
+  const command = next.find(({ label }) => label === 'replay')?.text ?? formatCommand(args.map(shellQuote).join(' '));
   if ('error' in scenario) {
     const { exitCode, error: reason } = scenario;
     const outcome = { name, subject: '', result: { exitCode, reason }, changes: [], notCompared, caveats: [] };
-    return { name, status: 'unknown', word: exitCode === EXIT.interrupted ? 'interrupted' : 'error', outcome };
+    return { name, status: 'unknown', word: exitCode === EXIT.interrupted ? 'interrupted' : 'error', outcome, command };
   }
   const { series } = scenario;
   const { word, hasWarning } = series.model.result;
   const report = series.runs.report && relative(dir, series.runs.report);
   const status = hasWarning ? 'allowed' : word === 'failed' ? 'invalid' : word;
-  return { name, status, word, outcome: outcomeOf(series), series, report };
+  return { name, status, word, outcome: outcomeOf(series), series, report, command };
 }
 
 function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly ScenarioRow[]): Result {
@@ -95,16 +104,11 @@ function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly S
     'accepted',
   );
   const all = plural(rows.length, 'scenario');
-  const harms = rows
-    .flatMap(({ series, word, outcome: { result } }) => {
-      if (word === 'error')
-        return { rank: 1, title: result.reason.replace(/[:;(].*/s, '').trim(), text: result.reason };
-      return series === undefined || word === 'valid' ? [] : harmsOf(series);
-    })
-    .sort((a, b) => a.rank - b.rank);
+  const failing = rows.filter(({ word }) => word !== 'valid');
+  const briefs = findingsOf({ rows: failing }).flatMap(({ brief }) => (brief === undefined ? [] : [brief]));
   const harmAt = (detail: Detail): string => {
-    const titles = [...new Set(harms.map(({ title }) => title))].slice(0, detail === 'names' ? 2 : 1);
-    return harms[0] === undefined ? '' : `${detail === 'values' ? harms[0].text : titles.join(', ')}; `;
+    const titles = [...new Set(briefs.map(([short]) => short))].slice(0, detail === 'names' ? 2 : 1);
+    return briefs[0] === undefined ? '' : `${detail === 'values' ? briefs[0][1] : titles.join(', ')}; `;
   };
   const reasonAt = (detail: Detail): string =>
     [
@@ -122,6 +126,9 @@ function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly S
   return withWarning(fitResult(wordOf(exitCode), exitCode, reasonAt, undefined, seed), countOf(rows, 'allowed') > 0);
 }
 
+/** These come first, the last of them at the top. */
+const NOTE_ORDER: readonly Note['kind'][] = ['outage', 'data-loss', 'setup', 'host', 'expected'];
+
 /** The notes of all scenarios, expected failures first. A note that several share stands once. */
 export function notesOf({ rows }: SuiteSummary) {
   const all = rows.flatMap(({ name, series }) => series?.model.notes.map((note) => ({ ...note, name })) ?? []);
@@ -133,21 +140,38 @@ export function notesOf({ rows }: SuiteSummary) {
         text: `in ${names.length === rows.length && rows.length > 1 ? 'all scenarios' : names.join(', ')}: ${text}`,
       };
     })
-    .sort((a, b) => Number(b.kind === 'expected') - Number(a.kind === 'expected'));
+    .sort((a, b) => NOTE_ORDER.indexOf(b.kind) - NOTE_ORDER.indexOf(a.kind));
 }
 
-/** Why a scenario did not pass, and the regressions that were accepted. */
-export function findingsOf({ series, outcome, word }: ScenarioRow): { text: string; witness?: string | undefined }[] {
-  const found = [
-    ...(word === 'valid' ? [] : (series?.model.failures ?? [])).map(({ text, slo, runs: [first] }) => ({
-      text,
-      witness: slo
-        ? `worst run: ${sloDetail(slo)}`
-        : first?.detail && `run ${first.number}, seed ${first.seed}: ${first.detail}`,
-    })),
-    ...outcome.changes
-      .filter(({ status }) => status === 'worse' || status === 'accepted')
-      .map(({ status, detail }) => ({ text: `${status === 'worse' ? '' : 'accepted '}regression: ${detail}` })),
-  ];
-  return found.length > 0 || word === 'valid' ? found : [{ text: outcome.result.reason }];
+export interface SuiteFinding extends Finding {
+  readonly scenario: ScenarioRow;
 }
+
+/** The findings of all scenarios, in the order of harm. Each shows one run, since the scenario's page has the others. */
+export function findingsOf({ rows }: Pick<SuiteSummary, 'rows'>): SuiteFinding[] {
+  return inOrder(
+    rows.flatMap((scenario) =>
+      findingsIn(scenario).map(({ slo, runs, ...finding }) => ({
+        ...finding,
+        scenario,
+        text: `${scenario.name}: ${finding.text}`,
+        runs: slo === undefined ? runs.slice(0, 1).map((run) => ({ ...run, report: undefined })) : [],
+        evidence: slo === undefined ? finding.evidence : [`worst run: ${sloDetail(slo)}`, ...finding.evidence],
+      })),
+    ),
+  );
+}
+
+function findingsIn({ series, outcome: { result }, word }: ScenarioRow): readonly Finding[] {
+  const all = series?.model.findings ?? [];
+  // A scenario can pass with unknown runs.
+  if (word === 'valid') return all.filter(({ status }) => status === 'allowed');
+  if (all.some(({ status }) => status !== 'allowed')) return all;
+  const isError = word === 'error';
+  const brief = isError ? ([result.reason.replace(/[:;(].*/s, '').trim(), result.reason] as const) : undefined;
+  const harm = isError ? 'recovery' : 'evidence';
+  return [...all, { harm, status: 'unknown', text: result.reason, brief, evidence: [], effects: [], runs: [] }];
+}
+
+export const WARNING_LEGEND =
+  'passed, but with failures that are excused or expected, or with a property that could not be checked';

@@ -47,7 +47,7 @@ export async function measureSuite(suite: Suite, options: SuiteOptions): Promise
     'series' in each ? each.series.runs.interruptedOf !== undefined : each.exitCode === EXIT.interrupted,
   );
   if (isCutShort || result.exitCode === EXIT.interrupted)
-    throw Object.assign(new InterruptedError(), { message: 'interrupted; nothing was proposed' });
+    throw Object.assign(new InterruptedError(), { message: 'interrupted; repeat the command to resume' });
   const shared = proposeShared([...plans].map(([name, plan]) => ({ plan, runs: runs.get(name) ?? [] })));
   const proposals = result.scenarios.map((each): [string, Proposal] => [
     each.name,

@@ -9,15 +9,14 @@ import { TIGHT_MS } from '../../runner/arm.ts';
 /** Fewer runs say nothing about the spread. */
 export const MIN_RUNS = 3;
 const MEDIAN_HEADROOM = 2;
-const TAIL_HEADROOM = 1.25;
+/** Above the slowest run. A few runs say little about the tail, so they need more. */
+const tailHeadroom = (runs: number): number => Math.max(1.25, 1 + 3 / runs);
 /** What a busier host adds to a time, through scheduling and slower polls. */
 const HOST_DELAY_MS = 150;
 /** Recovery is polled, and includes the start of a process. */
 const MIN_RECOVERY_MS = 2000;
 /** Bounds that are this much more than a factor of two apart limit the gaps between observations, and not the recovery. */
 const MAX_RESOLUTION_MS = 1000;
-/** A run this far above the median shows a long tail. */
-const OUTLIER_FACTOR = 1.5;
 
 export interface Candidate {
   readonly name: string;
@@ -94,14 +93,13 @@ export function proposeSlo(
       ? 0
       : Math.max(TIGHT_MS + 1, typical + resolution + HOST_DELAY_MS);
   // One slow run must not loosen a threshold so much that a slower build meets it.
-  const tail = isRecovery ? highest : second;
-  const limit = roundUp(Math.max(MEDIAN_HEADROOM * typical, TAIL_HEADROOM * tail, isTime ? floor : 0));
+  const tail = isRecovery || runs.length < 2 * MIN_RUNS ? highest : second;
+  const limit = roundUp(Math.max(MEDIAN_HEADROOM * typical, tailHeadroom(runs.length) * tail, isTime ? floor : 0));
   if (limit === 0) return undefined;
-  const needed = kind !== 'typical' || highest > (limit * OUTLIER_FACTOR) / MEDIAN_HEADROOM ? 1 : 2;
   const [unit, thousand] = isTime ? ['ms', 's'] : [' B/s', ' kB/s'];
   return {
     name,
-    threshold: `< ${limit < 1000 ? limit + unit : limit / 1000 + thousand} in ${needed} of 3 runs`,
+    threshold: `< ${limit < 1000 ? limit + unit : limit / 1000 + thousand} in 2 of 3 runs`,
     comment: `measured ${rangeOf(name, readings)} in ${plural(runs.length, 'run')}; ${headroomOf(name, limit, typical)}`,
   };
 }

@@ -45,7 +45,7 @@ const violating = (form: string) =>
 
 test.each([
   ['even runs', USUAL, '< 2s in 2 of 3 runs'],
-  ['an outlier', [...USUAL, run(9000)], '< 2s in 1 of 3 runs'],
+  ['an outlier', [...USUAL, run(9000)], '< 2s in 2 of 3 runs'],
   ['overloaded runs', [...USUAL, ...Array(9).fill(run(9000, { isOverloaded: true }))], '< 2s in 2 of 3 runs'],
 ])('after %s, one slow run passes and a slower build fails', (_, measured, threshold) => {
   const { slos } = propose(measured, PLAN);

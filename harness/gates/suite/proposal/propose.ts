@@ -1,7 +1,8 @@
 /** What the measured runs of a scenario suggest for its entry in hearsay.yaml. Pure. */
 import { type Expectation, expectationLabel } from '../../../model/expectation.ts';
+import { causesFirst, evidenceOf } from '../../../model/harm.ts';
 import type { Plan } from '../../../model/plan.ts';
-import type { RunVerdict } from '../../../model/verdict.ts';
+import { hasViolation, type RunVerdict } from '../../../model/verdict.ts';
 import { prepareSlos } from '../../../slo/evaluate.ts';
 import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';
 import { MultiRunEvaluator, type SloOverRuns } from '../../../slo/over-runs.ts';
@@ -78,14 +79,18 @@ export function evaluateProposed(
   return evaluator.end();
 }
 
+/** A member that does not respond may be the adapter's fault, and hides what the scenario is meant to test, so that is never expected. */
 function expectationsFor(runs: readonly RunVerdict[]): Expectation[] {
-  const byRun = runs.map((run) => new Map(violationsOf(run).map((each) => [expectationLabel(each), each])));
+  const byRun = runs
+    .filter(({ properties }) => !hasViolation(properties, 'responsiveness'))
+    .map((run) => new Map(violationsOf(run).map((each) => [expectationLabel(each), each])));
   return [...new Map(byRun.flatMap((found) => [...found]))].map(([label, { property, form, witness }]) => {
     const { length } = byRun.filter((found) => found.has(label));
+    const kind = length === runs.length ? 'steady' : 'intermittent';
     return {
       property,
       form,
-      reason: `${REVIEW}: init saw this in ${length} of ${plural(runs.length, 'run')}. ${witness}`,
+      reason: `${REVIEW}: ${kind}; init saw this in ${length} of ${plural(runs.length, 'run')}. ${witness}`,
     };
   });
 }
@@ -94,7 +99,8 @@ function expectationsFor(runs: readonly RunVerdict[]): Expectation[] {
 function describe(verdict: 'invalid' | 'unknown', runs: readonly RunVerdict[]): string | undefined {
   const found = runs.filter((run) => run.verdict === verdict);
   if (found.length === 0) return undefined;
-  const property = found[0]?.properties.find((each) => each.verdict === verdict);
-  const reason = property === undefined ? 'no property was checked' : `${property.name}: ${property.reason}`;
+  const property = causesFirst(found[0]?.properties ?? []).find((each) => each.verdict === verdict);
+  const details = property && [`${property.name}: ${property.reason}.`, ...evidenceOf(property.witness)].join(' ');
+  const reason = details?.replace(/\.$/, '') ?? 'no property was checked';
   return `${verdict} in ${found.length} of ${plural(runs.length, 'run')}: ${reason}`;
 }

@@ -61,6 +61,8 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
     steady: [{ ...load, ...strict }, strict],
     partition: [{ partition: true, loss: '10%', ...load }, { partition: true, loss: '10%' }, { partition: true }],
     crash: [{ kill: victim }, { kill: 'one' }],
+    // The runs take turns among the members, so this also covers the seed and the other roles.
+    ...(victim !== 'one' && { 'crash-any': [{ kill: 'one' }] }),
     'host-failure': [{ hostFailure: victim }, { hostFailure: 'one' }],
     'clock-skew': [{ clockSkew: '500ms', ...load }, { clockSkew: '500ms' }],
     'rolling-restart': [await rollingRestart(shared, planOf(1).closing.healAtMs)],

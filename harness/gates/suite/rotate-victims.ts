@@ -1,0 +1,60 @@
+/**
+ * Makes the runs of a scenario take turns among the victims that its faults draw at random. A few runs then cover the first member, which
+ * is the seed of the others, and other members, whatever the scenario's seed. `doctor`, `init` and `test` so meet the same kinds of victim.
+ */
+import { linksOf, targetsOf } from '../../model/fault.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { PlannedGate } from '../multi-run/plan-gate.ts';
+
+type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & { readonly before?: PlannedGate['before'] | undefined };
+
+/** Drawing a plan of a larger cluster takes long, and most of its members are alike. */
+const MAX_MEMBERS = 16;
+const DRAWS_PER_MEMBER = 8;
+
+/** Returns the targets of the first fault that has any; of a partition, its smaller side. A role is resolved only in the run. */
+function victimsOf({ faults, members }: Plan): readonly string[] {
+  const sets = faults.map((fault) => {
+    const links = linksOf(fault);
+    if (fault.role !== undefined || links === 'all') return [];
+    const [block] = links ?? [];
+    return block === undefined ? targetsOf(fault) : block.from.length <= block.to.length ? block.from : block.to;
+  });
+  return sets.find(({ length }) => length > 0 && length < members.length) ?? [];
+}
+
+/** Each run gets the plan of a later run with the same fault times, if that has a victim whose turn it is. The first keeps its own. */
+export function withRotatedVictims<Planned extends Sides>(planned: Planned): Planned {
+  const { before, after, runs, maxRuns } = planned;
+  const first = after.planOf(1);
+  const names = first.members.map(({ name }) => name);
+  if (names.length > MAX_MEMBERS || victimsOf(first).length === 0) return planned;
+  const stride = runs * Math.ceil(maxRuns / runs);
+  const numbers = [1];
+  let waiting = names.filter((name) => !victimsOf(first).includes(name));
+  let isFixed = false;
+  const draw = (run: number): number => {
+    const [wanted = ''] = waiting;
+    const seen = new Set<string>();
+    for (let count = 0; count < DRAWS_PER_MEMBER * names.length && !isFixed; count++) {
+      const victims = victimsOf(after.planOf(run + count * stride));
+      seen.add(victims.join());
+      if (!victims.includes(wanted)) continue;
+      waiting = waiting.filter((name) => !victims.includes(name));
+      return run + count * stride;
+    }
+    // The scenario names its victims, or never hits this member.
+    isFixed = seen.size <= 1;
+    waiting.shift();
+    return run;
+  };
+  const numberOf = (run: number): number => {
+    while (numbers.length < run) {
+      if (waiting.length === 0) waiting = [...names];
+      numbers.push(draw(numbers.length + 1));
+    }
+    return numbers[run - 1] ?? run;
+  };
+  const rotate = (side: Sides['after']) => ({ ...side, planOf: (run: number) => side.planOf(numberOf(run)) });
+  return { ...planned, before: before && rotate(before), after: rotate(after) };
+}

@@ -1,0 +1,151 @@
+/** The findings of one run or of several, in the order of harm, with each symptom under its cause. */
+import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
+import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
+import { byHarm, causeOf, evidenceOf, type Harm, harmOf, harmOfViolation, titleOf } from '../../harness/model/harm.ts';
+import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
+import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
+import { capitalize, plural } from '../../harness/util/format.ts';
+import { addTo } from '../../impl/primitives/entries.ts';
+import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
+import { amountsText } from './notes.ts';
+import { sloDetail } from './slos.ts';
+
+/** A first screen shows at most this many. */
+export const MAX_FINDINGS = 5;
+
+const NOTHING_MORE = { evidence: [], effects: [], runs: [] } as const;
+const STATUSES: readonly Finding['status'][] = ['invalid', 'missed', 'unknown', 'allowed', 'unchecked'];
+
+/** Of equal harm, what fails the command comes first. */
+export const inOrder = <Each extends Finding>(findings: readonly Each[]): Each[] =>
+  findings.toSorted((a, b) => byHarm(a, b) || STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status));
+
+/** Returns those that the first screen shows, and how many it leaves out. Why the command failed is always among them. */
+export function firstScreen<Each extends Finding>(findings: readonly Each[], max = MAX_FINDINGS): [Each[], number] {
+  const failure = findings.find(({ status }) => STATUSES.indexOf(status) < STATUSES.indexOf('allowed'));
+  const shown = findings.slice(0, max);
+  if (failure !== undefined && !shown.includes(failure)) shown.splice(-1, 1, failure);
+  return [shown, findings.length - shown.length];
+}
+
+/** A metric that counts failures has their harm. */
+export function harmOfMetric(name: string): Harm {
+  const amount = AMOUNT_SPECS.get(name);
+  return amount === undefined ? 'slo' : amount.isData ? 'data' : 'recovery';
+}
+
+/** A witness prefix naming the violated safety clause of a broadcast or decision. Only `shrink --witness` needs it. */
+const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication): /;
+
+/** `rows` are those of the run's properties, in the same order. */
+export function findingsOfRun(
+  { properties, overrun }: Pick<RunVerdict, 'properties' | 'overrun'>,
+  rows: readonly PropertyRow[],
+  slos: readonly SloRow[],
+): Finding[] {
+  const causes = properties.map((property) => causeOf(property, properties));
+  const lineOf = ({ name, protocol = MAELSTROM_PROTOCOL, reason }: PropertyRow): string =>
+    // A note has the overload already.
+    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, '')}`;
+  const ofProperties = properties.flatMap((property: PropertyResult, index): Finding | [] => {
+    const row = rows[index] as PropertyRow;
+    if (!row.isNotable || row.status === 'valid' || causes[index] !== undefined) return [];
+    const harm = harmOf(property);
+    const evidence = evidenceOf(property.witness).map((line) => line.replace(SAFETY_CLAUSE, ''));
+    const effects = rows.filter(({ status }, other) => causes[other] === property && status !== 'allowed').map(lineOf);
+    const found = { ...NOTHING_MORE, harm, status: row.status, effects };
+    return row.status === 'invalid' || harm === 'data'
+      ? { ...found, text: capitalize(titleOf(property)), evidence: [lineOf(row), ...evidence] }
+      : { ...found, text: lineOf(row), evidence };
+  });
+  return inOrder([...ofProperties, ...slos.flatMap((slo) => sloFinding(slo, []))]);
+}
+
+export function findingsOfRuns(
+  runs: readonly SummarizedRun[],
+  rows: readonly RunRow[],
+  slos: readonly SloRow[],
+  regressions: readonly Finding[] = [],
+): Finding[] {
+  const loss = runs.find((run) => run.loss !== undefined)?.loss;
+  const isLoss = ({ harm }: Finding): boolean => harm === 'data';
+  const measured = [...slos.flatMap((slo) => sloFinding(slo, rows)), ...regressions];
+  // The SLOs and regressions on counts of failures say how many there were, but not which.
+  const [firstLoss] = measured.filter(isLoss);
+  const shown = measured.map((each) =>
+    each === firstLoss && loss !== undefined
+      ? { ...each, evidence: [...each.evidence, ...(loss.evidence ?? [])] }
+      : each,
+  );
+  const violations = propertyFindings(runs, rows, 'invalid');
+  const excused = firstLoss !== undefined || violations.some(isLoss) ? [] : excusedLoss(runs, loss);
+  return inOrder([...violations, ...propertyFindings(runs, rows, 'unknown'), ...shown, ...excused]);
+}
+
+/** Groups the runs with this verdict by property, most frequent first. */
+function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[], status: 'invalid' | 'unknown') {
+  const groups = new Map<
+    string,
+    { readonly row: RunRow; readonly found: NamedReason; readonly all: NamedReason[] }[]
+  >();
+  for (const [index, row] of rows.entries()) {
+    if (row.verdict !== status) continue;
+    const all = reasonsOf(runs[index]);
+    for (const found of all) if (found.cause === undefined) addTo(groups, found.name, { row, found, all });
+  }
+  return [...groups]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([name, group]): Finding => {
+      const { found, all } = group[0] as (typeof group)[number];
+      const count = `in ${group.length} of ${plural(rows.length, 'run')}`;
+      const named = { name, details: { isData: found.isData ?? false } };
+      const title = titleOf(named);
+      return {
+        status,
+        ...(status === 'invalid'
+          ? { harm: harmOfViolation(named), text: `${capitalize(title)} ${count} (${name})`, brief: [title, title] }
+          : { harm: 'evidence', text: `${name} lacks evidence ${count}` }),
+        evidence: found.evidence ?? [],
+        effects: all.filter(({ cause }) => cause === name).map((effect) => `${effect.name}: ${effect.reason}`),
+        runs: group.map(({ row, found }) => ({ ...row, detail: found.reason })),
+      };
+    });
+}
+
+/** Older summaries have only the first violation, or none. */
+export const reasonsOf = (run: SummarizedRun | undefined): NamedReason[] => [
+  ...(run?.broken ?? [run?.why ?? { name: 'a property', reason: '' }]),
+];
+
+/** Lost data is a finding even if no claim rules it out, or the loss is expected. */
+function excusedLoss(runs: readonly SummarizedRun[], first: NamedReason | undefined): Finding[] {
+  if (first === undefined) return [];
+  const count = `${runs.filter(({ loss }) => loss !== undefined).length} of ${plural(runs.length, 'run')}`;
+  const text = `${capitalize(titleOf(first))} in ${count} (${first.name}), which is excused or expected`;
+  const amounts = amountsText(runs);
+  const evidence = [...(amounts === undefined ? [] : [`${capitalize(amounts)}.`]), ...(first.evidence ?? [])];
+  return [{ ...NOTHING_MORE, harm: 'data', status: 'allowed', text, evidence }];
+}
+
+function sloFinding(slo: SloRow, rows: readonly RunRow[]): Finding[] {
+  const { status, name, title, threshold, overRuns } = slo;
+  if (status !== 'missed' && status !== 'unknown') return [];
+  const found = {
+    ...NOTHING_MORE,
+    status,
+    harm: status === 'missed' ? harmOfMetric(name) : ('evidence' as const),
+    brief:
+      status === 'missed' ? ([specOfName(name)?.title ?? name, `${name} ${threshold} was missed`] as const) : undefined,
+  };
+  const label = `SLO on ${title} (${name})`;
+  if (overRuns?.tally === undefined) return [{ ...found, text: `${label}: ${sloDetail(slo)}` }];
+  const { tally, required, each } = overRuns;
+  const text = `${label}: ${threshold} was met in ${tally.met} of ${plural(tally.due, 'run')}; required: ${required}`;
+  const runs = rows.flatMap((row, index) =>
+    each[index]?.status === status ? [{ ...row, detail: each[index].measured ?? 'not measured' }] : [],
+  );
+  // In every run, the reason is the same.
+  const isAll = status === 'unknown' && runs.length === rows.length;
+  return [isAll ? { ...found, text: `${label}: ${sloDetail(slo)}` } : { ...found, text, runs, slo }];
+}
