@@ -50,27 +50,38 @@ function groupsOf({ rows }: ComparedRuns) {
 }
 
 function cellsOf(row: ComparedRow): string[] {
-  const { figure, before, after, interval, p, sides } = row;
+  const { figure, before, after, p, sides } = row;
   return [
     figure.doc,
     figure.name,
     sideText(row, 0),
     sideText(row, 1),
     Number.isFinite(before) || Number.isFinite(after) ? amountText(row, difference(before, after)) : '-',
-    interval === undefined ? '-' : `[${interval.map((end) => amountText(row, end)).join(', ')}]`,
+    intervalText(row),
     p < 0.001 ? '<0.001' : p.toFixed(p < 0.1 ? 3 : 2),
     sides[0].n === sides[1].n ? String(sides[0].n) : `${sides[0].n}+${sides[1].n}`,
   ];
 }
 
-/** Formats a side's median with the wider half of its confidence interval: `750 ms ±33 %`. */
+/** An end of the interval is infinite if the event never completed in some runs. */
+function intervalText(row: ComparedRow): string {
+  if (row.interval === undefined) return '-';
+  const [low, high] = row.interval.map((end) => (Number.isFinite(end) ? amountText(row, end) : undefined));
+  if (low === undefined) return high === undefined ? '-' : `at most ${high}`;
+  return high === undefined ? `at least ${low}` : `[${low}, ${high}]`;
+}
+
+const NOISY = '(noisy)';
+const NOISY_NOTE = 'Noisy: the runs differ so much that the true median may be over twice the one shown.';
+
+/** Formats a side's median with the wider half of its confidence interval: `750 ms ±33 %`. Beyond ±100 %, that would imply values below 0. */
 function sideText(row: ComparedRow, side: 0 | 1): string {
   const middle = side === 0 ? row.before : row.after;
   const { interval } = row.sides[side];
   if (row.figure.isFrequency || row.totals || interval === undefined || middle === 0 || !Number.isFinite(middle))
     return medianText(row, side);
   const halfWidth = Math.max(middle - interval[0], interval[1] - middle) / middle;
-  return `${medianText(row, side)} ±${Number.isFinite(halfWidth) ? percent(Number(halfWidth.toFixed(2))) : '∞'}`;
+  return `${medianText(row, side)} ${halfWidth > 1 ? NOISY : `±${percent(Number(halfWidth.toFixed(2)))}`}`;
 }
 
 /** Says which runs a row leaves out or ranks last. */
@@ -118,6 +129,7 @@ function notesOf(
     ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
       `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}).`,
+    ...(shown.some((row) => cellsOf(row).some((cell) => cell.endsWith(NOISY))) ? [NOISY_NOTE] : []),
     ...(shown.some(({ totals }) => totals)
       ? ['Failures are totals of all runs. The test ranks the runs by their rate of failures.']
       : []),
@@ -217,6 +229,7 @@ export function markdownChanges(table: ComparisonTable): string {
   return markdown.joinBlocks([
     ...(isSameBuild(table.before.build, table.after.build) ? ['Both sides are the same build.'] : []),
     markdown.table({ title: 'Against the baseline', columns: ['Before', 'After', 'Change', 'p'], rows }),
+    ...(rows.some(({ cells }) => cells.some((cell) => cell.includes(markdown.text(NOISY)))) ? [NOISY_NOTE] : []),
     markdown.folded(`All compared metrics${counts && ` (${counts})`}`, [markdownTable(table).trimEnd()]),
   ]);
 }

@@ -212,10 +212,10 @@ export function medianText({ figure, sides, before, after, totals }: ComparedRow
 /** Whether a change can be given in percent of the value before. */
 const isRelative = ({ before }: ComparedRow): boolean => before !== 0 && Number.isFinite(before);
 
-/** Formats an amount by which a row's metric changes: `+67 %`, or `+250 ms` if it was 0 before. */
+/** Formats an amount by which a row's metric changes: `+67 %`, or `+250 ms` if it was 0 before. It is infinite if one side never completed. */
 export function amountText(row: ComparedRow, amount: number): string {
   const sign = amount < 0 ? '-' : '+';
-  if (!Number.isFinite(amount)) return `${sign}∞`;
+  if (!Number.isFinite(amount)) return amount < 0 ? 'now completes' : 'never completes';
   if (row.figure.isFrequency) return formatChange(Number(amount.toFixed(2)));
   if (isRelative(row)) return formatChange(Number((amount / Math.abs(row.before)).toFixed(3)));
   if (row.totals !== undefined && amount !== 0) return 'new';
