@@ -1,11 +1,11 @@
 /** Checks another revision of a repository out, with its submodules, into a scratch directory. */
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { removeDirectory } from '../../host/directories.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { cloneShared } from './clone.ts';
 import { commitOf, type GitPlace, git, type Repository, repositoryOf, tryGit } from './git.ts';
-import type { Trees } from './trees.ts';
+import { CHECKOUT_MARKER, type Trees } from './trees.ts';
 
 /** Only reads `source`. */
 export async function checkOut(
@@ -19,6 +19,7 @@ export async function checkOut(
   const clone = { cwd: old, variables: scratch.marker, signal };
   await cloneShared(source, clone);
   await populate(commit, source, clone);
+  writeFileSync(join(old, CHECKOUT_MARKER), source.cwd);
   return { working: source.cwd, old };
 }
 

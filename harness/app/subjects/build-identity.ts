@@ -10,6 +10,7 @@ import type { Plan, PlannedChannel } from '../../model/plan.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { PROGRAM_SOURCES } from '../declaration-points.ts';
 import { GO_SERVICES } from '../extension-points.ts';
+import { inOldTree, treesAround } from '../revisions/trees.ts';
 import { subjectOf } from './choose-subject.ts';
 import type { BuildInput } from './identity/build-inputs.ts';
 import { dependenciesOf, formatOf } from './identity/dependencies.ts';
@@ -67,7 +68,10 @@ function configurationOf({ name, protocol, settings, config, upgrade }: PlannedC
 }
 
 async function firstRevision(parts: readonly LocatedPart[]) {
+  const [trees] = parts.flatMap(({ path }) => (path && treesAround(path)) || []);
   for (const { path, files } of parts) {
+    // Another revision may share an interpreter that lies in the working tree, as that of a virtual environment does.
+    if (path !== undefined && trees !== undefined && inOldTree(path, trees) !== path) continue;
     const revision = path === undefined ? undefined : await revisionAt(path);
     if (path !== undefined && revision !== undefined)
       return { revision, isInterpreted: files !== undefined && formatOf(path) !== 'native' };

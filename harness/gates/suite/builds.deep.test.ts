@@ -12,7 +12,7 @@ import {
 } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { EXIT } from '../../model/verdict.ts';
-import type { LocatedSide } from './baseline/locate-side.ts';
+import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import { withBuilds } from './builds.ts';
 import { readSuite } from './file/read-suite.ts';
 import type { Scenario } from './suite.ts';
@@ -89,6 +89,37 @@ test.each<[string, Files, (word: string) => Files]>([
   const head = git('.', 'rev-parse', '--short=7', 'HEAD');
   expect(await oldSide()).toMatchObject({ versions: ['OLD'], against: `HEAD (${head})`, revision: `${head}-dirty` });
   expectUnchanged();
+});
+
+test('the old side is its commit whatever its build writes, and a changed working tree is not', async () => {
+  const build = 'build: mkdir -p bin && touch bin/app untracked && echo rewritten > package-lock.json';
+  project(
+    {
+      ...ADAPTER,
+      ...suiteOf(`system: ./hearsay/adapter.mjs\n${build}`),
+      'service.mjs': '',
+      'package.json': '{}',
+      'package-lock.json': '{}',
+    },
+    { 'service.mjs': '// NEW' },
+  );
+  mkdirSync('../packages');
+  symlinkSync('../packages', 'node_modules');
+  const { side, revision } = await oldSide();
+  expect(side?.build.revision).toEqual({ commit: git('.', 'rev-parse', 'HEAD') });
+  expect(revision).toMatch(/-dirty$/);
+  expect((await locateSide({ system: './hearsay/adapter.mjs' })).build.revision).toHaveProperty('changes');
+});
+
+test("the old side does not get the working tree's revision from an interpreter there", async () => {
+  project(
+    { ...ADAPTER, 'hearsay/adapter.mjs': adapterOf('interpreter', 'none'), README: 'old' },
+    { README: 'new', 'bin/interpreter': script('') },
+  );
+  vi.stubEnv('PATH', `${join(process.cwd(), 'bin')}:${process.env.PATH}`);
+  const { side } = await oldSide();
+  expect(side?.build.parts[0]?.path).toBe(join(process.cwd(), 'bin/interpreter'));
+  expect(side?.build.revision).toEqual({ commit: git('.', 'rev-parse', 'HEAD') });
 });
 
 test('keeps a binary that the build installs elsewhere, and ends with the new one even with --no-build', async () => {

@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import type { Revision } from '../../../model/build.ts';
 import { isDirectory } from '../../execution/files.ts';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions/git.ts';
+import { treesAround } from '../../revisions/trees.ts';
 import { sha256 } from './digest.ts';
 
 /** Returns the revision of the git repository that has `path`, if there is one. An installed package is not its project's code. */
@@ -13,6 +14,8 @@ export async function revisionAt(path: string): Promise<Revision | undefined> {
 export async function revisionOf(repository: Repository | undefined): Promise<Revision | undefined> {
   const commit = await commitOf('HEAD', repository);
   if (repository === undefined || commit === undefined) return undefined;
+  // Only the commit's own build writes to its checkout, as when `npm install` rewrites the lock file.
+  if (treesAround(repository.cwd) !== undefined) return { commit };
   // Unlike `git diff`, this never writes the index, which would then belong to root under sudo.
   const flags = ['--patch', '--full-index', '--ignore-submodules=untracked', '--submodule=diff'];
   const { failed, stdout: patch } = await tryGit(repository, 'diff-index', ...flags, commit);
