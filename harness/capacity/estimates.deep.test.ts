@@ -1,15 +1,24 @@
 import { describe, expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
+import { loadCharts } from '../../reports/chart.ts';
+import { SYSTEMS } from '../app/extension-points.ts';
+import { builtinProtocols } from '../app/protocol-registry.ts';
+import { adapterOf, enterProject } from '../app/subjects/project.testkit.ts';
+import { newSuiteText } from '../gates/suite/proposal/suite-text.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
 import { split } from '../util/rng.ts';
 import { estimatesOf, metric, metricsOf, run } from './capacity.testkit.ts';
 import { capacityCsv } from './csv.ts';
-import { type CapacityEstimate, DETECTION, type Estimates, MEAN, PEAK } from './estimates.ts';
+import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from './estimates.ts';
 import { largestCluster } from './largest-cluster.ts';
-import type { CapacityRequest } from './request.ts';
+import { requestOf } from './options.ts';
+import { capacityPage } from './page.ts';
+import { type CapacityRequest, describeCapacity } from './request.ts';
 import { capacityJson } from './results.ts';
-import type { CapacityRun } from './rows.ts';
+import { aggregateCapacity, type CapacityRun } from './rows.ts';
 import { summarizeCapacity } from './summary.ts';
+import { capacityMarkdown } from './text.ts';
 import { verdictOf } from './validation.ts';
 
 type Truth = (members: number) => number;
@@ -240,8 +249,47 @@ describe('the results', () => {
     expect(tables[1]?.rows.slice(-2).map(({ note }) => note)).toEqual(['simulated', 'extrapolated']);
     expect(tables[1]?.columns[0]?.cells.slice(-2).map((cell) => cell?.text)).toEqual(['20 kB/s', 'declined']);
     expect([headlines[1]?.text, result.exitCode]).toEqual(['declined', 0]);
-    expect(result.line).toContain(`peak ${headlines[1]?.interval}`);
+    expect(headlines[1]?.interval).toBeDefined();
   });
+
+  test.each([
+    [70, 'valid', 'EXTRAPOLATED'],
+    [200, 'doubt', 'INCOMPLETE'],
+  ])('look like a pass only if no headline is declined: %i members', async (members, tone, word) => {
+    const [estimates, asking] = [exactly(linear), { ...request, asked: [members] }];
+    const summary = summarizeCapacity(asking, estimates);
+    const page = capacityPage(asking, estimates, summary, await loadCharts(), builtinProtocols());
+    const isDeclined = tone === 'doubt';
+    expect(summary.result.exitCode).toBe(0);
+    expect(summary.result.line.includes('; peak declined;')).toBe(isDeclined);
+    expect(capacityMarkdown(summary).startsWith('## ✅')).toBe(!isDeclined);
+    expect(page).toMatch(new RegExp(`<div class="${tone}">.*\\n.*"word">${word}<`));
+    expect(page.includes('Peak declined: above 72 members')).toBe(isDeclined);
+  });
+
+  test('name a profile only if the subject has any', async () => {
+    const setupOf = async (name: string) => describeCapacity(requestOf({}, 's', await SYSTEMS.one.resolve(name, {})));
+    enterProject({ 'adapter.mjs': adapterOf('sh', 'service.sh') });
+    expect(await setupOf('./adapter.mjs')).not.toContain('timeouts');
+    expect(await setupOf('serf')).toContain('production timeouts');
+  });
+
+  test.each([{}, { image: 'app' }])(
+    'answer for the size that init proposes, however the peaks scatter: %o',
+    (given) => {
+      const text = newSuiteText({
+        options: { system: 'serf', ...given },
+        build: undefined,
+        scenarios: {},
+        packageDir: '.',
+      });
+      const { members, fit } = parse(text).capacity;
+      // Those of Serf at 6, 8, 12 and 16 members.
+      const runs = [3090, 1980, 3760, 6340].map((peak, index) => run(fit[index], metricsOf(peak)));
+      const estimates = new Estimates(aggregateCapacity(runs, []), () => undefined);
+      for (const figure of [MEAN.sent, PEAK.sent]) expect(estimates.at(members, figure)).toHaveProperty('value');
+    },
+  );
 
   test('are unknown, without a number, if the mean is declined', () => {
     const estimates = exactly(cubic);
@@ -249,7 +297,7 @@ describe('the results', () => {
       expect.stringMatching(/^100,all,wire_bytes_per_member_second,bytes\/s,0,,,,,computed,declined,/),
     );
     expect(summarizeCapacity(request, estimates).result.line).toMatch(
-      /^unknown: 100 members, mean declined.*exit code 2$/,
+      /^unknown: 100 members; .*declined.*exit code 2$/,
     );
   });
 

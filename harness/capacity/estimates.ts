@@ -145,7 +145,7 @@ export class Estimates {
     if (members > this.reach)
       return decline(`${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`);
     if (figure.startsWith('peak_') && members > this.#peakReach) {
-      const reason = `above ${formatNumber(this.#peakReach)} members, a fit gives only the peak's interval`;
+      const reason = `above ${formatNumber(this.#peakReach)} members, a fit gives only the peak's interval; for a value, add a larger size to --fit`;
       return { ...decline(reason), between: this.#peakInterval(key, growth) };
     }
     const mean = { ...key, figure: meanOf(figure) };

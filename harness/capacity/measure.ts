@@ -6,7 +6,7 @@ import type { ProtocolSet } from '../app/protocol-registry.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
 import { type CapacityOptions, requestOf, slosOf } from './options.ts';
-import type { CapacityRequest } from './request.ts';
+import { type CapacityRequest, hasProfiles } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import { type SimulationOptions, simulateCapacity, simulatedPlan } from './simulated-runs.ts';
 
@@ -24,7 +24,9 @@ export async function estimate(
 /** Checks the options before the first run. Rejects with a UserError. */
 export async function prepareSimulation(options: CapacityOptions, { protocols, log }: CapacityContext) {
   const seed = options.seed ?? generateSeed();
-  const request = requestOf(options, seed);
+  const given = requestOf(options, seed);
+  const chosen = given.protocols.flatMap((name) => protocols.byName.get(name) ?? []);
+  const request = { ...given, hasProfiles: chosen.some(hasProfiles) };
   const planOf = (nodes = 0) => simulatedPlan(request, nodes, request.seeds[0] ?? seed, protocols);
   for (const nodes of request.members) planOf(nodes);
   const slos = await slosOf(options, planOf(request.members[0]), log, { protocols });

@@ -10,7 +10,7 @@ import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import type { Threshold } from '../slo/threshold.ts';
 import { MIN_SIZES } from './extrapolation.ts';
-import { type CapacityRequest, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
+import { type CapacityRequest, hasProfiles, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
 
 export const DEFAULTS = {
   members: [10, 30, 100],
@@ -132,6 +132,7 @@ export function requestOf(options: CapacityOptions, seed: string, system?: Syste
     timeMs: options.time,
     protocols: system === undefined ? (options.protocol ?? parseProtocols('suite')) : [system.only.name],
     profile: options.profile ?? 'default',
+    ...(system && { hasProfiles: hasProfiles(system.only) }),
     workloads: options.workload,
     ratePerSecond: options.rate,
     overrides: options.set ?? [],

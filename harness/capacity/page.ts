@@ -20,7 +20,7 @@ import { formatAspect, validationRows } from './validation.ts';
 const CAPACITY_STYLE = `${STYLE}
 .plan{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(100%,480px),1fr));gap:0 32px;align-items:start}
 .plan>div{min-width:0}.plan table{font-size:13px}.plan .extrapolated>*{background:var(--panel)!important}.plan .note{font-size:12px}
-.plan th small{display:block}.plan td small{white-space:normal}.plan .text{padding-left:16px}#slo{max-width:720px}
+.plan th small{display:block;white-space:nowrap}.plan td small{white-space:normal}.plan .text{padding-left:16px}#slo{max-width:720px}
 .plan .scroll table tbody th{min-width:0!important}.warning{color:var(--doubt)}.tiles .warning{display:block}#method .pairs th{width:9em}
 `;
 const CURVE_POINTS = 60;
@@ -42,12 +42,14 @@ export function capacityPage(
     ({ topic, text }) => html`<tr><th scope="row">${topic}</th><td class="prose">${sentence(text)}</td></tr>`,
   );
   const main = tables.filter(({ isDetail }) => !isDetail);
+  const tone = result.hasWarning ? 'doubt' : result.word === 'failed' ? 'invalid' : result.word;
+  const word = result.hasWarning ? 'incomplete' : result.word === 'valid' ? basis : result.word;
   const body = html`<main>
-<div class="${result.word === 'failed' ? 'invalid' : result.word}"><p class="brand">hearsay capacity</p>
-<h1 class="result"><span class="word">${(result.word === 'valid' ? basis : result.word).toUpperCase()}</span> Capacity at ${formatNumber(members)} members</h1>
-<p class="setting">${setup} · ${validity}${result.word !== 'valid' && ` · ${basis}`}</p>
+<div class="${tone}"><p class="brand">hearsay capacity</p>
+<h1 class="result"><span class="word">${word.toUpperCase()}</span> Capacity at ${formatNumber(members)} members</h1>
+<p class="setting">${setup} · ${validity}${word !== basis && ` · ${basis}`}</p>
 ${slo && html`<p class="why">${sentence(slo.text)}</p>`}
-${request.system?.caveats?.map((text) => html`<p class="warning">${sentence(text)}</p>`)}<dl class="tiles even">${tiles}</dl></div>
+${[...summary.declined, ...(request.system?.caveats ?? [])].map((text) => html`<p class="warning">${sentence(text)}</p>`)}<dl class="tiles even">${tiles}</dl></div>
 <section id="answer" class="overview" aria-label="By cluster size">${slo && html`<div id="slo">${tableOf(slo.table)}</div>`}<div class="plan">${main.slice(0, 2).map(tableOf)}</div>
 <div class="cards" id="growth">${growthCharts(estimates, summary.sizes, registry)}</div>
 <div class="plan">${[...main.slice(2), ...tables.filter(({ isDetail }) => isDetail)].map(tableOf)}</div></section>

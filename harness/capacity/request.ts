@@ -36,6 +36,8 @@ export interface CapacityRequest {
   readonly timeMs: number | undefined;
   readonly protocols: readonly string[];
   readonly profile: Profile;
+  /** False if no setting of the subject depends on the profile. */
+  readonly hasProfiles?: boolean;
   /** The cluster sizes to run, ascending. */
   readonly members: readonly number[];
   /** The cluster sizes that the user requested, ascending. Empty if `--slo` is to find the size. */
@@ -64,6 +66,9 @@ export function loadMs({ timeMs, profile }: Pick<CapacityRequest, 'timeMs' | 'pr
 
 /** The `--seed` from which the seeds of the runs are derived. */
 const baseSeed = (seeds: readonly string[]): string | undefined => seeds[0]?.replace(/-1$/, '');
+
+export const hasProfiles = ({ settings }: { readonly settings: object }): boolean =>
+  Object.values(settings).some(({ quick }) => quick !== undefined);
 
 const profileName = (profile: Profile): string => (profile === 'default' ? 'production' : profile);
 
@@ -96,7 +101,7 @@ export function describeCapacity(request: CapacityRequest): string {
   return [
     ...(system === undefined ? [protocols.join(', '), 'sim'] : [system.build, system.cluster ?? 'real clusters']),
     ...(system?.config === undefined ? [] : [system.config]),
-    `${profileName(profile)} timeouts`,
+    ...(request.hasProfiles === false ? [] : [`${profileName(profile)} timeouts`]),
     ...overrides.map(({ protocol, key, text }) => `${protocol}.${key}=${text}`),
     ...(regions === undefined ? [] : [`regions ${regionsText(regions)}`]),
     system === undefined ? `${load} s of load` : workloads === undefined ? 'idle' : `load: ${workloads.join(', ')}`,

@@ -1,12 +1,13 @@
 /** What `capacity` shows, independent of any format: headlines, tables, notes and a result line. */
 
+import { addTo } from '../../impl/primitives/entries.ts';
 import type { Result } from '../../reports/summary/model.ts';
-import { fitResult, wordOf } from '../../reports/summary/result.ts';
+import { type Detail, fitResult, withWarning, wordOf } from '../../reports/summary/result.ts';
 import { exitCodeFor, worstExit } from '../model/exit-code.ts';
 import { expectedPhrase } from '../model/expectation.ts';
 import { splitStatistic } from '../model/measurements.ts';
 import { configPhrase } from '../model/omitted-keys.ts';
-import { formatNumber, plural } from '../util/format.ts';
+import { formatNumber, listed, plural } from '../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, headingOf, titleOf, totalCell } from './cells.ts';
 import { type Estimates, HEADLINE_LATENCIES, HEADLINE_METRICS, MEAN, PEAK } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
@@ -32,6 +33,8 @@ export interface CapacitySummary {
   /** All sizes in the tables, ascending. */
   readonly sizes: readonly number[];
   readonly headlines: readonly CapacityHeadline[];
+  /** Which headlines have no value, and why: one text for each reason. */
+  readonly declined: readonly string[];
   /** Undefined without `--slo`. */
   readonly slo: { readonly text: string; readonly table: CapacityTable } | undefined;
   readonly tables: readonly CapacityTable[];
@@ -76,8 +79,8 @@ function sloText({ smallest, largest, basis, limits }: SloAnswer, estimates: Est
 export function summarizeCapacity(request: CapacityRequest, estimates: Estimates, answer?: SloAnswer): CapacitySummary {
   const { capacity } = estimates;
   const members = request.asked.at(-1) ?? answer?.largest ?? estimates.largestRun;
-  const listed = [...capacity.sizes.map((size) => size.members), ...request.asked, answer?.largest ?? members];
-  const sizes = [...new Set(listed)].sort((a, b) => a - b);
+  const named = [...capacity.sizes.map((size) => size.members), ...request.asked, answer?.largest ?? members];
+  const sizes = [...new Set(named)].sort((a, b) => a - b);
   const count = (field: 'valid' | 'invalid' | 'unknown'): number =>
     capacity.sizes.reduce((total, size) => total + size[field], 0);
   const planned = request.members.length * request.seeds.length;
@@ -92,11 +95,18 @@ export function summarizeCapacity(request: CapacityRequest, estimates: Estimates
   ];
   const validity = [`${count('valid')} of ${planned} runs valid`, ...others].join(', ');
   const headlines = headlinesOf(request, estimates, members);
-  const values = HEADLINE_METRICS.flatMap((figure) => {
+  const values: string[] = [];
+  const namesByReason = new Map<string, string[]>();
+  for (const figure of HEADLINE_METRICS) {
     const name = figure === MEAN.sent ? 'mean' : figure === PEAK.sent ? 'peak' : titleOf(figure);
-    const { text, interval } = cellOf(estimates.at(members, figure)) ?? {};
-    return text === undefined ? [] : [`${name} ${text === DECLINED ? (interval ?? text) : text}`];
-  });
+    const estimate = estimates.at(members, figure);
+    if (estimate === undefined) continue;
+    if ('declined' in estimate) addTo(namesByReason, estimate.declined, name);
+    else values.push(`${name} ${cellOf(estimate)?.text}`);
+  }
+  const declined = [...namesByReason.values()].flat();
+  const declinedAt = (detail: Detail): string =>
+    detail === 'counts' && declined.length > 1 ? plural(declined.length, 'estimate') : listed(declined);
   // Without a mean there is no answer.
   const isUnanswered = (cellOf(estimates.at(members, MEAN.sent))?.text ?? DECLINED) === DECLINED;
   const unknown = counts.discarded > 0 || (answer === undefined ? isUnanswered : answer.status === 'unknown');
@@ -116,6 +126,7 @@ export function summarizeCapacity(request: CapacityRequest, estimates: Estimates
         slo === undefined
           ? [`${formatNumber(members)} members`, ...values.slice(0, shown[detail])].join(', ')
           : slo.text + ((answer?.largest ?? members) < members ? required : ''),
+        ...(declined.length === 0 ? [] : [`${declinedAt(detail)} ${DECLINED}`]),
         ...(warning === undefined || detail === 'counts'
           ? []
           : [isPartly ? warning.replace(' ', ' partly ') : warning]),
@@ -128,10 +139,11 @@ export function summarizeCapacity(request: CapacityRequest, estimates: Estimates
     basis: estimates.isRun(members) ? estimates.basisAt(members) : 'extrapolated',
     sizes,
     headlines,
+    declined: [...namesByReason].map(([reason, names]) => `${listed(names)} ${DECLINED}: ${reason}`),
     slo,
     tables: [...sizeTables(request, estimates, sizes), ...(isFitted ? holdOutTable(estimates) : [])],
     notes: capacityNotes(request, estimates, sizes),
     validity,
-    result,
+    result: withWarning(result, declined.length > 0),
   };
 }

@@ -7,9 +7,12 @@ import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
-/** Small enough for two cores to run all sizes at once. */
+/**
+ * Small enough for two cores to run all sizes at once. `members` is among them, since the peaks of small clusters scatter so much that
+ * their fit is often declined.
+ */
 const firstEstimate = ({ image }: Options) => ({
-  ...(image === undefined ? { fit: [6, 8, 12, 16] } : { members: 50, fit: [3, 4, 6, 8] }),
+  ...(image === undefined ? { members: 16, fit: [6, 8, 12, 16] } : { members: 8, fit: [3, 4, 6, 8] }),
   runs: 1,
 });
 
@@ -56,7 +59,10 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
       'Estimate a larger cluster: npx --no hearsay capacity --file hearsay.yaml',
       ...(options.system === undefined
         ? []
-        : ['This is a first estimate. For numbers to plan by, delete fit and runs, and allow half an hour.']),
+        : [
+            'This is a first estimate. More members than in fit are extrapolated, and their peak may be declined.',
+            'For numbers to plan by, write your size, delete fit and runs, and allow half an hour.',
+          ]),
     ],
   };
   for (const { key, value } of (document.contents as YAMLMap<Scalar<string>>).items) {
