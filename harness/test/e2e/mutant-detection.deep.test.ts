@@ -236,6 +236,7 @@ const TESTED_ELSEWHERE = [
   'api-data',
   'assertions',
   'readiness',
+  'responsiveness',
   'ghosts',
   'cluster-isolation',
   'preload',
