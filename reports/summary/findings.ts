@@ -138,14 +138,14 @@ function sloFinding(slo: SloRow, rows: readonly RunRow[]): Finding[] {
     brief:
       status === 'missed' ? ([specOfName(name)?.title ?? name, `${name} ${threshold} was missed`] as const) : undefined,
   };
-  const label = `SLO on ${title} (${name})`;
-  if (overRuns?.tally === undefined) return [{ ...found, text: `${label}: ${sloDetail(slo)}` }];
+  const label = `${capitalize(title)}: ${name}`;
+  if (overRuns?.tally === undefined) return [{ ...found, text: `${label} ${sloDetail(slo)}` }];
   const { tally, required, each } = overRuns;
-  const text = `${label}: ${threshold} was met in ${tally.met} of ${plural(tally.due, 'run')}; required: ${required}`;
+  const text = `${label} ${threshold} was met in ${tally.met} of ${plural(tally.due, 'run')}; required: ${required}`;
   const runs = rows.flatMap((row, index) =>
     each[index]?.status === status ? [{ ...row, detail: each[index].measured ?? 'not measured' }] : [],
   );
   // In every run, the reason is the same.
   const isAll = status === 'unknown' && runs.length === rows.length;
-  return [isAll ? { ...found, text: `${label}: ${sloDetail(slo)}` } : { ...found, text, runs, slo }];
+  return [isAll ? { ...found, text: `${label} ${sloDetail(slo)}` } : { ...found, text, runs, slo }];
 }

@@ -109,11 +109,11 @@ test('prints setup, faults, properties, latency, bandwidth, SLOs, failures, next
         detection (swim): too late
         n1 says  [31mn2 is dead
 
-    ✗ SLO on failure detection (detection_ms.p50): measured > 12 s, threshold < 4 s; 3 of 4 samples
-      never completed
+    ✗ Failure detection: detection_ms.p50 measured > 12 s, threshold < 4 s; 3 of 4 samples never
+      completed
 
-    ? SLO on failure detection (detection_ms.max): measured > 12 s, threshold < 15 s; 3 of 4 samples
-      never completed; run longer
+    ? Failure detection: detection_ms.max measured > 12 s, threshold < 15 s; 3 of 4 samples never
+      completed; run longer
 
     report  runs/a/report.html
     invalid: 1 of 4 properties violated (detection); seed 42, exit code 1
