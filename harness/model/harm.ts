@@ -79,7 +79,8 @@ export function causesFirst(all: readonly PropertyResult[]): PropertyResult[] {
     .map(({ result }) => result);
 }
 
-const isExcused = ({ violations, judgedShare = 1 }: PropertyResult): boolean => violations > 0 || judgedShare < 1;
+const isExcused = ({ violations, judgedShare = 1, isOpen }: PropertyResult): boolean =>
+  violations > 0 || judgedShare < 1 || isOpen === true;
 
 const linesOf = (witness: Witness | undefined) => (witness?.lines ?? []) as readonly Partial<ProcessLine>[];
 

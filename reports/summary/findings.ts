@@ -3,6 +3,7 @@ import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.t
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import { byHarm, causeOf, evidenceOf, type Harm, harmOf, harmOfViolation, titleOf } from '../../harness/model/harm.ts';
+import { OVERLOADED } from '../../harness/model/overload.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';
@@ -46,14 +47,16 @@ export function findingsOfRun(
 ): Finding[] {
   const causes = properties.map((property) => causeOf(property, properties));
   const lineOf = ({ name, protocol = MAELSTROM_PROTOCOL, reason }: PropertyRow): string =>
-    // A note has the overload already.
-    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, '')}`;
+    // A note has the details of the overload.
+    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, `${OVERLOADED}, which may explain this: `)}`;
   const ofProperties = properties.flatMap((property: PropertyResult, index): Finding | [] => {
     const row = rows[index] as PropertyRow;
     if (!row.isNotable || row.status === 'valid' || causes[index] !== undefined) return [];
     const harm = harmOf(property);
     const evidence = evidenceOf(property.witness).map((line) => line.replace(SAFETY_CLAUSE, ''));
-    const effects = rows.filter(({ status }, other) => causes[other] === property && status !== 'allowed').map(lineOf);
+    const effects = rows
+      .filter(({ status }, other) => causes[other] === property && (status === 'invalid' || status === 'unknown'))
+      .map(lineOf);
     const found = { ...NOTHING_MORE, harm, status: row.status, effects };
     return row.status === 'invalid' || harm === 'data'
       ? { ...found, text: capitalize(titleOf(property)), evidence: [lineOf(row), ...evidence] }

@@ -153,7 +153,7 @@ export interface Note {
 }
 
 export interface NextStep {
-  readonly label: 'report' | 'replay' | 'shrink' | 'claims' | 'runs';
+  readonly label: 'report' | 'replay' | 'shrink' | 'adapter' | 'claims' | 'runs';
   /** A path, or a shell command. */
   readonly text: string;
 }

@@ -138,7 +138,10 @@ function falsePositivesText(run: NoteSource, faults: readonly PlannedFault[]): s
     separatedDeaths === 0
       ? ''
       : `. Members marked each other dead ${plural(separatedDeaths, 'time')} because of ${separationsText(faults)}, which is not a false positive`;
-  const paused = pausedMembers.length === 0 ? '' : `; marked dead while paused: ${names(pausedMembers)}`;
+  const paused =
+    pausedMembers.length === 0
+      ? ''
+      : `; marked dead while paused${properties.some(({ name, violations }) => name === 'responsiveness' && violations > 0) ? ' or hung' : ''}: ${names(pausedMembers)}`;
   return `false positives: ${count}${separated}${paused}`;
 }
 

@@ -67,7 +67,10 @@ function propertyLines(properties: readonly PropertyRow[], terminal: Terminal): 
     const [first = '', ...rest] = wrap(`  ${markOf(status)} ${label.padEnd(width)}  `, names.join(', '), terminal);
     return [paintMark(first, status, terminal), ...rest];
   });
-  return [heading, ...lines];
+  const legend = groups.some(({ status }) => status === 'allowed')
+    ? `  (${markOf('allowed')} partly checked or excused)`
+    : '';
+  return [heading + legend, ...lines];
 }
 
 function reasonLines({ name, protocol, status, reason, witness }: PropertyRow, terminal: Terminal) {

@@ -106,6 +106,11 @@ export function resultLine({ word, line, hasWarning }: Result, { paint }: Termin
 export function closingLines(next: readonly NextStep[], result: Result, terminal: Terminal): string[] {
   const steps = next.flatMap(({ label, text }) => {
     const prefix = label.padEnd(8);
+    if (label === 'adapter')
+      return [
+        ...wrap(prefix, 'this tells whether the adapter or the service is wrong:', terminal),
+        ...wrapCommand(' '.repeat(8), text, terminal),
+      ];
     return label === 'report' || label === 'runs' ? [printable(prefix + text)] : wrapCommand(prefix, text, terminal);
   });
   return [...steps, resultLine(result, terminal)];

@@ -99,9 +99,14 @@ function whatPeersSaw(
       const log = facts.views.get(name)?.of(peer, member, (timeline.uptimes.get(peer)?.length ?? 0) - 1);
       return { peer, entry: log?.entries.findLast(({ time }) => time <= (timeline.finalAt ?? 0)) };
     });
+  const inService = "so the fault is in the service or in how it is started, and not in the adapter's view()";
   const agreeing = entries.filter(({ entry }) => entry !== undefined && entry.status !== 'alive');
-  if (agreeing.length > 0 && agreeing.length === entries.length)
-    return `${names(agreeing.map(({ peer }) => peer))} did not hear from it either, so the fault is in the service or in how it is started, and not in the adapter's view().`;
+  // A peer that restarted since has no entry.
+  if (agreeing.length > 0 && entries.every(({ entry }) => entry?.status !== 'alive'))
+    return `${names(agreeing.map(({ peer }) => peer))} did not hear from it either, ${inService}.`;
+  const state = facts.diagnostics.findLast((line) => line.event === 'state' && line.member === member);
+  if (state?.event === 'state' && state.ports?.length === 0 && entries.length > 0)
+    return `It has no open port, ${inService}.`;
   const rejoined = entries.filter(({ entry }) => entry?.status === 'alive' && entry.time >= since);
   const how = `To tell the adapter from the service, replay the run and send the request of view() to ${member} by hand: if the response is right, fix the adapter.`;
   if (rejoined.length === 0) return how;

@@ -56,15 +56,15 @@ export function comparableView(view: MemberView): { readonly [key: string]: Data
 }
 
 /**
- * Returns an error message if a view has an unknown name and lacks the polled member, `members[0]`. Anything else is acceptable: other
+ * Returns an error message if a view has an unknown name and lacks `members[0]`, which is usually its `owner`. Anything else is acceptable: other
  * members may appear later, and a view may list nodes outside the plan.
  */
-export function nameProblem(view: MemberView, members: readonly string[]): string | undefined {
+export function nameProblem(view: MemberView, members: readonly string[], owner = members[0]): string | undefined {
   const unknownName = Object.keys(view).find((name) => !members.includes(name));
   const missingName = members.find((name) => view[name] === undefined);
   if (unknownName === undefined || missingName === undefined || missingName !== members[0]) return undefined;
-  const sorted = [...members].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
-  return `the view of ${members[0]} contains ${unknownName}, which is not a member: the adapter's view() must use the names passed to connect() (${names(sorted)})`;
+  const sorted = [...new Set(members)].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return `the view of ${owner} contains ${unknownName}, which is not a member: the adapter's view() must use the names passed to connect() (${names(sorted)})`;
 }
 
 /**

@@ -333,6 +333,15 @@ export class RunDriver {
       const alive = Object.keys(view).filter((name) => view[name] === 'alive');
       return `${member} lists ${alive.join(', ') || 'no member'} as alive`;
     });
+    const [misnamed] = views.flatMap(({ member, view }) => {
+      const others = all.map((proxy) => proxy.member).filter((name) => view[name] === undefined);
+      const isMisnamed = isCustomAdapter && others.length > 0;
+      return (isMisnamed && nameProblem(view, [...others, ...all.map((proxy) => proxy.member)], member)) || [];
+    });
+    if (misnamed !== undefined) {
+      this.#reportFailure(boot, misnamed);
+      return;
+    }
     const { unlistedBecause } = this.#system;
     const isAlone = all.length === 1 && isCustomAdapter;
     const isSelfUnlisted = views.some(({ member, view }) => view[member] === undefined);

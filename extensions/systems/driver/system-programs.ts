@@ -256,6 +256,14 @@ export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor,
 /** Adds what the process does to a report that its view cannot be read. */
 function withState(report: FailedReport, member: string, { log, ports }: ProcessState): FailedReport {
   if (!report.reason.includes(`cannot read the view of ${member} `)) return report;
+  const refused = Number(/ECONNREFUSED \S+:(\d+)/.exec(report.reason)?.[1]);
+  if (refused > 0 && ports !== undefined && ports.length > 0 && !ports.includes(refused)) {
+    const what = `the adapter's view() connects to port ${refused}, but ${member} ${describePorts(ports)}`;
+    return {
+      ...report,
+      reason: `${what}; correct the port or, if it opens only once others are running, add startsTogether: true to the adapter`,
+    };
+  }
   const listens = ports === undefined ? '' : ` and ${describePorts(ports)}`;
   const output = log.length === 0 ? 'its log is empty' : `its log ends with: ${log.at(-1)}`;
   return { ...report, reason: `${report.reason}; ${member} is running${listens}, and ${output}` };
