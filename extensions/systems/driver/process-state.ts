@@ -32,8 +32,8 @@ export function listeningPorts(pid: number | undefined): number[] | undefined {
   const ports = `${table}${read('tcp6') ?? ''}`.split('\n').flatMap((row) => {
     const [, local = '', , state] = row.trim().split(/\s+/);
     const [address = '', port = ''] = local.split(':');
-    // Nobody else can reach a port on 127.0.0.0/8 or ::1.
-    const isLoopback = /^[0-9A-F]{6}7F$|^0{24}01000000$/.test(address);
+    // Nobody else can reach a port on 127.0.0.0/8 or ::1. A JVM binds the former as an IPv4-mapped address.
+    const isLoopback = /^(0{16}FFFF0000)?[0-9A-F]{6}7F$|^0{24}01000000$/.test(address);
     return state === LISTEN && !isLoopback ? Number.parseInt(port, 16) : [];
   });
   return [...new Set(ports)].sort((a, b) => a - b);
