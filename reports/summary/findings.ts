@@ -16,7 +16,9 @@ import { sloDetail } from './slos.ts';
 export const MAX_FINDINGS = 5;
 
 const NOTHING_MORE = { evidence: [], effects: [], runs: [] } as const;
-const STATUSES: readonly Finding['status'][] = ['invalid', 'missed', 'unknown', 'allowed', 'unchecked'];
+/** In the order in which they set the exit code. */
+const FAILURES = ['invalid', 'missed', 'unknown'] as const;
+const STATUSES: readonly Finding['status'][] = [...FAILURES, 'allowed', 'unchecked'];
 
 /** Of equal harm, what fails the command comes first. */
 export const inOrder = <Each extends Finding>(findings: readonly Each[]): Each[] =>
@@ -24,7 +26,7 @@ export const inOrder = <Each extends Finding>(findings: readonly Each[]): Each[]
 
 /** Returns those that the first screen shows, and how many it leaves out. Why the command failed is always among them. */
 export function firstScreen<Each extends Finding>(findings: readonly Each[], max = MAX_FINDINGS): [Each[], number] {
-  const failure = findings.find(({ status }) => STATUSES.indexOf(status) < STATUSES.indexOf('allowed'));
+  const [failure] = FAILURES.flatMap((wanted) => findings.find(({ status }) => status === wanted) ?? []);
   const shown = findings.slice(0, max);
   if (failure !== undefined && !shown.includes(failure)) shown.splice(-1, 1, failure);
   return [shown, findings.length - shown.length];
@@ -72,17 +74,17 @@ export function findingsOfRuns(
   regressions: readonly Finding[] = [],
 ): Finding[] {
   const loss = runs.find((run) => run.loss !== undefined)?.loss;
-  const isLoss = ({ harm }: Finding): boolean => harm === 'data';
   const measured = [...slos.flatMap((slo) => sloFinding(slo, rows)), ...regressions];
   // The SLOs and regressions on counts of failures say how many there were, but not which.
-  const [firstLoss] = measured.filter(isLoss);
+  const firstLoss = measured.find(({ harm }) => harm === 'data');
   const shown = measured.map((each) =>
     each === firstLoss && loss !== undefined
       ? { ...each, evidence: [...each.evidence, ...(loss.evidence ?? [])] }
       : each,
   );
   const violations = propertyFindings(runs, rows, 'invalid');
-  const excused = firstLoss !== undefined || violations.some(isLoss) ? [] : excusedLoss(runs, loss);
+  const isViolated = runs.some(({ broken = [] }) => broken.some(({ name }) => name === loss?.name));
+  const excused = firstLoss !== undefined || isViolated ? [] : excusedLoss(runs, loss);
   return inOrder([...violations, ...propertyFindings(runs, rows, 'unknown'), ...shown, ...excused]);
 }
 
