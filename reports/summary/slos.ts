@@ -61,7 +61,8 @@ export function sloRowOverRuns(slo: SloOverRuns, inRuns: readonly (SloInRun | nu
   const worst = bounds === undefined ? slo : { ...slo, bounds, measured: bounds[1] ?? bounds[0] };
   const row = sloRow(worst);
   const allowance = row.status === 'met' && missed > 0 && `missed in ${plural(missed, 'run')}, which the SLO allows`;
-  const caveat = [row.caveat, allowance].filter(Boolean).join('; ') || undefined;
+  // The latency table counts the samples of all runs.
+  const caveat = [row.caveat && `${row.caveat} in one run`, allowance].filter(Boolean).join('; ') || undefined;
   return { ...row, caveat, overRuns: { required, tally: { due, met }, each } };
 }
 
