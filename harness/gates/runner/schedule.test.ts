@@ -172,3 +172,22 @@ it('reports each run once and in order, executes none that is reused, and keeps 
   );
   await fc.assert(property, { seed: 1, numRuns: 60 });
 });
+
+it('warns of a busy host once, with what was slow and the time that is left', async () => {
+  const [host, logged] = [new Host(), [] as string[]];
+  const options = { host, runs: 10, tookMs: () => 60_000, log: (line: string) => void logged.push(line) };
+  const slow = { ...OVERLOADED, overload: 'n2 waited for a CPU' };
+  const { reported } = await schedule(options, (attempt) => (attempt === 4 || attempt === 7 ? slow : {}));
+  expect(reported).not.toContain('!');
+  await schedule(options, (attempt) => (attempt === 1 ? slow : {}));
+  expect(logged).toEqual([expect.stringMatching(/^n2 waited for a CPU.* 7 runs .* 7 min, 1 at a time/)]);
+});
+
+it('estimates the time that is left over all schedules of the host, but not for reused runs', async () => {
+  const [host, logged] = [new Host(), [] as string[]];
+  host.remaining.set({}, 5);
+  const reuse = (_: string, round: number) => (round <= 2 ? { ...QUIET, name: 'reused' } : undefined);
+  const options = { host, reuse, runs: 5, tookMs: () => 30_000, log: (line: string) => void logged.push(line) };
+  await schedule(options, (attempt) => (attempt === 1 ? OVERLOADED : {}));
+  expect(logged).toEqual([expect.stringMatching(/ 8 runs .* 4 min/)]);
+});

@@ -23,7 +23,7 @@ function victimsOf({ faults, members }: Plan): readonly string[] {
   return sets.find(({ length }) => length > 0 && length < members.length) ?? [];
 }
 
-/** Each run gets the plan of a later run with the same fault times, if that has a victim whose turn it is. The first keeps its own. */
+/** Each run gets the plan of a later run in the same stratum of fault shifts, if that has a victim whose turn it is. The first keeps its own. */
 export function withRotatedVictims<Planned extends Sides>(planned: Planned): Planned {
   const { before, after, runs, maxRuns } = planned;
   const first = after.planOf(1);
