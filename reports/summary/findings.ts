@@ -76,7 +76,7 @@ export function findingsOfRuns(
   const loss = runs.find((run) => run.loss !== undefined)?.loss;
   const measured = [...slos.flatMap((slo) => sloFinding(slo, rows)), ...regressions];
   // The SLOs and regressions on counts of failures say how many there were, but not which.
-  const firstLoss = measured.find(({ harm }) => harm === 'data');
+  const firstLoss = measured.find(({ harm, property }) => harm === 'data' && property === loss?.name);
   const shown = measured.map((each) =>
     each === firstLoss && loss !== undefined
       ? { ...each, evidence: [...each.evidence, ...(loss.evidence ?? [])] }
@@ -139,6 +139,7 @@ function sloFinding(slo: SloRow, rows: readonly RunRow[]): Finding[] {
   const found = {
     ...NOTHING_MORE,
     status,
+    property: AMOUNT_SPECS.get(name)?.property,
     harm: status === 'missed' ? harmOfMetric(name) : ('evidence' as const),
     brief:
       status === 'missed' ? ([specOfName(name)?.title ?? name, `${name} ${threshold} was missed`] as const) : undefined,

@@ -53,6 +53,7 @@ function regressionFindings({ rows }: ComparedRuns, areAccepted = false): Findin
     .filter(({ change, figure }) => change === 'worse' && !['violation', 'broken'].includes(figure.name))
     .map((row) => ({
       harm: harmOfMetric(row.figure.name),
+      property: row.figure.property,
       status: areAccepted ? 'allowed' : 'missed',
       text: `${areAccepted ? 'accepted ' : ''}regression: ${row.figure.doc} from ${medianText(row, 0)} to ${medianText(row, 1)}`,
       brief: areAccepted ? undefined : [row.figure.doc, describeChange(row)],
