@@ -49,8 +49,13 @@ const SPLIT_SYMPTOMS = ['readiness', 'refutation', 'reinstatement', 'final-avail
 export function causeOf(result: PropertyResult, all: readonly PropertyResult[]): PropertyResult | undefined {
   const { name, verdict, reason, witness } = result;
   const isReported = verdict === 'invalid' || verdict === 'unknown' || isExcused(result);
-  if (!isReported || harmOf(result) === 'data') return undefined;
+  if (!isReported) return undefined;
   const violated = all.filter((other) => other !== result && other.verdict === 'invalid');
+  if (harmOf(result) === 'data') {
+    const isUnreplicated = (cause: PropertyResult): boolean =>
+      cause.name === 'lost-writes' && cause.channel === result.channel && hasForm(cause, 'unreplicated');
+    return name === 'convergence' ? violated.find(isUnreplicated) : undefined;
+  }
   const words = new Set(`${reason} ${witness?.summary}`.split(/[^\w-]+/));
   const failure = violated.find(
     (cause) =>
@@ -65,7 +70,7 @@ export function causeOf(result: PropertyResult, all: readonly PropertyResult[]):
       cause.name === 'convergence' &&
       cause.channel === result.channel &&
       harmOf(cause) === 'recovery' &&
-      cause.forms?.some(({ form }) => form.startsWith('missing-')),
+      hasForm(cause, 'missing-'),
   );
   return split && (causeOf(split, all) ?? split);
 }
@@ -78,6 +83,9 @@ export function causesFirst(all: readonly PropertyResult[]): PropertyResult[] {
     .sort((a, b) => byHarm(a, b) || a.isSymptom - b.isSymptom)
     .map(({ result }) => result);
 }
+
+const hasForm = ({ forms = [] }: PropertyResult, prefix: string): boolean =>
+  forms.some(({ form }) => form.startsWith(prefix));
 
 const isExcused = ({ violations, judgedShare = 1, isOpen }: PropertyResult): boolean =>
   violations > 0 || judgedShare < 1 || isOpen === true;

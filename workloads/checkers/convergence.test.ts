@@ -56,7 +56,7 @@ describe('convergence checker', () => {
     const result = check(test);
     expect(result).toMatchObject({ verdict: 'invalid', violations: 1, isLate: true });
     expect(result.witness?.summary).toMatchInlineSnapshot(
-      `"n1 and n3 had different views at 12.003 s; the first difference is at k2: n1 has ["v4","y"], n3 has ["v3",null]."`,
+      `"n1 and n3 had different data at 12.003 s; the first difference is at k2: n1 has ["v4","y"], n3 has ["v3",null]."`,
     );
     expect(result.witness?.lines).toMatchObject([{ member: 'n1', k2: '["v4","y"]' }, { member: 'n3' }]);
   });
@@ -84,7 +84,7 @@ describe('convergence checker', () => {
     const result = check(poll(early, 12_001, 1, ['a', 'a', 'b']).end(12_100));
     expect(result).toMatchObject({ verdict: 'unknown', violations: 0 });
     expect(result.reason).toMatchInlineSnapshot(
-      `"views still differed when the run ended, 2 s after the heal; bound: 60 s"`,
+      `"data still differed when the run ended, 2 s after the heal; bound: 60 s"`,
     );
     const interrupted = history().phase(10_000, 'heal');
     const stopped = check(interrupted.end(10_500, 'interrupted'));

@@ -154,7 +154,7 @@ describe.each<[string, (run: RunVerdict) => Surfaces]>([
   test('show the violation that sets the exit code, even after five missed SLOs on data', () => {
     const metrics = ['lost_keys', 'unreadable_keys', 'diverged_keys', 'missed_deliveries', 'stale_reads'];
     const slos = metrics.map((metric) => missed(metric));
-    expectTitles(render(verdictOf([hung()], slos)), [/SLO/, /SLO/, /SLO/, /SLO/, /respond/]);
+    expectTitles(render(verdictOf([hung()], slos)), [/threshold/, /threshold/, /threshold/, /threshold/, /respond/]);
   });
 
   test('begin with lost writes that are excused', () => {
@@ -197,12 +197,12 @@ describe('a suite', () => {
 
   test('lists the lost writes of a scenario that passed before the failures of others', () => {
     const surfaces = ofSuite({ slow, hang: summaryOf(verdictOf([hung()])), lossy });
-    expectTitles(surfaces, [/^lossy: .*writes were lost/, /^hang: .*respond/, /^slow: SLO/]);
+    expectTitles(surfaces, [/^lossy: .*writes were lost/, /^hang: .*respond/, /^slow: Write outage/]);
   });
 
   test('shows why it failed, even after five excused losses', () => {
     const surfaces = ofSuite({ a: lossy, b: lossy, c: lossy, d: lossy, e: lossy, slow });
-    expectTitles(surfaces, [/^a:/, /^b:/, /^c:/, /^d:/, /^slow: SLO/]);
+    expectTitles(surfaces, [/^a:/, /^b:/, /^c:/, /^d:/, /^slow: Write outage/]);
   });
 
   test('explains the warning mark only if a scenario has it', () => {

@@ -300,9 +300,14 @@ function addScenario(figures: Figures, name: string, { terminal, page, markdown,
   const part = (text: string, pattern: string): string => text.match(new RegExp(pattern, 'gs'))?.join('\n') ?? '';
   const [header = ''] = page.split('</header>');
   figures.addSurfaces("the suite's ", {
-    terminal: part(terminal, `\n[✗?!] ${name}: SLO.*?\n\n`),
-    page: part(header, `<b>${name}: SLO.*?</li>`) + part(page, `<section id="scenario-${name}">.*?</section>`),
-    markdown: part(markdown, `<summary>${name}</summary>.*?</details>|\\*\\*${name}: SLO[^\n]*\n[^\n]*`),
+    terminal: part(terminal, `\n[✗?!] ${name}: [A-Z][a-z -]+: [^ ]+ (?:[<>&\\\\]|measured|not measured).*?\n\n`),
+    page:
+      part(header, `<b>${name}: [A-Z][a-z -]+: [^ ]+ (?:[<>&\\\\]|measured|not measured).*?</li>`) +
+      part(page, `<section id="scenario-${name}">.*?</section>`),
+    markdown: part(
+      markdown,
+      `<summary>${name}</summary>.*?</details>|\\*\\*${name}: [A-Z][a-z -]+: [^ ]+ (?:[<>&\\\\]|measured|not measured)[^\n]*\n[^\n]*`,
+    ),
     junit: part(junit, `<testsuite name="hearsay ${name} .*?</testsuite>`),
   });
   const cells = new Map(pageRows(header).flatMap(figuresOfRow));
