@@ -35,6 +35,8 @@ export function harmOf(result: PropertyResult): Harm {
 export const titleOf = ({ name, details }: Named): string =>
   details?.isData === true ? 'data did not converge in time' : describeViolation(name);
 
+export const isMemberFailure = ({ name }: Named): boolean => name === 'responsiveness' || name === 'no-crash';
+
 /** What a member that is down or hung does to the whole cluster. */
 const CLUSTER_SYMPTOMS = ['final-availability', 'service', 'answered', 'consensus-termination'];
 /** These follow from it if they name that member. Lost data is always a finding of its own. */
@@ -59,7 +61,7 @@ export function causeOf(result: PropertyResult, all: readonly PropertyResult[]):
   const words = new Set(`${reason} ${witness?.summary}`.split(/[^\w-]+/));
   const failure = violated.find(
     (cause) =>
-      (cause.name === 'responsiveness' || cause.name === 'no-crash') &&
+      isMemberFailure(cause) &&
       (verdict === 'unknown' ||
         CLUSTER_SYMPTOMS.includes(name) ||
         (MEMBER_SYMPTOMS.includes(name) && membersOf(cause).some((member) => words.has(member)))),

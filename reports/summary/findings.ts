@@ -2,7 +2,16 @@
 import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
-import { byHarm, causeOf, evidenceOf, type Harm, harmOf, harmOfViolation, titleOf } from '../../harness/model/harm.ts';
+import {
+  byHarm,
+  causeOf,
+  evidenceOf,
+  type Harm,
+  harmOf,
+  harmOfViolation,
+  isMemberFailure,
+  titleOf,
+} from '../../harness/model/harm.ts';
 import { OVERLOADED } from '../../harness/model/overload.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
@@ -59,12 +68,16 @@ export function findingsOfRun(
     const effects = rows
       .filter(({ status }, other) => causes[other] === property && (status === 'invalid' || status === 'unknown'))
       .map(lineOf);
-    const found = { ...NOTHING_MORE, harm, status: row.status, effects };
+    const found = { ...NOTHING_MORE, harm, status: row.status, property: property.name, effects };
     return row.status === 'invalid' || harm === 'data'
       ? { ...found, text: capitalize(titleOf(property)), evidence: [lineOf(row), ...evidence] }
       : { ...found, text: lineOf(row), evidence };
   });
-  return inOrder([...ofProperties, ...slos.flatMap((slo) => sloFinding(slo, []))]);
+  const broken = properties.flatMap(({ name, verdict }, index) =>
+    verdict === 'invalid' ? { name, cause: causes[index]?.name } : [],
+  );
+  const ofSlos = slos.flatMap((slo) => sloFinding(slo, []));
+  return inOrder(withCountsUnderCauses([...ofProperties, ...ofSlos], () => [broken]));
 }
 
 export function findingsOfRuns(
@@ -85,7 +98,39 @@ export function findingsOfRuns(
   const violations = propertyFindings(runs, rows, 'invalid');
   const isViolated = runs.some(({ broken = [] }) => broken.some(({ name }) => name === loss?.name));
   const excused = firstLoss !== undefined || isViolated ? [] : excusedLoss(runs, loss);
-  return inOrder([...violations, ...propertyFindings(runs, rows, 'unknown'), ...shown, ...excused]);
+  const all = [...violations, ...propertyFindings(runs, rows, 'unknown'), ...shown, ...excused];
+  return inOrder(
+    withCountsUnderCauses(all, (missed) => missed.runs.map(({ number }) => runs[number - 1]?.broken ?? [])),
+  );
+}
+
+type Violations = readonly Pick<NamedReason, 'name' | 'cause'>[];
+
+/**
+ * Moves each missed SLO on a count of failures under the violation that explains it in all the runs that `violationsOf` returns for it.
+ * That is the violation of its own property, or the cause of that; unless it counts data, also a member that crashed or hung.
+ */
+function withCountsUnderCauses(
+  findings: readonly Finding[],
+  violationsOf: (missed: Finding) => readonly Violations[],
+): Finding[] {
+  const causes = findings.map((finding) => {
+    const { status, property, harm } = finding;
+    if (status !== 'missed' || property === undefined) return undefined;
+    const [name, ...others] = violationsOf(finding).map((all) => {
+      const own = all.find((each) => each.name === property);
+      return own?.cause ?? own?.name ?? all.find((each) => harm !== 'data' && isMemberFailure(each))?.name;
+    });
+    if (name === undefined || others.some((other) => other !== name)) return undefined;
+    return findings.find((cause) => cause.status === 'invalid' && cause.property === name);
+  });
+  return findings.flatMap((finding, index) => {
+    if (causes[index] !== undefined) return [];
+    const effects = findings
+      .filter((_, other) => causes[other] === finding)
+      .map(({ text }) => text.replace(/^./, (first) => first.toLowerCase()));
+    return { ...finding, effects: [...finding.effects, ...effects] };
+  });
 }
 
 /** Groups the runs with this verdict by property, most frequent first. */
@@ -108,11 +153,16 @@ function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[
       const title = titleOf(named);
       return {
         status,
+        property: name,
         ...(status === 'invalid'
           ? { harm: harmOfViolation(named), text: `${capitalize(title)} ${count} (${name})`, brief: [title, title] }
           : { harm: 'evidence', text: `${name} lacks evidence ${count}` }),
         evidence: found.evidence ?? [],
-        effects: all.filter(({ cause }) => cause === name).map((effect) => `${effect.name}: ${effect.reason}`),
+        effects: all
+          .filter(({ cause }) => cause === name)
+          .map((effect) =>
+            effect.reason.startsWith(effect.name) ? effect.reason : `${effect.name}: ${effect.reason}`,
+          ),
         runs: group.map(({ row, found }) => ({ ...row, detail: found.reason })),
       };
     });

@@ -205,7 +205,7 @@ export interface Finding {
   readonly text: string;
   /** For a result line: without counts, and with as many as tell the size of the harm. */
   readonly brief?: readonly [short: string, long: string] | undefined;
-  /** For an SLO or a regression on a count of failures: the property that judges those. */
+  /** The property that it is about. For an SLO or a regression on a count of failures, the one that judges those. */
   readonly property?: string | undefined;
   /** Lines that show it. Those of a log begin with `| `. */
   readonly evidence: readonly string[];

@@ -35,10 +35,13 @@ const MAX_RUNS = 5;
 export function findingSections<Each extends Finding>(
   findings: readonly Each[],
   terminal: Terminal,
-  closingOf: (finding: Each) => readonly string[] = () => [],
+  closingOf: (finding: Each, next: Each | undefined) => readonly string[] = () => [],
 ): string[][] {
   const [shown, hidden] = firstScreen(findings, terminal.isVerbose ? Infinity : undefined);
-  const sections = shown.map((finding) => [...findingLines(finding, terminal), ...closingOf(finding)]);
+  const sections = shown.map((finding, index) => [
+    ...findingLines(finding, terminal),
+    ...closingOf(finding, shown[index + 1]),
+  ]);
   return hidden === 0 ? sections : [...sections, [`and ${plural(hidden, 'more finding')} (--verbose)`]];
 }
 

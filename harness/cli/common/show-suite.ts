@@ -51,8 +51,8 @@ export function showSuite(suite: SuiteResult, flags: ShowFlags, io: CliIo, shown
       uncheckedLines(rows, terminal),
       suiteNoteLines(notesOf(summary), terminal),
       ...(terminal.isVerbose ? rows.map((row) => detailLines(row, terminal)) : []),
-      ...findingSections(findingsOf(summary), terminal, ({ scenario }) =>
-        wrapCommand('    replay  ', scenario.command, terminal),
+      ...findingSections(findingsOf(summary), terminal, ({ scenario }, next) =>
+        next?.scenario === scenario ? [] : wrapCommand('    replay  ', scenario.command, terminal),
       ),
       closingLines([{ label: 'report', text: join(shownDir, FILES.report) }], result, terminal),
     ]),

@@ -154,7 +154,15 @@ describe.each<[string, (run: RunVerdict) => Surfaces]>([
   test('show the violation that sets the exit code, even after five missed SLOs on data', () => {
     const metrics = ['lost_keys', 'unreadable_keys', 'diverged_keys', 'missed_deliveries', 'stale_reads'];
     const slos = metrics.map((metric) => missed(metric));
-    expectTitles(render(verdictOf([hung()], slos)), [/threshold/, /threshold/, /threshold/, /threshold/, /respond/]);
+    expectTitles(render(verdictOf([hung()], slos)), [/lost_/, /unreadable_/, /diverged_/, /missed_/, /respond/]);
+  });
+
+  test('have the missed SLOs on counts of failures under the violation that explains them', () => {
+    const slos = ['unreadable_keys', 'unready_members', 'lost_keys'].map((metric) => missed(metric));
+    const surfaces = render(verdictOf([hung(), violated('final-availability')], slos));
+    expectTitles(surfaces, [/lost_keys/, /respond/]);
+    for (const text of textsOf(surfaces))
+      expect(text).toMatch(/as a result, unreadable keys.*as a result, members not ready/is);
   });
 
   test('begin with lost writes that are excused', () => {
