@@ -37,22 +37,23 @@ export class ProcessTracker {
   }
 
   started(member: string, life: number): void {
-    this.#processes.set(member, { life, silentSince: this.#now(), isUp: false, errors: new Map() });
-    this.#write(member, { event: 'start' });
+    const time = this.#now();
+    this.#processes.set(member, { life, silentSince: time, isUp: false, errors: new Map() });
+    this.#write(member, { event: 'start' }, time);
   }
 
-  /** Call before the member line is recorded. */
-  up(member: string): void {
-    this.#flush(member);
+  /** Call before the member line is recorded, with its time. */
+  up(member: string, time = this.#now()): void {
+    this.#flush(member, time);
     Object.assign(this.#processes.get(member) ?? {}, { silentSince: undefined, isUp: true });
   }
 
-  /** Call before the member line is recorded. */
-  exited(member: string, isExpected: boolean): void {
+  /** Call before the member line is recorded, with its time. */
+  exited(member: string, isExpected: boolean, time = this.#now()): void {
     const { state, silentSince } = this.#processes.get(member) ?? {};
-    this.#flush(member);
+    this.#flush(member, time);
     if (state !== undefined && (!isExpected || silentSince !== undefined))
-      this.#write(member, { event: 'state', log: state.log, ports: state.ports });
+      this.#write(member, { event: 'state', log: state.log, ports: state.ports }, time);
     this.#processes.delete(member);
   }
 
@@ -87,14 +88,14 @@ export class ProcessTracker {
     errors.set(keyOf(error), folded);
   }
 
-  #flush(member: string): void {
+  #flush(member: string, time = this.#now()): void {
     const errors = this.#processes.get(member)?.errors;
-    for (const folded of errors?.values() ?? []) this.#write(member, { event: 'error', ...folded });
+    for (const folded of errors?.values() ?? []) this.#write(member, { event: 'error', ...folded }, time);
     errors?.clear();
   }
 
-  #write(member: string, event: Event): void {
+  #write(member: string, event: Event, time = this.#now()): void {
     const life = this.#processes.get(member)?.life;
-    if (life !== undefined) this.#record({ type: 'process', time: this.#now(), member, life, ...event });
+    if (life !== undefined) this.#record({ type: 'process', time, member, life, ...event });
   }
 }
