@@ -12,7 +12,6 @@ import {
   isMemberFailure,
   titleOf,
 } from '../../harness/model/harm.ts';
-import { OVERLOADED } from '../../harness/model/overload.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';
@@ -59,7 +58,7 @@ export function findingsOfRun(
   const causes = properties.map((property) => causeOf(property, properties));
   const lineOf = ({ name, protocol = MAELSTROM_PROTOCOL, reason }: PropertyRow): string =>
     // A note has the details of the overload.
-    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, `${OVERLOADED}, which may explain this: `)}`;
+    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, 'possibly due to the load on this machine: ')}`;
   const ofProperties = properties.flatMap((property: PropertyResult, index): Finding | [] => {
     const row = rows[index] as PropertyRow;
     if (!row.isNotable || row.status === 'valid' || causes[index] !== undefined) return [];

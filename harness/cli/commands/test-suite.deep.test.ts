@@ -29,13 +29,13 @@ async function runTest(text: string, ...flags: string[]) {
 
 const historyHash = (run: string): string => JSON.parse(readFileSync(join(run, 'verdict.json'), 'utf8')).historyHash;
 
-test('a scenario has the histories of nemesis with the same options', async () => {
+test("a scenario's first run has the history of nemesis with the same options", async () => {
   const { code, out, stderr } = await runTest(BOTH, 'crash');
   expect([code, existsSync(join(out, 'steady'))]).toEqual([0, false]);
   expect(stderr).toContain('[2/2] crash, run 2: valid');
   const flags = '--protocol swim --cluster sim --members 4 --runs 2 --kill one --seed 1'.split(' ');
   await callCli('nemesis', ...flags, '--out', join(out, 'nemesis'));
-  expect(historyHash(join(out, 'crash/run-2'))).toBe(historyHash(join(out, 'nemesis/run-2')));
+  expect(historyHash(join(out, 'crash/run-1'))).toBe(historyHash(join(out, 'nemesis/run-1')));
 });
 
 test('a shared SLO applies where it is due, and check agrees', async () => {

@@ -91,7 +91,7 @@ describe('a positive statement needs evidence', () => {
     ['broadcasts arrived', PARTITIONED, rowOf('broadcast_all_ms'), withoutKinds('deliver')],
     ['clients were served', KILLED, /client latency +operation_ms/, withoutTypes('invoke', 'ok', 'fail', 'info')],
     ['clients got responses', PARTITIONED, /client latency +operation_ms +[\d,]+ +\d/, allTimedOut],
-    ['faults took effect', PARTITIONED, /✓ harness .*fault-effect/, withoutCounts],
+    ['faults took effect', PARTITIONED, /✓ run .*fault-effect/, withoutCounts],
     ['SLOs are met', PARTITIONED, /SLOs? met/, withoutKinds('status', 'recall', 'apply')],
     ['properties hold', PARTITIONED, /properties hold/, withoutTypes('phase', 'end')],
     ['the run is valid', PARTITIONED, /^valid/m, withoutTypes('view')],
