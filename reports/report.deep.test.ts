@@ -65,7 +65,7 @@ test('the header shows the result, the worst latency, the peak bandwidth and the
     ]
   `);
   expect(head).toContain('<p class="witness">Write 118 of k1 by n3 was acknowledged');
-  expect(head).toContain('lost-writes (anti-entropy)</b>: 1 of 290 acknowledged writes');
+  expect(head).toContain('lost-writes (anti-entropy): 1 of 290 acknowledged writes');
   const repeat = /<section id="repeat">.*?<\/section>/s.exec(rest)?.[0];
   expect(repeat).toContain('npm run nemesis -- --partition --loss 0.1 --seed k7-quiet-otter');
   expect(head).toContain('exit code 1');

@@ -48,7 +48,10 @@ const MEMBER_SYMPTOMS = [
 const SPLIT_SYMPTOMS = ['readiness', 'refutation', 'reinstatement', 'final-availability', 'service'];
 
 /** Returns the violation from which a violation or a lack of evidence follows, if any. That has no cause itself. */
-export function causeOf(result: PropertyResult, all: readonly PropertyResult[]): PropertyResult | undefined {
+export function explainingViolation(
+  result: PropertyResult,
+  all: readonly PropertyResult[],
+): PropertyResult | undefined {
   const { name, verdict, reason, witness } = result;
   const isReported = verdict === 'invalid' || verdict === 'unknown' || isExcused(result);
   if (!isReported) return undefined;
@@ -74,13 +77,13 @@ export function causeOf(result: PropertyResult, all: readonly PropertyResult[]):
       harmOf(cause) === 'recovery' &&
       hasForm(cause, 'missing-'),
   );
-  return split && (causeOf(split, all) ?? split);
+  return split && (explainingViolation(split, all) ?? split);
 }
 
 /** Sorts by harm, with each symptom after the causes of that harm. */
 export function causesFirst(all: readonly PropertyResult[]): PropertyResult[] {
   return all
-    .map((result) => ({ result, cause: causeOf(result, all) }))
+    .map((result) => ({ result, cause: explainingViolation(result, all) }))
     .map(({ result, cause }) => ({ result, harm: harmOf(cause ?? result), isSymptom: Number(cause !== undefined) }))
     .sort((a, b) => byHarm(a, b) || a.isSymptom - b.isSymptom)
     .map(({ result }) => result);

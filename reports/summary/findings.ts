@@ -4,8 +4,8 @@ import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
 import {
   byHarm,
-  causeOf,
   evidenceOf,
+  explainingViolation,
   type Harm,
   harmOf,
   harmOfViolation,
@@ -55,7 +55,7 @@ export function findingsOfRun(
   rows: readonly PropertyRow[],
   slos: readonly SloRow[],
 ): Finding[] {
-  const causes = properties.map((property) => causeOf(property, properties));
+  const causes = properties.map((property) => explainingViolation(property, properties));
   const lineOf = ({ name, protocol = MAELSTROM_PROTOCOL, reason }: PropertyRow): string =>
     // A note has the details of the overload.
     `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, 'possibly due to the load on this machine: ')}`;

@@ -14,7 +14,7 @@ import { outcomeOf, seriesMarkdown, summarizeSeries } from '../../gates/multi-ru
 import { suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import { suitePage } from '../../gates/suite/output/suite-page.ts';
 import { summarizeSuite, WARNING_LEGEND } from '../../gates/suite/output/suite-summary.ts';
-import { causeOf } from '../../model/harm.ts';
+import { explainingViolation } from '../../model/harm.ts';
 import type { Bounds } from '../../model/measurements.ts';
 import type { PropertyResult, RunVerdict, SloResult } from '../../model/verdict.ts';
 import { sloKey } from '../../slo/run-totals.ts';
@@ -190,7 +190,7 @@ describe.each<[string, (run: RunVerdict) => Surfaces]>([
 });
 
 test('a symptom has a cause only if it is about the failed member, and lost data never has one', () => {
-  const causeName = (result: PropertyResult) => causeOf(result, [hung(), result])?.name;
+  const causeName = (result: PropertyResult) => explainingViolation(result, [hung(), result])?.name;
   expect(causeName(violated('accuracy', 'n1 marked n2 dead.'))).toBe('responsiveness');
   expect(causeName(violated('accuracy', 'n1 marked n21 dead.'))).toBeUndefined();
   expect(causeName(violated('lost-writes', 'n2 lacks k1.'))).toBeUndefined();
