@@ -166,7 +166,8 @@ function describeSupport(title: string, all: readonly Support[]): string {
 function cleanupRow({ kind }: SystemSubject, envMarker: string): AdapterCheck {
   const check = 'leaves no process behind';
   if (kind === 'image') return { check, verdict: 'not-applicable', reason: 'processes end with their container' };
-  const leftovers = markedProcesses(envMarker);
+  // Members have exited, so a child of this process is one of hearsay's own helpers, such as its bundler.
+  const leftovers = markedProcesses(envMarker, process.pid);
   for (const line of leftovers) process.kill(Number.parseInt(line, 10), 'SIGKILL');
   if (leftovers.length === 0) return { check, verdict: 'valid', reason: 'no process is left' };
   return { check, verdict: 'invalid', reason: `had to kill: ${leftovers.join('; ')}` };
