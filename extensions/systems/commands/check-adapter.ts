@@ -13,6 +13,7 @@ import type { AdapterCheckRequest } from '../../../harness/cli/extension-points.
 import { markedProcesses } from '../../../harness/clusters/common/marked-processes.ts';
 import { writeSuiteFiles } from '../../../harness/gates/suite/output/suite-files.ts';
 import type { PlannedScenario } from '../../../harness/gates/suite/plan-scenario.ts';
+import { planScenario } from '../../../harness/gates/suite/plan-scenario.ts';
 import {
   type Options,
   standardScenarios,
@@ -49,12 +50,10 @@ export async function checkSystem(system: SystemSubject, request: AdapterCheckRe
   const log = (line: string): void => void io.stderr.write(`${line}\n`);
   const envMarker = `HEARSAY_CHECK=${randomUUID()}`;
   process.env.HEARSAY_CHECK = envMarker.slice(envMarker.indexOf('=') + 1);
-  const ran = await runScenarios(system, given, log).finally(() => delete process.env.HEARSAY_CHECK);
+  const ran = await runAll(system, given, log).finally(() => delete process.env.HEARSAY_CHECK);
   if (ran === undefined) return EXIT.interrupted;
   const cleanup = cleanupRow(system, envMarker);
-  const controls = await runControls(system, log);
-  if (controls === undefined) return EXIT.interrupted;
-  const { suite, crash, partition } = ran;
+  const { suite, controls, crash, partition } = ran;
   const formed =
     system.only.role === 'dissemination' ? 'all members responded' : 'all members listed each other as alive';
   const all = [...crash, ...partition];
@@ -109,7 +108,7 @@ function nextStep({ flags }: SystemSubject, failed: Row | undefined, exitCode: n
 }
 
 /** Resolves to undefined if interrupted. Rejects with a UserError if the cluster does not start. */
-async function runScenarios(system: SystemSubject, given: Options, log: (line: string) => void) {
+async function runAll(system: SystemSubject, given: Options, log: (line: string) => void) {
   const shared = await withDefaults(given);
   const standard = await standardScenarios(shared);
   const scenarios = Object.entries({
@@ -120,12 +119,17 @@ async function runScenarios(system: SystemSubject, given: Options, log: (line: s
       ? { name, source: 'doctor', options: { ...shared, ...own }, sharedSlos: [], slos: [], expect: [] }
       : [],
   );
+  const flags = { runs: RUNS, seed: 'doctor', log };
+  const planned = await Promise.all(scenarios.map((each) => planScenario(each, { ...flags, log: () => undefined })));
+  log(estimateOf(system, planned));
+  // They come first, so that an adapter whose cluster does not start fails only once.
+  const controls = await runControls(system, log);
+  if (controls === undefined) return undefined;
   const results = new Map<string, PropertyResult[]>();
   const ran = await runSuite(
     { path: SUITE_FILE, scenarios },
     {
-      ...{ runs: RUNS, seed: 'doctor', log },
-      onPlanned: (planned) => log(estimateOf(system, planned)),
+      ...flags,
       progressOf: (name, run) => createStepLogger((step) => log(`${name}, run ${run}: ${step}`)),
       onRun({ properties }, { scenario }) {
         for (const property of properties) addTo(results, scenario, property);
@@ -137,7 +141,7 @@ async function runScenarios(system: SystemSubject, given: Options, log: (line: s
   if (failure !== undefined)
     throw Object.assign(new UserError('', undefined, '', failure.exitCode), { message: failure.error });
   await writeSuiteFiles(ran);
-  return { suite: ran, crash: results.get('crash') ?? [], partition: results.get('partition') ?? [] };
+  return { suite: ran, controls, crash: results.get('crash') ?? [], partition: results.get('partition') ?? [] };
 }
 
 function estimateOf(system: SystemSubject, planned: readonly PlannedScenario[]): string {
@@ -152,7 +156,7 @@ function estimateOf(system: SystemSubject, planned: readonly PlannedScenario[]):
     [...runs, ...controls].reduce((sum, ms) => sum + ms),
   ];
   const seconds = (ms: number): number => 10 * Math.round(ms / 10_000);
-  return `${system.only.name}: ${plural(runs.length, 'run')} with faults, then negative controls; ${seconds(least)} to ${seconds(most)} s, depending on how many run at once, and longer if a member does not recover`;
+  return `${system.only.name}: negative controls, then ${plural(runs.length, 'run')} with faults; ${seconds(least)} to ${seconds(most)} s, depending on how many run at once, and longer if a member does not recover`;
 }
 
 /** Lists what is supported, and groups the rest by the one thing to add. */

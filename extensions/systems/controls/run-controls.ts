@@ -59,7 +59,7 @@ async function execute(
         pollLoad: true,
       }));
     } catch (error) {
-      if (!(error instanceof UnavailableError)) throw error;
+      if (!(error instanceof UnavailableError) || evidence.nowMs === 0) throw error;
       undecided = { verdict: 'unknown', reason: error.message };
     }
   }
