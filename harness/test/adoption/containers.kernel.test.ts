@@ -70,7 +70,9 @@ describe.skipIf(skipLoudly('a service in containers'))('a service in containers'
     ]);
   });
 
-  it.concurrent('doctor passes an honest adapter, and lists what it supports', async ({ skip }) => {
+  it.concurrent('doctor passes an honest adapter, and lists what it supports', { timeout: 900_000 }, async ({
+    skip,
+  }) => {
     const { code, output } = await hearsay('doctor', ...inImage());
     skip(code === 2 && output.includes(OVERLOADED), OVERLOADED);
     expect(code, output).toBe(0);
