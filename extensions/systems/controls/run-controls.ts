@@ -43,6 +43,7 @@ async function execute(
   };
   let undecided: Decision = { verdict: 'unknown', reason: 'the run ended before its fault did' };
   let isOverloaded: true | undefined;
+  let startError: UnavailableError | undefined;
   decide(false);
   if (decisions.size < controls.size) {
     const signal = AbortSignal.any([interrupt, decided.signal]);
@@ -59,15 +60,17 @@ async function execute(
         pollLoad: true,
       }));
     } catch (error) {
-      if (!(error instanceof UnavailableError) || evidence.nowMs === 0) throw error;
+      if (!(error instanceof UnavailableError)) throw error;
+      // Thrown from here, it would be taken for overload, and the run repeated.
+      if (evidence.nowMs === 0) startError = error;
       undecided = { verdict: 'unknown', reason: error.message };
     }
   }
   const checks = [...controls.keys()].map((check) => ({ check, ...(decisions.get(check) ?? undecided) }));
-  return interrupt.aborted ? undefined : { result: { checks, hasTimedOut }, isOverloaded };
+  return interrupt.aborted ? undefined : { result: { checks, hasTimedOut, startError }, isOverloaded };
 }
 
-/** Resolves to undefined if interrupted. A run that times out on an overloaded host is repeated. */
+/** Resolves to undefined if interrupted, and rejects if a cluster does not start. A run that times out on an overloaded host is repeated. */
 export async function runControls(
   subject: SystemSubject,
   log: (line: string) => void,
@@ -82,6 +85,7 @@ export async function runControls(
     executor: { execute: (options, { arm }) => execute(options, arm.controls, log) },
     isConclusive: ({ hasTimedOut }) => !hasTimedOut,
     onRound(results) {
+      for (const { result } of results) if (result.startError !== undefined) throw result.startError;
       checks = results.flatMap(({ result }) => result.checks);
     },
   });
