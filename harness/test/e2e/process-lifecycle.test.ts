@@ -224,7 +224,7 @@ describe('a restarted process that never responds', () => {
   });
 });
 
-test('a member that stops responding for good violates responsiveness, and its peers may mark it dead', () => {
+test('a member that stops responding permanently violates responsiveness, and its peers may mark it dead', () => {
   const { invalid, unknown, property } = run({ silence: [3000, NEVER] });
   expect({ invalid, unknown }).toEqual({ invalid: ['responsiveness'], unknown: [] });
   expect(property('responsiveness').forms).toMatchObject([{ form: 'stopped' }]);
