@@ -112,7 +112,8 @@ export class ServiceMember {
     addressBook.record(name);
     this.#process = new ServiceProcess(this.#run, this.#ctx, {
       name: this.#build.name,
-      start: addressBook.offerTo(this.#build.start),
+      start: this.#build.start,
+      extend: (start) => addressBook.offerTo(start),
       command: { ...command, environment: { ...command.environment, HEARSAY_MEMBER: JSON.stringify(forGlue) } },
       // A foreign member starts at once, because each message that arrives counts as evidence.
       delayMs: this.#isForeign ? 0 : random.next() * MAX_START_DELAY_MS,

@@ -19,6 +19,7 @@ import { heapEnvironment } from './heap-size.ts';
 import { Inspector } from './inspector.ts';
 import { NAME_SERVER } from './network/sim-network.ts';
 import { Preemptor } from './preemption/preemptor.ts';
+import { stacksOf } from './preemption/stacks.ts';
 import type { ServiceRun } from './service-run.ts';
 import { socketCalls } from './socket-calls.ts';
 
@@ -45,6 +46,8 @@ export interface ProcessOptions {
   /** The program's own name, its first argument. */
   readonly name: string;
   readonly start: StartProgram;
+  /** Adds system calls to it. */
+  readonly extend?: (start: StartProgram) => StartProgram;
   readonly command: MemberCommand;
   /** The time until the program's first instruction. */
   readonly delayMs: number;
@@ -74,7 +77,7 @@ export class ServiceProcess {
     this.#run = run;
     this.#ctx = ctx;
     this.#options = options;
-    this.#preemptor = new Preemptor(run, ctx, () => this.#descriptors.hasSockets);
+    this.#preemptor = new Preemptor(run, ctx, stacksOf(options.start), () => this.#descriptors.hasSockets);
     run.names.seeds.launched(ctx.self);
     ctx.setTimer(options.delayMs, START);
   }
@@ -178,7 +181,8 @@ export class ServiceProcess {
     if (this.#run.env.plan.followsLinux) disk.host = { cache, wallNs, errorOf: this.#diskError };
     const machine: MemberMachine = createMachine(this.#run, this.#ctx, disk, (bytes) => machine.write(STDERR, bytes));
     Object.assign(machine, { process: this.#interface(), wallNs });
-    return { program: this.#options.start(machine), machine };
+    const { start, extend } = this.#options;
+    return { program: (extend?.(start) ?? start)(machine), machine };
   }
 
   readonly #diskError: DiskHost['errorOf'] = (call, needsSpace) => {

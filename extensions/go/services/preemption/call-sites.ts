@@ -1,5 +1,6 @@
 /** The call sites at which goroutines reach preemption points, and what a run has learned about them. */
 import { streamKeyOf } from '../../../../harness/util/rng.ts';
+import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { Operation } from '../build/preemption-points.ts';
 
 export interface Frame {
@@ -8,7 +9,9 @@ export interface Frame {
   readonly line: number;
 }
 
-export interface CallSite {
+/** What follows from the program alone. */
+export interface SiteCode {
+  readonly id: string;
   readonly operation: Operation;
   /** The innermost frames outside the standard library. */
   readonly frames: readonly Frame[];
@@ -17,6 +20,9 @@ export interface CallSite {
   readonly isPreemptible: boolean;
   /** The operation is a part of a function of the standard library. */
   readonly isIndirect: boolean;
+}
+
+export interface CallSite extends SiteCode {
   /** A lock was requested here in an order that can deadlock. Sites with one key share this. */
   readonly lockCycle: { isSeen: boolean };
   /** Which goroutine has released the locks that were taken here. `other` is final. */
@@ -37,27 +43,30 @@ const INTERNAL = /^runtime\.(?!gopanic|deferreturn|Goexit)|^sync\.\(\*RWMutex\)/
 
 export const describeFrame = ({ name }: Frame): string => name.replace(/^[^[]*\//, '');
 
+/** `stack` begins with the operation's own function. Returns undefined for an operation to ignore. */
+export function siteCodeOf(operation: Operation, stack: readonly Frame[]): SiteCode | undefined {
+  const [, caller] = stack;
+  if (caller !== undefined && INTERNAL.test(caller.name)) return undefined;
+  const frames = stack.filter(({ file }) => !STANDARD.test(file)).slice(0, CONTEXT_FRAMES);
+  const [own] = frames;
+  const isPreemptible = own !== undefined && !GLUE.test(own.file) && !stack.some(({ name }) => name === POLLER);
+  const isIndirect = caller !== own;
+  const id = [operation, isPreemptible, isIndirect, ...frames.map(({ name, line }) => `${name}:${line}`)].join();
+  const key = streamKeyOf(operation, ...frames.map(({ name }) => name));
+  return { id, operation, frames, key, isPreemptible, isIndirect };
+}
+
 /** All processes of a run share these, because start-up and shutdown code runs only once in each. */
 export class CallSites {
   readonly #sites = new Map<string, CallSite>();
   readonly #lockCycles = new Map<number, CallSite['lockCycle']>();
 
-  /** `stack` begins with the operation's own function. Returns undefined for an operation to ignore. */
-  of(operation: Operation, stack: readonly Frame[]): CallSite | undefined {
-    const [, caller] = stack;
-    if (caller !== undefined && INTERNAL.test(caller.name)) return undefined;
-    const frames = stack.filter(({ file }) => !STANDARD.test(file)).slice(0, CONTEXT_FRAMES);
-    const [own] = frames;
-    const isPreemptible = own !== undefined && !GLUE.test(own.file) && !stack.some(({ name }) => name === POLLER);
-    const isIndirect = caller !== own;
-    const id = [operation, isPreemptible, isIndirect, ...frames.map(({ name, line }) => `${name}:${line}`)].join();
-    let site = this.#sites.get(id);
+  of(code: SiteCode): CallSite {
+    let site = this.#sites.get(code.id);
     if (site === undefined) {
-      const key = streamKeyOf(operation, ...frames.map(({ name }) => name));
-      const lockCycle = this.#lockCycles.get(key) ?? { isSeen: false };
-      this.#lockCycles.set(key, lockCycle);
-      site = { operation, frames, key, isPreemptible, isIndirect, lockCycle, releasedBy: undefined };
-      this.#sites.set(id, site);
+      const lockCycle = entryOf(this.#lockCycles, code.key, () => ({ isSeen: false }));
+      site = { ...code, lockCycle, releasedBy: undefined };
+      this.#sites.set(code.id, site);
     }
     return site;
   }

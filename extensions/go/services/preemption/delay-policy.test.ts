@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest';
 import { split } from '../../../../harness/util/rng.ts';
 import type { PreemptFault } from '../../../../nemesis/preempt.ts';
-import { type CallSite, CallSites } from './call-sites.ts';
+import { type CallSite, CallSites, type SiteCode, siteCodeOf } from './call-sites.ts';
 import { DelayPolicy } from './delay-policy.ts';
 
 const WINDOW = { id: 'preempt-1', type: 'preempt', targets: ['n1'], atMs: 0, untilMs: 1e6 } as const;
 const LOCK = { name: 'sync.(*Mutex).Lock', file: 'sync/mutex.go', line: 1 };
 
 const siteIn = (name: string, file = 'server/main.go', line = 1): CallSite =>
-  new CallSites().of('lock', [LOCK, { name, file, line }]) as CallSite;
+  new CallSites().of(siteCodeOf('lock', [LOCK, { name, file, line }]) as SiteCode);
 
 /** Returns the delays of 200 s in which new sites keep appearing. */
 function delaysOf(fields: Pick<PreemptFault, 'fraction' | 'stallMs' | 'seed'>, line = 1) {

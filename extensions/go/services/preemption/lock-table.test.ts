@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Operation } from '../build/preemption-points.ts';
-import { type CallSite, CallSites } from './call-sites.ts';
+import { CallSites, type SiteCode, siteCodeOf } from './call-sites.ts';
 import { LockTable } from './lock-table.ts';
 
 /** Each event is a goroutine, an operation and a lock. Returns the goroutines of a cycle of waits. */
@@ -9,7 +9,11 @@ function cycleAfter(events: string): number[] | undefined {
   for (const event of events.split(', ')) {
     const [goroutine, operation, lock = ''] = event.split(' ');
     const stack = ['sync/mutex.go', 'server/main.go'].map((file) => ({ name: lock, file, line: 1 }));
-    table.record(Number(goroutine), lock.charCodeAt(0), sites.of(operation as Operation, stack) as CallSite);
+    table.record(
+      Number(goroutine),
+      lock.charCodeAt(0),
+      sites.of(siteCodeOf(operation as Operation, stack) as SiteCode),
+    );
   }
   const cycle = table.findCycle();
   return cycle?.map(({ request }) => request.goroutine).sort();

@@ -30,7 +30,8 @@ export class LockTable {
       for (const held of this.#held) if (held.goroutine === goroutine) this.#order.add(held.lock, lock, site);
     } else if (operation === 'locked' || operation === 'read-locked') {
       this.#requests.delete(goroutine);
-      const isOver = (held: LockUse) => held.lock === lock && [operation, held.site.operation].includes('locked');
+      const isOver = (held: LockUse) =>
+        held.lock === lock && (operation === 'locked' || held.site.operation === 'locked');
       if (this.#held.some(isOver)) {
         for (const held of this.#held.filter(isOver)) this.#handedOff.set(held.goroutine, lock);
         this.#held = this.#held.filter((held) => !isOver(held));

@@ -1,35 +1,35 @@
 /** Carries out the fault `preempt` in one process: the system calls behind go/overlay/preempt.go.in. */
+
+import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { Context } from '../../../../impl/protocol.ts';
 import { type PreemptFault, preempts } from '../../../../nemesis/preempt.ts';
 import { ROUNDING_MS } from '../../../maelstrom/drive.ts';
 import type { GuestMemory } from '../../../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../../../sandbox/wasm/web-assembly.ts';
-import { OPERATIONS, type Operation } from '../build/preemption-points.ts';
 import type { ServiceRun } from '../service-run.ts';
-import type { CallSite, Frame } from './call-sites.ts';
+import type { CallSite } from './call-sites.ts';
 import { type Deadlock, DeadlockDetector } from './deadlock-detector.ts';
 import { DelayPolicy } from './delay-policy.ts';
 import { LockTable } from './lock-table.ts';
+import type { Stacks } from './stacks.ts';
 
 /** Results of `preempt_point`. A positive one is a delay in µs. */
 const [CONTINUE, YIELD, SWITCH_OFF] = [0, -1, -2];
-const PC_BYTES = 8;
 
 export class Preemptor {
   readonly #run: ServiceRun;
   readonly #ctx: Context<unknown>;
   readonly #hasSockets: () => boolean;
   readonly #name: string;
-  readonly #frames = new Map<number, Frame>();
-  /** By a hash of the stack. */
-  readonly #sites = new Map<number, CallSite | undefined>();
+  readonly #stacks: Stacks;
   readonly #policies = new Map<string, DelayPolicy>();
   readonly #locks = new LockTable();
   readonly #detector: DeadlockDetector;
   #isOn: boolean;
   #delayedUntilMs = Number.NEGATIVE_INFINITY;
 
-  constructor(run: ServiceRun, ctx: Context<unknown>, hasSockets: () => boolean) {
+  constructor(run: ServiceRun, ctx: Context<unknown>, stacks: Stacks, hasSockets: () => boolean) {
+    this.#stacks = stacks;
     this.#run = run;
     this.#ctx = ctx;
     this.#hasSockets = hasSockets;
@@ -42,10 +42,14 @@ export class Preemptor {
     return {
       preempt_enabled: () => Number(this.#isOn),
       preempt_frame: (pc: number, name: number, nameBytes: number, file: number, fileBytes: number, line: number) =>
-        void this.#frames.set(pc, { name: memory.text(name, nameBytes), file: memory.text(file, fileBytes), line }),
+        void entryOf(this.#stacks.frames, pc, () => ({
+          name: memory.text(name, nameBytes),
+          file: memory.text(file, fileBytes),
+          line,
+        })),
       preempt_point: (operation: number, goroutine: number, lock: number, stackAt: number, depth: number) => {
-        const site = this.#siteOf(operation, memory.view, stackAt, depth);
-        return site === undefined ? CONTINUE : this.#reach(site, goroutine, lock);
+        const code = this.#stacks.siteAt(operation, memory.view, stackAt, depth);
+        return code === undefined ? CONTINUE : this.#reach(this.#run.preemption.sites.of(code), goroutine, lock);
       },
     };
   }
@@ -83,23 +87,5 @@ export class Preemptor {
       this.#policies.set(fault.id, policy);
     }
     return policy;
-  }
-
-  #siteOf(operation: number, view: DataView, stackAt: number, depth: number): CallSite | undefined {
-    let low = 0;
-    let high = 0;
-    for (let at = stackAt; at < stackAt + depth * PC_BYTES; at += 4) {
-      const word = view.getInt32(at, true);
-      low = Math.imul((low ^ (low >>> 15)) + word, 0x9e3779b1);
-      high = Math.imul((high ^ (high >>> 13)) + word, 0x85ebca6b);
-    }
-    const hash = (high >>> 12) * 2 ** 32 + low;
-    const known = this.#sites.get(hash);
-    if (known !== undefined || this.#sites.has(hash)) return known;
-    const pcAt = (index: number): number => Number(view.getBigUint64(stackAt + index * PC_BYTES, true));
-    const stack = Array.from({ length: depth }, (_, index) => this.#frames.get(pcAt(index)) as Frame);
-    const site = this.#run.preemption.sites.of(OPERATIONS[operation] as Operation, stack);
-    this.#sites.set(hash, site);
-    return site;
   }
 }
