@@ -1,12 +1,13 @@
 /** Runs the go command, and reads what it prints and builds. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { environmentFor } from '../../harness/host/environment.ts';
 import { withScratch } from '../../harness/host/scratch.ts';
 import { DiskFullError } from '../../harness/model/disk-full.ts';
 import { UnavailableError } from '../../harness/model/errors.ts';
 import { plural } from '../../harness/util/format.ts';
+import { COMPILED_LINE, withProgress } from './go-progress.ts';
 import { isTruncated } from './wasm/binary.ts';
 
 export const SIMULATOR_TARGET = { GOOS: 'wasip1', GOARCH: 'wasm' } as const;
@@ -20,6 +21,8 @@ export interface GoCall {
   readonly env?: Readonly<Record<string, string>>;
   /** The go executable, if not the one on the PATH. */
   readonly go?: string;
+  /** If set, a slow command reports its progress under this name. */
+  readonly progress?: string;
 }
 
 export interface GoResult {
@@ -29,11 +32,17 @@ export interface GoResult {
 }
 
 /** Throws only if Go is missing or the disk is full. */
-export function runGo(args: readonly string[], { given, cwd, env, go = 'go' }: GoCall): GoResult {
+export function runGo(args: readonly string[], { given, cwd, env, go = 'go', progress }: GoCall): GoResult {
   const result = withScratch(({ path, marker }) => {
     // With PWD, Go does not resolve symbolic links in the working directory. It leaves its temporary files behind if it is killed.
     const added = { ...marker, PWD: cwd, GOTMPDIR: process.env.GOTMPDIR || path, ...env };
-    return spawnSync(go, args, { cwd, encoding: 'utf8', maxBuffer: 2 ** 28, ...environmentFor('go', added) });
+    const options = { cwd, encoding: 'utf8', maxBuffer: 2 ** 28, ...environmentFor('go', added) } as const;
+    if (progress === undefined) return spawnSync(go, args, options);
+    const log = join(path, 'stderr');
+    const file = openSync(log, 'w');
+    const ended = withProgress(progress, log, () => spawnSync(go, args, { ...options, stdio: ['pipe', 'pipe', file] }));
+    closeSync(file);
+    return { ...ended, stderr: readFileSync(log, 'utf8').replace(COMPILED_LINE, '') };
   });
   const { error, status, signal, stdout, stderr } = result;
   if (error !== undefined)

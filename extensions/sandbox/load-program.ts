@@ -7,7 +7,7 @@ import { Script, sourceOf } from './js/script.ts';
 import { languageOf } from './languages.ts';
 import type { StartProgram } from './program.ts';
 import { isWasm } from './wasm/binary.ts';
-import { Guest } from './wasm/guest.ts';
+import { Guest, type GuestWatcher } from './wasm/guest.ts';
 import { prepare } from './wasm/prepare.ts';
 
 /** Whether `path` is a .wasm file or Go or Rust source, rather than a command that can be run as it is. */
@@ -26,12 +26,12 @@ export function readProgram(path: string): Uint8Array {
   throw new UserError('the simulator cannot run this program', path, hint);
 }
 
-/** Returns a function that starts instances of the program. `path` names it in error messages. `onEnd` gets the final memory of WebAssembly. */
-export function loadProgram(bytes: Uint8Array, path: string, onEnd?: (memory: Buffer) => void): StartProgram {
+/** Returns a function that starts instances of the program. `path` names it in error messages. `watch` gets those of WebAssembly. */
+export function loadProgram(bytes: Uint8Array, path: string, watch?: GuestWatcher): StartProgram {
   if (extname(path) !== '.wasm' && !isWasm(bytes)) {
     const source = sourceOf(Buffer.from(bytes).toString(), path);
     return (machine) => new Script(source, machine);
   }
   const prepared = prepare(bytes, path);
-  return (machine) => new Guest(prepared, machine, onEnd);
+  return (machine) => new Guest(prepared, machine, watch);
 }

@@ -32,7 +32,7 @@ export interface CodeCoverage {
 }
 
 /** Returns the coverage of `files`, with the further blocks that ran, which `hasRun` gets as indexes. */
-export function codeCoverageOf(
+function codeCoverageOf(
   before: readonly CoveredFile[],
   hasRun: (file: number, block: number) => boolean,
 ): CodeCoverage {
@@ -49,6 +49,12 @@ export function codeCoverageOf(
     return { ...file, blocks };
   });
   return { packages: [...sums.values()].filter(({ statements }) => statements > 0), files };
+}
+
+/** `blocks` has 1 for each block that ran, through all files. Returns undefined if the program has no counters. */
+export function coverageOfBlocks(files: readonly CoveredFile[], blocks: Uint8Array): CodeCoverage | undefined {
+  let next = 0;
+  return files.length === 0 ? undefined : codeCoverageOf(files, () => blocks[next++] === 1);
 }
 
 /** Both must be of the same build. */

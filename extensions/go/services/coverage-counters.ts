@@ -1,6 +1,7 @@
 /** Reads the coverage counters of a Go program from the memory of its processes, so that killed and crashed ones count too. */
 import { createHash } from 'node:crypto';
-import { type CodeCoverage, type CoveredFile, codeCoverageOf } from '../../../harness/model/code-coverage.ts';
+import type { CoveredFile } from '../../../harness/model/code-coverage.ts';
+import type { WatchedGuest } from '../../sandbox/wasm/guest.ts';
 
 const PREFIX = Buffer.from('\xf7counter', 'latin1');
 const MARKER_BYTES = 16;
@@ -10,39 +11,70 @@ export function markerOf(file: CoveredFile): Buffer {
   return Buffer.concat([PREFIX, createHash('sha256').update(`${file.package}/${file.name}`).digest()], MARKER_BYTES);
 }
 
+/** What the processes of a program have done. */
+export interface Execution {
+  /** 1 for each block that ran. Blocks are numbered through all files. */
+  readonly blocks: Uint8Array;
+  /** How often a process was resumed. Their CPU time is roughly proportional to it. */
+  readonly wakeUps: number;
+}
+
 export class CoverageCounters {
   readonly #files: readonly CoveredFile[];
-  readonly #counts: readonly Uint8Array[];
-  /** By file. Undefined for one that the linker left out, because nothing calls it. */
-  #addresses: readonly (number | undefined)[] | undefined;
+  readonly #running = new Set<WatchedGuest>();
+  #blocks: Uint8Array;
+  #wakeUps = 0;
+  /** By block. 0 for those of a file that the linker left out, because nothing calls it. */
+  #addresses: Uint32Array | undefined;
 
   constructor(files: readonly CoveredFile[]) {
     this.#files = files;
-    this.#counts = files.map(({ blocks }) => new Uint8Array(blocks.length));
+    this.#blocks = new Uint8Array(files.reduce((sum, { blocks }) => sum + blocks.length, 0));
   }
 
-  /** Adds what a process has executed. */
-  add(memory: Buffer): void {
+  /** Call when a process starts, and call the result when it has ended. */
+  watch(guest: WatchedGuest): () => void {
+    this.#running.add(guest);
+    return () => {
+      this.#running.delete(guest);
+      this.#wakeUps += guest.wakeUps;
+      this.#read(guest, this.#blocks.keys());
+    };
+  }
+
+  /** Returns those of these blocks that have run since the last `take`, also in processes that are still running. */
+  thatRan(blocks: readonly number[]): number[] {
+    for (const guest of this.#running) this.#read(guest, blocks);
+    return blocks.filter((block) => this.#blocks[block] === 1);
+  }
+
+  /** Returns what the processes that have ended since the last call did. Call it between runs. */
+  take(): Execution {
+    const execution = { blocks: this.#blocks, wakeUps: this.#wakeUps };
+    this.#blocks = new Uint8Array(this.#blocks.length);
+    this.#wakeUps = 0;
+    // A run that stalled has left its processes behind.
+    this.#running.clear();
+    return execution;
+  }
+
+  #read({ memory }: WatchedGuest, blocks: Iterable<number>): void {
     this.#addresses ??= this.#find(memory);
-    for (const [index, counts] of this.#counts.entries()) {
-      const address = this.#addresses[index];
-      if (address === undefined) continue;
-      for (let block = 0; block < counts.length; block++) if (memory[address + block] === 1) counts[block] = 1;
+    for (const block of blocks) {
+      const address = this.#addresses[block] ?? 0;
+      if (address > 0 && memory[address] === 1) this.#blocks[block] = 1;
     }
   }
 
-  /** Returns the coverage since the last call, or undefined if the program has no counters. */
-  take(): CodeCoverage | undefined {
-    if (this.#files.length === 0) return undefined;
-    const coverage = codeCoverageOf(this.#files, (file, block) => this.#counts[file]?.[block] === 1);
-    for (const counts of this.#counts) counts.fill(0);
-    return coverage;
-  }
-
-  #find(memory: Buffer): (number | undefined)[] {
+  #find(memory: Buffer): Uint32Array {
     const found = new Map<string, number>();
     for (let at = memory.indexOf(PREFIX); at >= 0; at = memory.indexOf(PREFIX, at + 1))
       found.set(memory.toString('hex', at, at + MARKER_BYTES), at + MARKER_BYTES);
-    return this.#files.map((file) => found.get(markerOf(file).toString('hex')));
+    return Uint32Array.from(
+      this.#files.flatMap((file) => {
+        const first = found.get(markerOf(file).toString('hex'));
+        return file.blocks.map((_, block) => (first === undefined ? 0 : first + block));
+      }),
+    );
   }
 }

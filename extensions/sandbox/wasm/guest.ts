@@ -13,8 +13,18 @@ import type { WasmExports } from './web-assembly.ts';
 
 const ENOSYS = 52;
 
-export class Guest implements SandboxedProgram {
+export interface WatchedGuest {
+  readonly memory: Buffer;
+  /** How often the program has been started or resumed. */
+  readonly wakeUps: number;
+}
+
+/** Gets each new instance. Its result is called when that ends, while its memory is still its own. */
+export type GuestWatcher = (guest: WatchedGuest) => () => void;
+
+export class Guest implements SandboxedProgram, WatchedGuest {
   exitReason: string | undefined;
+  wakeUps = 0;
   readonly #machine: Machine;
   readonly #exports: WasmExports;
   readonly #suspension: Suspension;
@@ -25,10 +35,9 @@ export class Guest implements SandboxedProgram {
   /** True inside `run`, and permanently after the watchdog has terminated `run`. */
   #isOnStack = false;
   readonly #release: (() => void) | undefined;
-  #onEnd: ((memory: Buffer) => void) | undefined;
+  #onEnd: (() => void) | undefined;
 
-  constructor({ isGo, acquire }: PreparedModule, machine: Machine, onEnd?: (memory: Buffer) => void) {
-    this.#onEnd = onEnd;
+  constructor({ isGo, acquire }: PreparedModule, machine: Machine, watch?: GuestWatcher) {
     this.#machine = machine;
     const exported = (): WasmExports => this.#exports;
     const memory = new GuestMemory(() => this.#exports.memory.buffer);
@@ -45,6 +54,11 @@ export class Guest implements SandboxedProgram {
     });
     this.#exports = instance.exports;
     this.#release = instance.release;
+    this.#onEnd = watch?.(this);
+  }
+
+  get memory(): Buffer {
+    return Buffer.from(this.#exports.memory.buffer);
   }
 
   get wakeAt(): number {
@@ -59,7 +73,7 @@ export class Guest implements SandboxedProgram {
 
   dispose(): void {
     this.exitReason ??= 'disposed';
-    this.#onEnd?.(Buffer.from(this.#exports.memory.buffer));
+    this.#onEnd?.();
     this.#onEnd = undefined;
     // An instance with live frames would write to its next owner's memory. It is left to the garbage collector.
     if (!this.#isOnStack) this.#release?.();
@@ -75,6 +89,7 @@ export class Guest implements SandboxedProgram {
     const waited = this.#wait;
     this.#wait = undefined;
     this.#isOnStack = true;
+    this.wakeUps++;
     try {
       if (this.#hasStarted) this.#suspension.resume(() => waited?.complete());
       else {

@@ -1,7 +1,11 @@
 /** Learns the actions and options that a subject declares, from a short run without faults. */
 import { API_WORKLOAD, type Api, DESCRIBE_API } from '../../../harness/model/api.ts';
+import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { trialSeed } from '../batch.ts';
+import type { TrialSpace } from '../generate/trial-space.ts';
 import { withHealAt } from '../shrink/smaller-plan.ts';
+import { withoutFaults } from '../systems/triage.ts';
 import { type AnyTrialDependencies, runTrial } from '../trial.ts';
 
 /** A service has started by then. */
@@ -28,4 +32,23 @@ export function discoverApi(faultFree: Plan, deps: AnyTrialDependencies): Api | 
     },
   });
   return api;
+}
+
+const MAX_PLAN_ATTEMPTS = 100;
+
+/** Returns a search's first plan without its faults. Throws a UserError if it has none. */
+export function firstFaultFreePlan(
+  space: TrialSpace,
+  seed: string,
+  generate: (space: TrialSpace, seed: string) => Plan | undefined,
+): Plan {
+  for (let trial = 0; trial < MAX_PLAN_ATTEMPTS; trial++) {
+    const plan = generate(space, trialSeed(seed, trial));
+    if (plan !== undefined)
+      return withoutFaults(
+        plan,
+        plan.faults.map(({ id }) => id),
+      );
+  }
+  throw new UserError(`no plan of ${space.protocols.join(', ')} fits these flags`, undefined, 'use more --members');
 }

@@ -22,7 +22,8 @@ const MAX_CALL_BYTES = 128 * 1024;
 /** Most plans begin with a healthy cluster, on which calls must succeed. Their messages have the rest of the lead to arrive. */
 const LEAD_P = 0.7;
 const LEAD_MS = 25_000;
-const HEALTHY_CALLS_MS = [5000, 10_000] as const;
+const HEALTHY_CALLS = { rangeMs: [5000, 10_000], p: 0.55 } as const;
+const IN_WINDOW_P = 0.75;
 /** An earlier fault aims at the start-up, and stays there. */
 const STARTUP_MS = 1000;
 
@@ -30,8 +31,7 @@ const pick = <T>(items: readonly T[], random: Random): T => items[random.int(ite
 
 export function withApiCalls(original: Plan, api: Api | undefined, catalog: PlanCatalog): Plan {
   const random = split(original.seed, 'api');
-  const [channel, ...others] = original.channels;
-  if (api === undefined || channel === undefined || random.next() >= API_P) return original;
+  if (api === undefined || original.channels.length === 0 || random.next() >= API_P) return original;
   const [optionP, actionP] = [
     pick(OPTION_PS, random),
     pick(hasPreemption(original) ? BURSTS.actionPs : ACTION_PS, random),
@@ -39,37 +39,67 @@ export function withApiCalls(original: Plan, api: Api | undefined, catalog: Plan
   const declared = Object.entries(api.actions);
   const certain = pick(declared, random);
   const actions = declared.filter((action) => random.next() < actionP || action === certain);
-  const options: [string, Data][] = [
-    ...Object.entries(api.options).flatMap(([name, values]): [string, Data][] =>
-      random.next() < optionP ? [[name, pick(values, random)]] : [],
-    ),
-    ...actions.flatMap(([, { needs }]) => needs.map((name): [string, Data] => [name, true])),
-  ];
+  const options = optionsWith(api, optionP, random);
   const quietMs = Math.min(firstFaultMs(original), original.closing.healAtMs);
   const hasLead = actions.length > 0 && quietMs >= STARTUP_MS && random.next() < LEAD_P;
   const plan = hasLead && quietMs < LEAD_MS ? withLead(original, Math.ceil(LEAD_MS - quietMs), catalog) : original;
-  const calls = sampleCalls(plan, actions, hasLead, random);
+  return completed(plan, actions, options, sampleCalls(plan, actions, hasLead ? HEALTHY_CALLS : undefined, random));
+}
+
+type Options = Readonly<Record<string, Data>>;
+type Actions = readonly (readonly [string, DeclaredAction])[];
+
+/** A time in which the cluster is healthy, and the probability that a call comes then. */
+interface CallWindow {
+  readonly rangeMs: readonly [number, number];
+  readonly p: number;
+}
+
+const optionsWith = (api: Api, p: number, random: Random): Options =>
+  Object.fromEntries(
+    Object.entries(api.options).flatMap(([name, values]) => (random.next() < p ? [[name, pick(values, random)]] : [])),
+  );
+
+/** With `isFew`, the options are to be added to those of another plan. */
+export const sampleOptions = (api: Api, random: Random, isFew: boolean): Options =>
+  optionsWith(api, pick(isFew ? OPTION_PS.slice(0, 2) : OPTION_PS, random), random);
+
+/** Adds calls of the named actions, most of them within `windowMs` if that is set, and replaces the options. */
+export function withCalls(
+  plan: Plan,
+  api: Api,
+  chosen: {
+    readonly actions: readonly string[];
+    readonly options: Options;
+    readonly windowMs: CallWindow['rangeMs'] | undefined;
+  },
+  random: Random,
+): Plan {
+  const actions = Object.entries(api.actions).filter(([name]) => chosen.actions.includes(name));
+  const window = chosen.windowMs && { rangeMs: chosen.windowMs, p: IN_WINDOW_P };
+  return completed(plan, actions, chosen.options, sampleCalls(plan, actions, window, random));
+}
+
+function completed(plan: Plan, actions: Actions, options: Options, calls: readonly PlannedOperation[]): Plan {
+  const needed = Object.fromEntries(actions.flatMap(([, { needs }]) => needs.map((name) => [name, true])));
   const deadlineMs = Math.max(plan.closing.deadlineMs, ...actions.map(([, { timeoutMs }]) => 2 * timeoutMs));
   return {
     ...plan,
-    channels: [{ ...channel, options: Object.fromEntries(options) }, ...others],
+    channels: plan.channels.map((each, index) =>
+      index === 0 ? { ...each, options: { ...options, ...needed } } : each,
+    ),
     operations: [...plan.operations, ...calls].sort((a, b) => a.atMs - b.atMs),
     closing: { ...plan.closing, deadlineMs },
   };
 }
 
-function sampleCalls(
-  plan: Plan,
-  actions: readonly [string, DeclaredAction][],
-  hasLead: boolean,
-  random: Random,
-): PlannedOperation[] {
+function sampleCalls(plan: Plan, actions: Actions, window: CallWindow | undefined, random: Random): PlannedOperation[] {
   const names = plan.members.map(({ name }) => name);
   const channel = plan.channels[0]?.name ?? '';
   const firstId = plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
   const calls: PlannedOperation[] = [];
   const bursts = Array.from({ length: hasPreemption(plan) ? BURSTS.count : 0 }, () => {
-    const { member = pick(names, random), atMs } = sampleMoment(plan, [], false, random);
+    const { member = pick(names, random), atMs } = sampleMoment(plan, [], undefined, random);
     return { member, atMs };
   });
   for (const [action, declared] of actions) {
@@ -77,7 +107,7 @@ function sampleCalls(
       .sample(bursts, bursts.length)
       .map((one) => ({ ...one, atMs: one.atMs + random.int(BURSTS.spreadMs) }));
     for (let left = 1 + random.int(MAX_CALLS_PER_ACTION); left > 0; left--) {
-      const { member = pick(names, random), atMs } = moments.pop() ?? sampleMoment(plan, calls, hasLead, random);
+      const { member = pick(names, random), atMs } = moments.pop() ?? sampleMoment(plan, calls, window, random);
       const peers = names.filter((name) => name !== member);
       const value = {
         action,
@@ -104,11 +134,11 @@ function sampleCalls(
 function sampleMoment(
   plan: Plan,
   earlier: readonly PlannedOperation[],
-  hasLead: boolean,
+  window: CallWindow | undefined,
   random: Random,
 ): { member?: string | undefined; atMs: number } {
-  const [fromMs, untilMs] = HEALTHY_CALLS_MS;
-  if (hasLead && random.next() < 0.55) return { atMs: fromMs + random.int(untilMs - fromMs) };
+  const [fromMs = 0, untilMs = 0] = window?.rangeMs ?? [];
+  if (window !== undefined && random.next() < window.p) return { atMs: fromMs + random.int(untilMs - fromMs) };
   const roll = random.next();
   const offsetMs = 2000 ** random.next();
   if (roll < 0.25 && earlier.length > 0) {

@@ -26,7 +26,7 @@ const inHandle = (code: string): Edit => ['handle(state, event, ctx) {', `$&\n${
 const crashOf = (member: string, message: string): Edit =>
   inHandle(`if (event.type === 'message' && ctx.self === '${member}') throw new Error('${message}')`);
 
-const FLAGS = ['--seed', 'a', '--runs', '12', '--parallel', '1', '--time', '5s', '--faults', 'delay', '--json'];
+const FLAGS = ['--seed', 'a', '--runs', '24', '--parallel', '1', '--time', '5s', '--faults', 'delay', '--json'];
 
 async function search(...flags: string[]) {
   const { code, stdout, stderr } = await callCli('explore', ...flags, ...FLAGS, '--out', newPath());
@@ -96,6 +96,7 @@ it.each([
   ['--against ./missing --protocol memberlist', './missing'],
   ['--against v1.0.0 --system redis', '--cluster sim'],
   ['--min-change 5%', '--against'],
+  ['--plan plan.json', '--against'],
 ])('refuses %s', async (flags, named) => {
   expect(await callCli('explore', ...flags.split(' '))).toMatchObject({
     code: 64,

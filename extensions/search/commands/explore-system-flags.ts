@@ -17,6 +17,7 @@ type SearchLoadOptions = Pick<PlanOptions, 'set' | 'rate' | 'seed'>;
 export interface SystemSearchFlags extends SystemFlags, SearchLoadOptions {
   readonly cluster?: ClusterName | undefined;
   readonly upgradeTo?: readonly string[] | undefined;
+  readonly against?: string | undefined;
   readonly for?: number | undefined;
   readonly faults?: FaultSelection | undefined;
   readonly profile?: 'quick' | 'production' | 'random' | undefined;
@@ -84,6 +85,12 @@ export function rejectIncompatibleFlags(options: object): void {
   }
   if (given.minChange !== undefined && given.against === undefined)
     throw new UserError('--min-change needs --against', undefined, 'add --against BUILD, or leave it out');
+  if (given.plan !== undefined && given.against === undefined)
+    throw new UserError(
+      '--plan needs --against',
+      undefined,
+      'add --against BUILD, or run one build with nemesis --plan',
+    );
   if (given.program !== undefined && given.protocol !== undefined) {
     throw new UserError('--program cannot be combined with this flag', '--protocol', 'leave one of them out');
   }

@@ -19,6 +19,7 @@ import { nodes } from '../../maelstrom/declaration.ts';
 import { withProgram } from '../../maelstrom/subject/program-as-protocol.ts';
 import { discoverApi } from '../api/discover.ts';
 import { DEFAULT_MIN_CHANGE } from '../differential/differential-search.ts';
+import { MIN_TRIALS } from '../differential/result.ts';
 import { protocolBuilds, protocolsOf, systemBuilds } from '../explore/differential/builds.ts';
 import { EXPLORE_PARSERS } from '../explore/parse-options.ts';
 import type { Shard } from '../explore.ts';
@@ -62,7 +63,7 @@ const HELP: CommandHelp = {
     Metrics:
       "With --keep-going and --out, each trial's metrics are stored. hearsay compare finds regressions between two searches with the same --seed.",
     'With --against':
-      'Each plan runs with both builds, and some with both side by side. Failures that both have are listed and pass. A new failure gives exit code 1, and a worse metric 3, once further schedules confirm it.',
+      'Plans are directed at the changed Go code, and run with both builds. Failures that both have are listed and pass. A new failure gives exit code 1, and a worse metric 3, once further schedules confirm it. If no changed line ran, or too few trials did, the exit code is 2.',
     'Exit codes': [
       '0 no violation',
       '1 violation',
@@ -117,6 +118,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
       `ignore smaller changes of metrics (default: ${100 * DEFAULT_MIN_CHANGE}%)`,
       fractionFlag('--min-change'),
     )
+    .option('--plan <file>', 'compare the builds on this plan only, and list what is worse', textFlag('--plan'))
     .optionsGroup('Search and output:')
     .option(
       '--runs <n>',
@@ -182,7 +184,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
       ...(options.rate === undefined ? {} : { ratePerSecond: options.rate }),
     });
     const budgetMs = options.for;
-    const seeds = options.runs ?? (budgetMs === undefined ? 1000 : undefined);
+    const seeds = options.runs ?? (budgetMs !== undefined ? undefined : options.plan === undefined ? 1000 : MIN_TRIALS);
     const shard = options.shard ?? { index: 1, of: 1 };
     checkShard(shard, seeds, options.seed);
     const seed = options.seed ?? generateSeed();
@@ -207,7 +209,9 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
     const json = options.json === true;
     const search = { protocols, space, seed, seeds, budgetMs, shard, all, threads, json, outDir };
     finish(
-      await (compared ? exploreAgainst({ ...search, builds: compared }, minChange, io) : exploreAndShow(search, io)),
+      await (compared
+        ? exploreAgainst({ ...search, builds: compared }, { minChange, planFile: options.plan }, io)
+        : exploreAndShow(search, io)),
     );
   });
 }
@@ -224,10 +228,12 @@ function prepared(
   flags: SystemSearchFlags,
 ): TrialSpace {
   const faultFree = checkSpace(space, catalog);
-  prepareLibraries(space.protocols, catalog.protocols);
+  // A differential search builds in its threads.
+  const isOwn = flags.against === undefined;
+  if (isOwn) prepareLibraries(space.protocols, catalog.protocols);
   // A trial's first fault may precede the exits, which would then count as crashes.
   if (![...byName.values()].some((one) => space.protocols.includes(one.name) && isGoProtocol(one))) return space;
-  const api = discoverApi(faultFree, analyzerDeps);
+  const api = isOwn ? discoverApi(faultFree, analyzerDeps) : undefined;
   return { ...space, omitted: omittedFlags(flags), ...(api && { api }) };
 }
 

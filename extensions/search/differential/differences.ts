@@ -1,4 +1,6 @@
 /** How the two runs of a pair differ. */
+
+import { wordsOf } from '../../go/services/change/code-change.ts';
 import type { Measure, Pair, RunFailure, RunOutcome, Sides } from './pair.ts';
 
 export interface Difference extends Sides<number> {
@@ -10,6 +12,7 @@ export interface Difference extends Sides<number> {
   readonly logRatio: number;
   /** Set if the values are 1 for a run with this failure, and 0 for one without. */
   readonly failure?: RunFailure | undefined;
+  readonly error?: string | undefined;
 }
 
 /** By a failure's signature or a measure's title. */
@@ -20,11 +23,13 @@ const FAILURE = { unit: 'runs', least: 0.4, margin: 0 };
 
 export class PairComparer {
   readonly #minChange: number;
-  /** A message that the old build never logged may have been added or reworded, which is no regression. */
+  readonly #changedWords: ReadonlySet<string> | undefined;
   readonly #oldMessages = new Set<string>();
 
-  constructor(minChange: number) {
+  /** `changedWords` are those of the strings that the change has touched, if it is known which. */
+  constructor(minChange: number, changedWords?: readonly string[]) {
     this.#minChange = minChange;
+    this.#changedWords = changedWords && new Set(changedWords);
   }
 
   compare(pair: Pair): Differences {
@@ -40,7 +45,7 @@ export class PairComparer {
     if ([...differences.values()].some(({ sign }) => sign !== 0)) return differences;
     for (const [name, measure] of new Map([...pair.old.measures, ...pair.new.measures])) {
       if (measure.type === 'log' && pair.old.measures.has(name)) this.#oldMessages.add(name);
-      if (measure.type === 'log' && !this.#oldMessages.has(name)) continue;
+      if (measure.type === 'log' && this.#mayBeNewText(name)) continue;
       const absent = measure.type === 'sample' ? undefined : 0;
       const [before, after] = [pair.old, pair.new].map(({ measures }) => measures.get(name)?.value ?? absent);
       if (before !== undefined && after !== undefined) differences.set(name, this.#difference(before, after, measure));
@@ -48,10 +53,21 @@ export class PairComparer {
     return differences;
   }
 
-  #difference(before: number, after: number, { unit, least, margin }: Omit<Measure, 'value' | 'type'>): Difference {
+  /** A message that was added or reworded is no regression. */
+  #mayBeNewText(name: string): boolean {
+    if (this.#oldMessages.has(name)) return false;
+    return this.#changedWords === undefined || wordsOf(name).some((word) => this.#changedWords?.has(word));
+  }
+
+  #difference(
+    before: number,
+    after: number,
+    { unit, least, margin, error }: Omit<Measure, 'value' | 'type'>,
+  ): Difference {
     const tolerance = Math.max(least, margin * this.#minChange * Math.min(before, after));
     const sign = Math.abs(after - before) > tolerance ? Math.sign(after - before) : 0;
-    return { old: before, new: after, unit, tolerance, sign, logRatio: Math.log((after + least) / (before + least)) };
+    const logRatio = Math.log((after + least) / (before + least));
+    return { old: before, new: after, unit, tolerance, sign, logRatio, error };
   }
 }
 

@@ -1,9 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { split } from '../../../harness/util/rng.ts';
-import { type DifferentialOptions, differentialExitCode, differentialSearch } from './differential-search.ts';
-import { alphaSpending, FALSE_POSITIVE_RATE } from './error-rates.ts';
-import type { Measure, PairTask, RunOutcome } from './pair.ts';
+import { faultPlan } from '../../../tools/bench/plans.ts';
+import type { CodeChange } from '../../go/services/change/code-change.ts';
+import { withCalls } from '../api/sample-calls.ts';
+import { type DifferentialOptions, differentialSearch } from './differential-search.ts';
+import { alphaSpending, FALSE_POSITIVE_RATE, newFailureFactor } from './error-rates.ts';
+import type { Measure, Pair, PairTask, PlanSource, RunOutcome } from './pair.ts';
+import { differentialExitCode } from './result.ts';
+import { actionsOf, estimatedCost } from './smaller-plans.ts';
 
 interface Behaviour {
   /** The probability of each failure. */
@@ -12,8 +17,10 @@ interface Behaviour {
   readonly slowdown?: number;
   readonly noise?: number;
   readonly logs?: number;
+  readonly reaches?: boolean;
 }
-type Build = (trial: number, steps?: readonly string[]) => Behaviour;
+const ACTION = { maxCount: 0, maxSize: 0, timeoutMs: 1000, needs: [] };
+type Build = (trial: number, plan: Plan) => Behaviour;
 
 function outcomeOf({ fails = {}, slowdown = 1, noise = 0.2, logs }: Behaviour, seed: string): RunOutcome {
   const random = split(seed, 'run');
@@ -27,29 +34,62 @@ function outcomeOf({ fails = {}, slowdown = 1, noise = 0.2, logs }: Behaviour, s
   if (logs !== undefined) measures.set('message', { ...scale, value: logs, type: 'log' });
   const failureOf = (property: string) =>
     ({ verdict: property === 'run' ? 'unknown' : 'invalid', property, summary: '' }) as const;
-  return { historyHash: seed, cost: 1, measures, failures: new Map(failed.map(([name]) => [name, failureOf(name)])) };
+  return { calls: [], measures, failures: new Map(failed.map(([name]) => [name, failureOf(name)])) };
 }
+
+const PLAN = withCalls(
+  faultPlan(5, 30_000, ['swim']),
+  { options: {}, actions: Object.fromEntries(['join', 'ping'].map((name) => [name, ACTION])) },
+  { actions: ['join', 'ping'], options: {}, windowMs: undefined },
+  split('plan'),
+);
+const SAMPLES: PlanSource = { next: () => ({ recipe: { type: 'sample', index: 0 }, end() {} }) };
 
 /** A pair takes a second. Unless the builds are one function, their schedules are independent. */
 async function search(old: Build, next: Build, options: Partial<DifferentialOptions> = {}, seed = 0) {
-  let nowMs = 0;
-  const run = async (task: PairTask) => {
+  let [nowMs, repeatCost] = [0, 0];
+  const run = async ({ trial, schedule, recipe, isIndependent, probesFor }: PairTask): Promise<Pair> => {
     nowMs += 1000;
-    const key = `${seed} ${task.trial} ${task.schedule}`;
+    const [key, plan] = [`${seed} ${trial} ${schedule}`, recipe.type === 'given' ? recipe.plan : PLAN];
+    const isEqual = old === next && !isIndependent;
+    const behaviour = next(trial, plan);
+    const after = outcomeOf(behaviour, isEqual ? key : `${key} new`);
+    const isNewOnly = probesFor !== undefined && !after.failures.has(probesFor);
+    if (schedule > 0) repeatCost += ((isNewOnly ? 0.5 : 1) * estimatedCost(plan)) / estimatedCost(PLAN);
     return {
-      ...task,
-      old: outcomeOf(old(task.trial), key),
-      new: outcomeOf(next(task.trial, task.simplification?.steps), old === next ? key : `${key} new`),
-      plans: { old: {} as Plan, new: {} as Plan },
+      trial,
+      schedule,
+      old: isNewOnly ? after : outcomeOf(old(trial, plan), key),
+      new: after,
+      plans: { old: plan, new: plan },
       isMixed: false,
-      strata: [`fault ${task.trial % 10}`],
+      strata: [`fault ${trial % 10}`],
+      isNewOnly,
+      divergesAtMs: isEqual ? undefined : 0,
+      reached: new Map(behaviour.reaches ? [[7, 0]] : []),
+      cost: estimatedCost(plan),
     };
   };
   const { signal } = new AbortController();
   const defaults = { seeds: 300, all: false, threads: 1, minChange: 0.1, signal, onProgress() {} };
-  const result = await differentialSearch({ ...defaults, run, elapsedMs: () => nowMs, ...options });
-  return { ...result, code: differentialExitCode(result), names: result.regressions.map(({ name }) => name) };
+  const sources = { change: undefined, plans: SAMPLES };
+  const result = await differentialSearch({ ...defaults, ...sources, run, elapsedMs: () => nowMs, ...options });
+  return {
+    ...result,
+    repeatCost,
+    code: differentialExitCode(result),
+    names: result.regressions.map(({ name }) => name),
+  };
 }
+
+const CHANGE: CodeChange = {
+  lines: [{ file: 'a.go', line: 3, blocks: [7] }],
+  guards: [7],
+  branches: [],
+  predecessors: new Map(),
+  words: [],
+  isConcurrent: false,
+};
 
 const always =
   (behaviour: Behaviour = {}): Build =>
@@ -79,19 +119,84 @@ describe('a differential search', () => {
     expect(blamed).toBeLessThanOrEqual(FALSE_POSITIVE_RATE * SEEDS.length);
   });
 
-  it('confirms a failure on a plan without the parts that it does not need', async () => {
-    let last: readonly string[] = [];
-    const next: Build = (_, steps = []) => {
-      last = steps;
-      return { fails: { bug: steps.includes('calls') ? 0 : 1 } };
-    };
-    expect(await search(always(), next)).toMatchObject({ names: ['bug'], counts: { trials: 1, repeats: 10 } });
-    expect(last).toEqual(['faults', 'members', 'time']);
+  it('confirms a failure that always recurs in five pairs, on a plan without the parts that it does not need', async () => {
+    const next: Build = (_, plan) => ({ fails: { 'calls: ping': Number(actionsOf(plan).includes('ping')) } });
+    const { regressions, counts } = await search(always(), next);
+    expect(counts).toMatchObject({ trials: 1, repeats: 6 });
+    const plan = regressions[0]?.example.plans.new as Plan;
+    expect([actionsOf(plan), plan.faults, plan.members.length]).toEqual([['ping'], [], 3]);
   });
 
-  it('spends few runs on a shared failure', async () => {
+  it('keeps the faults that a failure or a slowdown needs', async () => {
+    const needing =
+      (behaviour: Behaviour): Build =>
+      (_, plan) =>
+        plan.faults.length > 0 ? behaviour : {};
+    expect((await search(always(), needing({ fails: { a: 1 } }))).names).toEqual(['a']);
+    expect((await search(always(), needing({ slowdown: 2 }))).names).toEqual(['metric 0']);
+  });
+
+  it('blames a failure that both builds often have no more often than its level allows', async () => {
+    for (const rate of [0.3, 0.5, 0.7]) {
+      const [fails, searches] = [{ a: rate }, 400];
+      let blamed = 0;
+      for (let seed = 0; seed < searches; seed++)
+        blamed += (await search(always({ fails, noise: 0 }), always({ fails, noise: 0 }), { seeds: 1 }, seed)).names
+          .length;
+      expect(blamed).toBeLessThanOrEqual(FALSE_POSITIVE_RATE * searches * 0.5);
+    }
+  });
+
+  it('never expects a pair to increase the evidence if the builds are alike', () => {
+    const grid = Array.from({ length: 101 }, (_, step) => step / 100);
+    const means = grid.flatMap((q) =>
+      grid.map((rate) => (1 - q) * (q * newFailureFactor(true, rate) + (1 - q) * newFailureFactor(false, rate))),
+    );
+    expect(Math.max(...means)).toBeCloseTo(1, 9);
+  });
+
+  it('reports a side effect with its cause, unless it also occurs alone', async () => {
+    const both = always({ fails: { cause: 1, effect: 1 } });
+    expect(await search(always(), both, { all: true, seeds: 30 })).toMatchObject({
+      regressions: [{ name: 'cause', effects: ['effect'] }],
+      unconfirmed: [],
+    });
+    const alsoAlone = inEveryTenth({ fails: { effect: 1 } }, { fails: { cause: 1, effect: 1 } });
+    expect((await search(always(), alsoAlone, { all: true, seeds: 30 })).names).toEqual(['cause', 'effect']);
+  });
+
+  it.each<[string, Build, Partial<DifferentialOptions>, string | undefined]>([
+    ['few trials', always(), { seeds: 4 }, 'only 4 trials had a verdict, and a pass needs 20'],
+    ['a short time that the overtime makes up for', always(), { seeds: undefined, budgetMs: 4000 }, undefined],
+    ['a change that never ran', always(), { change: CHANGE, seeds: 30 }, 'no changed line ran in 30 trials'],
+    [
+      'one that seldom ran',
+      inEveryTenth({ reaches: true }),
+      { change: CHANGE, seeds: 20 },
+      'only 2 trials ran a changed line, and a pass needs 3',
+    ],
+    ['one that ran', inEveryTenth({ reaches: true }), { change: CHANGE, seeds: 30 }, undefined],
+    ['no executable change', always(), { change: { ...CHANGE, lines: [], guards: [] } }, undefined],
+    [
+      'a change outside the program',
+      always(),
+      { change: { ...CHANGE, guards: [] } },
+      'no changed line is a part of the simulated program',
+    ],
+  ])('weighs the evidence of %s', async (_, build, options, missingEvidence) => {
+    expect(await search(build, build, options)).toMatchObject({ missingEvidence, code: missingEvidence ? 2 : 0 });
+  });
+
+  it('fails on a message that the old build never logs, unless the change may have worded it', async () => {
+    const withWords = (words: string[]) =>
+      search(always(), always({ logs: 50, reaches: true }), { change: { ...CHANGE, words } });
+    expect((await withWords(['other'])).names).toEqual(['message']);
+    expect((await withWords(['message'])).code).toBe(0);
+  });
+
+  it('spends little on a shared failure, counted in pairs of the full plan', async () => {
     const behaviour = { fails: { known: 0.1 }, noise: 0 };
-    expect((await search(always(behaviour), always(behaviour))).counts.repeats).toBeLessThan(60);
+    expect((await search(always(behaviour), always(behaviour))).repeatCost).toBeLessThan(60);
   });
 
   it.each<[string, Build, Build, string]>([

@@ -1,74 +1,53 @@
-/** Searches for what a change broke: it runs each plan with both builds, and repeats suspect plans. The caller supplies threads and the clock. */
+/** Searches for what a change broke: it runs plans with both builds, and repeats suspect ones. The caller supplies threads and the clock. */
 
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import type { Plan } from '../../../harness/model/plan.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { CodeChange } from '../../go/services/change/code-change.ts';
 import type { ExploreOptions } from '../explore.ts';
-import { type Differences, PairComparer } from './differences.ts';
+import { type Difference, type Differences, PairComparer } from './differences.ts';
 import { alphaSpending } from './error-rates.ts';
-import { FailureRates, type Phase } from './failure-rates.ts';
+import { type Expectation, FailureRates, type Phase } from './failure-rates.ts';
+import { FailureRepeats } from './failure-repeats.ts';
 import { MetricTrends } from './metric-trends.ts';
-import { costOf, type Example, exampleOf, type Finding, type Pair, type PairTask, type RunOutcome } from './pair.ts';
+import { exampleOf, type Finding, type Pair, type PairTask, type PlanSource, planOf, type RunOutcome } from './pair.ts';
 import { PlanConfirmation } from './plan-confirmation.ts';
-import { type Simplification, Simplifier } from './simplifications.ts';
+import { type DifferentialResult, missingEvidenceIn, type PairCounts, type Regression } from './result.ts';
+import { clueAt, estimatedCost, smallerPlans } from './smaller-plans.ts';
+import { type SuspectPlan, SuspectPlans } from './suspect-plans.ts';
 
 export const DEFAULT_MIN_CHANGE = 0.1;
 /** No further suspect plan is taken up while those before have cost more than this fraction of the trials' cost. */
 const CONFIRMATION_FRACTION = 0.5;
+/** A confirmation takes a dozen pairs, so it waits until one costs no more than this fraction of the trials so far. */
+const MAX_SUSPECT_FRACTION = 0.2;
 /** Ranking suspects needs an estimate of the noise. */
 const TRIALS_BEFORE_CONFIRMATION = 4;
 /** After the budget, open suspicions are followed for half of it, or for this long if it is more. */
 const MIN_OVERTIME_MS = 30_000;
+/** A metric is confirmed on a smaller plan if that has at most this fraction of the cost, and at least this fraction of the effect. */
+const SMALLER = { cost: 0.6, effect: 0.5 };
 
 export interface DifferentialOptions
   extends Pick<ExploreOptions, 'seeds' | 'budgetMs' | 'elapsedMs' | 'all' | 'threads' | 'signal'> {
   /** The smallest relative change of a metric that counts. */
   readonly minChange: number;
-  /** Resolves to undefined if the trial has no plan. */
+  /** Undefined if the builds have no Go source. */
+  readonly change: CodeChange | undefined;
+  readonly plans: PlanSource;
+  /** Resolves to undefined if the task has no valid plan. */
   run(task: PairTask): Promise<Pair | undefined>;
   onProgress(counts: PairCounts, regressions: number): void;
 }
 
-export interface PairCounts {
-  /** Plans that both builds ran. */
-  trials: number;
-  /** Those of them with equal histories, with mixed versions, and in which a build had no verdict. */
-  equal: number;
-  mixed: number;
-  unknown: number;
-  /** Seeds that yielded no plan. */
-  impossible: number;
-  /** Pairs with further schedules. */
-  repeats: number;
-}
-
-export interface Regression extends Finding {
-  /** When it was confirmed. */
-  readonly afterTrials: number;
-  readonly afterMs: number;
-}
-
-export interface DifferentialResult {
-  readonly counts: PairCounts;
-  readonly regressions: readonly Regression[];
-  /** Failures that only the new build showed, but too rarely to rule out chance. */
-  readonly unconfirmed: readonly Finding[];
-  readonly shared: readonly Finding[];
-  /** Failures that only the old build showed. */
-  readonly oldOnly: readonly Finding[];
-  readonly improvements: readonly Finding[];
-}
-
-export function differentialExitCode({ counts, regressions }: DifferentialResult, interrupted = false): number {
-  return exitCodeFor({
-    interrupted,
-    invalid: regressions.some(({ failure }) => failure !== undefined),
-    failed: regressions.length > 0,
-    unknown: counts.unknown === counts.trials,
-  });
-}
-
 export async function differentialSearch(options: DifferentialOptions): Promise<DifferentialResult> {
   const search = new Search(options);
+  const { change } = options;
+  // No run could tell the builds apart.
+  if (change?.guards?.length === 0) {
+    const missingEvidence =
+      change.lines.length === 0 ? undefined : 'no changed line is a part of the simulated program';
+    return { ...search.result(), missingEvidence };
+  }
   const aborted = new Promise((resolve) => options.signal.addEventListener('abort', resolve, { once: true }));
   await Promise.race([Promise.all(Array.from({ length: options.threads }, () => search.work())), aborted]);
   return search.result();
@@ -76,62 +55,92 @@ export async function differentialSearch(options: DifferentialOptions): Promise<
 
 type Purpose = 'trials' | 'failures' | 'suspects';
 
+interface ComparedPair {
+  readonly pair: Pair;
+  readonly differences: Differences;
+}
+
 class Search {
   readonly #options: DifferentialOptions;
   readonly #comparer: PairComparer;
-  readonly #failures = new FailureRates();
+  readonly #regressions = new Map<string, Regression>();
+  readonly #failures = new FailureRates((name) => this.#regressions.has(name));
+  readonly #repeats = new Map<string, FailureRepeats>();
   readonly #trends = new MetricTrends();
   readonly #suspects = new SuspectPlans(this.#trends);
-  readonly #simplifiers = new Map<string, Simplifier>();
-  readonly #regressions = new Map<string, Regression>();
-  readonly #counts: PairCounts = { trials: 0, equal: 0, mixed: 0, unknown: 0, impossible: 0, repeats: 0 };
+  readonly #nextPlanLevel = alphaSpending('onePlan');
+  readonly #changedBlocks: readonly number[];
+  readonly #counts: PairCounts;
   /** The last schedule of each trial that has started. */
   readonly #schedules: number[] = [];
   readonly #costs: Record<Purpose, number> = { trials: 0, failures: 0, suspects: 0 };
 
   constructor(options: DifferentialOptions) {
+    const { lines = [], words } = options.change ?? {};
     this.#options = options;
-    this.#comparer = new PairComparer(options.minChange);
+    this.#comparer = new PairComparer(options.minChange, words);
+    this.#changedBlocks = lines.flatMap(({ blocks }) => blocks);
+    const reached = lines.length === 0 ? undefined : 0;
+    this.#counts = { trials: 0, reached, newOnly: 0, equal: 0, mixed: 0, unknown: 0, impossible: 0, repeats: 0 };
   }
 
   /** Keeps one thread busy until nothing is left to do. */
   async work(): Promise<void> {
-    const isDecided = (name: string): boolean => this.#regressions.has(name);
     while (!this.#mustStop()) {
       const phase = this.#phase();
-      const repeated = this.#failures.takeRepeat(isDecided, phase);
+      const repeated = this.#failures.takeRepeat(phase);
       if (repeated !== undefined) {
-        await this.#repeat(repeated.trial, repeated.failure);
+        await this.#repeat(repeated.name, repeated.first);
         continue;
       }
       if (phase === 'overdue') return;
       const mayConfirm =
         (phase === 'ending' || this.#counts.trials >= TRIALS_BEFORE_CONFIRMATION) &&
         this.#costs.suspects <= this.#costs.trials * CONFIRMATION_FRACTION;
-      const confirmation = mayConfirm ? this.#suspects.take(isDecided) : undefined;
-      if (confirmation !== undefined) await this.#confirm(confirmation);
-      else if (phase === 'ending') return;
-      else await this.#runPair(this.#schedules.length, 'trials');
+      const maxCost = phase === 'ending' ? Infinity : this.#costs.trials * MAX_SUSPECT_FRACTION;
+      const suspect = mayConfirm ? this.#suspects.take(this.#isSettled, maxCost) : undefined;
+      if (suspect !== undefined) await this.#examine(suspect);
+      else if (phase === 'searching' || this.#lacksTrials()) await this.#runTrial();
+      else return;
     }
   }
 
   result(): DifferentialResult {
-    const others = this.#failures.all.filter(({ name }) => !this.#regressions.has(name));
+    const failures = this.#failures.all.filter(({ name }) => !this.#regressions.has(name));
+    const effectsOf = (cause: string) => failures.filter(({ name }) => this.#failures.causeOf(name) === cause);
+    const regressions = [...this.#regressions.values()].map((regression) => {
+      const effects = effectsOf(regression.name).map(({ name }) => name);
+      return effects.length === 0 ? regression : { ...regression, effects };
+    });
+    const isEffect = (name: string): boolean => this.#regressions.has(this.#failures.causeOf(name) ?? '');
     return {
       counts: { ...this.#counts },
-      regressions: [...this.#regressions.values()],
-      unconfirmed: others.filter((each) => each.old === 0),
-      shared: others.filter((each) => each.old > 0 && each.new > 0),
-      oldOnly: others.filter((each) => each.new === 0),
+      regressions,
+      unconfirmed: failures.filter((each) => each.old === 0 && !isEffect(each.name)),
+      shared: failures.filter((each) => each.old > 0 && each.new > 0),
+      oldOnly: failures.filter((each) => each.new === 0),
       improvements: [...this.#trends.improvements.values()],
+      missingEvidence: missingEvidenceIn(this.#counts),
     };
   }
 
   #phase(): Phase {
-    const { seeds = Infinity, budgetMs = Infinity, elapsedMs } = this.#options;
-    const started = this.#schedules.length;
-    if (started === 0 || (started < seeds && elapsedMs() < budgetMs)) return 'searching';
+    const { budgetMs = Infinity, elapsedMs } = this.#options;
+    if (this.#schedules.length === 0 || (this.#hasSeeds() && elapsedMs() < budgetMs)) return 'searching';
     return elapsedMs() < budgetMs + Math.max(MIN_OVERTIME_MS, budgetMs / 2) ? 'ending' : 'overdue';
+  }
+
+  /** A plan that was discarded does not count, unless as many were discarded as were asked for. */
+  #hasSeeds(): boolean {
+    const { seeds = Infinity } = this.#options;
+    return this.#schedules.length - Math.min(seeds, this.#counts.impossible) < seeds;
+  }
+
+  /** A few more trials would turn `unknown` into a result. */
+  #lacksTrials(): boolean {
+    const { reached, trials, unknown } = this.#counts;
+    const isHopeless = reached === 0 || unknown === trials || this.#regressions.size > 0;
+    return this.#hasSeeds() && !isHopeless && missingEvidenceIn(this.#counts) !== undefined;
   }
 
   #mustStop(): boolean {
@@ -139,96 +148,121 @@ class Search {
     return signal.aborted || (!all && this.#regressions.size > 0);
   }
 
-  async #confirm(confirmation: PlanConfirmation): Promise<void> {
-    while (!confirmation.isOver && !this.#mustStop()) {
-      this.#report(confirmation.add(await this.#runPair(confirmation.example.trial, 'suspects')));
+  async #runTrial(): Promise<void> {
+    const { recipe, end } = this.#options.plans.next();
+    const compared = await this.#run({ trial: this.#schedules.length, recipe }, 'trials');
+    end(compared?.pair);
+    if (compared === undefined) return;
+    const { pair, differences } = compared;
+    const counts = this.#counts;
+    const isEqual = pair.divergesAtMs === undefined;
+    counts.trials++;
+    if (counts.reached !== undefined)
+      counts.reached += Number(this.#changedBlocks.some((one) => pair.reached.has(one)));
+    counts.newOnly += Number(pair.isNewOnly);
+    counts.equal += Number(isEqual && !pair.isNewOnly);
+    counts.mixed += Number(pair.isMixed);
+    counts.unknown += Number(isUnknown(pair.old) || isUnknown(pair.new));
+    // Logs are not in the history.
+    if (!isEqual || [...differences.values()].some(({ sign }) => sign !== 0)) {
+      this.#report(this.#trends.add(pair, differences));
+      this.#suspects.add(pair, differences);
     }
+    this.#count(compared);
   }
 
-  async #repeat(trial: number, failure: string): Promise<void> {
-    const simplifier = entryOf(this.#simplifiers, `${trial} ${failure}`, () => new Simplifier());
-    const attempt = simplifier.next();
-    const differences = await this.#runPair(trial, 'failures', { failure, steps: attempt.steps });
-    const hasRecurred = differences.get(failure)?.sign === 1;
-    simplifier.add(attempt, hasRecurred);
-    if (attempt.isTentative && !hasRecurred) this.#failures.discountPair(trial);
+  /** A plan that has not shown the failure yet is only probed: the old build runs if the new one fails, and that is no evidence. */
+  async #repeat(name: string, first: Pair): Promise<void> {
+    const { trial } = first;
+    const repeats = entryOf(
+      this.#repeats,
+      `${trial} ${name}`,
+      () => new FailureRepeats(planOf(first), smallerFor(name, first)),
+    );
+    const { plan, rate, end } = repeats.next();
+    const isRelative = first.new.failures.get(name)?.isRelative === true;
+    const expected = rate === undefined || isRelative ? undefined : { name, rate };
+    const mode = expected ? { isIndependent: true } : rate === undefined && !isRelative ? { probesFor: name } : {};
+    const compared = await this.#run({ trial, recipe: { type: 'given', plan }, ...mode }, 'failures');
+    const sign = compared?.differences.get(name)?.sign;
+    end(compared && sign === 1);
+    if (compared === undefined) return;
+    if (rate === undefined && sign === 1) this.#failures.setExample(name, compared.pair);
+    if (rate !== undefined || sign === 0 || sign === -1) this.#count(compared, expected);
+  }
+
+  /** Tests a suspect on each smaller plan that shows it, and later on its own. */
+  async #examine({ pair, worse, isMinimal }: SuspectPlan): Promise<void> {
+    if (isMinimal) return this.#confirm(pair, worse);
+    const [name, { logRatio, failure }] = [...worse][0] as [string, Difference];
+    const maxCost = SMALLER.cost * estimatedCost(planOf(pair));
+    // A known failure that is no more frequent overall will hardly recur, which one more pair shows.
+    const plans = failure === undefined || this.#failures.isMoreFrequent(name) ? smallerFor(name, pair) : [];
+    for (const plan of plans.filter((each) => estimatedCost(each) <= maxCost)) {
+      const smaller = await this.#runAgain(pair.trial, plan);
+      const shown = smaller?.differences.get(name);
+      if (smaller && shown?.sign === 1 && shown.logRatio >= SMALLER.effect * logRatio)
+        await this.#confirm(smaller.pair, new Map([[name, shown]]));
+      if (this.#regressions.has(name) || this.#mustStop()) return;
+    }
+    this.#suspects.add(pair, worse, true);
+  }
+
+  async #confirm(pair: Pair, suspects: Differences): Promise<void> {
+    const confirmation = new PlanConfirmation(exampleOf(pair), suspects, this.#nextPlanLevel());
+    while (!confirmation.isOver && !this.#mustStop())
+      this.#report(confirmation.add((await this.#runAgain(pair.trial, planOf(pair)))?.differences ?? new Map()));
+  }
+
+  async #runAgain(trial: number, plan: Plan): Promise<ComparedPair | undefined> {
+    const compared = await this.#run({ trial, recipe: { type: 'given', plan } }, 'suspects');
+    if (compared !== undefined) this.#count(compared);
+    return compared;
   }
 
   /** Runs the trial's next schedule. */
-  async #runPair(trial: number, purpose: Purpose, simplification?: Simplification): Promise<Differences> {
-    const schedule = (this.#schedules[trial] ?? -1) + 1;
-    this.#schedules[trial] = schedule;
-    const pair = await this.#options.run({ trial, schedule, simplification });
+  async #run(task: Omit<PairTask, 'schedule'>, purpose: Purpose): Promise<ComparedPair | undefined> {
+    const schedule = (this.#schedules[task.trial] ?? -1) + 1;
+    this.#schedules[task.trial] = schedule;
+    const pair = await this.#options.run({ ...task, schedule });
     if (pair === undefined) {
-      this.#counts.impossible++;
-      return new Map();
+      if (schedule === 0) this.#counts.impossible++;
+      return undefined;
     }
-    this.#costs[purpose] += costOf(pair);
-    const differences = this.#comparer.compare(pair);
-    if (schedule === 0) this.#screen(pair, differences);
-    else this.#counts.repeats++;
-    this.#report(this.#failures.add(pair, differences));
+    this.#costs[purpose] += pair.cost;
+    if (schedule > 0) this.#counts.repeats++;
+    return { pair, differences: this.#comparer.compare(pair) };
+  }
+
+  #count({ pair, differences }: ComparedPair, expected?: Expectation): void {
+    this.#report(this.#failures.add(pair, differences, expected));
     this.#options.onProgress(this.#counts, this.#regressions.size);
-    return differences;
   }
 
-  #screen(pair: Pair, differences: Differences): void {
-    const isEqual = pair.old.historyHash === pair.new.historyHash;
-    this.#counts.trials++;
-    this.#counts.equal += Number(isEqual);
-    this.#counts.mixed += Number(pair.isMixed);
-    this.#counts.unknown += Number(isUnknown(pair.old) || isUnknown(pair.new));
-    // Logs are not in the history.
-    if (isEqual && [...differences.values()].every(({ sign }) => sign === 0)) return;
-    this.#report(this.#trends.add(pair, differences));
-    this.#suspects.add(pair, differences);
-  }
-
+  /** Metrics that one pair confirms together are one finding, under the most specific title. */
   #report(findings: readonly Finding[]): void {
     const when = { afterTrials: this.#counts.trials, afterMs: Math.round(this.#options.elapsedMs()) };
-    for (const finding of findings)
-      if (!this.#regressions.has(finding.name)) this.#regressions.set(finding.name, { ...finding, ...when });
+    const fresh = new Map(findings.filter(({ name }) => !this.#isSettled(name)).map((each) => [each.name, each]));
+    const metrics = [...fresh.values()].filter(({ failure }) => failure === undefined);
+    const [, ...effects] = metrics.map(({ name }) => name).sort((a, b) => b.length - a.length);
+    for (const [name, finding] of fresh) {
+      const isMain = finding.failure === undefined && effects.length > 0;
+      if (!effects.includes(name)) this.#regressions.set(name, { ...finding, ...when, ...(isMain && { effects }) });
+    }
   }
+
+  readonly #isSettled = (name: string): boolean =>
+    this.#regressions.has(name) ||
+    this.#failures.causeOf(name) !== undefined ||
+    [...this.#regressions.values()].some(({ effects }) => effects?.includes(name));
+}
+
+/** The cause of a failure is sought at its own time, and that of anything else where the histories part. */
+function smallerFor(name: string, pair: Pair): Plan[] {
+  const atMs = pair.new.failures.get(name)?.atMs ?? Infinity;
+  const [own, first] = [clueAt(pair.new, atMs), clueAt(pair.new, pair.divergesAtMs ?? atMs)];
+  return smallerPlans(planOf(pair), name, { atMs, actions: [...own.actions, ...first.actions] });
 }
 
 const isUnknown = ({ failures }: RunOutcome): boolean =>
   failures.size > 0 && [...failures.values()].every(({ verdict }) => verdict === 'unknown');
-
-const MAX_PLANS = 40;
-const SUSPECTS_PER_PLAN = 4;
-
-/**
- * The trials in whose first pair the new build was worse. Once histories differ most pairs are, in some metric, so they have to be
- * ranked.
- */
-class SuspectPlans {
-  readonly #trends: MetricTrends;
-  readonly #nextLevel = alphaSpending('onePlan');
-  #plans: { readonly example: Example; readonly cost: number; readonly worse: Differences }[] = [];
-
-  constructor(trends: MetricTrends) {
-    this.#trends = trends;
-  }
-
-  add(pair: Pair, differences: Differences): void {
-    const worse = new Map([...differences].filter(([, { sign }]) => sign > 0));
-    if (worse.size > 0) this.#plans.push({ example: exampleOf(pair), cost: costOf(pair), worse });
-  }
-
-  /** Removes the plan that is most suspect for its cost, and returns its test. */
-  take(isDecided: (name: string) => boolean): PlanConfirmation | undefined {
-    const ranked = this.#plans.flatMap((plan) => {
-      const suspects = [...plan.worse]
-        .filter(([name]) => !isDecided(name))
-        .map((entry) => ({ entry, score: this.#trends.suspicion(plan.example, ...entry) }))
-        .sort((a, b) => b.score - a.score)
-        .slice(0, SUSPECTS_PER_PLAN);
-      return suspects[0] === undefined ? [] : [{ plan, suspects, score: suspects[0].score - Math.log(plan.cost) }];
-    });
-    const [first, ...others] = ranked.sort((a, b) => b.score - a.score);
-    this.#plans = others.slice(0, MAX_PLANS).map(({ plan }) => plan);
-    if (first === undefined) return undefined;
-    const suspects = new Map(first.suspects.map(({ entry }) => entry));
-    return new PlanConfirmation(first.plan.example, suspects, this.#nextLevel());
-  }
-}

@@ -32,3 +32,13 @@ export function sequentialSignP(worse: number, better: number, chance: number): 
   const ratioOf = (p: number) => Math.exp(worse * Math.log(p / chance) + better * Math.log((1 - p) / (1 - chance)));
   return Math.min(1, ALTERNATIVES.length / ALTERNATIVES.reduce((sum, p) => sum + ratioOf(p), 0));
 }
+
+/**
+ * The factor by which a pair changes the e-value of a failure that the old build has never had. `rate` is the probability with which it was
+ * expected; it must be 0 unless the two runs have independent schedules. If both builds fail with any one probability q, then the factor's
+ * mean is (1 - q)(q 2(1 + t) + (1 - q)(1 - t²)) ≤ 1, since a failure of the old build ends the test. This t grows the e-value fastest.
+ */
+export function newFailureFactor(hasFailed: boolean, rate: number): number {
+  const t = rate / (2 - rate);
+  return hasFailed ? 2 * (1 + t) : 1 - t ** 2;
+}

@@ -2,9 +2,10 @@
  * Compares how often the builds show each failure, over all pairs. If they are alike, a failure in one run of a pair is as likely on either
  * side, whichever plan was chosen and why. So the plans that showed it can be repeated until the test decides.
  */
-import { DifferenceSums, type Differences } from './differences.ts';
-import { alphaSpending, sequentialSignP } from './error-rates.ts';
+import { type Difference, DifferenceSums, type Differences } from './differences.ts';
+import { alphaSpending, newFailureFactor, sequentialSignP } from './error-rates.ts';
 import { ALL_PLANS, type Example, exampleOf, type Finding, type Pair, type RunFailure } from './pair.ts';
+import { NO_CRASH } from './run-failures.ts';
 
 /** A failure that the old build has too must be more than this many times as frequent. */
 const RATE_RATIO = 2;
@@ -20,70 +21,96 @@ const CLEAR_LEAD = 3;
 /** `ending`: no further trial starts. `overdue`: only confirmations that need few more runs continue. */
 export type Phase = 'searching' | 'ending' | 'overdue';
 
+/** A failure that a pair with independent schedules was run for, and the rate that was expected of it beforehand. */
+export interface Expectation {
+  readonly name: string;
+  readonly rate: number;
+}
+
 interface FailureRecord {
   failure: RunFailure;
   example: Example;
   readonly sums: DifferenceSums;
-  /** By trial, the pairs in which only the new build had it. */
-  readonly hits: Map<number, number>;
+  /** By trial, the pairs in which only the new build had it, and the first of them. */
+  readonly hits: Map<number, { readonly first: Pair; count: number }>;
   /** The significance levels for "only the new build has it" and "it is more frequent". */
   readonly levels: { readonly isNew: number; readonly rate: number };
+  /** The e-value of "only the new build has it". Undefined before the first occurrence, which raises the suspicion and so is no evidence. */
+  evidence: number | undefined;
+  /** The failures that preceded it in every run that only the new build had it in. */
+  precededBy: readonly string[] | undefined;
 }
 
 export class FailureRates {
   readonly #records = new Map<string, FailureRecord>();
   readonly #pairsByTrial = new Map<number, number>();
   readonly #nextLevel = { isNew: alphaSpending('newFailure'), rate: alphaSpending('failureRate') };
+  readonly #isDecided: (name: string) => boolean;
   #pairs = 0;
   #repeats = 0;
 
+  constructor(isDecided: (name: string) => boolean) {
+    this.#isDecided = isDecided;
+  }
+
   /** Returns the failures of this pair that are now shown to be regressions. */
-  add(pair: Pair, differences: Differences): Finding[] {
+  add(pair: Pair, differences: Differences, expected?: Expectation): Finding[] {
     this.#pairs++;
     this.#pairsByTrial.set(pair.trial, (this.#pairsByTrial.get(pair.trial) ?? 0) + 1);
-    return [...differences].flatMap(([name, difference]) => {
-      const { failure, sign } = difference;
-      if (failure === undefined) return [];
-      const record: FailureRecord = this.#records.get(name) ?? {
-        failure,
-        example: exampleOf(pair),
-        sums: new DifferenceSums(),
-        hits: new Map(),
-        levels: { isNew: sign > 0 ? this.#nextLevel.isNew() : 0, rate: this.#nextLevel.rate() },
-      };
-      this.#records.set(name, record);
-      record.sums.add(difference);
-      if (sign <= 0) return [];
-      if (record.hits.size === 0) Object.assign(record, { failure, example: exampleOf(pair) });
-      record.hits.set(pair.trial, (record.hits.get(pair.trial) ?? 0) + 1);
-      return isRegression(record) ? [this.#finding(name, record)] : [];
+    for (const [name, difference] of differences)
+      if (difference.failure !== undefined) this.#recordOf(name, difference, pair).sums.add(difference);
+    const missed = expected && differences.get(expected.name)?.sign !== 1 && this.#records.get(expected.name);
+    if (missed && missed.evidence !== undefined) missed.evidence *= newFailureFactor(false, expected.rate);
+    const hits = [...pair.new.failures].filter(([name]) => differences.get(name)?.sign === 1);
+    return hits.flatMap(([name, failure], index) => {
+      const record = this.#records.get(name) as FailureRecord;
+      const factor = newFailureFactor(true, expected?.name === name ? expected.rate : 0);
+      record.evidence = record.evidence === undefined ? 1 : record.evidence * factor;
+      const earlier = failure.property === NO_CRASH ? [] : hits.slice(0, index).map(([other]) => other);
+      record.precededBy = earlier.filter((other) => record.precededBy?.includes(other) ?? true);
+      if (record.hits.size === 0) this.setExample(name, pair);
+      const { first = pair, count = 0 } = record.hits.get(pair.trial) ?? {};
+      record.hits.set(pair.trial, { first, count: count + 1 });
+      return isRegression(record) && this.causeOf(name) === undefined ? [this.#finding(name, record)] : [];
     });
   }
 
-  /** Returns a trial to repeat now. A rare failure's share of the search doubles with each occurrence. */
-  takeRepeat(isDecided: (name: string) => boolean, phase: Phase): { trial: number; failure: string } | undefined {
-    let best: { trial: number; failure: string; priority: number } | undefined;
+  /** Only the new build has the failure in this pair. */
+  setExample(name: string, pair: Pair): void {
+    const record = this.#records.get(name);
+    if (record !== undefined) Object.assign(record, { failure: pair.new.failures.get(name), example: exampleOf(pair) });
+  }
+
+  /** Returns the new failure without which this one has never occurred, if there is one. It then stands for both. */
+  causeOf(name: string): string | undefined {
+    const { precededBy = [] } = this.#records.get(name) ?? {};
+    return precededBy.find((other) => this.#isDecided(other) || this.#records.get(other)?.sums.old === 0);
+  }
+
+  /** Returns a failure to repeat now, and a pair that showed it. A rare failure's share of the search doubles with each occurrence. */
+  takeRepeat(phase: Phase): { readonly name: string; readonly first: Pair } | undefined {
+    let best: { name: string; first: Pair; priority: number } | undefined;
     for (const [name, { sums, hits }] of this.#records) {
       const lead = sums.new - OLD_WEIGHT * sums.old;
-      if (lead <= 0 || isDecided(name)) continue;
+      if (lead <= 0 || this.#isDecided(name) || this.causeOf(name) !== undefined) continue;
       const hasBudget =
         phase === 'searching'
           ? this.#repeats < this.#pairsByTrial.size * 2 ** (lead - 2)
           : phase === 'ending' && lead >= CLEAR_LEAD;
-      for (const [trial, count] of hits) {
+      for (const [trial, { first, count }] of hits) {
         const rate = count / (this.#pairsByTrial.get(trial) ?? 1);
         const priority = rate * lead;
         if (rate > (hasBudget ? TOO_RARE : FREQUENT) && priority > (best?.priority ?? 0))
-          best = { trial, failure: name, priority };
+          best = { name, first, priority };
       }
     }
     if (best !== undefined) this.#repeats++;
     return best;
   }
 
-  /** A pair of this trial lacked a part of the plan, so it must not lower the rate at which the plan fails. */
-  discountPair(trial: number): void {
-    this.#pairsByTrial.set(trial, (this.#pairsByTrial.get(trial) ?? 1) - 1);
+  isMoreFrequent(name: string): boolean {
+    const { worse = 0, better = 0 } = this.#records.get(name)?.sums ?? {};
+    return worse > RATE_RATIO * better;
   }
 
   /** Every failure that a build has shown. */
@@ -91,14 +118,27 @@ export class FailureRates {
     return [...this.#records].map(([name, record]) => this.#finding(name, record));
   }
 
+  #recordOf(name: string, { failure, sign }: Difference, pair: Pair): FailureRecord {
+    const record = this.#records.get(name) ?? {
+      failure: failure as RunFailure,
+      example: exampleOf(pair),
+      sums: new DifferenceSums(),
+      hits: new Map(),
+      levels: { isNew: sign > 0 ? this.#nextLevel.isNew() : 0, rate: this.#nextLevel.rate() },
+      evidence: undefined,
+      precededBy: undefined,
+    };
+    this.#records.set(name, record);
+    return record;
+  }
+
   #finding(name: string, { failure, example, sums }: FailureRecord): Finding {
     return { name, failure, unit: 'runs', old: sums.old, new: sums.new, pairs: this.#pairs, scope: ALL_PLANS, example };
   }
 }
 
-function isRegression({ sums, levels }: FailureRecord): boolean {
-  // The first occurrence raised the suspicion, and so is no evidence.
-  if (sums.old === 0) return 0.5 ** (sums.new - 1) <= levels.isNew;
+function isRegression({ sums, levels, evidence = 1 }: FailureRecord): boolean {
+  if (sums.old === 0) return evidence * levels.isNew >= 1;
   const p = sequentialSignP(sums.worse, sums.better, RATE_RATIO / (RATE_RATIO + 1));
   return sums.new > RATE_RATIO * sums.old && p <= levels.rate;
 }

@@ -21,6 +21,19 @@ export function templateOf(text: string): string {
 /** Go numbers the closures of a function, so adding one renames the others. */
 export const withoutClosures = (name: string): string => name.replace(/\.(func|gowrap|deferwrap)\d+(\.\d+)*/g, '');
 
+interface Panic {
+  readonly message: string;
+  frame?: string | undefined;
+  isComplete?: boolean;
+}
+
+/** A deferred function that panics again is on top of the stack. The original panic is the lowest one of that goroutine. */
+function readFrame(panic: Panic, line: string): void {
+  if (line.startsWith('panic(')) panic.frame = undefined;
+  else if (line === '') panic.isComplete = panic.frame !== undefined;
+  else panic.frame ??= OWN_FRAME.exec(line)?.[1];
+}
+
 export interface LogCounts {
   readonly lines: number;
   readonly errors: number;
@@ -31,7 +44,7 @@ export interface LogCounts {
 export class MemberLogs {
   readonly #counts = { lines: 0, errors: 0, warnings: new Map<string, number>() };
   readonly #unfinished = new Map<string, string>();
-  readonly #panics = new Map<string, { readonly message: string; frame?: string | undefined }>();
+  readonly #panics = new Map<string, Panic>();
 
   write(member: string, text: string): void {
     const lines = `${this.#unfinished.get(member) ?? ''}${text}`
@@ -57,7 +70,7 @@ export class MemberLogs {
     this.#counts.lines++;
     const panic = this.#panics.get(member);
     if (PANIC.test(line)) this.#panics.set(member, { message: templateOf(line) });
-    else if (panic !== undefined) panic.frame ??= OWN_FRAME.exec(line)?.[1];
+    else if (panic !== undefined && !panic.isComplete) readFrame(panic, line);
     const level = LEVEL.exec(line)?.[1]?.toLowerCase();
     if (level === undefined) return;
     if (level === 'err') this.#counts.errors++;

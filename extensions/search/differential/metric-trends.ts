@@ -31,7 +31,14 @@ export class MetricTrends {
         trend.sums.add(difference);
         trend.squares += Math.min(0, difference.logRatio) ** 2;
         if (difference.failure !== undefined || !hasChanged(trend, difference.sign)) continue;
-        const finding = { name, unit: difference.unit, ...trend.sums.means, scope, example: exampleOf(pair) };
+        const finding = {
+          name,
+          unit: difference.unit,
+          error: difference.error,
+          ...trend.sums.means,
+          scope,
+          example: exampleOf(pair),
+        };
         if (difference.sign > 0) regressions.push(finding);
         else if (scope === ALL_PLANS || !this.improvements.has(name)) this.improvements.set(name, finding);
       }

@@ -37,7 +37,7 @@ export class PlanConfirmation {
     this.#pairs++;
     return [...this.#suspects].flatMap(([name, suspect]) => {
       const { first, fresh, sums } = suspect;
-      const { failure, unit } = first;
+      const { failure, unit, error } = first;
       const difference = differences.get(name) ?? (failure && { ...first, new: 0, sign: 0 });
       if (difference !== undefined) {
         fresh.push(difference);
@@ -47,7 +47,9 @@ export class PlanConfirmation {
       if (isConfirmed || sums.worse - sums.better <= FUTILITY * this.#pairs) this.#suspects.delete(name);
       if (!isConfirmed) return [];
       const values = { ...sums.means, ...(failure && { failure, old: sums.old, new: sums.new }) };
-      return [{ name, unit, ...values, scope: `the plan of trial ${this.example.trial}`, example: this.example }];
+      return [
+        { name, unit, error, ...values, scope: `the plan of trial ${this.example.trial}`, example: this.example },
+      ];
     });
   }
 

@@ -1,5 +1,6 @@
 /** The failures of one run, by signatures that are fine enough that a known failure hides no other, and that survive edits of the code. */
 import { describeExitReason, parseExitReason } from '../../../harness/model/exit-reason.ts';
+import { causesFirst } from '../../../harness/model/harm.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp } from '../../../harness/util/format.ts';
@@ -8,7 +9,7 @@ import { violatedProperties } from '../trial.ts';
 import { type MemberLogs, templateOf, withoutClosures } from './member-logs.ts';
 import type { RunFailure } from './pair.ts';
 
-const NO_CRASH = 'no-crash';
+export const NO_CRASH = 'no-crash';
 
 type Entry = readonly [signature: string, failure: RunFailure];
 
@@ -30,12 +31,12 @@ export class RunFailures {
     if ((!isUnexpected && cause !== 'timeout') || cause === 'downed') return;
     const summary = `${line.member} crashed at ${formatTimestamp(line.time)}: ${describeExitReason(line.reason ?? '')}`;
     const signature = `${NO_CRASH}: ${panic ?? templateOf(describeExitReason(detail))}`;
-    this.#crashes.push([signature, { verdict: 'invalid', property: NO_CRASH, summary }]);
+    this.#crashes.push([signature, { verdict: 'invalid', property: NO_CRASH, summary, atMs: line.time / 1e6 }]);
   }
 
   /** Crashes come first, since other failures follow from them. */
   end(properties: readonly PropertyResult[]): Map<string, RunFailure> {
-    const violated = violatedProperties(properties);
+    const violated = violatedProperties(causesFirst(properties));
     const crashes = violated.some(({ name }) => name === NO_CRASH) ? this.#crashes : [];
     const others = violated.filter(({ name }) => name !== NO_CRASH || crashes.length === 0).flatMap(violationsOf);
     const undecided = undecidedProperties(properties).map((result): Entry => {
@@ -52,7 +53,9 @@ export function violationsOf(result: PropertyResult): Entry[] {
   const forms = result.forms?.length ? result.forms : [{ form: undefined, witness: result.witness }];
   return forms.flatMap(({ form, witness }) => {
     const kind = form === undefined ? property : `${property} (${form})`;
-    const failure = { verdict: 'invalid', property, summary: witness?.summary ?? result.reason } as const;
+    const times = (witness?.lines ?? []).flatMap((line) => (line as { readonly time?: number } | null)?.time ?? []);
+    const atMs = times.length === 0 ? undefined : Math.max(...times) / 1e6;
+    const failure = { verdict: 'invalid', property, summary: witness?.summary ?? result.reason, atMs } as const;
     const signatures = causes.length === 0 ? [kind] : causes.map((cause) => `${kind}: ${withoutClosures(cause)}`);
     return signatures.map((signature): Entry => [signature, failure]);
   });

@@ -9,7 +9,7 @@ import { readMetric } from '../../../harness/model/measurements.ts';
 import { excusedViolations } from '../../../harness/model/verdict-display.ts';
 import type { TrialResult } from '../trial.ts';
 import type { LogCounts, MemberLogs } from './member-logs.ts';
-import type { Measure } from './pair.ts';
+import type { Measure, RunOutcome } from './pair.ts';
 
 type Scale = Omit<Measure, 'value'>;
 
@@ -56,6 +56,7 @@ const LEAST: Readonly<Record<string, number>> = {
 export class RunMeasures {
   readonly #logs: MemberLogs;
   readonly #sums = new Map<string, { readonly scale: Scale; sum: number; samples: number }>();
+  readonly #endedAt = new Map<number, number>();
   /** When each member last started, and when it was told to leave or stop since, ns. */
   readonly #startedAt = new Map<string, number>();
   readonly #endingAt = new Map<string, number>();
@@ -75,7 +76,7 @@ export class RunMeasures {
     else if (line.type === 'fault') this.#errorsBeforeFaults ??= this.#logs.snapshot().errors;
     else if (line.type === 'phase' && line.phase === 'heal') this.#logsAtHeal = this.#logs.snapshot();
     else if ((line.type === 'fail' || line.type === 'info') && line.error !== MEMBER_DOWN)
-      this.#add(`failed ${line.f} operations`, EVENTS, 1);
+      this.#add(`failed ${line.f} operations`, { ...EVENTS, error: line.error }, 1);
     else if (line.type === 'traffic' && this.#logsAtHeal === undefined) {
       for (const [kind, [messages, bytes]] of Object.entries(line.sent)) {
         this.#add('bytes sent', BYTES, bytes);
@@ -84,6 +85,12 @@ export class RunMeasures {
         this.#add(`messages of ${kind}`, MESSAGES, messages);
       }
     }
+  }
+
+  get calls(): RunOutcome['calls'] {
+    return [...this.#calls].map(([id, { action, time }]) => {
+      return { action, fromMs: time / 1e6, untilMs: (this.#endedAt.get(id) ?? Infinity) / 1e6 };
+    });
   }
 
   end(result: TrialResult): Map<string, Measure> {
@@ -139,8 +146,9 @@ export class RunMeasures {
       if (send !== undefined && send.member !== line.member) send.arrivedAt ??= line.time;
     } else if (line.kind === 'return') {
       const { action, time } = this.#calls.get(line.call) ?? {};
+      this.#endedAt.set(line.call, line.time);
       if (line.outcome === 'ok') this.#addTime(`duration of ${action}`, CALL_TIME, time, line.time);
-      else this.#add(`failed or rejected calls of ${action}`, EVENTS, 1);
+      else this.#add(`failed or rejected calls of ${action}`, { ...EVENTS, error: line.error }, 1);
     }
   }
 

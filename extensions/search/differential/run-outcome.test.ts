@@ -4,9 +4,9 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import { firstVersionOf, versionSetBy } from '../../../harness/model/upgrade.ts';
 import { emptyCoverage } from '../coverage.ts';
 import { MemberLogs } from './member-logs.ts';
+import { withMixedVersions, withOneBuild } from './mixed-versions.ts';
 import { RunFailures } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
-import { withMixedVersions } from './run-pair.ts';
 
 const INVALID = { verdict: 'invalid', reason: '', judged: 1, violations: 1 } as const;
 
@@ -29,6 +29,19 @@ it('tells panics apart by their function, and not by member, index, closure or l
   ]);
 });
 
+it('attributes a panic that a deferred function repeats to where it began', () => {
+  const logs = new MemberLogs();
+  const frames = [
+    'main.checked.func1.1()',
+    'panic({0x1, 0x2})',
+    'example.org/list.decode(0x1)',
+    'main.checked.func1()',
+  ];
+  const other = ['', 'goroutine 8 [running]:', 'panic({0x1})', 'example.org/list.other()'];
+  logs.write('n1', `${['panic: bad [recovered]', '', 'goroutine 7 [running]:', ...frames, ...other].join('\n')}\n`);
+  expect(logs.takePanic('n1')).toBe('panic: bad [recovered] in list.decode');
+});
+
 it('counts traffic and warnings until the heal, and calls and leaves throughout', () => {
   const logs = new MemberLogs();
   const measures = new RunMeasures(logs);
@@ -39,7 +52,7 @@ it('counts traffic and warnings until the heal, and calls and leaves throughout'
     add(next);
   }
   add({ type: 'observe', kind: 'call', call: 1, action: 'join' });
-  add({ type: 'observe', kind: 'return', call: 1, outcome: 'error' });
+  add({ type: 'observe', kind: 'return', call: 1, outcome: 'error', error: 'no route' });
   for (const payload of ['a', 'b']) add({ type: 'observe', kind: 'send', topic: 'events', payloads: [payload] });
   add({ type: 'observe', kind: 'receive', member: 'n2', topic: 'events', payload: 'a' }, 70);
   add({ type: 'member', event: 'terminate' }, 100);
@@ -57,6 +70,7 @@ it('counts traffic and warnings until the heal, and calls and leaves throughout'
     'leave propagation': 200,
     shutdown: 400,
   });
+  expect(measured.get('failed or rejected calls of join')?.error).toBe('no route');
 });
 
 it('mixes versions from the start, or by an upgrade and a rollback', () => {
@@ -64,6 +78,7 @@ it('mixes versions from the start, or by an upgrade and a rollback', () => {
   const base = { members: [{ name: 'n1' }, { name: 'n2' }], channels: [{ protocol: 'p' }], faults };
   const shapes = Array.from({ length: 200 }, (_, trial) => {
     const plan = withMixedVersions({ ...base, seed: `s${trial}` } as unknown as Plan, trial, ['p']);
+    if (plan !== undefined) expect(withOneBuild(plan)).toEqual({ ...base, seed: plan.seed });
     return plan && [firstVersionOf(plan, 'n1'), firstVersionOf(plan, 'n2'), ...plan.faults.map(versionSetBy)].join();
   });
   expect(new Set(shapes)).toEqual(new Set([undefined, 'old,new,,', 'new,old,,', 'old,old,new,old']));

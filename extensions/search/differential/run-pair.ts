@@ -1,15 +1,13 @@
 /** Runs one plan and schedule with both builds. */
-import { createHash } from 'node:crypto';
 import { declarationOf } from '../../../harness/model/declarations.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../harness/model/upgrade.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
-import { split } from '../../../harness/util/rng.ts';
 import { type Data, settingsOf } from '../../../impl/protocol.ts';
-import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { rollout } from '../../../nemesis/rollout.ts';
+import { hasPreemption } from '../../../nemesis/preempt.ts';
+import type { CodeChange } from '../../go/services/change/code-change.ts';
+import type { CoverageCounters } from '../../go/services/coverage-counters.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';
 import { withSeed } from '../shrink/regenerate-plan.ts';
 import { addTrial, emptyTally, type SearchTally } from '../tally.ts';
@@ -17,41 +15,44 @@ import { claimCountsOf } from '../tested-claims.ts';
 import { type AnyTrialDependencies, attemptTrialOrUnknown, type TrialResult } from '../trial.ts';
 import { leaksAgainst } from './leaks.ts';
 import { MemberLogs } from './member-logs.ts';
+import { needsNewBuild, withOneBuild } from './mixed-versions.ts';
 import type { Pair, PairTask, RunOutcome, Sides } from './pair.ts';
 import { RunFailures, violationsOf } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
-import { simplified } from './simplifications.ts';
+import { PREEMPTION_COST_FACTOR } from './smaller-plans.ts';
 
 export interface PairDependencies extends Sides<AnyTrialDependencies> {
   /** The old build, with the new one as the target of an upgrade. */
   readonly mixed: AnyTrialDependencies;
-  /** The protocols whose builds differ. */
-  readonly changed: readonly string[];
+  /** Undefined unless the builds are Go programs. */
+  readonly go: { readonly change: CodeChange; readonly counters: Sides<CoverageCounters> } | undefined;
 }
 
 export interface TalliedPair extends Pair {
-  /** What the new side tested and covered. */
+  /** What the new side tested, and the blocks that it ran. */
   readonly tally: SearchTally;
+  readonly blocks: Uint8Array;
 }
 
-export function runPair(
-  generated: Plan,
-  { trial, schedule, simplification }: PairTask,
-  space: TrialSpace,
-  deps: PairDependencies,
-): TalliedPair {
-  const plan = simplified(generated, simplification);
-  const mixed = withMixedVersions(plan, trial, deps.changed);
-  const isMixed = mixed !== undefined;
-  const scheduled = (each: Plan): Plan => (schedule === 0 ? each : withSeed(each, `${each.seed}~${schedule}`));
-  const plans = { old: scheduled(plan), new: scheduled(mixed ?? withOwnSettings(plan, space, deps)) };
+export function runPair(given: Plan, task: PairTask, space: TrialSpace, deps: PairDependencies): TalliedPair {
+  const { trial, schedule, probesFor, isIndependent } = task;
+  const [plan, isMixed] = [withOneBuild(given), needsNewBuild(given)];
+  const scheduled = (each: Plan, suffix = ''): Plan =>
+    schedule === 0 ? each : withSeed(each, `${each.seed}~${schedule}${suffix}`);
+  const plans = {
+    old: scheduled(plan, isIndependent ? '-old' : ''),
+    new: scheduled(isMixed ? given : withOwnSettings(plan, space, deps)),
+  };
   const { expect } = space;
-  const before = observe(plans.old, { ...deps.old, expect });
-  const after = observe(plans.new, { ...(isMixed ? deps.mixed : deps.new), expect });
+  const after = observe(plans.new, { ...(isMixed ? deps.mixed : deps.new), expect }, deps.go);
+  const isNewOnly =
+    probesFor === undefined
+      ? !isIndependent && isUnaffected(after, deps.go?.change)
+      : !after.outcome.failures.has(probesFor);
+  const before = isNewOnly ? after : observe(plans.old, { ...deps.old, expect }, deps.go);
   const tally = emptyTally();
   const claims = claimCountsOf(space, plans.new, deps.new.protocols, after.result.properties);
   addTrial(tally, trial, plans.new, { ...after.result, metrics: {} }, claims);
-  const strata = [...strataOf(plan), ...(isMixed ? ['mixed versions'] : [])];
   return {
     trial,
     schedule,
@@ -59,20 +60,41 @@ export function runPair(
     new: withLeaks(after, before),
     plans,
     isMixed,
-    strata,
+    strata: [...strataOf(plan), ...(isMixed ? ['mixed versions'] : [])],
+    isNewOnly,
+    divergesAtMs: divergenceMs(before.lines, after.lines),
+    reached: after.reached,
+    cost: after.cost + (isNewOnly ? 0 : before.cost),
     tally,
+    blocks: after.blocks,
   };
 }
 
-interface ObservedRun {
+interface ObservedRun extends Pick<Pair, 'reached' | 'cost'> {
   readonly result: TrialResult;
   readonly outcome: RunOutcome;
+  /** Without versions and resources. */
+  readonly lines: readonly HistoryLine[];
+  readonly blocks: Uint8Array;
+}
+
+/** No changed code ran. A failure is rare, and is checked with the old build all the same. */
+const isUnaffected = ({ blocks, outcome }: ObservedRun, change: CodeChange | undefined): boolean =>
+  outcome.failures.size === 0 && change?.guards?.every((block) => blocks[block] === 0) === true;
+
+function divergenceMs(old: readonly HistoryLine[], next: readonly HistoryLine[]): number | undefined {
+  const timeOf = (line: HistoryLine | undefined): number => (line && 'time' in line ? line.time : Infinity);
+  for (let at = 0; old !== next && at < Math.max(old.length, next.length); at++)
+    if (JSON.stringify(old[at]) !== JSON.stringify(next[at])) return Math.min(timeOf(old[at]), timeOf(next[at])) / 1e6;
+  return undefined;
 }
 
 /** Each side is compared with the other, so that chance differences cancel out. */
 function withLeaks({ result, outcome }: ObservedRun, other: ObservedRun): RunOutcome {
-  const leaks = leaksAgainst(result.properties, other.result.properties).flatMap(violationsOf);
-  return { ...outcome, failures: new Map([...leaks, ...outcome.failures]) };
+  const failures = new Map(outcome.failures);
+  for (const [name, leak] of leaksAgainst(result.properties, other.result.properties).flatMap(violationsOf))
+    if (!failures.has(name)) failures.set(name, { ...leak, isRelative: true });
+  return { ...outcome, failures };
 }
 
 function strataOf({ faults, channels }: Plan): string[] {
@@ -108,56 +130,35 @@ function costOfLine(line: HistoryLine): number {
   return line.type === 'member' && line.event === 'up' ? START_COST : 1;
 }
 
-function observe(plan: Plan, deps: AnyTrialDependencies): ObservedRun {
+function observe(plan: Plan, deps: AnyTrialDependencies, go: PairDependencies['go']): ObservedRun {
   return rerunIfStalled(() => {
-    const [hash, logs] = [createHash('sha1'), new MemberLogs()];
+    const logs = new MemberLogs();
     const [failures, measures] = [new RunFailures(logs), new RunMeasures(logs)];
+    const [lines, reached] = [[] as HistoryLine[], new Map<number, number>()];
+    let awaited = [...(go?.change.predecessors.keys() ?? [])];
     let cost = START_COST;
+    // Earlier runs of this thread, such as one that stalled, must not count.
+    for (const counters of Object.values(go?.counters ?? {})) counters.take();
     const record = (line: HistoryLine): void => {
-      hash.update(JSON.stringify(line.type === 'member' ? { ...line, version: undefined } : line));
+      // The heap differs after any change of an allocation.
+      if (line.type !== 'resources') lines.push(line.type === 'member' ? { ...line, version: undefined } : line);
       cost += costOfLine(line);
       failures.line(line);
       measures.line(line);
+      const ran = go?.counters.new.thatRan(awaited) ?? [];
+      for (const block of ran) reached.set(block, 'time' in line ? line.time / 1e6 : 0);
+      if (ran.length > 0) awaited = awaited.filter((block) => !reached.has(block));
     };
     const result = attemptTrialOrUnknown(plan, deps, { measures: true, record, log: logs.write.bind(logs) });
-    const historyHash = hash.digest('hex');
+    const [old, { blocks = new Uint8Array(), wakeUps = 0 } = {}] = [go?.counters.old.take(), go?.counters.new.take()];
+    for (const block of awaited) if (blocks[block] === 1) reached.set(block, Infinity);
     return {
       result,
-      outcome: { historyHash, cost, failures: failures.end(result.properties), measures: measures.end(result) },
+      outcome: { failures: failures.end(result.properties), measures: measures.end(result), calls: measures.calls },
+      lines,
+      blocks,
+      reached,
+      cost: (cost + wakeUps + (old?.wakeUps ?? 0)) * (hasPreemption(plan) ? PREEMPTION_COST_FACTOR : 1),
     };
-  });
-}
-
-// Lets some plans run both builds side by side. The plan without versions, on the old build, is the control.
-
-/** The probability that a plan's rollout is an upgrade. */
-const UPGRADE_P = 0.6;
-/** The second of this many trials is mixed from the start. An incompatibility shows under almost any plan. */
-const MIXED_EVERY = 7;
-
-/** `changed` names the protocols whose builds differ. Returns undefined if all members of this trial are to run one build. */
-export function withMixedVersions(plan: Plan, trial: number, changed: readonly string[]): Plan | undefined {
-  if (changed.length === 0 || plan.members.length < 2 || startsNewVersion(plan)) return undefined;
-  const random = split(plan.seed, 'mixed versions');
-  const upgrade = { settings: {}, needsBuild: true } as const;
-  const channels = plan.channels.map((each) => (changed.includes(each.protocol) ? { ...each, upgrade } : each));
-  const upgraded = { ...plan, channels, faults: asUpgrade(plan.faults) };
-  if (startsNewVersion(upgraded) && random.next() < UPGRADE_P) return upgraded;
-  if (trial % MIXED_EVERY !== 1) return undefined;
-  const parity = random.int(2);
-  const members = plan.members.map((each, index) =>
-    index % 2 === parity ? { ...each, version: 'new' as const } : each,
-  );
-  return { ...plan, channels, members };
-}
-
-/** A rollout upgrades the members that it starts, and rolls back those that it restarts again. */
-function asUpgrade(faults: readonly PlannedFault[]): PlannedFault[] {
-  const upgraded = new Set<string>();
-  return faults.map((fault) => {
-    if (sampledKindOf(fault) !== rollout.type || (fault.type !== 'restart' && fault.type !== 'add')) return fault;
-    const version = fault.targets.some((member) => upgraded.has(member)) ? 'old' : 'new';
-    for (const member of fault.targets) upgraded.add(member);
-    return { ...fault, version };
   });
 }

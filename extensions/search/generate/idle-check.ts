@@ -40,7 +40,7 @@ export function withIdleCheck(plan: Plan, context: IdleContext, isService: boole
   return isService ? { ...plan, idle: { timeoutMs: idleTimeoutMs(plan, subjects) } } : plan;
 }
 
-const canStartQuietly = ({ closing, faults, preload, hasFormed }: Plan): boolean =>
+export const canStartQuietly = ({ closing, faults, preload, hasFormed }: Plan): boolean =>
   (closing.core ?? preload ?? hasFormed) === undefined &&
   !faults.some((fault) => hitsColdStart(fault) || isByzantineBehaviour(fault.type));
 

@@ -4,6 +4,7 @@ import { isGoService } from '../../../harness/model/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
 import { split } from '../../../harness/util/rng.ts';
+import type { Random } from '../../../impl/protocol.ts';
 import { faultId } from '../../../nemesis/arguments.ts';
 import { hasPreemption, preempt, preemptionOf } from '../../../nemesis/preempt.ts';
 import { withFaults } from '../shrink/smaller-plan.ts';
@@ -14,7 +15,12 @@ const PREEMPTED_FRACTION = 0.2;
 /** Preemption doubles the cost of a run, and a longer plan mostly waits for a timeout. */
 const MAX_PREEMPTED_MS = 60_000;
 
-export const samplesPreemption = ({ isSimulated, subjects, kinds, excluded }: Target): boolean =>
+export const samplesPreemption = ({
+  isSimulated,
+  subjects,
+  kinds,
+  excluded,
+}: Pick<Target, 'isSimulated' | 'subjects' | 'kinds' | 'excluded'>): boolean =>
   isSimulated &&
   subjects.some(isGoService) &&
   kinds?.includes(preempt.type) !== false &&
@@ -25,6 +31,10 @@ export function withPreemption(plan: Plan, target: Target): Plan {
   if (!samplesPreemption(target) || hasPreemption(plan)) return plan;
   const random = split(plan.seed, preempt.type);
   if (random.next() >= PREEMPTED_FRACTION && target.kinds === undefined) return plan;
+  return preempted(plan, target.subjects, random);
+}
+
+export function preempted(plan: Plan, subjects: Target['subjects'], random: Random): Plan {
   const members = plan.members.map(({ name }) => name);
   const fault = {
     id: faultId(preempt.type, 0),
@@ -32,5 +42,5 @@ export function withPreemption(plan: Plan, target: Target): Plan {
     atMs: 0,
     untilMs: Math.min(plan.closing.healAtMs, MAX_PREEMPTED_MS),
   };
-  return withDeadline(withFaults(plan, [fault, ...plan.faults]), target.subjects);
+  return withDeadline(withFaults(plan, [fault, ...plan.faults]), subjects);
 }

@@ -54,9 +54,13 @@ export class BuildDirectory {
   }
 
   /** Returns what Go sees at `path`. */
-  read(path: string): string | undefined {
+  readBytes(path: string): Buffer | undefined {
     const file = this.#overlay.get(path) ?? path;
-    return existsSync(file) ? readFileSync(file, 'utf8') : undefined;
+    return existsSync(file) ? readFileSync(file) : undefined;
+  }
+
+  read(path: string): string | undefined {
+    return this.readBytes(path)?.toString();
   }
 
   /** Writes the overlay as it is now, and returns the flag that applies it. */

@@ -2,10 +2,10 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { removeFile } from '../../../../harness/host/directories.ts';
-import type { CodeCoverage } from '../../../../harness/model/code-coverage.ts';
+import { type CodeCoverage, coverageOfBlocks } from '../../../../harness/model/code-coverage.ts';
 import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
 import { cacheDirectory, markUsed, trimCache } from '../../../sandbox/build-cache.ts';
 import { readBuilt, runGo } from '../../../sandbox/go-command.ts';
@@ -14,7 +14,7 @@ import type { StartProgram } from '../../../sandbox/program.ts';
 import { CoverageCounters } from '../coverage-counters.ts';
 import { withLock } from './build-lock.ts';
 import { type BuildInfo, compileService } from './compile-service.ts';
-import { buildNameOf } from './other-source.ts';
+import { shortNameOf } from './other-source.ts';
 import { goPath } from './overlay.ts';
 
 const COMMAND_START = 'hearsay.commandStartMs';
@@ -27,8 +27,13 @@ export interface BuiltService extends BuildInfo {
   readonly digest: string;
 }
 
-/** The latest build of each source in this thread, and what its processes have executed. */
-const latest = new Map<string, BuiltService & { readonly counters: CoverageCounters }>();
+export interface CountedService extends BuiltService {
+  /** What its processes in this thread have executed. */
+  readonly counters: CoverageCounters;
+}
+
+/** The latest build of each source in this thread. */
+const latest = new Map<string, CountedService>();
 
 /** Returns the compiled program. Throws a UserError that names the package and the way out if it cannot be built. */
 export function buildService(source: GoSource): Uint8Array {
@@ -45,7 +50,7 @@ export function buildService(source: GoSource): Uint8Array {
     const checkedMs = existsSync(stamp) ? Number(readFileSync(stamp, 'utf8')) : 0;
     if (commandStartMs !== undefined && checkedMs >= commandStartMs) return read(readBuilt(output));
     if (!existsSync(output))
-      process.stderr.write(`building ${basename(buildNameOf(source))} with Go (first run only, up to a few minutes)\n`);
+      process.stderr.write(`building ${shortNameOf(source)} with Go (first run only, up to a few minutes)\n`);
     const fileId = (): number | undefined => statSync(output, { throwIfNoEntry: false })?.ino;
     const [startMs, before] = [Date.now(), fileId()];
     removeFile(stamp);
@@ -68,20 +73,22 @@ export function buildAhead(source: GoSource): void {
 }
 
 /** Describes the program that this thread last built from the source, and builds it if there is none. */
-export function latestBuild(source: GoSource): BuiltService {
+export function latestBuild(source: GoSource): CountedService {
   if (!latest.has(JSON.stringify(source))) buildAhead(source);
-  return latest.get(JSON.stringify(source)) as BuiltService;
+  return latest.get(JSON.stringify(source)) as CountedService;
 }
 
 /** Returns what was executed by the source's processes that have ended in this thread since the last call. */
-export const takeCodeCoverage = (source: GoSource | undefined): CodeCoverage | undefined =>
-  source && latest.get(JSON.stringify(source))?.counters.take();
+export function takeCodeCoverage(source: GoSource | undefined): CodeCoverage | undefined {
+  const build = source && latest.get(JSON.stringify(source));
+  return build && coverageOfBlocks(build.covered, build.counters.take().blocks);
+}
 
 export function loadService(source: GoSource): StartProgram {
   const built = builtAhead.get(source) ?? buildService(source);
   builtAhead.delete(source);
-  const { counters } = latest.get(JSON.stringify(source)) ?? {};
-  return loadProgram(built, source.package, (memory) => counters?.add(memory));
+  const { counters } = latestBuild(source);
+  return loadProgram(built, source.package, (guest) => counters.watch(guest));
 }
 
 /** Calls `use` with the source's directory in the cache, which no other thread or process uses meanwhile. */

@@ -14,9 +14,11 @@ import { type GoPackage, listPackages, type RunInBuild } from './list-packages.t
 import { type LocatedPackage, locatePackage } from './locate-package.ts';
 import type { ModuleVersion } from './module-copies.ts';
 import { HEARSAY_MODULE, type ModuleSetup, type Replacement, setUpModule } from './module-setup.ts';
+import { shortNameOf } from './other-source.ts';
 import { goPath, serviceOverlay } from './overlay.ts';
 import { compileRefusal, loadRefusal, notMainRefusal } from './package-refusals.ts';
 import { builtInPorts } from './ports.ts';
+import { type BuildInputs, inputsOf } from './program-inputs.ts';
 
 export interface ServiceBuild {
   readonly located: LocatedPackage;
@@ -48,7 +50,12 @@ export function setUpBuild(source: GoSource, directory: string): ServiceBuild {
   ];
   const env = { ...call.env, ...setup.env, ...SIMULATOR_TARGET, CGO_ENABLED: '0', GOWASM: '' };
   const run: RunInBuild = (subcommand, args) =>
-    runGo([subcommand, ...flags, build.overlayFlag(), ...args], { ...call, cwd: setup.root, env });
+    runGo([subcommand, ...flags, build.overlayFlag(), ...args], {
+      ...call,
+      cwd: setup.root,
+      env,
+      progress: shortNameOf(source),
+    });
   return { located, replacement, build, setup, run };
 }
 
@@ -61,6 +68,7 @@ export interface BuildInfo {
   readonly module: BuiltModule | undefined;
   /** The files that have coverage counters. */
   readonly covered: readonly CoveredFile[];
+  readonly inputs: BuildInputs;
 }
 
 interface BuildFailure {
@@ -108,12 +116,15 @@ function attempt(
   const original = list();
   const module = testedModule(source, original, [located, replacement]);
   const patched = applyPatches({ build, setup, original, list }, builtInPorts(), source.patches ?? {});
-  const covered = instrument(packagesToCover(source, original), service, toolchain);
+  const tested = packagesToCover(source, original);
+  const { covered, sources } = instrument(tested, service, toolchain);
   const leftOut: string[] = [];
   for (;;) {
-    const { isOk, stderr } = run('build', ['-o', output, target]);
-    if (isOk)
-      return { module: module && { ...module, ...(leftOut.length > 0 && { leftOut: leftOut.sort() }) }, covered };
+    const { isOk, stderr } = run('build', ['-v', '-o', output, target]);
+    if (isOk) {
+      const built = module && { ...module, ...(leftOut.length > 0 && { leftOut: leftOut.sort() }) };
+      return { module: built, covered, inputs: inputsOf(original, tested, sources, build) };
+    }
     const packages = list();
     const downgrades = suspectRequirements(replacement?.module ?? '', unpinned, stderr, packages);
     const isCovered = covered.some((file) => stderr.includes(`# ${file.package}\n`));

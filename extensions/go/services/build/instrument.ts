@@ -13,6 +13,7 @@ import { changeableDirectory } from './apply-patches.ts';
 import type { BuildDirectory } from './build-directory.ts';
 import type { GoPackage } from './list-packages.ts';
 import { HEARSAY_MODULE, type ModuleSetup } from './module-setup.ts';
+import type { SourceFile } from './program-inputs.ts';
 import type { Toolchain } from './toolchain.ts';
 
 /** It comes first in its package. Otherwise variables would wait for the counters, and be initialized in another order. */
@@ -32,16 +33,17 @@ export function packagesToCover({ cover, module, replacement }: GoSource, packag
   });
 }
 
-/** Leaves out generated files, glue, and files with syntax errors, which the compiler reports. */
+/** Leaves out generated files, glue, and files with syntax errors, which the compiler reports. `sources` also has the files without statements. */
 export function instrument(
   packages: readonly GoPackage[],
   { build, setup }: { readonly build: BuildDirectory; readonly setup: ModuleSetup },
   toolchain: Toolchain,
-): CoveredFile[] {
+): { covered: CoveredFile[]; sources: SourceFile[] } {
+  const sources: SourceFile[] = [];
   const annotate = coverTool(build, toolchain);
   const roots = new Map<string, string>();
   const sorted = packages.toSorted((a, b) => (a.ImportPath < b.ImportPath ? -1 : 1));
-  return sorted.flatMap(({ ImportPath, Name, Dir, Module, GoFiles = [] }) => {
+  const covered = sorted.flatMap(({ ImportPath, Name, Dir, Module, GoFiles = [] }) => {
     if (Dir === undefined || Module === undefined) return [];
     const root = roots.get(Module.Path) ?? changeableDirectory(Module, setup);
     roots.set(Module.Path, root);
@@ -51,6 +53,7 @@ export function instrument(
       const [path, variable] = [join(directory, name), `_hearsayCover${index}`];
       const text = existsSync(path) ? build.read(path) : undefined;
       if (text === undefined || GENERATED.test(text)) return [];
+      sources.push({ package: ImportPath, name, text, isBuilt: true });
       const [code = '', table = ''] = annotate(text, variable).split(`\nvar ${variable} = struct`);
       const file = { package: ImportPath, name, blocks: blocksIn(table), exported: exportedIn(code) };
       if (file.blocks.length === 0) return [];
@@ -61,6 +64,7 @@ export function instrument(
     if (counters !== '') build.overlay(join(directory, COUNTERS_FILE), `package ${Name}\n${counters}`);
     return files;
   });
+  return { covered, sources };
 }
 
 /** Returns a function that annotates a source text, or returns '' if it cannot. */
@@ -81,7 +85,7 @@ function coverTool(build: BuildDirectory, toolchain: Toolchain) {
 }
 
 /** The table has a row of lines and packed columns for each block, and then a row with each one's number of statements. */
-function blocksIn(table: string): CoverBlock[] {
+export function blocksIn(table: string): CoverBlock[] {
   const statements = table.match(/(?<=^\t\t)\d+(?=, \/\/)/gm) ?? [];
   return [...table.matchAll(/^\t\t(\d+), (\d+), (0x\w+),/gm)].map((row, index) => {
     const [, line = 0, endLine = 0, columns = 0] = row.map(Number);

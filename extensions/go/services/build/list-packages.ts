@@ -7,6 +7,7 @@ export interface GoModule {
   readonly Version?: string;
   readonly Dir: string;
   readonly Main?: boolean;
+  readonly GoVersion?: string;
   readonly Replace?: GoModule;
 }
 
@@ -18,6 +19,9 @@ export interface GoPackage {
   readonly Module?: GoModule;
   readonly Imports?: readonly string[];
   readonly GoFiles?: readonly string[];
+  readonly SFiles?: readonly string[];
+  readonly EmbedFiles?: readonly string[];
+  readonly DefaultGODEBUG?: string;
   /** Files that build constraints exclude, and those that import "C". */
   readonly IgnoredGoFiles?: readonly string[];
   readonly InvalidGoFiles?: readonly string[];
@@ -28,7 +32,8 @@ export interface GoPackage {
 export type RunInBuild = (subcommand: string, args: readonly string[]) => GoResult;
 
 /** Go reports a missing embedded file only if EmbedFiles is requested. */
-const FIELDS = 'ImportPath,Name,Dir,Standard,Module,Imports,GoFiles,IgnoredGoFiles,InvalidGoFiles,EmbedFiles,Error';
+const FIELDS =
+  'ImportPath,Name,Dir,Standard,Module,Imports,GoFiles,SFiles,IgnoredGoFiles,InvalidGoFiles,EmbedFiles,DefaultGODEBUG,Error';
 
 /** With `-deps`, each package comes after those that it imports. `given` names the program in errors. */
 export function listPackages(run: RunInBuild, args: readonly string[], given: string): GoPackage[] {

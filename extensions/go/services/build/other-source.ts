@@ -1,6 +1,7 @@
 /** Resolves a checkout or a version of a Go program, or of one of its dependencies, as `--binary` and `--upgrade-to` name them. */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, posix, relative, resolve } from 'node:path';
+import { portablePath } from '../../../../harness/app/execution/self-command.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
 import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
 import { locatePackage } from './locate-package.ts';
@@ -12,6 +13,13 @@ const withoutVersion = (name: string): string => name.replace(/@.*/, '');
 
 /** Returns the value of `--binary` that selects this source from any working directory. */
 export const buildNameOf = (source: GoSource): string => source.replacement?.from ?? source.package;
+
+/** Names a build in progress lines. Two checkouts of a program often end in the same directories. */
+export function shortNameOf(source: GoSource): string {
+  const name = buildNameOf(source);
+  if (isPublished(name)) return name;
+  return source.replacement === undefined && source.module !== undefined ? source.module : portablePath(name);
+}
 
 /**
  * Returns `source` with the build that `given` names. A bare version is one of the module that `source` already replaces, or else of the

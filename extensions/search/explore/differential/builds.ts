@@ -9,7 +9,6 @@ import { replaceModules } from '../../../../harness/app/subjects/baseline.ts';
 import { goProtocolsAmong } from '../../../../harness/clusters/sim/program-environment.ts';
 import { prepareLibraries } from '../../../../harness/gates/runner/threads.ts';
 import { invariant, UserError } from '../../../../harness/model/errors.ts';
-import type { Plan } from '../../../../harness/model/plan.ts';
 import type { GoSource } from '../../../../harness/model/system.ts';
 import type { Upgradable } from '../../../../harness/model/upgrade.ts';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
@@ -17,6 +16,7 @@ import { SEARCHED_NEMESES } from '../../../../nemesis/registry.ts';
 import { buildNameOf, otherSource } from '../../../go/services/build/other-source.ts';
 import { withBuild } from '../../../go/services/other-builds.ts';
 import { withGoBuilds } from '../../../go/subject/go-builds.ts';
+import type { PlanMaker } from '../../differential/directed/make-plan.ts';
 import type { Sides } from '../../differential/pair.ts';
 import type { PairDependencies } from '../../differential/run-pair.ts';
 import { generateTrial } from '../../generate/generate-trial.ts';
@@ -77,13 +77,17 @@ export async function protocolsOf({ files, binary }: Build, names: readonly stri
   return withGoBuilds(await loadProtocolFiles(files), { protocols: names, binary });
 }
 
-export interface LoadedBuilds extends PairDependencies {
-  readonly sources: Sides<GoSource | undefined>;
-  /** Generates a plan for the old build. */
-  generate(space: TrialSpace, seed: string): Plan | undefined;
+export interface LoadedBuilds
+  extends Omit<PairDependencies, 'go'>,
+    Pick<PlanMaker, 'catalog' | 'changed' | 'generate'> {
+  readonly sources: Sides<GoSource> | undefined;
+  /** Loads the programs, which a trial would do otherwise. Throws a UserError. */
+  prepare(): void;
 }
 
-/** Compiles both builds. Rejects with a UserError. */
+const bothOf = (old: GoSource | undefined, next: GoSource | undefined) => old && next && { old, new: next };
+
+/** Plans are generated for the old build. Rejects with a UserError. */
 export async function loadBuilds(
   builds: Sides<Build>,
   { protocols: names, system }: TrialSpace,
@@ -94,13 +98,19 @@ export async function loadBuilds(
       SystemTrials.load({ ...system, binary, upgradeTo });
     const [old, next] = [await load(builds.old), await load(builds.new)];
     const mixed = changed.length === 0 ? next : await load(builds.old, [builds.new.name]);
-    for (const each of [mixed, next]) each.prepare();
-    const sources = { old: old.subject.builds?.go, new: next.subject.builds?.go };
-    // Without versions in its plan, the mixed side runs the old build, which need not be loaded again.
-    return { old: mixed.deps, new: next.deps, mixed: mixed.deps, changed, sources, generate: old.generate.bind(old) };
+    return {
+      sources: bothOf(old.subject.builds?.go, next.subject.builds?.go),
+      // Without versions in its plan, the mixed side runs the old build, which need not be loaded again.
+      old: mixed.deps,
+      new: next.deps,
+      mixed: mixed.deps,
+      changed,
+      catalog: old.subject.registry.catalog,
+      generate: old.generate.bind(old),
+      prepare: () => [mixed, next].map((each) => each.prepare()),
+    };
   }
   const [old, next] = [await protocolsOf(builds.old, names), await protocolsOf(builds.new, names)];
-  for (const { catalog } of [old, next]) prepareLibraries(names, catalog.protocols);
   const replaced: readonly AnyProtocol[] =
     builds.old.binary === undefined
       ? customProtocolsIn(old.byName).filter((_, index) => builds.old.files[index] === builds.old.name)
@@ -109,11 +119,13 @@ export async function loadBuilds(
   for (const each of replaced) protocols.set(each.name, { ...each, newVersion: next.byName.get(each.name) });
   const sourceOf = ({ byName }: ProtocolSet) => goProtocolsAmong(names, byName)[0]?.programSource();
   return {
-    sources: { old: sourceOf(old), new: sourceOf(next) },
+    sources: bothOf(sourceOf(old), sourceOf(next)),
     old: old.analyzerDeps,
     new: next.analyzerDeps,
     mixed: { ...old.analyzerDeps, protocols },
     changed: changed.filter((name) => replaced.some((each) => each.name === name)),
+    catalog: old.catalog,
     generate: (space, seed) => generateTrial(space, seed, old.catalog, SEARCHED_NEMESES),
+    prepare: () => [old, next].map(({ catalog }) => prepareLibraries(names, catalog.protocols)),
   };
 }

@@ -6,13 +6,15 @@ import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
 import { builtinProtocols } from '../../../../harness/app/protocol-registry.ts';
 import { planText } from '../../../../harness/model/plan.ts';
 import { buildFlags } from '../../../../harness/subjects/protocol-sources.ts';
-import type { DifferentialResult } from '../../differential/differential-search.ts';
-import type { Example, Sides } from '../../differential/pair.ts';
+import { DEFAULT_MIN_CHANGE } from '../../differential/differential-search.ts';
+import type { Example, Finding, Sides } from '../../differential/pair.ts';
+import type { DifferentialResult } from '../../differential/result.ts';
 import type { SearchedBuilds } from '../../explore-file.ts';
 import type { SearchTally } from '../../tally.ts';
 import { codeCoverageFiles } from '../code-coverage.ts';
 import { systemFlagsFor } from '../systems/shrunk-failures.ts';
 import type { ComparisonTask } from './builds.ts';
+import type { ChangedLines } from './changed-lines.ts';
 
 const DIFFERENTIAL_FILE = 'differential.json';
 
@@ -25,6 +27,10 @@ export interface DifferentialReport extends ComparisonTask, DifferentialResult {
   readonly falsePositiveRate: number;
   /** Without the time to build. */
   readonly elapsedMs: number;
+  /** Undefined without Go source. */
+  readonly changedLines: ChangedLines | undefined;
+  /** With `--plan`, what was worse in its first pair. */
+  readonly onPlan: readonly Finding[] | undefined;
   /** The actions and options that were left out, because the new build does not declare them. */
   readonly leftOut: readonly string[];
   /** What the new side tested and covered. */
@@ -39,11 +45,17 @@ function planFiles({ trial, schedule, plans }: Example): Sides<string> {
   return { old: `${name}${areEqual ? '' : '.old'}.plan.json`, new: `${name}.plan.json` };
 }
 
-/** Returns the commands that repeat both runs of a pair, or undefined if its plans were not saved. */
+/** The commands that repeat each run of a pair. */
+export interface Commands extends Sides<string> {
+  /** For a finding that one run does not show: the command that compares the two. */
+  readonly both?: string;
+}
+
+/** Returns undefined if the plans were not saved. */
 export function commandsOf(
-  example: Example,
-  { builds, space, directory }: DifferentialReport,
-): Sides<string> | undefined {
+  { example, failure }: Finding,
+  { builds, space, directory, minChange }: DifferentialReport,
+): Commands | undefined {
   if (directory === undefined) return undefined;
   const commandOf = (side: keyof Sides<unknown>): string => {
     const upgradeTo = side === 'new' && example.isMixed ? builds.new.name : undefined;
@@ -56,15 +68,27 @@ export function commandsOf(
     ];
     return formatCommand(words.join(' '), { ...builtinProtocols(), sources: { files } });
   };
-  return { old: commandOf('old'), new: commandOf('new') };
+  const commands = { old: commandOf('old'), new: commandOf('new') };
+  if (failure !== undefined && failure.isRelative !== true) return commands;
+  const words = [
+    `explore --plan ${shellQuote(join(directory, planFiles(example)[example.isMixed ? 'new' : 'old']))}`,
+    space.system === undefined
+      ? `--protocol ${shellQuote(space.protocols.join(','))}`
+      : systemFlagsFor(example.plans.old, { ...space.system, binary: undefined }, 'sim'),
+    ...[...buildFlags({ binary: builds.new.binary }), '--against', builds.old.name].map(shellQuote),
+    ...(minChange === DEFAULT_MIN_CHANGE ? [] : [`--min-change ${minChange}`]),
+  ];
+  const both = formatCommand(words.join(' '), { ...builtinProtocols(), sources: { files: builds.new.files } });
+  return { ...commands, both };
 }
 
-const findingsOf = ({ regressions, unconfirmed, shared, oldOnly, improvements }: DifferentialResult) => ({
+const findingsOf = ({ regressions, unconfirmed, shared, oldOnly, improvements, onPlan }: DifferentialReport) => ({
   regressions,
   unconfirmed,
   shared,
   oldOnly,
   improvements,
+  ...(onPlan && { onPlan }),
 });
 
 /** Findings have commands in place of their plans. */
@@ -73,7 +97,7 @@ export function reportJson(report: DifferentialReport): string {
     key,
     list.map((each) => ({
       ...each,
-      example: { ...each.example, plans: undefined, commands: commandsOf(each.example, report) },
+      example: { ...each.example, plans: undefined, commands: commandsOf(each, report) },
     })),
   ]);
   const tally = { ...report.tally, groups: undefined };

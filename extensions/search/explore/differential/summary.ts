@@ -10,20 +10,22 @@ import {
 import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../../harness/util/format.ts';
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
-import type { PairCounts } from '../../differential/differential-search.ts';
 import type { Finding } from '../../differential/pair.ts';
+import type { PairCounts, Regression } from '../../differential/result.ts';
 import { claimsTable } from '../claims-table.ts';
 import { codeCoverageTable } from '../code-coverage.ts';
 import { searchedBuildLines } from '../searched-builds.ts';
+import { type ChangedLines, neverRanTexts } from './changed-lines.ts';
 import { commandsOf, type DifferentialReport } from './result-file.ts';
 
 export function formatPairProgress(
-  { trials, equal, repeats }: PairCounts,
+  { trials, reached, equal, repeats }: PairCounts,
   regressions: number,
   leftMs?: number,
 ): string {
   return [
     plural(trials, 'trial'),
+    ...(reached === undefined ? [] : [`${formatNumber(reached)} ran the change`]),
     `${formatNumber(equal)} equal`,
     plural(repeats, 'repeat'),
     plural(regressions, 'regression'),
@@ -32,83 +34,117 @@ export function formatPairProgress(
 }
 
 export function differentialSummary(report: DifferentialReport): string {
-  const { builds, tally, leftOut, regressions, exitCode } = report;
-  const listed = (heading: string, findings: readonly Finding[]): string[] =>
-    findings.length === 0
-      ? []
-      : [
-          heading,
-          ...findings.flatMap((each) => wrapped('  ', `${describe(each)}; see trial ${each.example.trial}`, 4)),
-        ];
+  const { builds, tally, changedLines, regressions } = report;
+  const section = (heading: string, items: readonly string[]): string[] =>
+    items.length === 0 ? [] : [heading, ...items.flatMap((item) => wrapped('  ', item, 4))];
+  const itemOf = (each: Finding): string =>
+    `${describe(each)}${each.error === undefined ? '' : `; ${errorText(each)}`}; see trial ${each.example.trial}`;
   return joinSections([
     report.identities
       ? searchedBuildLines(report.identities)
       : [`build: ${builds.new.name}`, `against: ${builds.old.name}`],
-    countsTable(report.counts),
+    table('Trials', ['n'], countRows(report.counts), PLAIN_TERMINAL),
     claimsTable(tally.claims),
     codeCoverageTable(tally.code),
+    changedLines === undefined ? [] : section(neverRanHeading(changedLines), neverRanTexts(changedLines)),
     expectationLines(tally.expectations),
-    listed('Failures of both builds', report.shared),
-    listed('Failures seen only with the old build', report.oldOnly),
-    listed('Failures seen only with the new build, but not often enough to rule out chance', report.unconfirmed),
-    listed('Improvements', report.improvements),
+    ...listedFindings(report).map(([heading, findings]) => section(heading, findings.map(itemOf))),
     ...regressionSections(report),
     [
-      ...(leftOut.length === 0 ? [] : wrapped('note: ', `not tested, as the new build lacks them: ${names(leftOut)}`)),
+      ...notesOf(report).flatMap((note) => wrapped('note: ', note)),
       ...(report.directory === undefined ? [] : [`plans and results: ${report.directory}`]),
       ...(regressions.length > 0 && !report.all ? ['stopped at the first regression; --keep-going continues'] : []),
-      resultLine(
-        exitCode,
-        `${resultText(report)}; seed ${report.seed},`,
-        regressions.length > 0 ? 'failed' : undefined,
-      ),
+      resultOf(report).line,
     ],
   ]);
 }
 
-function countsTable({ trials, equal, mixed, unknown, impossible, repeats }: PairCounts): string[] {
+export const neverRanHeading = ({ total, ran }: ChangedLines): string =>
+  `Changed lines that never ran: ${formatNumber(total - ran)} of ${formatNumber(total)}`;
+
+/** Returns the findings that fail nothing, under their headings. */
+export const listedFindings = (report: DifferentialReport): (readonly [string, readonly Finding[]])[] => [
+  ['Failures of both builds', report.shared],
+  ['Failures seen only with the old build', report.oldOnly],
+  ['Failures seen only with the new build, but not often enough to rule out chance', report.unconfirmed],
+  ['Improvements', report.improvements],
+  ['Worse with the new build', report.onPlan ?? []],
+];
+
+export const notesOf = ({ leftOut, changedLines }: DifferentialReport): string[] => [
+  ...(leftOut.length === 0 ? [] : [`not tested, as the new build lacks them: ${names(leftOut)}`]),
+  ...(changedLines?.hasOtherChanges
+    ? ['dependencies, glue or generated files differ too; it is not known which of their changes ran']
+    : []),
+];
+
+export function countRows({ trials, reached, newOnly, equal, mixed, unknown, impossible, repeats }: PairCounts) {
   const rows = Object.entries({
-    'run with both builds': trials,
+    'in all': trials,
+    'that ran a changed line': reached,
+    'run with both builds': trials - newOnly,
     'with equal histories': equal,
     'with mixed versions': mixed,
     'unknown with either build': unknown,
     'discarded: no plan could be generated': impossible,
     'repeats with other schedules': repeats,
-  }).map(([title, count]) => ({ title, cells: [formatNumber(count)] }));
-  return table('Trials', ['n'], rows, PLAIN_TERMINAL);
+  });
+  if (trials + impossible === 0) return [];
+  return rows.flatMap(([title, count]) => (count === undefined ? [] : [{ title, cells: [formatNumber(count)] }]));
 }
 
-function describe({ name, failure, unit, pairs, scope, ...values }: Finding): string {
+export function describe({ name, failure, unit, pairs, scope, ...values }: Finding): string {
   if (failure !== undefined)
     return `${name}: old ${values.old}, new ${values.new} of ${plural(pairs, 'run')} of ${scope}`;
   const [before, after] = formatInOneUnit(unit, [values.old, values.new]);
-  return `${name}: old ${before}, new ${after}, the means of ${plural(pairs, 'run')} of ${scope}`;
+  return `${name}: old ${before}, new ${after}, ${pairs === 1 ? 'in' : 'the means of'} ${plural(pairs, 'run')} of ${scope}`;
 }
+
+const firstLine = (text: string): string => text.split('\n')[0] ?? '';
+const errorText = ({ error = '' }: Finding): string => `the first error: ${firstLine(error)}`;
+
+export const detailsOf = (regression: Regression): string[] => [
+  ...(regression.failure === undefined ? [] : [firstLine(regression.failure.summary)]),
+  ...(regression.error === undefined ? [] : [errorText(regression)]),
+  ...(regression.effects === undefined ? [] : [`together with it: ${regression.effects.join('; ')}`]),
+];
 
 /** Returns one section for the regressions that the same pair shows. */
 function regressionSections(report: DifferentialReport): string[][] {
-  const byPair = new Map<string, Finding[]>();
+  const byPair = new Map<string, Regression[]>();
   for (const each of report.regressions) addTo(byPair, each.example.plans.new.seed, each);
   return [...byPair.values()].map((findings) => {
     const { example } = findings[0] as Finding;
-    const commands = commandsOf(example, report);
+    const commands = findings.flatMap((each) => {
+      const own = commandsOf(each, report);
+      if (own === undefined) return [];
+      return own.both === undefined ? [`  old: ${own.old}`, `  new: ${own.new}`] : [`  compare: ${own.both}`];
+    });
     return [
       ...findings.flatMap((each) => [
         ...wrapped('✗ ', describe(each)),
-        ...(each.failure === undefined ? [] : wrapped('  ', each.failure.summary.split('\n')[0] ?? '')),
+        ...detailsOf(each).flatMap((detail) => wrapped('  ', detail)),
       ]),
       ...wrapped('  ', `trial ${example.trial} has: ${example.strata.join(', ')}`, 4),
-      ...(commands === undefined ? [] : [`  old: ${commands.old}`, `  new: ${commands.new}`]),
+      ...new Set(commands),
     ];
   });
 }
 
-function resultText({ regressions, counts }: DifferentialReport): string {
+export function resultOf(report: DifferentialReport): { readonly reason: string; readonly line: string } {
+  const reason = reasonOf(report);
+  const word = report.regressions.length > 0 ? 'failed' : undefined;
+  return { reason, line: resultLine(report.exitCode, `${reason}; seed ${report.seed},`, word) };
+}
+
+function reasonOf({ regressions, counts, missingEvidence, changedLines }: DifferentialReport): string {
   const [first] = regressions;
-  if (first === undefined)
-    return counts.unknown === counts.trials
-      ? 'no trial had a verdict'
-      : `no regression in ${plural(counts.trials, 'trial')}`;
-  const when = `after ${plural(first.afterTrials, 'trial')} and ${formatDuration(first.afterMs)}`;
-  return `${plural(regressions.length, 'regression')}${regressions.length > 1 ? ', the first' : ''} ${when}`;
+  if (first !== undefined) {
+    const when = `after ${plural(first.afterTrials, 'trial')} and ${formatDuration(first.afterMs)}`;
+    return `${plural(regressions.length, 'regression')}${regressions.length > 1 ? ', the first' : ''} ${when}`;
+  }
+  if (changedLines?.isUnchanged) return 'the change touches no executable code';
+  const { total = 0, ran = 0 } = changedLines ?? {};
+  const lines = total === 0 ? '' : `, which ran ${formatNumber(ran)} of ${plural(total, 'changed line')}`;
+  return missingEvidence ?? `no regression in ${plural(counts.trials, 'trial')}${lines}`;
 }

@@ -3,68 +3,92 @@
 import { preloadSubjects } from '../../../../harness/app/protocol-registry.ts';
 import { EXTENSIONS } from '../../../../harness/builtins.ts';
 import { type Api, commonApi } from '../../../../harness/model/api.ts';
+import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
 import { rethrowToParent, UserError } from '../../../../harness/model/errors.ts';
 import { installExtensions } from '../../../../harness/model/extension-point.ts';
 import { sendConsoleToStderr } from '../../../../harness/subjects/protocols/console-to-stderr.ts';
-import { takeCodeCoverage } from '../../../go/services/build/build-service.ts';
+import { latestBuild } from '../../../go/services/build/build-service.ts';
+import { withUnbuiltFiles } from '../../../go/services/build/program-inputs.ts';
+import { type CodeChange, changeBetween } from '../../../go/services/change/code-change.ts';
 import { servicePart } from '../../../go/subject/service-part.ts';
-import { discoverApi } from '../../api/discover.ts';
-import { trialSeed } from '../../batch.ts';
+import { discoverApi, firstFaultFreePlan } from '../../api/discover.ts';
+import { makeTrialPlan } from '../../differential/directed/make-plan.ts';
 import type { PairTask } from '../../differential/pair.ts';
-import { runPair, type TalliedPair } from '../../differential/run-pair.ts';
+import { type PairDependencies, runPair, type TalliedPair } from '../../differential/run-pair.ts';
 import type { SearchedBuilds } from '../../explore-file.ts';
-import { withoutFaults } from '../../systems/triage.ts';
+import { withMembers } from '../../shrink/smaller-plan.ts';
 import { type ComparisonTask, type LoadedBuilds, loadBuilds } from './builds.ts';
-
-const MAX_PLAN_ATTEMPTS = 100;
 
 sendConsoleToStderr();
 await installExtensions(EXTENSIONS);
 await preloadSubjects();
 
-/** A thread serves one search. */
-let loading: Promise<LoadedBuilds> | undefined;
+type Loaded = LoadedBuilds & PairDependencies;
 
-function withLoaded<T>({ builds, space }: ComparisonTask, use: (loaded: LoadedBuilds) => T | Promise<T>): Promise<T> {
-  loading ??= loadBuilds(builds, space);
+/** A thread serves one search. */
+let loading: Promise<Loaded> | undefined;
+
+async function load({ builds, space }: ComparisonTask): Promise<Loaded> {
+  const loaded = await loadBuilds(builds, space);
+  // Two modules differ in more than their Go source.
+  if (loaded.sources === undefined || builds.old.binary === undefined) return { ...loaded, go: undefined };
+  const [old, next] = [latestBuild(loaded.sources.old), latestBuild(loaded.sources.new)];
+  const change = changeBetween(...withUnbuiltFiles(old.inputs, next.inputs), next.covered);
+  return { ...loaded, go: { change, counters: { old: old.counters, new: next.counters } } };
+}
+
+function withLoaded<T>(task: ComparisonTask, use: (loaded: Loaded) => T | Promise<T>): Promise<T> {
+  loading ??= load(task);
   return loading.then(use).catch(rethrowToParent);
 }
 
-/** Loads the builds, and resolves to the part of the old one's API that the new one declares too. */
-export function prepareBuilds(task: ComparisonTask): Promise<Api | undefined> {
-  const { api, ...space } = task.space;
-  return withLoaded(task, (loaded) => {
-    for (let trial = 0; api !== undefined && trial < MAX_PLAN_ATTEMPTS; trial++) {
-      const plan = loaded.generate(space, trialSeed(task.seed, trial));
-      if (plan === undefined) continue;
-      try {
-        const faultFree = withoutFaults(
-          plan,
-          plan.faults.map(({ id }) => id),
-        );
-        return commonApi(api, discoverApi(faultFree, loaded.new));
-      } catch (error) {
-        // A build that cannot start is a finding, which the trials make.
-        if (error instanceof UserError) return undefined;
-        throw error;
-      }
-    }
-    return undefined;
+export interface ComparedSources {
+  readonly identities: SearchedBuilds;
+  /** Of the new build. */
+  readonly covered: readonly CoveredFile[];
+  readonly change: CodeChange | undefined;
+}
+
+/** Compiles both builds. Resolves to undefined unless they are Go programs. */
+export function compareSources(task: ComparisonTask): Promise<ComparedSources | undefined> {
+  return withLoaded(task, async ({ sources, go }) => {
+    if (sources === undefined) return undefined;
+    const identities = { tested: await servicePart(sources.new), against: await servicePart(sources.old) };
+    return { identities, covered: latestBuild(sources.new).covered, change: go?.change };
   });
 }
 
-export function identifyBuilds(task: ComparisonTask): Promise<SearchedBuilds | undefined> {
-  return withLoaded(
-    task,
-    async ({ sources }) =>
-      sources.old && sources.new && { tested: await servicePart(sources.new), against: await servicePart(sources.old) },
-  );
+export interface DeclaredApis {
+  readonly old: Api | undefined;
+  /** The part that the new build declares too. */
+  readonly common: Api | undefined;
+}
+
+/** Loads both builds. Rejects with a UserError if a cluster of the old one does not start. */
+export function discoverApis(task: ComparisonTask): Promise<DeclaredApis> {
+  return withLoaded(task, (loaded) => {
+    loaded.prepare();
+    if (loaded.sources === undefined) return { old: undefined, common: undefined };
+    const plan = firstFaultFreePlan(task.space, task.seed, loaded.generate);
+    const size = task.space.nodes[0];
+    const small = withMembers(plan, new Set(plan.members.slice(0, size).map(({ name }) => name)));
+    let next: Api | undefined;
+    try {
+      next = discoverApi(small, loaded.new);
+    } catch (error) {
+      // A new build that cannot start is a finding, which the trials make.
+      if (!(error instanceof UserError)) throw error;
+    }
+    // If only functions have changed, the glue and the types that it reads are the same.
+    const old = next !== undefined && loaded.go?.change.guards !== undefined ? next : discoverApi(small, loaded.old);
+    return { old, common: commonApi(old, next) };
+  });
 }
 
 export function pair(task: ComparisonTask & PairTask): Promise<TalliedPair | undefined> {
   return withLoaded(task, (loaded) => {
-    const plan = loaded.generate(task.space, trialSeed(task.seed, task.trial));
-    const result = plan && runPair(plan, task, task.space, loaded);
-    return result && { ...result, tally: { ...result.tally, code: takeCodeCoverage(loaded.sources.new) } };
+    const { space, seed } = task;
+    const plan = makeTrialPlan(task, { ...loaded, space, seed, isConcurrent: loaded.go?.change.isConcurrent === true });
+    return plan && runPair(plan, task, space, loaded);
   });
 }

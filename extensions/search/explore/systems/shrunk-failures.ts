@@ -10,10 +10,10 @@ import { backendSupport } from '../../../../harness/clusters/capabilities.ts';
 import type { ScopedExpectation } from '../../../../harness/model/expectation.ts';
 import { obstaclesOf } from '../../../../harness/model/obstacles.ts';
 import { type Plan, planText } from '../../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../../harness/model/upgrade.ts';
 import { writeAtomically } from '../../../../harness/run/store/store.ts';
 import { plural } from '../../../../harness/util/format.ts';
 import { knownFailuresOf, similarFailureLines } from '../../../systems/known-failures/match-known-failure.ts';
+import { needsNewBuild } from '../../differential/mixed-versions.ts';
 import type { SearchedSystem } from '../../generate/trial-space.ts';
 import type { FailureGroup } from '../../tally.ts';
 import type { SystemPool } from '../pool.ts';
@@ -83,9 +83,6 @@ export function systemFlagsFor(plan: Plan, searched: SearchedSystem, cluster: st
   if (build !== undefined) flags.push('--upgrade-to', isSim ? build : 'NEW_BINARY');
   return flags.map(shellQuote).join(' ');
 }
-
-export const needsNewBuild = (plan: Plan): boolean =>
-  startsNewVersion(plan) && plan.channels.some(({ upgrade }) => upgrade?.needsBuild === true);
 
 /** Returns the command that runs a stored plan, by default on real processes. */
 export function runCommand(plan: Plan, path: string, system: SearchedSystem, cluster = SYSTEMS_CLUSTER): string {

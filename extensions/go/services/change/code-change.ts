@@ -1,0 +1,204 @@
+/** What differs between two builds of a Go program, in terms of the new one's coverage blocks. */
+import { diffArrays } from 'diff';
+import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
+import { addTo } from '../../../../impl/primitives/entries.ts';
+import type { ProgramInputs, SourceFile } from '../build/program-inputs.ts';
+import { BlockMap } from './block-map.ts';
+import { type CodeLine, type Declaration, declarationsOf, isIdentifier, nestingOf } from './go-syntax.ts';
+
+/** Beyond this many edits, a function counts as rewritten. */
+const MAX_EDITS = 1000;
+/** Limits the blocks that a search follows, besides the changed ones. */
+const MAX_NEARBY_BLOCKS = 400;
+const CONCURRENCY = /^(go|chan|select|close|atomic|sync|R?(Unl|L)ock|Wait|Done)$|<-/;
+
+export interface ChangedLine {
+  /** The package's import path, and the file's name. */
+  readonly file: string;
+  /** For deleted code, the line that follows it. */
+  readonly line: number;
+  /** It has run if one of these has. They are a declaration's users, and there are none if the program lacks the file. */
+  readonly blocks: readonly number[];
+}
+
+export interface CodeChange {
+  readonly lines: readonly ChangedLine[];
+  /** If none of these runs, the builds behave alike. Undefined if that cannot be told, as after a change of a type or a dependency. */
+  readonly guards: readonly number[] | undefined;
+  /** The blocks that follow directly on changed ones. */
+  readonly branches: readonly number[];
+  /** The blocks that lead to each changed or nearby block. */
+  readonly predecessors: ReadonlyMap<number, readonly number[]>;
+  /** The words of the strings on changed lines. Undefined if code without source has changed too. */
+  readonly words: readonly string[] | undefined;
+  readonly isConcurrent: boolean;
+}
+
+interface FileLine extends CodeLine {
+  readonly file: SourceFile;
+  readonly declaration: Declaration;
+  readonly source: CodeLine;
+}
+
+interface Hunk {
+  readonly removed: readonly FileLine[];
+  readonly added: readonly FileLine[];
+  /** The new version's line after it. */
+  readonly next: FileLine | undefined;
+}
+
+export const wordsOf = (text: string): string[] => text.match(/[A-Za-z]{3,}/g) ?? [];
+
+const pathOf = (file: SourceFile): string => `${file.package}/${file.name}`;
+
+/** `covered` has the new build's blocks. */
+export function changeBetween(old: ProgramInputs, next: ProgramInputs, covered: readonly CoveredFile[]): CodeChange {
+  const blocks = new BlockMap(covered);
+  const before = unitsOf(old.files);
+  const after = unitsOf(next.files, (file, declarations) => blocks.add(file, declarations));
+  const change = new ChangeBuilder(blocks);
+  for (const key of new Set([...before.keys(), ...after.keys()])) {
+    for (const hunk of hunksOf(before.get(key) ?? [], after.get(key) ?? [])) change.add(hunk);
+  }
+  return change.end(old.others === next.others);
+}
+
+/** Groups lines into what is compared: each function, wherever it is in its package; a package's other declarations; each unbuilt file. */
+function unitsOf(files: readonly SourceFile[], onBuilt?: (file: SourceFile, declarations: Declaration[]) => void) {
+  const units = new Map<string, FileLine[]>();
+  for (const file of files) {
+    const declarations = declarationsOf(file.text);
+    if (file.isBuilt) onBuilt?.(file, declarations);
+    for (const declaration of declarations) {
+      const { isFunction, receiver, name, lines } = declaration;
+      // Variables and init functions run in their order.
+      const own = isFunction && name !== 'init' ? `${file.package} ${receiver}.${name}` : file.package;
+      for (const source of lines)
+        addTo(units, file.isBuilt ? own : pathOf(file), { ...source, file, declaration, source });
+    }
+  }
+  return units;
+}
+
+function hunksOf(old: readonly FileLine[], next: readonly FileLine[]): Hunk[] {
+  const [from, to] = [old.map(({ text }) => text), next.map(({ text }) => text)];
+  const parts = diffArrays(from, to, { maxEditLength: MAX_EDITS });
+  if (parts === undefined) return [{ removed: old, added: next, next: undefined }];
+  const hunks: Hunk[] = [];
+  let [oldAt, newAt, oldFrom, newFrom] = [0, 0, 0, 0];
+  for (const { added, removed, count } of [...parts, { added: false, removed: false, count: 0 }]) {
+    if (!added && !removed && (oldAt > oldFrom || newAt > newFrom))
+      hunks.push({ removed: old.slice(oldFrom, oldAt), added: next.slice(newFrom, newAt), next: next[newAt] });
+    if (!added) oldAt += count;
+    if (!removed) newAt += count;
+    if (!added && !removed) [oldFrom, newFrom] = [oldAt, newAt];
+  }
+  return hunks;
+}
+
+const skeletonOf = ({ tokens }: CodeLine): string =>
+  tokens.flatMap(({ text }) => (/^([{}]|case|default)$/.test(text) ? [text] : [])).join();
+
+/** Whether these lines are whole statements. */
+function isSelfContained(lines: readonly CodeLine[]): boolean {
+  let depth = 0;
+  for (const { text } of lines.flatMap(({ tokens }) => tokens)) {
+    depth += nestingOf(text);
+    if (depth < 0 || (depth === 0 && /^(case|default)$/.test(text))) return false;
+  }
+  return depth === 0;
+}
+
+/** Otherwise the hunk moves unchanged statements into another branch. */
+const keepsStructure = ({ removed, added }: Hunk): boolean =>
+  (isSelfContained(removed) && isSelfContained(added)) ||
+  (removed.length === added.length && removed.map(skeletonOf).join('\n') === added.map(skeletonOf).join('\n'));
+
+class ChangeBuilder {
+  readonly #blocks: BlockMap;
+  readonly #lines = new Map<string, ChangedLine>();
+  readonly #guards = new Set<number>();
+  readonly #words = new Set<string>();
+  #isLocal = true;
+  #isConcurrent = false;
+
+  constructor(blocks: BlockMap) {
+    this.#blocks = blocks;
+  }
+
+  add(hunk: Hunk): void {
+    const { removed, added, next } = hunk;
+    const all = [...removed, ...added];
+    if (all.some(({ file }) => !file.isBuilt)) {
+      for (const line of added.length > 0 ? added : [next ?? (removed[0] as FileLine)]) this.#list(line, []);
+      return;
+    }
+    this.#isConcurrent ||= all.some(({ tokens }) => tokens.some(({ text }) => CONCURRENCY.test(text)));
+    // A method's signature decides which interfaces its type has, even if it never runs.
+    const isGlobal = ({ declaration: { isFunction, name, receiver, lines }, source }: FileLine): boolean =>
+      !isFunction || name === 'init' || (receiver !== undefined && source === lines[0]);
+    if (all.some(isGlobal)) this.#isLocal = false;
+    for (const line of added) this.#addLine(line);
+    if (added.length === 0 && next?.declaration.isFunction) {
+      const { own, before } = this.#blocks.of(next.source);
+      this.#addStatement(next, isSelfContained(removed) ? before : own);
+    }
+    // The callers of a deleted function now mean a built-in one, such as min.
+    for (const { declaration, file } of added.length === 0 && next === undefined ? removed.slice(0, 1) : [])
+      for (const block of this.#blocks.mentionsOf(declaration.name, file.package)) this.#guard(block);
+    if (!keepsStructure(hunk))
+      for (const { declaration } of next ? [...added, next] : added) this.#guard(this.#blocks.entryOf(declaration));
+  }
+
+  end(hasSameOthers: boolean): CodeChange {
+    const lines = [...this.#lines.values()].sort((a, b) => a.file.localeCompare(b.file, 'en') || a.line - b.line);
+    const changed = new Set(lines.flatMap(({ blocks }) => blocks));
+    const branches = this.#blocks.successorsOf(changed).filter((block) => !changed.has(block));
+    const predecessors = new Map<number, number[]>();
+    const queue = new Set([...changed, ...branches.slice(0, MAX_NEARBY_BLOCKS)]);
+    for (const block of queue) {
+      predecessors.set(block, this.#blocks.predecessorsOf(block));
+      for (const earlier of predecessors.get(block) ?? [])
+        if (queue.size < changed.size + MAX_NEARBY_BLOCKS) queue.add(earlier);
+    }
+    return {
+      lines,
+      guards: hasSameOthers && this.#isLocal ? [...this.#guards] : undefined,
+      branches: branches.filter((block) => queue.has(block)),
+      predecessors,
+      words: hasSameOthers ? [...this.#words] : undefined,
+      isConcurrent: this.#isConcurrent,
+    };
+  }
+
+  #addLine(line: FileLine): void {
+    const { tokens, declaration, file } = line;
+    for (const { text } of tokens)
+      if (/^["`]/.test(text)) for (const word of wordsOf(text.replace(/[%\\][a-z]/gi, ' '))) this.#words.add(word);
+    const { own } = this.#blocks.of(line.source);
+    // A closing brace is no statement. Its hunk has others, or changes the structure.
+    if (tokens.every(({ text }) => nestingOf(text) < 0)) this.#guard(own);
+    else if (declaration.isFunction || own !== undefined) this.#addStatement(line, own);
+    else {
+      const first = tokens.find(({ text }) => isIdentifier(text) && !/^(var|const|type)$/.test(text))?.text ?? '';
+      const users = [first, declaration.name].flatMap((name) => this.#blocks.mentionsOf(name, file.package));
+      if (users.length > 0) this.#list(line, [...new Set(users)]);
+    }
+  }
+
+  #addStatement(line: FileLine, own: number | undefined): void {
+    const block = own ?? this.#blocks.entryOf(line.declaration);
+    this.#guard(block);
+    if (block !== undefined) this.#list(line, [block]);
+  }
+
+  /** Without a block, the code has no counters. */
+  #guard(block: number | undefined): void {
+    if (block === undefined) this.#isLocal = false;
+    else this.#guards.add(block);
+  }
+
+  #list({ file, number }: FileLine, blocks: readonly number[]): void {
+    this.#lines.set(`${pathOf(file)}:${number}`, { file: pathOf(file), line: number, blocks });
+  }
+}
