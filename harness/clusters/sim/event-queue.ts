@@ -5,7 +5,12 @@
 export class EventQueue<T> {
   #times = new Float64Array(1024);
   #sequences = new Float64Array(1024);
-  #items: (T | undefined)[] = [];
+  /**
+   * Each event's index in `#items`, followed by the free indexes. Events stay in place, because every move of a reference passes the
+   * garbage collector's write barrier.
+   */
+  #slots = new Int32Array(1024);
+  readonly #items: (T | undefined)[] = [];
   #size = 0;
   #sequence = 0;
   /**
@@ -41,20 +46,22 @@ export class EventQueue<T> {
     const sequence = this.#sequence++;
     const times = this.#times;
     const sequences = this.#sequences;
-    const items = this.#items;
+    const slots = this.#slots;
     let at = this.#size++;
+    const slot = at < this.#items.length ? (slots[at] as number) : at;
+    this.#items[slot] = item;
     // The newest event has the largest sequence, so a parent of equal time stays above it.
     while (at > 0) {
       const parent = (at - 1) >> 2;
       if ((times[parent] as number) <= time) break;
       times[at] = times[parent] as number;
       sequences[at] = sequences[parent] as number;
-      items[at] = items[parent];
+      slots[at] = slots[parent] as number;
       at = parent;
     }
     times[at] = time;
     sequences[at] = sequence;
-    items[at] = item;
+    slots[at] = slot;
   }
 
   /** Removes and returns the next event; undefined if there is none. */
@@ -69,22 +76,22 @@ export class EventQueue<T> {
 
   #popFromHeap(): T | undefined {
     if (this.#size === 0) return undefined;
-    const top = this.#items[0];
-    const last = --this.#size;
-    const time = this.#times[last] as number;
-    const sequence = this.#sequences[last] as number;
-    const item = this.#items[last];
-    this.#items[last] = undefined;
-    if (last > 0) this.#siftDown(time, sequence, item);
+    const slot = this.#slots[0] as number;
+    const top = this.#items[slot];
+    this.#items[slot] = undefined;
+    if (--this.#size > 0) this.#siftDown();
+    this.#slots[this.#size] = slot;
     return top;
   }
 
-  /** Sifts an event down from the root. */
-  #siftDown(time: number, sequence: number, item: T | undefined): void {
+  /** Moves the event just past the heap's end to the root, and sifts it down. */
+  #siftDown(): void {
     const times = this.#times;
     const sequences = this.#sequences;
-    const items = this.#items;
+    const slots = this.#slots;
     const size = this.#size;
+    const time = times[size] as number;
+    const sequence = sequences[size] as number;
     let at = 0;
     for (;;) {
       const first = 4 * at + 1;
@@ -102,12 +109,12 @@ export class EventQueue<T> {
       if (bestTime > time || (bestTime === time && (sequences[best] as number) > sequence)) break;
       times[at] = bestTime;
       sequences[at] = sequences[best] as number;
-      items[at] = items[best];
+      slots[at] = slots[best] as number;
       at = best;
     }
     times[at] = time;
     sequences[at] = sequence;
-    items[at] = item;
+    slots[at] = slots[size] as number;
   }
 
   #grow(): void {
@@ -117,5 +124,8 @@ export class EventQueue<T> {
     const sequences = new Float64Array(this.#sequences.length * 2);
     sequences.set(this.#sequences);
     this.#sequences = sequences;
+    const slots = new Int32Array(this.#slots.length * 2);
+    slots.set(this.#slots);
+    this.#slots = slots;
   }
 }
