@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { ListSizeCache, messageBytes } from '../wire/data.ts';
 import { PiggybackQueue } from './piggyback-queue.ts';
 
 function take(queue: PiggybackQueue<string>, entries: number, maxTransmissions: number, bytes = 1000): string[] {
@@ -33,6 +34,15 @@ describe('PiggybackQueue', () => {
     queue.put('a', 'new', 1);
     expect(queue.size).toBe(1);
     expect([take(queue, 1, 2), take(queue, 1, 2), take(queue, 1, 2)]).toEqual([['new'], ['new'], []]);
+  });
+
+  it('declares the exact size of the updates that it returns', () => {
+    const queue = new PiggybackQueue<string>();
+    for (let i = 0; i < 40; i++) queue.put(`n${i % 30}`, 'é'.repeat(i), 1);
+    while (queue.size > 0) {
+      const message = { u: take(queue, 17, 2) };
+      expect(messageBytes(message, new ListSizeCache())).toBe(messageBytes(message));
+    }
   });
 
   it('matches a reference list sorted by transmission count', () => {

@@ -2,10 +2,13 @@
  * Updates waiting to be piggybacked on other messages (SWIM, section 4.1). The least transmitted go first, each a limited number of times,
  * and a newer update about a subject replaces the older one.
  */
+import { declareItemBytes, messageBytes } from '../wire/data.ts';
 
 interface QueuedUpdate<T> {
   update: T;
   bytes: number;
+  /** The exact encoded size, measured once for all transmissions. `bytes` may be an upper bound. */
+  wireBytes: number;
   /** Transmission count, or `DONE` once the update has reached its limit and left the list. */
   sent: number;
   previous: QueuedUpdate<T> | undefined;
@@ -31,13 +34,14 @@ export class PiggybackQueue<T> {
   put(subject: string, update: T, bytes: number): void {
     let node = this.#bySubject.get(subject);
     if (node === undefined) {
-      node = { update, bytes, sent: DONE, previous: undefined, next: undefined };
+      node = { update, bytes, wireBytes: 0, sent: DONE, previous: undefined, next: undefined };
       this.#bySubject.set(subject, node);
     }
     if (node.sent === DONE) this.#size++;
     else this.#unlink(node);
     node.update = update;
     node.bytes = bytes;
+    node.wireBytes = messageBytes(update);
     node.sent = 0;
     this.#link(node, node);
   }
@@ -53,8 +57,10 @@ export class PiggybackQueue<T> {
     const taken = this.#first;
     let cursor = taken;
     let remaining = bytes;
+    let wireBytes = 0;
     while (cursor !== undefined && count < entries && cursor.bytes <= remaining) {
       remaining -= cursor.bytes;
+      wireBytes += cursor.wireBytes;
       updates[count++] = cursor.update;
       if (this.#last[cursor.sent] === cursor) this.#last[cursor.sent] = undefined;
       cursor = cursor.next;
@@ -63,6 +69,7 @@ export class PiggybackQueue<T> {
     if (cursor !== undefined) cursor.previous = undefined;
     if (count < updates.length) updates.length = count;
     this.#requeue(taken, count, maxTransmissions);
+    declareItemBytes(updates, wireBytes);
     return updates;
   }
 
