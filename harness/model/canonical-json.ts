@@ -41,9 +41,15 @@ export function digestOf(data: Data): string {
   return digestOfText(canonicalJson(data));
 }
 
+/** Members are polled one after another, and often agree. Comparing texts is much faster than hashing them. */
+let lastDigest = { text: '', digest: '' };
+
 function digestOfText(text: string): string {
-  const [a, b] = hash128(text);
-  return hexOf(a) + hexOf(b);
+  if (text !== lastDigest.text) {
+    const [a, b] = hash128(text);
+    lastDigest = { text, digest: hexOf(a) + hexOf(b) };
+  }
+  return lastDigest.digest;
 }
 
 const HEX_BYTES = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));

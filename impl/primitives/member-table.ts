@@ -2,7 +2,7 @@
 
 import { byKey, entryOf } from './entries.ts';
 import { ALIVE, type Update } from './membership-order.ts';
-import { INCARNATION, LIFE } from './update-fields.ts';
+import { INCARNATION, LIFE, NAME } from './update-fields.ts';
 
 /** Simulated members share one roster array, so everything derived from it is cached and shared too. */
 const cache = new WeakMap<readonly string[], ReadonlyMap<string, number>>();
@@ -19,15 +19,19 @@ export function indexesByName(numbers: ReadonlyMap<string, number>): readonly nu
   return entryOf(orders, numbers, () => [...numbers].sort(byKey).map(([, number]) => number));
 }
 
-/** Interned `name/life` strings, by roster, name and life. */
-const lifeIds = new WeakMap<ReadonlyMap<string, number>, Map<string, string[]>>();
+/** Interned `name/life` strings, by roster, rank of the name, and life. */
+const lifeIds = new WeakMap<ReadonlyMap<string, number>, string[][]>();
 
-/** Returns a function that formats `name/life`, interning the result. */
-export function lifeIdFormatter(numbers: ReadonlyMap<string, number>): (name: string, life: number) => string {
-  const cache = entryOf(lifeIds, numbers, () => new Map());
-  return (name, life) => {
-    const lives = cache.get(name) ?? entryOf(cache, name, () => []);
-    lives[life] ??= `${name}/${life}`;
+/** Formats an update's `name/life`. `rank` is its index in the result of `Table.byName`. */
+export type LifeIdFormatter = (update: Update, rank: number) => string;
+
+/** Returns a formatter that interns its results. */
+export function lifeIdFormatter(numbers: ReadonlyMap<string, number>): LifeIdFormatter {
+  const cache = entryOf(lifeIds, numbers, () => Array.from(numbers, () => []));
+  return (update, rank) => {
+    const lives = cache[rank] as string[];
+    const life = update[LIFE];
+    lives[life] ??= `${update[NAME]}/${life}`;
     return lives[life];
   };
 }
@@ -71,8 +75,12 @@ export interface Table<T> {
   viewKey?(selfValue: T): string;
 }
 
+/** The roster indexes as objects without a prototype, whose lookups take two thirds of the time of a map's. */
+const dictionaries = new WeakMap<ReadonlyMap<string, number>, Readonly<Record<string, number>>>();
+
 export class MemberTable<T> implements Table<T> {
   readonly #numbers: ReadonlyMap<string, number>;
+  readonly #dictionary: Readonly<Record<string, number>>;
   readonly #values: (T | undefined)[];
   /** Numbers of the members that have a value, in insertion order. */
   readonly #insertionOrder: number[] = [];
@@ -82,13 +90,16 @@ export class MemberTable<T> implements Table<T> {
 
   constructor(numbers: ReadonlyMap<string, number>) {
     this.#numbers = numbers;
+    this.#dictionary = entryOf(dictionaries, numbers, () =>
+      Object.assign(Object.create(null), Object.fromEntries(numbers)),
+    );
     this.#values = new Array<T | undefined>(numbers.size).fill(undefined);
   }
 
   #numberOf(name: string): number | undefined {
     if (name !== this.#lastName) {
       this.#lastName = name;
-      this.#lastNumber = this.#numbers.get(name);
+      this.#lastNumber = this.#dictionary[name];
     }
     return this.#lastNumber;
   }

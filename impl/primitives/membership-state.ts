@@ -8,6 +8,7 @@ import { entryOf } from './entries.ts';
 import {
   type AliveUpdateFactory,
   aliveUpdateFactory,
+  type LifeIdFormatter,
   lifeIdFormatter,
   MemberTable,
   rosterIndexes,
@@ -20,7 +21,7 @@ import { PiggybackQueue } from './piggyback-queue.ts';
 import { initialMembershipOf, PreformedPeers, PreformedRoundRobin } from './preformed-cluster.ts';
 import { PreformedTable } from './preformed-table.ts';
 import { Rotation, type RoundRobin } from './rotation.ts';
-import { LIFE, NAME, STATUS } from './update-fields.ts';
+import { BY, INCARNATION, LIFE, NAME, STATUS } from './update-fields.ts';
 
 export interface MembershipState {
   readonly self: string;
@@ -38,7 +39,7 @@ export interface MembershipState {
   readonly deadOrder: Rotation;
   readonly queue: PiggybackQueue<Update>;
   /** Formats `name/life`, as used in views. */
-  readonly formatLifeId: (name: string, life: number) => string;
+  readonly formatLifeId: LifeIdFormatter;
   readonly alive: AliveUpdateFactory;
   seeds: readonly string[];
   joined: boolean;
@@ -141,7 +142,7 @@ export function markChanged(state: MembershipState, name: string): void {
 
 /** Records a status change in the history, and notifies the member's other protocols if a peer went up or down. */
 export function reportStatusChange(before: Update | undefined, update: Update, ctx: Reporter): void {
-  const [name, life, incarnation, code, by] = update;
+  const { [NAME]: name, [LIFE]: life, [INCARNATION]: incarnation, [STATUS]: code, [BY]: by } = update;
   ctx.emit({ kind: 'status', subject: name, subjectLife: life, status: STATUS_NAMES[code], incarnation, by });
   const wasUp = before !== undefined && isUp(before);
   if (wasUp && (!isUp(update) || before[LIFE] !== life)) ctx.announce(name, before[LIFE], false);
@@ -277,19 +278,17 @@ function frozenView(state: MembershipState): MembershipView {
 }
 
 export function membershipView({ self, life, left, table }: ViewSource): MembershipView {
-  return viewOf([...table.values(), [self, life, 0, left ? LEFT : ALIVE]], (name, life) => `${name}/${life}`);
+  return viewOf([...table.values(), [self, life, 0, left ? LEFT : ALIVE]], ([name, life]) => `${name}/${life}`);
 }
 
-function viewOf(
-  updates: readonly (Update | undefined)[],
-  formatLifeId: MembershipState['formatLifeId'],
-): MembershipView {
+function viewOf(updates: readonly (Update | undefined)[], formatLifeId: LifeIdFormatter): MembershipView {
   const alive: string[] = [];
   const suspect: string[] = [];
-  for (const update of updates) {
+  for (let rank = 0; rank < updates.length; rank++) {
+    const update = updates[rank];
     if (update === undefined) continue;
-    if (update[STATUS] === ALIVE) alive.push(formatLifeId(update[NAME], update[LIFE]));
-    else if (update[STATUS] === SUSPECT) suspect.push(formatLifeId(update[NAME], update[LIFE]));
+    if (update[STATUS] === ALIVE) alive.push(formatLifeId(update, rank));
+    else if (update[STATUS] === SUSPECT) suspect.push(formatLifeId(update, rank));
   }
   return { alive: ensureSorted(alive), suspect: ensureSorted(suspect) };
 }

@@ -83,7 +83,7 @@ export function applySenderAlive(
 
 /** Stores `update`, which overrides the current view entry, then queues it for dissemination and reports it. */
 export function acceptUpdate(state: SwimState, update: Update, ctx: SwimContext): void {
-  const [name, life, , status] = update;
+  const { [NAME]: name, [LIFE]: life, [STATUS]: status } = update;
   const before = state.table.get(name);
   if (status === ALIVE && before?.[LIFE] === life && before[STATUS] !== ALIVE) {
     ctx.reach(before[STATUS] === SUSPECT ? 'suspicion-refuted' : 'dead-revived');
@@ -98,8 +98,8 @@ export function acceptUpdate(state: SwimState, update: Update, ctx: SwimContext)
 /** Stores a view entry, and starts the suspicion timer if it is a suspicion. */
 function storeEntry(state: SwimState, update: Update, ctx: SwimContext): void {
   storeUpdate(state, update, ctx);
-  const [n, l, i, status] = update;
-  if (status !== SUSPECT) return;
+  if (update[STATUS] !== SUSPECT) return;
+  const { [NAME]: n, [LIFE]: l, [INCARNATION]: i } = update;
   const delayMs = suspicionMs(ctx.settings, upCount(state));
   ctx.setTimer(delayMs, { t: 'suspicion', n, l, i, due: ctx.monotonic() + delayMs } satisfies SwimTimer);
 }
