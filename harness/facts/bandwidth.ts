@@ -4,7 +4,7 @@
  */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
-import { headerBytes } from '../model/packet-headers.ts';
+import { headerBytes, packetHeaderBytes } from '../model/packet-headers.ts';
 import type { Plan } from '../model/plan.ts';
 import { type Intervals, mergeIntervals, type Timeline } from './timeline.ts';
 import { channelOf, type TrafficTotal } from './traffic.ts';
@@ -47,6 +47,14 @@ class Amounts {
     this.receivedBytes = 0;
     this.receivedWireBytes = 0;
   }
+}
+
+/** What one `channel.kind` adds to, so that a count takes one lookup. */
+interface KindAmounts {
+  readonly perPacket: number;
+  /** The amounts of its protocol. */
+  readonly channel: Amounts | undefined;
+  sent: ReturnType<typeof emptyTotal> | undefined;
 }
 
 function increment(values: Float64Array, index: number, amount: number): void {
@@ -134,7 +142,7 @@ export class BandwidthLog {
   /** Reused for each line. */
   readonly #total = new Amounts();
   readonly #byChannel: ReadonlyMap<string, Amounts>;
-  readonly #byKind = new Map<string, Amounts | undefined>();
+  readonly #byKind = new Map<string, KindAmounts>();
 
   /** `findBootstrapEnd` returns a time in ns, or undefined if the cluster has not formed so far. */
   constructor(
@@ -201,20 +209,23 @@ export class BandwidthLog {
   #count(direction: Direction, counts: TrafficLine['sent'], streamed?: Readonly<Record<string, StreamCount>>): void {
     for (const kind in counts) {
       const { 0: messages, 1: bytes } = counts[kind] as MessageCount;
-      const headers = headerBytes(kind, messages, streamed?.[kind]);
+      const amounts = this.#byKind.get(kind) ?? this.#addKind(kind);
+      const headers = headerBytes(amounts.perPacket, messages, streamed?.[kind]);
       this.#total.add(direction, messages, bytes, headers);
-      this.#amountsOf(kind)?.add(direction, messages, bytes, headers);
+      amounts.channel?.add(direction, messages, bytes, headers);
       if (direction === 'received') continue;
-      const total = this.kinds.get(kind) ?? entryOf(this.kinds, kind, emptyTotal);
-      total.messages += messages;
-      total.bytes += bytes;
-      total.wireBytes += bytes + headers;
+      amounts.sent ??= entryOf(this.kinds, kind, emptyTotal);
+      amounts.sent.messages += messages;
+      amounts.sent.bytes += bytes;
+      amounts.sent.wireBytes += bytes + headers;
     }
   }
 
-  /** Returns the amounts of the protocol that a message kind belongs to. */
-  #amountsOf(kind: string): Amounts | undefined {
-    return this.#byKind.get(kind) ?? this.#byKind.set(kind, this.#byChannel.get(channelOf(kind))).get(kind);
+  #addKind(kind: string): KindAmounts {
+    const channel = this.#byChannel.get(channelOf(kind));
+    const amounts = { perPacket: packetHeaderBytes(kind), channel, sent: undefined };
+    this.#byKind.set(kind, amounts);
+    return amounts;
   }
 
   #scope(name: string): ScopeTraffic {

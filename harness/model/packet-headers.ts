@@ -10,9 +10,14 @@ export function segmentsOf(bytes: number): number {
   return Math.max(1, Math.ceil(bytes / (ETHERNET_MTU - HEADER_BYTES.tcp)));
 }
 
-/** Returns the header bytes of the messages of one `channel.kind`. A real system's messages are packets, of the kinds `udp` and `tcp`. */
-export function headerBytes(kind: string, messages: number, streamed: StreamCount | undefined): number {
-  if (streamed === undefined) return messages * (kind.endsWith('.tcp') ? HEADER_BYTES.tcp : HEADER_BYTES.udp);
+/** Returns the header bytes of one packet of a `channel.kind`. A real system's messages are packets, of the kinds `udp` and `tcp`. */
+export function packetHeaderBytes(kind: string): number {
+  return kind.endsWith('.tcp') ? HEADER_BYTES.tcp : HEADER_BYTES.udp;
+}
+
+/** Returns the header bytes of the messages of one kind. `perPacket` is its `packetHeaderBytes`. */
+export function headerBytes(perPacket: number, messages: number, streamed: StreamCount | undefined): number {
+  if (streamed === undefined) return messages * perPacket;
   const [overStreams, segments] = streamed;
   return (messages - overStreams) * HEADER_BYTES.udp + segments * HEADER_BYTES.tcp;
 }

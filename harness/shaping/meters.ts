@@ -58,8 +58,9 @@ export class TrafficMeter {
   /** Notes that a counted message went over TCP. */
   streamed(direction: 'sent' | 'received', name: string, bytes: number): void {
     this.#streamed ??= { sent: {}, received: {} };
-    const [messages, segments] = this.#streamed[direction][name] ?? [0, 0];
-    this.#streamed[direction][name] = [messages + 1, segments + segmentsOf(bytes)];
+    const counts = this.#streamed[direction];
+    const known = counts[name];
+    counts[name] = [(known?.[0] ?? 0) + 1, (known?.[1] ?? 0) + segmentsOf(bytes)];
   }
 
   dropped(reason: string): void {
@@ -84,6 +85,7 @@ export class TrafficMeter {
     this.#streamed = undefined;
     this.#firstSends = undefined;
     if (streamed === undefined && firstSends === undefined) return { sent, received, dropped };
+    if (streamed !== undefined && firstSends === undefined) return { sent, received, streamed, dropped };
     return { sent, received, ...(streamed && { streamed }), ...(firstSends?.length && { firstSends }), dropped };
   }
 

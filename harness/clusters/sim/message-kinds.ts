@@ -3,13 +3,13 @@ import type { MemberChannel } from '../../../impl/member/member.ts';
 
 export class MessageKinds {
   readonly channels: readonly MemberChannel[];
-  /** By protocol index, then by the kind that the protocol's `kindOf` returns. */
-  readonly #numbers: readonly Map<string, number>[];
+  /** By protocol index: the kinds that its `kindOf` has returned. They are so few that a scan is faster than a map. */
+  readonly #known: readonly { readonly kind: string; readonly number: number }[][];
   readonly #names: string[] = [];
 
   constructor(channels: readonly MemberChannel[]) {
     this.channels = channels;
-    this.#numbers = Array.from(channels, () => new Map());
+    this.#known = Array.from(channels, () => []);
   }
 
   kindOf(channel: number, message: unknown): string {
@@ -18,7 +18,8 @@ export class MessageKinds {
 
   numberOf(channel: number, message: unknown): number {
     const kind = this.kindOf(channel, message);
-    return this.#numbers[channel]?.get(kind) ?? this.#add(channel, kind);
+    for (const known of this.#known[channel] ?? []) if (known.kind === kind) return known.number;
+    return this.#add(channel, kind);
   }
 
   /** Returns `channel.kind`. */
@@ -28,7 +29,7 @@ export class MessageKinds {
 
   #add(channel: number, kind: string): number {
     const number = this.#names.push(`${this.channels[channel]?.name}.${kind}`) - 1;
-    this.#numbers[channel]?.set(kind, number);
+    this.#known[channel]?.push({ kind, number });
     return number;
   }
 }
