@@ -18,6 +18,7 @@ export interface HealthyPeriod {
 
 export class Health {
   readonly #context: CheckContext;
+  /** Includes the time to settle. Merged once, because each disruptive call has periods of its own. */
   readonly #disturbed: Intervals;
   readonly #locallyDisturbed: Intervals;
   /** By disruptive call. */
@@ -34,7 +35,7 @@ export class Health {
       ({ from, until, effect }): Interval => [from, effect.lossRate === undefined ? until : 2 * until - from],
     );
     const wrongViews = [...facts.views.values()].flatMap((views) => inaccurateViews(views, timeline));
-    this.#disturbed = [...faults, ...processChanges(timeline), ...wrongViews];
+    this.#disturbed = mergeIntervals([...faults, ...processChanges(timeline), ...wrongViews].map(untilSettled));
     for (const [id, { start, end }] of facts.api.calls) {
       if (start.isDisruptive) this.#disruptions.set(id, [start.time, end?.time ?? processEndOf(timeline, start)]);
     }
@@ -47,7 +48,7 @@ export class Health {
     if (known !== undefined) return known;
     const { timeline } = this.#context;
     const others = [...this.#disruptions].filter(([id]) => id !== own).map(([, interval]) => interval);
-    const unhealthy = mergeIntervals([...this.#disturbed, ...others].map(([from, until]) => [from, until + SETTLE_NS]));
+    const unhealthy = mergeIntervals([...this.#disturbed, ...others.map(untilSettled)]);
     const periods = unhealthy
       .map(([, from], index) => ({
         from,
@@ -69,6 +70,8 @@ export class Health {
     return this.periodsFor(call).find((period) => period.from <= from && until < period.until);
   }
 }
+
+const untilSettled = ([from, until]: Interval): Interval => [from, until + SETTLE_NS];
 
 const affectsLocalCalls = ({ effect }: Impairment): boolean =>
   (effect.stallMs ?? effect.timerDrift ?? effect.failsCalls) !== undefined;
