@@ -115,7 +115,7 @@ export class ViewHistory {
   #logFor(observer: string, subject: string, isRecalled: boolean): ViewLog {
     const uptimes = this.#timeline.uptimes.get(observer) ?? [];
     const uptimeIndex = uptimes.length - 1;
-    const row = entryOf(this.#byPair, observer, () => new Map());
+    const row = this.#byPair.get(observer) ?? entryOf(this.#byPair, observer, () => new Map());
     const previous = row.get(subject);
     if (previous?.uptimeIndex === uptimeIndex) return previous;
     const isSameLife = previous !== undefined && uptimes[previous.uptimeIndex]?.life === uptimes[uptimeIndex]?.life;

@@ -69,7 +69,7 @@ export class BoundClock {
   /** Returns the first window from `from` (ns) on in which the whole bound passes. */
   windowFrom(from: number, boundMs: number): BoundWindow {
     let start = from;
-    for (const [restartFrom, restartUntil] of this.#restarts) {
+    for (const { 0: restartFrom, 1: restartUntil } of this.#restarts) {
       if (restartUntil <= start) continue;
       if (start + boundMs * MS <= restartFrom && this.#expiry(start, boundMs) <= restartFrom) break;
       start = restartUntil;
@@ -97,6 +97,6 @@ export function clocksOf(impairments: readonly Impairment[], widening: Widening,
   const clocks = new Map<Intervals, BoundClock>();
   return (...members) => {
     const restarts = exemptions.of(...members);
-    return entryOf(clocks, restarts, () => new BoundClock(impairments, widening, restarts));
+    return clocks.get(restarts) ?? entryOf(clocks, restarts, () => new BoundClock(impairments, widening, restarts));
   };
 }

@@ -96,10 +96,13 @@ export class CorrectionChecker {
   }
 
   /** Counts one status transition in an observer's view. `why` explains why it is illegal, and is undefined for a legal one. */
-  checkTransition({ observer, subject }: ViewLog, before: ViewEntry, after: ViewEntry, why: string | undefined): void {
-    if (this.exemptions.covers([observer, subject], after.time)) return;
+  checkTransition(log: ViewLog, before: ViewEntry, after: ViewEntry, why: string | undefined): void {
+    if (this.exemptions.list.length > 0 && this.exemptions.covers([log.observer, log.subject], after.time)) return;
     this.order.checked++;
-    if (why === undefined) return;
+    if (why !== undefined) this.#addIllegalTransition(log, before, after, why);
+  }
+
+  #addIllegalTransition({ observer, subject }: ViewLog, before: ViewEntry, after: ViewEntry, why: string): void {
     this.order.add(
       'illegal-transition',
       () =>
@@ -109,11 +112,16 @@ export class CorrectionChecker {
   }
 
   recordIncarnation(observer: string, subject: string, entry: ViewEntry): void {
-    const lives = entryOf(this.#reportIndexes, subject, () => new Map());
-    const indexes = entryOf(lives, entry.life, () => new Map());
-    const index = entryOf(indexes, entry.incarnation, () => this.#firstReports.length);
+    const index =
+      this.#reportIndexes.get(subject)?.get(entry.life)?.get(entry.incarnation) ?? this.#addReportIndex(subject, entry);
     const first = this.#firstReports[index];
     if (first === undefined || entry.time < first.entry.time) this.#firstReports[index] = { observer, subject, entry };
+  }
+
+  #addReportIndex(subject: string, { life, incarnation }: ViewEntry): number {
+    const lives = entryOf(this.#reportIndexes, subject, () => new Map());
+    entryOf(lives, life, () => new Map()).set(incarnation, this.#firstReports.length);
+    return this.#firstReports.length;
   }
 
   /**

@@ -35,6 +35,7 @@ export class Exemptions {
 
   /** Whether one of the members is exempt at some time in [from, until], ns. */
   covers(members: readonly string[], from: number, until = from): boolean {
+    if (this.list.length === 0) return false;
     return this.of(...members).some(([start, end]) => start <= until && from < end);
   }
 

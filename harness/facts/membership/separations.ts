@@ -1,9 +1,8 @@
 /** When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times are in ns. */
-import { entryOf } from '../../../impl/primitives/entries.ts';
 import { isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
-import { type FaultWindow, mergeIntervals, type Timeline } from '../timeline.ts';
+import type { FaultWindow, Timeline } from '../timeline.ts';
 
 /** Up to this rate, packet loss is what a failure detector must tolerate. A link that loses more counts as blocked. */
 const MAX_CONNECTED_LOSS = 0.5;
@@ -17,18 +16,18 @@ export interface Separation {
   readonly until: number;
 }
 
+const NONE: readonly Separation[] = [];
+
 export const blocksLinks = (fault: PlannedFault): boolean =>
   isPartitionFault(fault) || lossRateOf(fault) > MAX_CONNECTED_LOSS;
 
 export class Separations {
   readonly partitions: readonly { window: FaultWindow; cuts: readonly LinkBlock[] }[];
-  readonly #timeline: Timeline;
   readonly #linkFaults: readonly { window: FaultWindow; blocks: (from: string, to: string) => boolean }[];
   readonly #absences = new Map<string, readonly Separation[]>();
   readonly #groups = new Map<string, string>();
 
   constructor({ faults }: PlanWithoutOps, timeline: Timeline) {
-    this.#timeline = timeline;
     const cutsByFault = new Map(faults.map(({ id, cuts }) => [id, cuts]));
     this.partitions = timeline.faults.flatMap((window) => {
       const cuts = cutsByFault.get(window.id);
@@ -39,6 +38,13 @@ export class Separations {
       const links = linksByFault.get(window.id);
       return links === undefined ? [] : [{ window, blocks: linkMatcher(links) }];
     });
+    for (const [member, uptimes] of timeline.uptimes) {
+      const absences = uptimes.flatMap(({ from, pauses }, index) => {
+        const previous = uptimes[index - 1];
+        return previous === undefined ? pauses : [{ from: previous.until, until: from }, ...pauses];
+      });
+      if (absences.length > 0) this.#absences.set(member, absences);
+    }
     const blocks = [...linksByFault.values()].flatMap((links) => (links === 'all' ? [] : (links ?? [])));
     for (const [index, { from }] of blocks.entries()) {
       for (const sender of from) this.#groups.set(sender, `${this.groupOf(sender)} ${index}`);
@@ -52,26 +58,25 @@ export class Separations {
 
   /** Returns a member's pauses, and the downtime before each of its restarts. */
   absencesOf(member: string): readonly Separation[] {
-    return entryOf(this.#absences, member, () =>
-      (this.#timeline.uptimes.get(member) ?? []).flatMap(({ from, pauses }, index, uptimes) => {
-        const previous = uptimes[index - 1];
-        return previous === undefined ? pauses : [{ from: previous.until, until: from }, ...pauses];
-      }),
-    );
+    return this.#absences.get(member) ?? NONE;
   }
 
   /** Returns the faults that blocked the link in either direction at some time in [from, until]. */
   onLink(a: string, b: string, from: number, until: number): Separation[] {
-    const found: Separation[] = [];
+    let found: Separation[] | undefined;
     for (const { window, blocks } of this.#linkFaults) {
-      if (overlaps(window, from, until) && (blocks(a, b) || blocks(b, a))) found.push(window);
+      if (!overlaps(window, from, until) || !(blocks(a, b) || blocks(b, a))) continue;
+      // Most pairs have one, and the first `push` would reserve 17 slots.
+      if (found === undefined) found = [window];
+      else found.push(window);
     }
-    return found;
+    return found ?? [];
   }
 
   /** Returns all that separated the two members at some time in [from, until]. */
   between(a: string, b: string, from: number, until: number): Separation[] {
     const found = this.onLink(a, b, from, until);
+    if (this.#absences.size === 0) return found;
     for (const absence of this.absencesOf(a)) if (overlaps(absence, from, until)) found.push(absence);
     for (const absence of this.absencesOf(b)) if (overlaps(absence, from, until)) found.push(absence);
     return found;
@@ -79,7 +84,10 @@ export class Separations {
 
   /** Whether a message from `sender` could reach `receiver` at that time. */
   isLinkOpen(sender: string, receiver: string, time: number): boolean {
-    return !this.#linkFaults.some(({ window, blocks }) => overlaps(window, time, time) && blocks(sender, receiver));
+    for (const { window, blocks } of this.#linkFaults) {
+      if (overlaps(window, time, time) && blocks(sender, receiver)) return false;
+    }
+    return true;
   }
 
   /**
@@ -91,10 +99,10 @@ export class Separations {
     if (all.length === 0 && from <= until) return { lengths: [until - from], after: from };
     const lengths: number[] = [];
     let after = from;
-    const separations = all.filter((each) => each.from < until || each.from <= from);
-    for (const [start, end] of mergeIntervals(separations.map((each) => [each.from, each.until]))) {
-      if (start > after) lengths.push(start - after);
-      after = end;
+    for (const each of all.length > 1 ? all.sort((x, y) => x.from - y.from) : all) {
+      if (each.from >= until && each.from > from) break;
+      if (each.from > after) lengths.push(each.from - after);
+      after = Math.max(after, each.until);
     }
     return after > until ? { lengths, after: undefined } : { lengths: [...lengths, until - after], after };
   }

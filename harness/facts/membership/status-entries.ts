@@ -41,10 +41,10 @@ export class StatusEntries implements EntrySource {
     const count = (log: ViewLog | undefined, uptime: UptimeInterval | undefined): void => {
       if (log === undefined || log.observer === log.subject) return;
       const { added, removed } = changesOf(uptime);
-      for (const [index, [from, until]] of this.#spansOf(log).entries()) {
+      this.#spansOf(log).forEach(({ 0: from, 1: until }, index) => {
         if (index > 0 || !this.#startsFull(uptime)) added.push(from);
         if (until < Infinity) removed.push(until);
-      }
+      });
     };
     for (const log of this.#views.logs) {
       const uptime = this.#uptime(log.observer, log.uptimeIndex);

@@ -30,7 +30,7 @@ export function* marksBySubject(source: MembershipSource, rejoins: Rejoins): Gen
   }
   for (const periods of bySubject.values()) {
     const marks: OpenMark[] = [];
-    for (const period of periods) marks.push(...marksOf(source, rejoins, period));
+    for (const period of periods) addMarks(marks, source, rejoins, period);
     marks.sort((a, b) => a.entry.time - b.entry.time);
     addCauses(source, marks);
     yield marks;
@@ -39,20 +39,19 @@ export function* marksBySubject(source: MembershipSource, rejoins: Rejoins): Gen
 
 type OpenMark = Mark & { causes: Separation[] };
 
-/** Returns no marks for a period that is about a crash or a leave. Updates about a crash circulate until the member has rejoined. */
-function marksOf({ timeline }: MembershipSource, { rejoinedAt }: Rejoins, period: SuspicionPeriod): OpenMark[] {
+/** Adds no marks for a period that is about a crash or a leave. Updates about a crash circulate until the member has rejoined. */
+function addMarks(marks: OpenMark[], { timeline }: MembershipSource, { rejoinedAt }: Rejoins, period: SuspicionPeriod) {
   const { log, first, dead, end } = period;
   const subject = uptimeAt(timeline, log.subject, first.time);
   const observer = timeline.uptimes.get(log.observer)?.[log.uptimeIndex];
-  if (subject?.life !== first.life || observer === undefined || first.status === 'left') return [];
-  if (first.time < (rejoinedAt.get(subject) ?? Number.NEGATIVE_INFINITY) + GRACE_NS) return [];
+  if (subject?.life !== first.life || observer === undefined || first.status === 'left') return;
+  if (first.time < (rejoinedAt.get(subject) ?? Number.NEGATIVE_INFINITY) + GRACE_NS) return;
   const bothUpUntil = Math.min(upUntil(subject), upUntil(observer));
-  if (first.time >= bothUpUntil) return [];
+  if (first.time >= bothUpUntil) return;
   const { until, outcome } = endOfWait(observer, subject, end?.time, timeline.lastTime);
-  const markOf = (entry: ViewEntry): OpenMark => ({ period, entry, until, outcome, causes: [] });
-  return dead === undefined || dead === first || dead.time >= bothUpUntil
-    ? [markOf(first)]
-    : [markOf(first), markOf(dead)];
+  marks.push({ period, entry: first, until, outcome, causes: [] });
+  if (dead !== undefined && dead !== first && dead.time < bothUpUntil)
+    marks.push({ period, entry: dead, until, outcome, causes: [] });
 }
 
 const upUntil = (uptime: UptimeInterval): number => Math.min(uptime.until, downAt(uptime));
@@ -67,11 +66,11 @@ function addCauses({ separations }: MembershipSource, marks: readonly OpenMark[]
     const { log, first } = mark.period;
     const { time } = mark.entry;
     mark.causes = separations.between(log.observer, log.subject, first.time - GRACE_NS, time);
-    explained.forEach((earlier, cause) => {
-      if (mark.causes.includes(cause)) return;
-      if (mayHaveLearned(separations, log, time, earlier)) mark.causes.push(cause);
+    for (const { 0: cause, 1: earlier } of explained) {
+      if (mark.causes.includes(cause)) continue;
+      if (mayHaveLearned(separations, log, time, earlier)) mark.causes = [...mark.causes, cause];
       if (earlier.size === 0) explained.delete(cause);
-    });
+    }
     for (const cause of mark.causes) {
       const groups = entryOf(explained, cause, () => new Map());
       entryOf(groups, separations.groupOf(log.observer), () => new Set()).add(mark);
@@ -84,7 +83,7 @@ type MarksByGroup = Map<string, Set<Mark>>;
 
 /** Whether the observer can hear a member that has one of the earlier marks. Removes the expired marks that it finds. */
 function mayHaveLearned(separations: Separations, log: ViewLog, time: number, earlier: MarksByGroup): boolean {
-  for (const [group, marks] of earlier) {
+  for (const { 0: group, 1: marks } of earlier) {
     for (const other of marks) {
       if (other.until + GRACE_NS <= time) marks.delete(other);
       else if (other.entry.time < time) {
