@@ -11,6 +11,7 @@ import {
   routerDelay,
   runCommand,
   SEARCH,
+  searchCommandMs,
   secondsSince,
   simulate,
   startMembers,
@@ -28,8 +29,10 @@ export interface PerfBenchmark {
   readonly wanted: number;
   /** If set, the benchmark runs in a separate process with these Node flags. */
   readonly nodeFlags?: readonly string[];
-  /** With `isTiny`, runs a minimal case as a smoke test. */
-  measure(isTiny: boolean): Promise<number>;
+  /** It only calls the command line, so it can measure a checkout that lacks it. */
+  readonly usesCli?: true;
+  /** With `isTiny`, runs a minimal case as a smoke test. `cli` is the path of the `cli.js` to call. */
+  measure(isTiny: boolean, cli?: string): Promise<number>;
 }
 
 /** Node flags for the young-generation size that search threads use. */
@@ -38,6 +41,7 @@ const SEARCH_HEAP_FLAGS = [
   `--max-semi-space-size=${YOUNG_GENERATION_MB / 3}`,
 ];
 
+const CLI_TRIALS = 20;
 const THREADS = Math.max(2, availableParallelism());
 
 export const BENCHMARKS: readonly PerfBenchmark[] = [
@@ -115,6 +119,14 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
       return (await trialMs(['memberlist'], 1, isTiny, GO_SEARCH)).cpu / swim.cpu;
     },
   },
+  ...['memberlist', 'serf-library'].map((protocol) => ({
+    name: `explore-${protocol}`,
+    usesCli: true as const,
+    unit: 'ms/trial',
+    wanted: 1000,
+    what: `explore --protocol ${protocol}, 3 members, ${CLI_TRIALS} trials with calls; CPU time of the whole command; needs Go`,
+    measure: (isTiny: boolean, cli?: string) => searchCommandMs(protocol, isTiny ? 1 : CLI_TRIALS, cli),
+  })),
   {
     name: 'threads',
     unit: 'of the time',

@@ -11,7 +11,7 @@ const bench = (...flags: string[]) => execa(process.execPath, [programPath('benc
 it.runIf(hasGo)('runs every benchmark and reports its ratio to the target (needs go)', async () => {
   const { exitCode, stdout } = await bench('--tiny', '--json');
   const { machine, rows } = JSON.parse(stdout);
-  expect([exitCode, rows.length]).toEqual([0, 13]);
+  expect([exitCode, rows.length]).toEqual([0, 15]);
   expect(machine).toContain('cores');
   for (const { name, measured, wanted, ratio } of rows) {
     expect([name, measured > 0 && Number.isFinite(measured)]).toEqual([name, true]);

@@ -5,6 +5,7 @@
  */
 
 import { arch, availableParallelism, cpus, loadavg, platform } from 'node:os';
+import { dirname, join } from 'node:path';
 import { Command, Option } from '@commander-js/extra-typings';
 import { execa } from 'execa';
 import { preloadSubjects } from '../../harness/app/protocol-registry.ts';
@@ -59,9 +60,12 @@ async function measureRow(
   const isTiny = tiny === true;
   const own = programPath('bench.js');
   if (baseline !== undefined) {
-    const result = await measurePairs(pairs, (side) =>
-      measureInSubprocess(side === 'baseline' ? baseline : own, benchmark, isTiny),
-    );
+    const result = await measurePairs(pairs, (side) => {
+      const program = side === 'baseline' ? baseline : own;
+      return benchmark.usesCli
+        ? benchmark.measure(isTiny, join(dirname(program), 'cli.js'))
+        : measureInSubprocess(program, benchmark, isTiny);
+    });
     return { name, what, unit, ...result };
   }
   const measured = await (nodeFlags === undefined

@@ -1,6 +1,6 @@
 /** The work that the benchmarks time. */
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { createOpenNodes } from '../../extensions/maelstrom/open-nodes.ts';
@@ -13,6 +13,7 @@ import { createOpenSim } from '../../harness/clusters/sim/sim.ts';
 import { programPath } from '../../harness/host/program-path.ts';
 import { Scratch } from '../../harness/host/scratch.ts';
 import type { Cluster, ClusterEvents } from '../../harness/model/cluster.ts';
+import { UserError } from '../../harness/model/errors.ts';
 import { type Plan, planText } from '../../harness/model/plan.ts';
 import { runPlan, runPlanSync } from '../../harness/run/run-plan.ts';
 import { median } from '../../harness/slo/compare.ts';
@@ -90,6 +91,22 @@ export async function trialMs(
   } finally {
     await pool.end();
   }
+}
+
+/** Returns the CPU time per trial of a search with a fixed seed, in ms. Go's builds are child processes, and do not count. */
+export function searchCommandMs(protocol: string, trials: number, cli = programPath('cli.js')): Promise<number> {
+  return withTempDirectory(async (directory) => {
+    const [usage, preload] = [join(directory, 'usage.json'), join(directory, 'usage.cjs')];
+    const write = `require('node:fs').writeFileSync(${JSON.stringify(usage)}, JSON.stringify(process.cpuUsage()))`;
+    writeFileSync(preload, `process.on('exit', () => ${write});`);
+    const flags = ['--protocol', protocol, '--members', '3', '--seed', 'bench', '--parallel', '1', '--keep-going'];
+    const args = ['--require', preload, cli, 'explore', ...flags, '--runs', String(trials), '--json'];
+    const { stdout, stderr } = await execa(process.execPath, args, { cwd: directory, reject: false });
+    if (stdout === '')
+      throw new UserError('the search did not run', stderr.split('\n').at(-1), 'check that Go is installed');
+    const { user, system }: NodeJS.CpuUsage = JSON.parse(readFileSync(usage, 'utf8'));
+    return (user + system) / 1000 / trials;
+  });
 }
 
 /** Starts members as processes and reads from each as soon as it is up. Returns the seconds until all have responded. */

@@ -47,6 +47,8 @@ export type Recipe =
   /** The plan of a plain search's trial with this number; `faults` leaves out its calls. */
   | { readonly type: 'sample'; readonly index: number }
   | { readonly type: 'faults'; readonly index: number }
+  /** A cheap plan without calls, whose faults have been tried least. `tried` counts the trials by `faultFeaturesOf`. */
+  | { readonly type: 'novel'; readonly tried: ReadonlyMap<string, number> }
   /** A short plan without faults. */
   | { readonly type: 'calls'; readonly actions: readonly string[] }
   | { readonly type: 'variant'; readonly parent: Plan; readonly clue: Clue }

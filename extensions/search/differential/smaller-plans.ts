@@ -2,7 +2,9 @@
 import { argumentsOf, isApiOperation } from '../../../harness/model/api.ts';
 import { RETURN_TO_IDLE } from '../../../harness/model/idle.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
+import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
+import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { withCore, withFaults, withHealAt, withMembers } from '../shrink/smaller-plan.ts';
 import { withoutFaults } from '../systems/triage.ts';
 import type { RunOutcome } from './pair.ts';
@@ -30,6 +32,13 @@ export function clueAt({ calls }: RunOutcome, atMs: number): Clue {
 export const actionsOf = ({ operations }: Plan): string[] => [
   ...new Set(operations.flatMap((operation) => argumentsOf(operation)?.action ?? [])),
 ];
+
+/** Returns the kinds of a plan's faults, each with the variant that its text fields name, such as the system call that fails. */
+export function faultFeaturesOf({ faults }: Plan): string[] {
+  const variantOf = ({ id: _, after: __, ...fields }: PlannedFault) =>
+    Object.values(fields).filter((value) => typeof value === 'string');
+  return [...new Set(faults.map((fault) => [sampledKindOf(fault), ...variantOf(fault)].join()))];
+}
 
 /** In the time of one member, ms. */
 const [START_COST, CALL_COST] = [3000, 3000];

@@ -1,7 +1,7 @@
 /** What differs between two builds of a Go program, in terms of the new one's coverage blocks. */
 import { diffArrays } from 'diff';
 import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
-import { addTo } from '../../../../impl/primitives/entries.ts';
+import { addTo, entryOf } from '../../../../impl/primitives/entries.ts';
 import type { ProgramInputs, SourceFile } from '../build/program-inputs.ts';
 import { BlockMap } from './block-map.ts';
 import { type CodeLine, type Declaration, declarationsOf, isIdentifier, nestingOf } from './go-syntax.ts';
@@ -54,8 +54,10 @@ const pathOf = (file: SourceFile): string => `${file.package}/${file.name}`;
 /** `covered` has the new build's blocks. */
 export function changeBetween(old: ProgramInputs, next: ProgramInputs, covered: readonly CoveredFile[]): CodeChange {
   const blocks = new BlockMap(covered);
-  const before = unitsOf(old.files);
-  const after = unitsOf(next.files, (file, declarations) => blocks.add(file, declarations));
+  const parsed = new Map<string, Declaration[]>();
+  const parse = ({ text }: SourceFile): Declaration[] => entryOf(parsed, text, () => declarationsOf(text));
+  for (const file of next.files) if (file.isBuilt) blocks.add(file, parse(file));
+  const [before, after] = [unitsOf(old, next, parse), unitsOf(next, old, parse)];
   const change = new ChangeBuilder(blocks);
   for (const key of new Set([...before.keys(), ...after.keys()])) {
     for (const hunk of hunksOf(before.get(key) ?? [], after.get(key) ?? [])) change.add(hunk);
@@ -63,13 +65,12 @@ export function changeBetween(old: ProgramInputs, next: ProgramInputs, covered: 
   return change.end(old.others === next.others);
 }
 
-/** Groups lines into what is compared: each function, wherever it is in its package; a package's other declarations; each unbuilt file. */
-function unitsOf(files: readonly SourceFile[], onBuilt?: (file: SourceFile, declarations: Declaration[]) => void) {
+/** Groups the lines of changed files into what is compared: each function, wherever it is in its package; a package's other declarations; each unbuilt file. */
+function unitsOf({ files }: ProgramInputs, other: ProgramInputs, parse: (file: SourceFile) => Declaration[]) {
   const units = new Map<string, FileLine[]>();
-  for (const file of files) {
-    const declarations = declarationsOf(file.text);
-    if (file.isBuilt) onBuilt?.(file, declarations);
-    for (const declaration of declarations) {
+  const others = new Map(other.files.map((file) => [pathOf(file), file.text]));
+  for (const file of files.filter((each) => others.get(pathOf(each)) !== each.text)) {
+    for (const declaration of parse(file)) {
       const { isFunction, receiver, name, lines } = declaration;
       // Variables and init functions run in their order.
       const own = isFunction && name !== 'init' ? `${file.package} ${receiver}.${name}` : file.package;

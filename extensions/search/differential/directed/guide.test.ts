@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import type { Plan } from '../../../../harness/model/plan.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 import type { Pair, Recipe } from '../pair.ts';
 import { Guide } from './guide.ts';
@@ -35,7 +34,7 @@ function recipesWith(effect: { readonly blocks: readonly number[]; readonly diff
     const blocks = atMs === undefined ? [] : effect.blocks.map((block) => [block, atMs] as const);
     const pair = {
       new: { calls },
-      plans: { old: {} as Plan },
+      plans: { old: { faults: [] } },
       reached: new Map([[HOT, 0], ...blocks]),
       divergesAtMs: effect.differs && atMs,
       cost: 1,
@@ -50,8 +49,8 @@ const focusOf = (recipes: readonly Recipe[]): number =>
 
 it('calls every action early, and keeps trying every kind of plan', () => {
   const recipes = recipesWith({ blocks: [] });
-  expect(new Set(recipes.slice(0, 20).flatMap(actionsOf)).size).toBe(ACTIONS.length);
-  expect(new Set(recipes.slice(100).map(({ type }) => type)).size).toBe(4);
+  expect(new Set(recipes.slice(0, 25).flatMap(actionsOf)).size).toBe(ACTIONS.length);
+  expect(new Set(recipes.slice(100).map(({ type }) => type)).size).toBe(5);
   expect(focusOf(recipes)).toBeLessThan(0.1);
 });
 

@@ -7,12 +7,13 @@ import { split } from '../../../../harness/util/rng.ts';
 import type { Random } from '../../../../impl/protocol.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 import { type Pair, type PlanSource, planOf, type Recipe } from '../pair.ts';
-import { type Clue, clueAt } from '../smaller-plans.ts';
+import { type Clue, clueAt, faultFeaturesOf } from '../smaller-plans.ts';
 
 /** Each kind's weight and relative cost, before its results count. */
 const KINDS = {
   calls: { weight: 0.3, cost: 1 },
-  faults: { weight: 0.3, cost: 2 },
+  novel: { weight: 0.2, cost: 1.5 },
+  faults: { weight: 0.2, cost: 2 },
   sample: { weight: 0.15, cost: 5 },
   variant: { weight: 0.1, cost: 2 },
 } as const;
@@ -58,6 +59,7 @@ export class Guide implements PlanSource {
   readonly #kinds = new Map<Kind, KindSums>();
   /** The actions that this round of short plans has not called yet. */
   #uncalled: string[] = [];
+  readonly #triedFaults = new Map<string, number>();
   #called = 0;
   #unitCost: number | undefined;
   #samples = 0;
@@ -68,7 +70,8 @@ export class Guide implements PlanSource {
     this.#changed = new Set(change.lines.flatMap(({ blocks }) => blocks));
     this.#actions = actions;
     this.#random = split(seed, 'guide');
-    const kinds: Kind[] = actions.length > 0 ? ['calls', 'faults', 'sample', 'variant'] : ['faults', 'variant'];
+    const kinds: Kind[] =
+      actions.length > 0 ? ['calls', 'novel', 'faults', 'sample', 'variant'] : ['novel', 'faults', 'variant'];
     for (const kind of kinds) this.#kinds.set(kind, { started: 0, ended: 0, cost: 0, reward: 0 });
   }
 
@@ -98,7 +101,8 @@ export class Guide implements PlanSource {
     };
     const usage = [...this.#kinds].map(([kind, { started, ended, cost, reward }]) => {
       const weight =
-        (KINDS[kind].weight + { faults: 0, sample: 0, ...bonus }[kind]) * ((reward + REWARD.reached) / (ended + 1));
+        (KINDS[kind].weight + { novel: 0, faults: 0, sample: 0, ...bonus }[kind]) *
+        ((reward + REWARD.reached) / (ended + 1));
       const meanCost = (cost + KINDS[kind].cost * (this.#unitCost ?? 1)) / (ended + 1);
       const isDue = kind !== 'variant' || goals.length > 0;
       return { kind, used: isDue ? (cost + (started - ended + 1) * meanCost) / weight : Infinity };
@@ -108,6 +112,7 @@ export class Guide implements PlanSource {
 
   #recipeOf(kind: Kind, goals: readonly WeightedGoal[]): Recipe {
     if (kind === 'sample' || kind === 'faults') return { type: kind, index: this.#samples++ };
+    if (kind === 'novel') return { type: kind, tried: this.#triedFaults };
     if (kind === 'calls') {
       if (this.#uncalled.length === 0) this.#uncalled = [...this.#random.sample(this.#actions, this.#actions.length)];
       this.#called += ACTIONS_PER_PLAN;
@@ -125,6 +130,8 @@ export class Guide implements PlanSource {
 
   /** Returns the trial's reward. */
   #add(pair: Pair, isNewPlan: boolean): number {
+    for (const feature of faultFeaturesOf(pair.plans.old))
+      this.#triedFaults.set(feature, (this.#triedFaults.get(feature) ?? 0) + 1);
     const reached = [...pair.reached];
     if (pair.divergesAtMs !== undefined) reached.push([DIFFERS, pair.divergesAtMs]);
     for (const [key, atMs] of reached) {

@@ -13,6 +13,7 @@ import { canStartQuietly, withQuietLead } from '../../generate/idle-check.ts';
 import { preempted, samplesPreemption } from '../../generate/preemption.ts';
 import type { TrialSpace } from '../../generate/trial-space.ts';
 import { withSeed } from '../../shrink/regenerate-plan.ts';
+import { withoutFaults } from '../../systems/triage.ts';
 import { withMixedVersions, withOneBuild } from '../mixed-versions.ts';
 import type { PairTask, Recipe } from '../pair.ts';
 import {
@@ -20,19 +21,24 @@ import {
   callsOnly,
   endedAfter,
   estimatedCost,
+  faultFeaturesOf,
   withActions,
   withoutBaseline,
   withoutLead,
 } from '../smaller-plans.ts';
 
-/** The probabilities that a short plan and a variant get preemption, and a quiet lead for `return-to-idle`. */
-const PREEMPTION_P = { calls: 0.1, variant: 0.2, concurrent: 0.6 };
+/** The probability that a short plan or a variant gets preemption. */
+const PREEMPTION_P = { calls: 0.1, variant: 0.2 };
+/** Multiplies it if the changed code synchronizes goroutines. */
+const CONCURRENT_FACTOR = 3;
+/** That of a quiet lead for `return-to-idle`, also for a variant whose goal was reached after the heal. */
 const QUIET_P = { calls: 0.15, variant: 0.25, afterHeal: 0.7 };
 const KEEP_OPTION_P = 0.8;
 /** Of the variants of a plan whose calls led to its goal, these have only calls. Of the others, these keep its faults. */
-const [CALLS_ONLY_P, SAME_FAULTS_P] = [0.6, 0.4];
-/** A variant with new faults gets the cheapest of so many plans. */
-const SAMPLED_FAULTS = 2;
+const [CALLS_ONLY_P, SAME_FAULTS_P] = [0.6, 0.5];
+const KEEP_FAULT_P = 0.7;
+const CANDIDATES = 8;
+const SAME_FAULT_BONUS = 3;
 const OTHER_ACTION_P = 0.5;
 const NO_API: Api = { actions: {}, options: {} };
 
@@ -53,9 +59,15 @@ export function makeTrialPlan({ trial, recipe }: PairTask, maker: PlanMaker): Pl
   const { space, seed, catalog, changed, generate } = maker;
   const mixed = (plan: Plan | undefined) => plan && (withMixedVersions(plan, trial, changed) ?? plan);
   if (recipe.type === 'sample') return mixed(generate(space, trialSeed(seed, recipe.index)));
-  if (recipe.type === 'faults') {
-    const api = space.api && { ...space.api, actions: {} };
-    return mixed(generate({ ...space, api }, trialSeed(seed, recipe.index)));
+  const withoutCalls = { ...space, api: space.api && { ...space.api, actions: {} } };
+  if (recipe.type === 'faults') return mixed(generate(withoutCalls, trialSeed(seed, recipe.index)));
+  if (recipe.type === 'novel') {
+    // The root keeps plans with all kinds at once, in which few time bounds hold, from winning every time.
+    const novelty = (plan: Plan): number =>
+      Math.sqrt(
+        faultFeaturesOf(plan).reduce((sum, feature) => sum + 1 / (1 + (recipe.tried.get(feature) ?? 0)) ** 2, 0),
+      );
+    return mixed(bestPlan(withoutCalls, `${seed}-n${trial}`, generate, novelty));
   }
   return ifFeasible(() => {
     const plan =
@@ -75,7 +87,7 @@ function derivedPlan(recipe: Recipe & { type: 'calls' | 'variant' }, seed: strin
   const subjects = catalog.protocols.filter(({ name }) => space.protocols.includes(name));
   const context = { subjects, isSimulated: true, space, kinds: space.faults, excluded: space.excludedFaults };
   let plan = withoutBaseline(withActions(withSeed(draft.plan, seed), []));
-  const preemptionP = PREEMPTION_P[isConcurrent ? 'concurrent' : recipe.type];
+  const preemptionP = PREEMPTION_P[recipe.type] * (isConcurrent ? CONCURRENT_FACTOR : 1);
   if (samplesPreemption(context) && !hasPreemption(plan) && random.next() < preemptionP)
     plan = preempted(plan, subjects, random);
   const isCalm = plan.faults.every(({ type }) => type === preempt.type);
@@ -104,7 +116,7 @@ function callsDraft(actions: readonly string[], seed: string, { space, generate 
   );
 }
 
-/** Keeps what probably led to the goal: the actions in progress, the latest kind of fault, and most options. */
+/** Keeps what probably led to the goal: the actions in progress, the faults so far or their kinds, and most options. */
 function variantDraft(
   recipe: Recipe & { type: 'variant' },
   seed: string,
@@ -123,14 +135,30 @@ function variantDraft(
   if (suspected.length > 0 && random.next() < CALLS_ONLY_P)
     return { ...kept, plan: callsOnly(parent, false, space.nodes[0]) };
   const begun = parent.faults.filter((fault) => fault.atMs <= atMs && fault.type !== preempt.type);
-  if (begun.length > 0 && random.next() < SAME_FAULTS_P)
-    return { ...kept, plan: withoutLead(withActions(endedAfter(parent, atMs), [])) };
-  const latest = begun.sort((a, b) => a.atMs - b.atMs).slice(-1 - random.int(2));
-  const faults = latest.length > 0 && suspected.length === 0 ? [...new Set(latest.map(sampledKindOf))] : space.faults;
-  const [plan] = Array.from({ length: SAMPLED_FAULTS }, (_, index) =>
-    generate({ ...space, api: undefined, faults }, `${index}-${seed}`),
-  )
-    .flatMap((each) => each ?? [])
-    .sort((a, b) => estimatedCost(a) - estimatedCost(b));
+  if (begun.length > 0 && random.next() < SAME_FAULTS_P) {
+    const dropped = begun.filter(() => random.next() >= KEEP_FAULT_P).slice(0, begun.length - 1);
+    const fewer = withoutFaults(
+      parent,
+      dropped.map(({ id }) => id),
+    );
+    return { ...kept, plan: withoutLead(withActions(endedAfter(fewer, atMs), [])) };
+  }
+  const wanted = new Set(faultFeaturesOf({ ...parent, faults: suspected.length === 0 ? begun : [] }));
+  const kinds = wanted.size > 0 ? [...new Set(begun.map(sampledKindOf))] : space.faults;
+  const likeness = (plan: Plan): number =>
+    1 + SAME_FAULT_BONUS * Number(faultFeaturesOf(plan).some((one) => wanted.has(one)));
+  const plan = bestPlan({ ...space, api: undefined, faults: kinds }, seed, generate, likeness);
   return plan && { ...kept, plan };
+}
+
+/** Returns the plan with the most value for its cost, of a few random ones. */
+function bestPlan(
+  space: TrialSpace,
+  seed: string,
+  generate: PlanMaker['generate'],
+  worthOf: (plan: Plan) => number,
+): Plan | undefined {
+  const plans = Array.from({ length: CANDIDATES }, (_, index) => generate(space, trialSeed(seed, index)) ?? []).flat();
+  const scoreOf = (plan: Plan): number => worthOf(plan) / Math.sqrt(estimatedCost(plan));
+  return plans.sort((a, b) => scoreOf(b) - scoreOf(a))[0];
 }
