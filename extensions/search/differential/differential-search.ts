@@ -261,7 +261,11 @@ class Search {
 function smallerFor(name: string, pair: Pair): Plan[] {
   const atMs = pair.new.failures.get(name)?.atMs ?? Infinity;
   const [own, first] = [clueAt(pair.new, atMs), clueAt(pair.new, pair.divergesAtMs ?? atMs)];
-  return smallerPlans(planOf(pair), name, { atMs, actions: [...own.actions, ...first.actions] });
+  return smallerPlans(planOf(pair), name, {
+    atMs,
+    causeMs: pair.divergesAtMs,
+    actions: [...own.actions, ...first.actions],
+  });
 }
 
 const isUnknown = ({ failures }: RunOutcome): boolean =>

@@ -1,5 +1,6 @@
 /** Cheaper plans that may show the same as a given one, guessed from when it happened and which calls were in progress. */
 import { argumentsOf, isApiOperation } from '../../../harness/model/api.ts';
+import { targetsOf } from '../../../harness/model/fault.ts';
 import { RETURN_TO_IDLE } from '../../../harness/model/idle.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
@@ -15,11 +16,13 @@ export const CALL_WINDOW_MS = [4000, 6000] as const;
 const FIRST_OPERATION_MS = 1000;
 /** The time in which an effect reaches other members. */
 const SPREAD_MS = 2000;
-const MAX_CLUE_ACTIONS = 3;
+const [MAX_CLUE_ACTIONS, MAX_CLUE_FAULTS] = [3, 5];
 
 /** What preceded an event of a run. */
 export interface Clue {
   readonly atMs: number;
+  /** When its cause acted, if that was earlier. */
+  readonly causeMs?: number | undefined;
   /** Of the calls that were in progress or had just ended, the latest first. */
   readonly actions: readonly string[];
 }
@@ -64,6 +67,7 @@ export function smallerPlans(original: Plan, name: string, clue: Clue): Plan[] {
     ...actions.slice(0, MAX_CLUE_ACTIONS).map((action) => callsOnly(withActions(plan, [action]), false)),
     callsOnly(suspected, hasPreemption(plan)),
     cut(suspected),
+    ...(named === undefined ? singleFaults(withActions(plan, []), clue.causeMs ?? clue.atMs).map(cut) : []),
     ...(named === undefined ? [callsOnly(plan, false)] : []),
     ...(named === undefined && plan.faults.length > 0
       ? [callsOnly(withActions(plan, []), false), cut(withActions(plan, []))]
@@ -73,6 +77,21 @@ export function smallerPlans(original: Plan, name: string, clue: Clue): Plan[] {
   return [...distinct.values()]
     .filter((each) => estimatedCost(each) < estimatedCost(original))
     .sort((a, b) => estimatedCost(a) - estimatedCost(b));
+}
+
+/** Returns a plan of few members for each fault that was active at this time, the latest first. It keeps all windows of that kind. */
+export function singleFaults(plan: Plan, atMs: number): Plan[] {
+  const active = plan.faults.filter((fault) => fault.atMs <= atMs && atMs <= fault.untilMs + SPREAD_MS);
+  const latest = active.filter(({ type }) => type !== preempt.type).sort((a, b) => b.atMs - a.atMs);
+  const types = [...new Set(latest.map(({ type }) => type))].slice(0, MAX_CLUE_FAULTS);
+  return types.map((type) => {
+    const others = plan.faults.filter((fault) => fault.type !== type).map(({ id }) => id);
+    const alone = withoutFaults({ ...plan, closing: withCore(plan.closing, undefined) }, others);
+    const targets = targetsOf(latest.find((fault) => fault.type === type) as PlannedFault).slice(0, FEW_MEMBERS - 1);
+    const names = alone.members.map(({ name }) => name);
+    const few = [...new Set([names[0] ?? '', ...targets, ...names])].slice(0, FEW_MEMBERS);
+    return withMembers(alone, new Set(few), few[0]);
+  });
 }
 
 export const withoutBaseline = (plan: Plan): Plan =>

@@ -133,7 +133,10 @@ export class Guide implements PlanSource {
     for (const feature of faultFeaturesOf(pair.plans.old))
       this.#triedFaults.set(feature, (this.#triedFaults.get(feature) ?? 0) + 1);
     const reached = [...pair.reached];
-    if (pair.divergesAtMs !== undefined) reached.push([DIFFERS, pair.divergesAtMs]);
+    const hasReached = reached.some(([block]) => this.#changed.has(block));
+    // Otherwise only the text of a known failure differs, as by an address in it.
+    const divergesAtMs = hasReached || this.#change.guards === undefined ? pair.divergesAtMs : undefined;
+    if (divergesAtMs !== undefined) reached.push([DIFFERS, divergesAtMs]);
     for (const [key, atMs] of reached) {
       const parent = { pair, clue: clueAt(pair.new, atMs) };
       const goal = this.#goals.get(key) ?? { cheapest: parent, latest: parent, hits: 0, picks: 0 };
@@ -143,8 +146,7 @@ export class Guide implements PlanSource {
       this.#goals.set(key, goal);
     }
     this.#newPlans += Number(isNewPlan);
-    if (pair.divergesAtMs !== undefined) return REWARD.differs;
-    return reached.some(([block]) => this.#changed.has(block)) ? REWARD.reached : REWARD.none;
+    return REWARD[divergesAtMs !== undefined ? 'differs' : hasReached ? 'reached' : 'none'];
   }
 
   /** A goal that few plans reach weighs more, and one that has been tried often less. */
