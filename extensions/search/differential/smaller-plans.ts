@@ -23,12 +23,15 @@ export interface Clue {
   readonly atMs: number;
   /** When its cause acted, if that was earlier. */
   readonly causeMs?: number | undefined;
-  /** Of the calls that were in progress or had just ended, the latest first. */
+  /** Of the calls that were in progress or had just ended, or else of all earlier ones, the latest first. */
   readonly actions: readonly string[];
 }
 
 export function clueAt({ calls }: RunOutcome, atMs: number): Clue {
-  const recent = calls.filter(({ fromMs, untilMs }) => fromMs <= atMs && atMs <= untilMs + SPREAD_MS).reverse();
+  const earlier = calls.filter(({ fromMs }) => fromMs <= atMs).reverse();
+  const inProgress = earlier.filter(({ untilMs }) => atMs <= untilMs + SPREAD_MS);
+  // A call can act much later, as when what it stored expires.
+  const recent = inProgress.length > 0 ? inProgress : earlier;
   return { atMs, actions: [...new Set(recent.map(({ action }) => action))].slice(0, MAX_CLUE_ACTIONS) };
 }
 

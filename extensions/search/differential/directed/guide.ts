@@ -26,6 +26,8 @@ const REWARD = { none: 0.15, reached: 0.5, differs: 1 };
 const ACTIONS_PER_PLAN = 4;
 /** The weights of goals. That of a block before a changed one halves with each step. */
 const WEIGHT = { differs: 3, changed: 1, branch: 0.5 };
+/** A goal that every plan reaches counts as if this fraction missed it. */
+const MIN_RARITY = { differs: 0.3, block: 0.1 };
 const DIFFERS = -1;
 
 interface Parent {
@@ -162,7 +164,9 @@ export class Guide implements PlanSource {
     }
     return [...weights].flatMap(([key, weight]) => {
       const goal = this.#goals.get(key);
-      return goal === undefined ? [] : [{ goal, weight: weight / (1 + goal.hits) / Math.sqrt(1 + goal.picks) }];
+      if (goal === undefined) return [];
+      const rarity = Math.max(key === DIFFERS ? MIN_RARITY.differs : MIN_RARITY.block, 1 - goal.hits / this.#newPlans);
+      return [{ goal, weight: (weight * rarity ** 2) / Math.sqrt((1 + goal.hits) * (1 + goal.picks)) }];
     });
   }
 }

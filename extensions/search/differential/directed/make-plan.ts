@@ -34,7 +34,7 @@ const CONCURRENT_FACTOR = 3;
 /** That of a quiet lead for `return-to-idle`, also for a variant whose goal was reached after the heal. */
 const QUIET_P = { calls: 0.15, variant: 0.25, afterHeal: 0.7 };
 const KEEP_OPTION_P = 0.8;
-/** Of the variants of a plan whose calls led to its goal, these have only calls. Of the others, these keep its faults. */
+/** Of the variants of a plan whose calls led to its goal, these have only calls; half as many if it had faults too. Of the others, these keep its faults. */
 const [CALLS_ONLY_P, SAME_FAULTS_P] = [0.6, 0.5];
 const KEEP_FAULT_P = 0.7;
 const CANDIDATES = 8;
@@ -126,15 +126,16 @@ function variantDraft(
   const { space, generate } = maker;
   const { atMs, actions: suspected } = recipe.clue;
   const parent = withoutBaseline(withOneBuild(recipe.parent));
-  const actions = suspected.filter((_, index) => index === 0 || random.next() < 0.5);
+  const certain = random.next() < 0.5 ? 0 : random.int(Math.max(1, suspected.length));
+  const actions = suspected.filter((_, index) => index === certain || random.next() < 0.5);
   const declared = Object.keys(space.api?.actions ?? {});
   if (declared.length > 0 && random.next() < OTHER_ACTION_P) actions.push(...random.sample(declared, 1));
   const options = Object.entries(parent.channels[0]?.options ?? {}).filter(() => random.next() < KEEP_OPTION_P);
   const quietP = QUIET_P[atMs > parent.closing.healAtMs ? 'afterHeal' : 'variant'];
   const kept = { actions, options: Object.fromEntries(options), quietP };
-  if (suspected.length > 0 && random.next() < CALLS_ONLY_P)
-    return { ...kept, plan: callsOnly(parent, false, space.nodes[0]) };
   const begun = parent.faults.filter((fault) => fault.atMs <= atMs && fault.type !== preempt.type);
+  if (suspected.length > 0 && random.next() < (begun.length > 0 ? CALLS_ONLY_P / 2 : CALLS_ONLY_P))
+    return { ...kept, plan: callsOnly(parent, false, space.nodes[0]) };
   if (begun.length > 0 && random.next() < SAME_FAULTS_P) {
     const dropped = begun.filter(() => random.next() >= KEEP_FAULT_P).slice(0, begun.length - 1);
     const fewer = withoutFaults(
