@@ -48,13 +48,13 @@ const SAMPLES: PlanSource = { next: () => ({ recipe: { type: 'sample', index: 0 
 /** A pair takes a second. Unless the builds are one function, their schedules are independent. */
 async function search(old: Build, next: Build, options: Partial<DifferentialOptions> = {}, seed = 0) {
   let [nowMs, repeatCost] = [0, 0];
-  const run = async ({ trial, schedule, recipe, isIndependent, probesFor }: PairTask): Promise<Pair> => {
+  const run = async ({ trial, schedule, recipe, isIndependent, isProbe }: PairTask): Promise<Pair> => {
     nowMs += 1000;
     const [key, plan] = [`${seed} ${trial} ${schedule}`, recipe.type === 'given' ? recipe.plan : PLAN];
     const isEqual = old === next && !isIndependent;
     const behaviour = next(trial, plan);
     const after = outcomeOf(behaviour, isEqual ? key : `${key} new`);
-    const isNewOnly = probesFor !== undefined && !after.failures.has(probesFor);
+    const isNewOnly = isProbe === true && after.failures.size === 0;
     if (schedule > 0) repeatCost += ((isNewOnly ? 0.5 : 1) * estimatedCost(plan)) / estimatedCost(PLAN);
     return {
       trial,

@@ -182,13 +182,13 @@ class Search {
     const { plan, rate, end } = repeats.next();
     const isRelative = first.new.failures.get(name)?.isRelative === true;
     const expected = rate === undefined || isRelative ? undefined : { name, rate };
-    const mode = expected ? { isIndependent: true } : rate === undefined && !isRelative ? { probesFor: name } : {};
+    const mode = { isIndependent: expected !== undefined, isProbe: rate === undefined && !isRelative };
     const compared = await this.#run({ trial, recipe: { type: 'given', plan }, ...mode }, 'failures');
     const sign = compared?.differences.get(name)?.sign;
     end(compared && sign === 1);
     if (compared === undefined) return;
-    if (rate === undefined && sign === 1) this.#failures.setExample(name, compared.pair);
-    if (rate !== undefined || sign === 0 || sign === -1) this.#count(compared, expected);
+    if (rate === undefined) this.#failures.addProbe(compared.pair, compared.differences, name);
+    else this.#count(compared, expected);
   }
 
   /** Tests a suspect on each smaller plan that shows it, and later on its own. */

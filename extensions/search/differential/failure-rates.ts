@@ -68,17 +68,26 @@ export class FailureRates {
       record.evidence = record.evidence === undefined ? 1 : record.evidence * factor;
       const earlier = failure.property === NO_CRASH ? [] : hits.slice(0, index).map(([other]) => other);
       record.precededBy = earlier.filter((other) => record.precededBy?.includes(other) ?? true);
-      if (record.hits.size === 0) this.setExample(name, pair);
+      if (record.hits.size === 0) Object.assign(record, { failure, example: exampleOf(pair) });
       const { first = pair, count = 0 } = record.hits.get(pair.trial) ?? {};
       record.hits.set(pair.trial, { first, count: count + 1 });
       return isRegression(record) && this.causeOf(name) === undefined ? [this.#finding(name, record)] : [];
     });
   }
 
-  /** Only the new build has the failure in this pair. */
-  setExample(name: string, pair: Pair): void {
-    const record = this.#records.get(name);
-    if (record !== undefined) Object.assign(record, { failure: pair.new.failures.get(name), example: exampleOf(pair) });
+  /**
+   * A probe is no evidence against the new build, since the old one ran only because the new one failed. It counts if the old build has the
+   * failure `name`, and as the first occurrence of another failure, which is no evidence either.
+   */
+  addProbe(pair: Pair, differences: Differences, name: string): void {
+    const [record, sign] = [this.#records.get(name), differences.get(name)?.sign];
+    if (record !== undefined && sign === 1)
+      Object.assign(record, { failure: pair.new.failures.get(name), example: exampleOf(pair) });
+    const isNew = (other: string): boolean => sign !== 1 && !this.#records.has(other);
+    const counted = [...differences].filter(
+      ([other, each]) => each.failure && (other === name ? sign !== 1 : isNew(other)),
+    );
+    if (counted.length > 0) this.add(pair, new Map(counted));
   }
 
   /** Returns the new failure without which this one has never occurred, if there is one. It then stands for both. */

@@ -64,8 +64,8 @@ export interface PairTask {
   readonly trial: number;
   /** 0 runs the trial's plan as it was generated. Any other number gives it another seed. */
   readonly schedule: number;
-  /** The old build runs only if the new one has the failure with this signature. */
-  readonly probesFor?: string;
+  /** The old build runs only if the new one has a failure. */
+  readonly isProbe?: boolean;
   /** The old build gets another seed than the new one. */
   readonly isIndependent?: boolean;
 }

@@ -35,7 +35,7 @@ export interface TalliedPair extends Pair {
 }
 
 export function runPair(given: Plan, task: PairTask, space: TrialSpace, deps: PairDependencies): TalliedPair {
-  const { trial, schedule, probesFor, isIndependent } = task;
+  const { trial, schedule, isProbe, isIndependent } = task;
   const [plan, isMixed] = [withOneBuild(given), needsNewBuild(given)];
   const scheduled = (each: Plan, suffix = ''): Plan =>
     schedule === 0 ? each : withSeed(each, `${each.seed}~${schedule}${suffix}`);
@@ -45,10 +45,9 @@ export function runPair(given: Plan, task: PairTask, space: TrialSpace, deps: Pa
   };
   const { expect } = space;
   const after = observe(plans.new, { ...(isMixed ? deps.mixed : deps.new), expect }, deps.go);
-  const isNewOnly =
-    probesFor === undefined
-      ? !isIndependent && isUnaffected(after, deps.go?.change)
-      : !after.outcome.failures.has(probesFor);
+  const isNewOnly = isProbe
+    ? after.outcome.failures.size === 0
+    : !isIndependent && isUnaffected(after, deps.go?.change);
   const before = isNewOnly ? after : observe(plans.old, { ...deps.old, expect }, deps.go);
   const tally = emptyTally();
   const claims = claimCountsOf(space, plans.new, deps.new.protocols, after.result.properties);

@@ -110,7 +110,9 @@ interface Draft {
 }
 
 function callsDraft(actions: readonly string[], seed: string, { space, generate }: PlanMaker): Draft | undefined {
-  const sampled = generate({ ...space, api: undefined }, seed);
+  const sampled = bestPlan({ ...space, api: undefined }, seed, generate, (plan) =>
+    Number(plan.members.length >= space.nodes[0]),
+  );
   return (
     sampled && { plan: callsOnly(withoutBaseline(sampled), false, space.nodes[0]), actions, quietP: QUIET_P.calls }
   );
