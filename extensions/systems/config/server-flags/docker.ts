@@ -44,7 +44,7 @@ export function containerOfRun(args: Words, host: ProcessState): Container {
   }
   const valuesOf = (...names: Words): string[] =>
     options.flatMap(([option, value]) => (names.includes(option) && value ? value : []));
-  for (const path of valuesOf('--env-file')) loadEnvironment(state, path, filesOf(host), 'systemd');
+  for (const path of valuesOf('--env-file')) loadEnvironment(state, path, filesOf(host), 'docker');
   for (const value of valuesOf('-e', '--env')) {
     const [name, given] = parseAssignment(value);
     state.variables.set(name, host.unexported.has(value) ? given : (host.variables.get(value) ?? given));

@@ -1,66 +1,156 @@
-/** Reads the container of a Dockerfile. */
+/** Reads the container of a Dockerfile, by the rules of BuildKit's parser. */
 import type { ServerFiles } from '../../../../harness/model/command-line.ts';
 import { followFileCommand } from './file-commands.ts';
 import { type Container, forkState, newState, noteStopSignal, pathIn } from './process-state.ts';
 import { filesOfImage, NO_FILES, withCopy } from './server-files.ts';
 import { ShellScript } from './shell-script.ts';
-import { expandQuoted, interpolate, parseAssignment, splitWords, type Variables } from './variables.ts';
-import { parseYaml, wordsOf } from './yaml-values.ts';
+import { expandQuoted, expandValue, parseAssignment, quotedWords, type Variables } from './variables.ts';
 
-/** The second part is a here-document. */
-const INSTRUCTION = /^[ \t]*([a-z]+)[ \t]+(.*<<-?(["']?)(\w+)\3.*\n([\s\S]*?)^\t*\4$|.*)/gim;
+interface Instruction {
+  readonly name: string;
+  readonly value: string;
+  /** The first here-document. A quoted one is not expanded. */
+  readonly document?: { readonly text: string; readonly isQuoted: boolean } | undefined;
+}
 
-/** Reads the last stage. `text` has no comments or continued lines. */
-export function containerOfDockerfile(text: string, context: ServerFiles): Container {
-  const ofImage = (image: string): Container => ({
-    name: '',
-    image,
-    entrypoint: [],
-    args: [],
-    state: newState(filesOfImage(context)),
-  });
-  const stages = new Map<string, Container>();
-  /** The container does not get these variables. */
-  const buildArguments: Variables = new Map();
-  let [container, stage, hasOwnCommand] = [ofImage(''), '', false];
-  for (const [, name = '', value = '', quote, , document] of text.matchAll(INSTRUCTION)) {
-    const instruction = name.toUpperCase();
-    const { state } = container;
-    const variables = new Map([...buildArguments, ...state.variables]);
-    const list = value.startsWith('[') ? parseYaml(value) : undefined;
-    const command = list ? wordsOf(list) : ['sh', '-c', value];
-    const line = value.replace(/^(--\S+\s+)+|\n.*/gs, '');
-    const words = (list ? command : splitWords(line)).map((word) => interpolate(word, variables));
-    const [first = '', ...others] = words;
-    if (instruction === 'FROM') {
-      const base = stages.set(stage, container).get(first);
-      container = base ? { ...base, state: forkState(base.state) } : ofImage(first);
-      [stage, hasOwnCommand] = [others[1] ?? String(stages.size - 1), false];
-    }
-    if (instruction === 'ENTRYPOINT')
-      container = { ...container, entrypoint: command, args: hasOwnCommand ? container.args : [] };
-    if (instruction === 'CMD') [container, hasOwnCommand] = [{ ...container, args: command }, true];
-    if (instruction === 'WORKDIR') state.directory = pathIn(state, first);
-    if (instruction === 'STOPSIGNAL') noteStopSignal(state, instruction, first);
-    if (instruction === 'RUN' && list) followFileCommand(first, others, state);
-    else if (instruction === 'RUN') {
-      const shell = { ...forkState(state), variables };
-      new ShellScript((first.startsWith('<<') && document) || value, shell, () => {}).follow();
-      state.files = shell.files;
-    }
-    if (instruction === 'ENV' && !first.includes('=')) state.variables.set(first, others.join(' '));
-    else if (instruction === 'ENV') for (const word of words) state.variables.set(...parseAssignment(word));
-    if (instruction === 'ARG')
-      for (const word of words) if (!buildArguments.has(word)) buildArguments.set(...parseAssignment(word));
-    if (instruction === 'COPY' || instruction === 'ADD') {
-      const from = /--from=(\S+)/.exec(value)?.[1];
-      const origin = from === undefined ? context : (stages.get(from)?.state.files ?? NO_FILES);
-      const files = document
-        ? { ...NO_FILES, read: () => (quote ? document : expandQuoted(document, variables)) }
-        : origin;
-      for (const source of words.slice(0, -1))
-        state.files = withCopy(state.files, pathIn(state, words.at(-1) ?? ''), files, `./${source}`);
-    }
+const IGNORED_LINE = /^\s*(#|$)/;
+const CONTINUATION = /(?<!\\)\\[ \t]*$/;
+const HERE_DOCUMENT = /(?<=^|\s)\d*<<(-?)(["']?)(\w+)\2/g;
+/** Directives are the first lines of a file. */
+const OTHER_ESCAPE = /^(\s*#\s*\w+\s*=.*\n)*?\s*#\s*escape\s*=\s*`/i;
+
+/** A continued line is joined without a space. Comments and empty lines within it are dropped, but not those of a here-document. */
+function* instructionsOf(text: string): Generator<Instruction> {
+  const lines = text.split('\n').values();
+  let joined = '';
+  for (const line of lines) {
+    if (IGNORED_LINE.test(line)) continue;
+    joined += line.replace(CONTINUATION, '');
+    if (CONTINUATION.test(line)) continue;
+    const instruction = instructionOf(joined);
+    const markers = /^(RUN|COPY|ADD)$/.test(instruction.name) ? [...instruction.value.matchAll(HERE_DOCUMENT)] : [];
+    const [document] = markers.map(([, stripsTabs, quote, end]) => {
+      let body = '';
+      for (let next = lines.next(); !next.done; next = lines.next()) {
+        const own = stripsTabs ? next.value.replace(/^\t+/, '') : next.value;
+        if (own === end) break;
+        body += `${own}\n`;
+      }
+      return { text: body, isQuoted: quote !== '' };
+    });
+    yield { ...instruction, document };
+    joined = '';
   }
-  return container;
+  if (joined !== '') yield instructionOf(joined);
+}
+
+function instructionOf(line: string): Instruction {
+  const [name = '', value = ''] = line.trim().split(/\s+(.*)/s);
+  return { name: name.toUpperCase(), value };
+}
+
+export function isDockerfile(text: string): boolean {
+  for (const { name, value } of instructionsOf(text)) if (name !== 'ARG') return name === 'FROM' && value !== '';
+  return false;
+}
+
+/** Anything but a JSON array of strings is the shell form. */
+function execFormOf(value: string): string[] | undefined {
+  try {
+    const list: unknown = JSON.parse(value);
+    return Array.isArray(list) && list.every((word) => typeof word === 'string') ? list : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+interface Stage {
+  container: Container;
+  /** The container does not get these variables. */
+  readonly buildArguments: Variables;
+  hasOwnCommand: boolean;
+}
+
+/** Reads the last stage. */
+export function containerOfDockerfile(text: string, context: ServerFiles): Container {
+  if (OTHER_ESCAPE.test(text)) throw new Error('it has an escape directive, as for Windows, which is not supported');
+  const ofImage = (image: string): Stage => ({
+    container: { name: '', image, entrypoint: [], args: [], state: newState(filesOfImage(context)) },
+    buildArguments: new Map(),
+    hasOwnCommand: false,
+  });
+  const stages = new Map<string, Stage>();
+  let stage = ofImage('');
+  /** Those before the first FROM. A stage sees one only if it declares it again. */
+  const globals = stage.buildArguments;
+  let count = 0;
+  for (const instruction of instructionsOf(text)) {
+    if (instruction.name !== 'FROM') {
+      follow(instruction, stage, { globals, stages, context });
+      continue;
+    }
+    const [image = '', , name] = wordsOf(instruction.value, new Map(globals));
+    const base = /^\d+$/.test(image) ? undefined : stages.get(image.toLowerCase());
+    stage = ofImage(image);
+    if (base !== undefined) {
+      const container = { ...base.container, state: forkState(base.container.state) };
+      stage = { ...stage, container, buildArguments: new Map(base.buildArguments) };
+    }
+    for (const key of [String(count++), name?.toLowerCase() ?? []].flat()) stages.set(key, stage);
+  }
+  return stage.container;
+}
+
+/** Leaves out flags such as `--from=build`. */
+const wordsOf = (value: string, variables: Variables): string[] =>
+  (execFormOf(value) ?? quotedWords(value.replace(/^(--\S+\s+)+/, ''))).map((word) => expandValue(word, variables));
+
+interface Build {
+  readonly globals: Variables;
+  readonly stages: ReadonlyMap<string, Stage>;
+  readonly context: ServerFiles;
+}
+
+function follow({ name, value, document }: Instruction, stage: Stage, { globals, stages, context }: Build): void {
+  const { container, buildArguments } = stage;
+  const { state } = container;
+  const variables = new Map([...buildArguments, ...state.variables]);
+  const list = execFormOf(value);
+  const command = list ?? ['sh', '-c', value];
+  if (name === 'ENTRYPOINT')
+    stage.container = { ...container, entrypoint: command, args: stage.hasOwnCommand ? container.args : [] };
+  else if (name === 'CMD') Object.assign(stage, { container: { ...container, args: command }, hasOwnCommand: true });
+  else if (name === 'WORKDIR') state.directory = pathIn(state, expandValue(value, variables));
+  else if (name === 'STOPSIGNAL') noteStopSignal(state, name, expandValue(value, variables));
+  else if (name === 'RUN' && list) followFileCommand(list[0] ?? '', list.slice(1), state);
+  else if (name === 'RUN') {
+    const shell = { ...forkState(state), variables };
+    const script = value.replace(/^(--\S+\s+)+/, '');
+    const end = [...script.matchAll(HERE_DOCUMENT)][0]?.[3];
+    const whole = document === undefined ? script : `${script}\n${document.text}${end}\n`;
+    new ShellScript((script.startsWith('<<') && document?.text) || whole, shell, () => {}).follow();
+    state.files = shell.files;
+  } else if (name === 'ENV') {
+    const [, key, rest = ''] = /^([^\s=]+)\s+(.*)$/s.exec(value) ?? [];
+    if (key !== undefined) state.variables.set(key, expandValue(rest, variables));
+    else for (const word of wordsOf(value, variables)) state.variables.set(...parseAssignment(word));
+  } else if (name === 'ARG') {
+    for (const word of wordsOf(value, variables)) {
+      const [key, given] = parseAssignment(word);
+      buildArguments.set(key, globals.get(word) ?? buildArguments.get(word) ?? given);
+    }
+  } else if (name === 'COPY' || name === 'ADD') {
+    const from = /--from=(\S+)/.exec(value)?.[1]?.toLowerCase();
+    const origin = from === undefined ? context : (stages.get(from)?.container.state.files ?? NO_FILES);
+    const read = (): string | undefined =>
+      document && (document.isQuoted ? document.text : expandQuoted(document.text, variables));
+    const words = wordsOf(value, variables);
+    for (const source of words.slice(0, -1))
+      state.files = withCopy(
+        state.files,
+        pathIn(state, words.at(-1) ?? ''),
+        document ? { ...NO_FILES, read } : origin,
+        `./${source}`,
+      );
+  }
 }

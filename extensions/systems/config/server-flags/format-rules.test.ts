@@ -41,6 +41,13 @@ it.each<[string, Files?]>([
   ['from redis\nworkdir /c\ncopy --chown=a --chmod=644 d/r.conf .\ncmd ["redis-server", "/c/r.conf"]'],
   ['FROM redis\nCOPY <<E /r.conf\nhz 20\nE\nCMD ["/r.conf"]'],
   ['FROM redis\nRUN <<E\necho hz 20 > /r.conf\nE\nCMD ["/r.conf"]'],
+  ['FROM redis\nCMD redis-server --hz 2\\\n# a comment\n\n0'],
+  ['ARG H=1\nFROM redis\nENV G=${H:-20}\nCMD redis-server --hz $G'],
+  ['ARG H=20\nFROM redis\nARG H\nENV G=${H:-1}\nCMD redis-server --hz $G'],
+  ['FROM redis\nCMD ["--hz", "1"]\nRUN true \\\n ; true\nCMD ["redis-server", "--hz", "20"]'],
+  ['FROM redis\nRUN cat > /r.conf <<-E\n\thz 20\n\tE\nCMD ["/r.conf"]'],
+  ['[Service]\nEnvironment=H=20\nEnvironmentFile=e\nExecStart=redis-server --hz $H', { e: 'export H=1' }],
+  ["docker run --env-file e redis sh -c 'redis-server --hz ${H#x}'", { e: '# H=1\n  H=x20' }],
   [service("command: '--hz ${H:-1} && echo'"), { '.env': 'H: 20' }],
   [service(`command: 'sh -c "redis-server --hz $$G"', env_file: e`), { '.env': 'H=20', e: 'G=${H:-1}' }],
   [service("command: r.conf, working_dir: /c, volumes: ['./d:/c']")],
@@ -77,6 +84,11 @@ it.each([
   ['extends', 'services: {a: {image: redis, command: r.conf}, b: {extends: a}}'],
 ])('names %s for %j', (key, main) => {
   expect(Object.keys(read(main).left ?? {})).toEqual([key]);
+});
+
+it('refuses what Docker reads by other rules, or not at all', () => {
+  expect(() => read('# syntax=a\n# escape=`\nFROM redis\nCMD ["r.conf"]')).toThrow('escape directive');
+  expect(() => read('docker run --env-file e redis r.conf', { e: 'export H=1' })).toThrow('has a space');
 });
 
 it('ends on input that multiplies', () => {

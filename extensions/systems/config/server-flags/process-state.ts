@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { Node } from 'unbash';
 import { NOT_FOUND, type ServerFiles } from '../../../../harness/model/command-line.ts';
-import { parseEnvironmentFile, type Variables } from './variables.ts';
+import { type EnvironmentDialect, parseEnvironmentFile, type Variables } from './variables.ts';
 
 export type Words = readonly string[];
 
@@ -83,7 +83,7 @@ export function loadEnvironment(
   state: ProcessState,
   path: string,
   host: ServerFiles,
-  dialect: 'compose' | 'systemd',
+  dialect: EnvironmentDialect,
   outer: Variables = new Map(),
 ): void {
   const text = host.read(path);

@@ -10,7 +10,7 @@ import {
   strayArguments,
 } from '../../../../harness/model/command-line.ts';
 import { containersOfYaml, NOT_MERGED } from './compose.ts';
-import { containerOfDockerfile } from './dockerfile.ts';
+import { containerOfDockerfile, isDockerfile } from './dockerfile.ts';
 import { type Invocation, InvocationFinder } from './invocations.ts';
 import { newState, type ProcessState } from './process-state.ts';
 import { Reconfiguration } from './reconfiguration.ts';
@@ -53,14 +53,14 @@ function invocationsIn(text: string, server: Server, files: ServerFiles, finder:
     new ShellScript(joined, state, (words) => words[0]?.startsWith('-') && args.push(...words)).follow();
     return [{ ...state, args }];
   }
-  if (/^[ \t]*(\[Service\]|\[program:|ExecStart\s*=)/m.test(joined)) {
+  if (!isDockerfile(text) && /^[ \t]*(\[Service\]|\[program:|ExecStart\s*=)/m.test(joined)) {
     const { before, commands } = readUnit(joined, state);
     for (const words of before) finder.inCommand(words, state);
     const found = commands.flatMap((words) => finder.inCommand(words, state));
     return found.length > 0 ? found : invocationsInVariables(state, server, commands.length === 0);
   }
-  const containers = /^\s*(ARG .*\n\s*)*FROM\s/i.test(joined)
-    ? [containerOfDockerfile(joined, files)]
+  const containers = isDockerfile(text)
+    ? [containerOfDockerfile(text, files)]
     : containersOfYaml(text, files, server.name);
   if (containers.length > 0) return containers.flatMap((container) => finder.inContainer(container));
   if (/^(services|include):/m.test(joined))

@@ -118,9 +118,12 @@ const unquote = (word: string): string =>
       single ?? double?.replace(/\\\n|\\(["\\$`])/g, '$1') ?? escaped,
   );
 
+/** Splits at spaces outside quotes, which it keeps. */
+export const quotedWords = (text: string): string[] =>
+  (text.match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\S)+/gs) ?? []).filter((word) => word !== '\\\n');
+
 /** Splits at spaces and removes quotes, as the shell does. Operators of the shell have no meaning. */
-export const splitWords = (text: string): string[] =>
-  (text.match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|\S)+/gs) ?? []).filter((word) => word !== '\\\n').map(unquote);
+export const splitWords = (text: string): string[] => quotedWords(text).map(unquote);
 
 /** Parses `NAME=VALUE`. A name alone takes its value from an environment that is unknown here. */
 export function parseAssignment(word: string): [name: string, value: string] {
@@ -128,19 +131,35 @@ export function parseAssignment(word: string): [name: string, value: string] {
   return [name, value];
 }
 
-/** Reads an environment file, whose values need no quotes. Only Compose expands variables, those of `outer` too, and allows comments after a value. */
+export type EnvironmentDialect = 'compose' | 'systemd' | 'docker';
+
+/** `docker run --env-file` takes the rest of each line as it is, with its quotes. */
+function parseDockerEnvironment(text: string): Variables {
+  const lines = text.split('\n').map((line) => line.trimStart());
+  const entries = lines.filter((line) => !/^(#|$)/.test(line)).map(parseAssignment);
+  const [invalid] = entries.find(([name]) => /\s/.test(name)) ?? [];
+  if (invalid !== undefined)
+    throw new Error(`Docker refuses its --env-file, in which the name "${invalid}" has a space`);
+  return new Map(entries);
+}
+
+/**
+ * Reads an environment file, whose values need no quotes. Only Compose expands variables, those of `outer` too, and allows `export` before
+ * a name and comments after a value.
+ */
 export function parseEnvironmentFile(
   text: string,
-  dialect: 'compose' | 'systemd',
+  dialect: EnvironmentDialect,
   outer: Variables = new Map(),
 ): Variables {
+  if (dialect === 'docker') return parseDockerEnvironment(text);
   const known = new Map(outer);
   const variables: Variables = new Map();
   const lines = text.matchAll(
-    /^[ \t]*(?:export +)?(\w+)[ \t]*([=:])[ \t]*(?:('[^']*'|"(?:\\.|[^"\\])*")|((?:\\\n|[^\n])*))/gms,
+    /^[ \t]*(export +)?(\w+)[ \t]*([=:])[ \t]*(?:('[^']*'|"(?:\\.|[^"\\])*")|((?:\\\n|[^\n])*))/gms,
   );
-  for (const [, name = '', separator, quoted, bare = ''] of lines) {
-    if (separator === ':' && dialect !== 'compose') continue;
+  for (const [, exported, name = '', separator, quoted, bare = ''] of lines) {
+    if ((separator === ':' || exported !== undefined) && dialect !== 'compose') continue;
     const value = quoted ? unquote(quoted) : bare.replace(dialect === 'compose' ? / #.*/ : /\\\n/g, '').trim();
     const expanded = dialect === 'compose' && quoted?.[0] !== "'" ? interpolate(value, known) : value;
     variables.set(name, expanded);
