@@ -3,16 +3,15 @@
 import { randomUUID } from 'node:crypto';
 import type { Writable } from 'node:stream';
 import type Docker from 'dockerode';
+import { isOtherClock } from '../../../harness/clusters/agents/clock-comparison.ts';
 import type { Injector } from '../../../harness/clusters/agents/injector-client.ts';
 import { startDriver } from '../../../harness/clusters/docker/driver-container.ts';
 import { signalContainer } from '../../../harness/clusters/docker/engine/container-process.ts';
 import { reasonOf, statusOf, throwStartFailure } from '../../../harness/clusters/docker/engine/engine.ts';
-import { ExecShell } from '../../../harness/clusters/docker/engine/exec-shell.ts';
 import { labelsOf, RUN_LABEL } from '../../../harness/clusters/docker/engine/labels.ts';
 import { startHelper, startInjector } from '../../../harness/clusters/docker/engine/sidecar.ts';
 import { RECORD_LABEL } from '../../../harness/clusters/docker/extension-points.ts';
 import { EngineClocks } from '../../../harness/clusters/docker/hosts/engine-clocks.ts';
-import { hasRemoteClock } from '../../../harness/clusters/docker/hosts/namespace-access.ts';
 import { ensureImage } from '../../../harness/clusters/docker/image/image.ts';
 import type * as Contract from '../attached/platform.ts';
 import type { Lifecycle } from '../attached/platform.ts';
@@ -179,9 +178,8 @@ export class DockerPlatform implements Contract.Platform {
       await this.#engine.getNetwork(networkName).connect({ Container: helper.container.id });
     const { NetworkSettings: settings } = await helper.container.inspect();
     const addresses = Object.values(settings.Networks).flatMap(({ IPAddress: address }) => address || []);
-    if (!(await hasRemoteClock(new ExecShell(this.#engine, helper.container))))
-      return { program, addresses, end: helper.remove };
     const compare = () => helper.agent.compareClocks();
+    if (!isOtherClock(await compare())) return { program, addresses, end: helper.remove };
     const clocks = await EngineClocks.start([{ host: 'the engine', members, compare }]);
     return { program, addresses, clocks, end: helper.remove };
   }

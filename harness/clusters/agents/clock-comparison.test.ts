@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EngineClocks } from '../docker/hosts/engine-clocks.ts';
-import { compareClocks, type HostClockReading } from './clock-comparison.ts';
+import { compareClocks, type HostClockReading, isOtherClock } from './clock-comparison.ts';
 
 /** Fakes a local clock and a remote one that is `aheadNs` ahead. `trips` gives each round trip's [request, response] delay in µs. */
 function fakeClocks(aheadNs: bigint, trips: readonly (readonly [number, number])[]) {
@@ -49,3 +49,22 @@ test('drift shows in a later comparison, while members keep the offset measured 
   await clocks.compare();
   expect(clocks.latest[0]).toMatchObject({ errorMs: 0.7 });
 });
+
+test.each([0, 0.05, 3, -3, 30, -30, 120])(
+  'a clock that is %d s ahead counts as another one, unless that is 0',
+  async (aheadS) => {
+    let nowNs = 1_000_000_000_000n;
+    const read = (offsetS: number): HostClockReading => {
+      nowNs += offsetS === 0 ? 100_000n : 2_000_000n;
+      return { monotonicNs: nowNs + BigInt(offsetS * 1e9), wallMs: 0 };
+    };
+    expect(
+      isOtherClock(
+        await compareClocks(
+          async () => read(aheadS),
+          () => read(0),
+        ),
+      ),
+    ).toBe(aheadS !== 0);
+  },
+);

@@ -43,3 +43,7 @@ export async function compareClocks(
   }
   return best;
 }
+
+/** One clock always measures within the uncertainty. Taking it for the same one then errs by at most a round trip. */
+export const isOtherClock = ({ monotonicNs, uncertaintyMs }: MeasuredClockOffset): boolean =>
+  Math.abs(Number(monotonicNs)) / 1e6 > uncertaintyMs;

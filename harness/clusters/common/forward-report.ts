@@ -1,6 +1,19 @@
 /** Turns a member's reports into cluster events. */
 import type { ClusterEvents } from '../../model/cluster.ts';
+import { UnavailableError } from '../../model/errors.ts';
+import { formatTimestamp } from '../../util/format.ts';
 import type { MemberReport } from './control.ts';
+
+/** Far more than the error of a measured offset, and the drift of two clocks during a run. */
+const MAX_CLOCK_ERROR_NS = 1e9;
+
+/** Returns an error if a report is dated before the run or after its own arrival. The verdict would then rest on wrong times. */
+export function impossibleTime(member: string, report: MemberReport, nowNs: number): UnavailableError | undefined {
+  if (report.type !== 'up' && report.type !== 'observe' && report.type !== 'view') return undefined;
+  if (report.time >= -MAX_CLOCK_ERROR_NS && report.time <= nowNs + MAX_CLOCK_ERROR_NS) return undefined;
+  const what = `the clocks of hearsay and of ${member}'s host disagree: an event at ${formatTimestamp(report.time)} arrived at ${formatTimestamp(nowNs)}`;
+  return new UnavailableError(what, undefined, 'check that neither machine was suspended, and run it again');
+}
 
 /** Ignores the reports that concern the cluster itself. `number` counts the boots within the life. */
 export function forwardReport(
