@@ -60,7 +60,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
       const options = await withDefaults(given);
       const scenarios = await standardScenarios(options);
       const draft = newSuiteText({ options, build, scenarios, packageDir: packageDir() });
-      const workflow = workflowFor((await resolveOptions(options)).subject, options, build);
+      const workflow = await workflowFor((await resolveOptions(options)).subject, options, build);
       for (const [name, each] of Object.entries(scenarios))
         if (typeof each === 'string') io.stdout.write(paragraphs(`left out: ${name}: ${each}`));
       const measured = measure && (await measureText(draft, SUITE_FILE, { ...measure, builds }, io));

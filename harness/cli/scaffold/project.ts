@@ -1,8 +1,11 @@
 /** What `init` needs to know about the project in the current directory. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { execa } from 'execa';
 import { readText } from '../../app/execution/files.ts';
+import { shellQuote } from '../../app/execution/self-command.ts';
 import { tryGit } from '../../app/revisions/git.ts';
+import { environmentFor } from '../../host/environment.ts';
 import type { NewFile } from './write-files.ts';
 
 interface Manifest {
@@ -57,19 +60,45 @@ export function projectName(taken: readonly string[], path = '.'): string {
 }
 
 /** Returns why a fresh checkout could not install hearsay, if it could not. */
-export function installProblem(): string | undefined {
+export async function installProblem(): Promise<string | undefined> {
   const dirs = [directoryWith('package.json'), directoryWith('node_modules/hearsay')].flatMap((dir) => dir ?? []);
   for (const dir of dirs) {
     const { dependencies, devDependencies } = manifestIn(dir);
     const source = devDependencies?.hearsay ?? dependencies?.hearsay;
     if (typeof source !== 'string') continue;
-    const isOutside =
-      source.startsWith('file:') && relative(repositoryRoot(), resolve(dir, source.slice(5))).startsWith('..');
-    return isOutside
-      ? `${source} is outside the repository; install it from a git URL, or from an archive that you commit`
-      : undefined;
+    const path = /^(?:file:|(?=\.{0,2}\/))(.*)/s.exec(source)?.[1];
+    if (path === undefined) return undefined;
+    if (relative(repositoryRoot(), resolve(dir, path)).startsWith('..'))
+      return `${source} is outside the repository; install it from a git URL, or from an archive that you commit`;
+    return ignoredProblem(resolve(dir, path));
   }
   return 'it is not in package.json; install it from a git URL, or from an archive that you commit';
+}
+
+/** Returns how to commit a file that git ignores. One that is tracked all the same is no problem. */
+export async function ignoredProblem(path: string): Promise<string | undefined> {
+  const name = explicitPath('.', path);
+  const { exitCode } = await tryGit({ cwd: '.' }, 'check-ignore', '--quiet', '--', name);
+  return exitCode === 0 ? `git ignores ${name}; run: git add --force ${shellQuote(name)}` : undefined;
+}
+
+/** Returns the remote's default branch, or else the current one of a repository that has neither main nor master. */
+export async function defaultBranch(): Promise<string | undefined> {
+  const git = async (...args: string[]): Promise<string> => (await tryGit({ cwd: '.' }, ...args)).stdout ?? '';
+  const remote = await git('symbolic-ref', '--quiet', 'refs/remotes/origin/HEAD');
+  if (remote !== '') return remote.replace('refs/remotes/origin/', '');
+  if ((await git('branch', '--all', '--list', 'main', 'master', '*/main', '*/master')) !== '') return undefined;
+  return (await git('branch', '--show-current')) || undefined;
+}
+
+/** Returns the release of the Go that builds the module here, such as 1.26.8. */
+export async function goVersionIn(directory: string): Promise<string | undefined> {
+  const { stdout = '' } = await execa('go', ['env', 'GOVERSION'], {
+    cwd: directory,
+    reject: false,
+    ...environmentFor('go'),
+  });
+  return /^go(\d+\.\d+\.\d+)/.exec(stdout)?.[1];
 }
 
 /** Keeps results out of `git status`, unless they are ignored already or runs/ has the project's own files. */

@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { commit, enterProject } from '../../app/subjects/project.testkit.ts';
+import { commit, enterProject, git } from '../../app/subjects/project.testkit.ts';
+import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { workflowFor } from './workflow.ts';
 
@@ -12,8 +13,69 @@ test.each([`\${{ github.token }}`, `a$\${{'b'}}\${{`, 'a\nb: c', 'a: #b'])('the 
   commit(enterProject({ [`${name}/go.mod`]: '' }));
   process.chdir(name);
   const { subject } = await resolveOptions({ protocol: 'swim' });
-  const { defaults, steps } = parse(workflowFor(subject, { image: name }, undefined).text).jobs.test;
+  const { defaults, steps } = parse((await workflowFor(subject, { image: `example.org/${name}` }, undefined)).text).jobs
+    .test;
   expect(evaluated(defaults.run['working-directory'])).toBe(name);
-  expect(evaluated(steps[2].with['go-version-file'])).toBe(`${name}/go.mod`);
+  expect(evaluated(steps[2].with['cache-dependency-path'])).toBe(`${name}/go.mod`);
   expect(evaluated(steps[4].run)).toMatch(/^docker pull (?!.*EVALUATED)/s);
+});
+
+async function workflowOf(options: Options = {}) {
+  const { text, gaps } = await workflowFor((await resolveOptions({ protocol: 'swim' })).subject, options, undefined);
+  const { on, jobs } = parse(text);
+  return { text, gaps, branches: on.push.branches, steps: jobs.test.steps };
+}
+
+const INSTALLED = {
+  'package.json': '{"devDependencies": {"hearsay": "file:h.tgz"}}',
+  'h.tgz': '',
+  'package-lock.json': '',
+};
+
+test('warns of an ignored archive or lock file, until it is tracked', async () => {
+  const root = enterProject({ ...INSTALLED, '.gitignore': '*.tgz\n*-lock.json\n' });
+  commit(root);
+  expect((await workflowOf()).gaps).toEqual([
+    'hearsay: git ignores ./h.tgz; run: git add --force ./h.tgz',
+    'package-lock.json: git ignores ./package-lock.json; run: git add --force ./package-lock.json',
+  ]);
+  git(root, 'add', '--force', 'h.tgz', 'package-lock.json');
+  expect((await workflowOf()).gaps).toEqual([]);
+});
+
+test.each([
+  ['shop:1', false],
+  ['team/shop', false],
+  ['localhost:5000/shop', false],
+  ['docker.io/library/redis:7', true],
+  ['registry:5000/shop', true],
+])('pulls %s: %s', async (image, isPulled) => {
+  commit(enterProject(INSTALLED));
+  const { text, gaps } = await workflowOf({ image, cluster: 'docker' });
+  expect([text.includes('docker pull'), gaps.length, text.includes('nftables')]).toEqual([
+    isPulled,
+    Number(!isPulled),
+    true,
+  ]);
+});
+
+test("follows the repository's default branch and submodules", async () => {
+  const root = enterProject({ '.gitmodules': '' });
+  commit(root);
+  git(root, 'branch', '--move', '--force', 'trunk');
+  expect(await workflowOf()).toMatchObject({
+    branches: ['trunk'],
+    text: expect.stringContaining('submodules: recursive'),
+  });
+  git(root, 'branch', 'main');
+  expect((await workflowOf()).branches).toEqual(['main', 'master']);
+  git(root, 'symbolic-ref', 'refs/remotes/origin/HEAD', 'refs/remotes/origin/c++');
+  expect((await workflowOf()).branches).toEqual(['c\\+\\+']);
+});
+
+test('names the Go that is installed, and not the oldest that go.mod allows', async () => {
+  const root = enterProject({ 'go.mod': 'module a\n\ngo 1.21\n', 'bin/go': '#!/bin/sh\necho go1.26.8\n' });
+  vi.stubEnv('PATH', `${root}/bin:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect((await workflowOf()).steps[2].with['go-version']).toBe('1.26.8');
 });

@@ -1,19 +1,31 @@
 /** The GitHub workflow that `init` writes. */
+import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
-import { directoryWith, installProblem, repositoryRoot } from './project.ts';
+import {
+  defaultBranch,
+  directoryWith,
+  goVersionIn,
+  ignoredProblem,
+  installProblem,
+  repositoryRoot,
+} from './project.ts';
 import type { NewFile } from './write-files.ts';
 
+/** Node 25 and later come without Corepack. */
+const COREPACK = '(command -v corepack || npm install --global --force corepack) && corepack enable';
 const INSTALLERS = {
   'package-lock.json': 'npm ci',
-  'pnpm-lock.yaml': 'corepack enable && pnpm install --frozen-lockfile',
-  'yarn.lock': 'corepack enable && yarn install --frozen-lockfile',
+  'pnpm-lock.yaml': `${COREPACK} && pnpm install --frozen-lockfile`,
+  'yarn.lock': `${COREPACK} && yarn install --frozen-lockfile`,
   'package.json': 'npm install',
 };
+/** The first part of such an image's name is a host. For any other name, Docker Hub may have a stranger's image. */
+const HAS_REGISTRY = /^(?!localhost[:/]|127\.)[^/]*[.:][^/]*\//;
 
 export interface Workflow extends NewFile {
   /** What the runner will lack. */
@@ -30,48 +42,63 @@ function scalar(text: string): string {
 }
 
 /** Returns the steps that install the project and the subject. */
-function setUp({ only }: Subject, options: Options, build: string | undefined, cluster: string) {
+async function setUp({ only }: Subject, options: Options, build: string | undefined, cluster: string) {
   const { binary, image } = options;
   const steps: string[] = [];
-  const problem = installProblem();
+  const problem = await installProblem();
   const gaps = problem === undefined ? [] : [`hearsay: ${problem}`];
   const run = (command: string): number => steps.push(`- run: ${scalar(command)}`);
   const goModule = directoryWith('go.mod');
-  if (goModule !== undefined)
-    steps.push(
-      '- uses: actions/setup-go@v6',
-      '  with:',
-      `    go-version-file: ${scalar(fromRoot(join(goModule, 'go.mod')))}`,
-    );
+  if (goModule !== undefined) {
+    // The version in go.mod is only the oldest that the module allows.
+    const version = await goVersionIn(goModule);
+    const file = scalar(fromRoot(join(goModule, 'go.mod')));
+    const choice = version === undefined ? `go-version-file: ${file}` : `go-version: ${version}`;
+    steps.push('- uses: actions/setup-go@v6', '  with:', `    ${choice}`, `    cache-dependency-path: ${file}`);
+  }
   const [lock, installer] = Object.entries(INSTALLERS).find(([file]) => directoryWith(file)) ?? [
     'package.json',
     'npm install',
   ];
   run(installer);
+  const ignored = await ignoredProblem(join(directoryWith(lock) ?? '.', lock));
+  if (ignored !== undefined) gaps.push(`${lock}: ${ignored}`);
   const installDir = fromRoot(directoryWith(lock) ?? '.');
   if (installDir !== fromRoot('.')) steps.push(`  working-directory: ${scalar(installDir)}`);
 
-  const packages = cluster === 'netns' ? ['iproute2', 'nftables', 'iptables', 'libfaketime'] : [];
+  // The image of hearsay's containers is made of the runner's tools.
+  const packages =
+    cluster === 'netns' || cluster === 'docker' ? ['iproute2', 'nftables', 'iptables', 'libfaketime'] : [];
   if (isAdapter(only) && cluster !== 'sim' && (binary ?? image) === undefined && only.program !== 'node') {
     const name = /^apt-get install ([\w.+ -]+)$/.exec(only.install ?? '')?.[1];
     if (name !== undefined) packages.push(name);
     else if (build === undefined) gaps.push(`${only.program}: add a step that installs it, unless the runner has it`);
   }
   if (packages.length > 0) run(`sudo apt-get update && sudo apt-get install -y ${packages.join(' ')}`);
-  if (build === undefined && image !== undefined) run(`docker pull ${shellQuote(image)}`);
-  else if (build === undefined && binary !== undefined) gaps.push(`${binary}: add build: COMMAND to hearsay.yaml`);
+  if (build === undefined && image !== undefined) {
+    if (HAS_REGISTRY.test(image)) run(`docker pull ${shellQuote(image)}`);
+    else
+      gaps.push(`the image ${image}: add build: COMMAND to hearsay.yaml, or a step that pulls it from your registry`);
+  } else if (build === undefined && binary !== undefined) gaps.push(`${binary}: add build: COMMAND to hearsay.yaml`);
   if (cluster === 'kubernetes') gaps.push('a Kubernetes cluster: add a step that configures kubectl');
   return { steps, gaps };
 }
 
-export function workflowFor(subject: Subject, options: Options, build: string | undefined): Workflow {
+export async function workflowFor(subject: Subject, options: Options, build: string | undefined): Promise<Workflow> {
   const cluster =
     options.cluster === undefined || options.cluster === 'auto' ? subject.defaults.cluster : options.cluster;
-  const { steps, gaps } = setUp(subject, options, build, cluster);
+  const { steps, gaps } = await setUp(subject, options, build, cluster);
   const dir = fromRoot('.');
   // Each project of a repository has its own workflow.
   const name = dir === '.' ? 'hearsay' : `hearsay-${dir.replace(/\W+/g, '-')}`;
-  const isRoot = cluster === 'netns';
+  const whyRoot =
+    cluster === 'netns'
+      ? 'On Ubuntu, only root may create network namespaces.'
+      : cluster === 'docker' && isAdapter(subject.only) && 'Only root may change the clocks of containers.';
+  const branch = await defaultBranch();
+  // A filter is a pattern, and within a list it needs quotes.
+  const branches = branch === undefined ? 'main, master' : JSON.stringify(branch.replace(/[+!]/g, '\\$&'));
+  const submodules = existsSync(join(repositoryRoot(), '.gitmodules')) ? '\n          submodules: recursive' : '';
   const text = `# Runs the scenarios of hearsay.yaml. A pull request is also compared with its base, and the label
 # allow-regression accepts a regression.
 name: ${name}
@@ -79,7 +106,7 @@ on:
   pull_request:
     types: [opened, reopened, synchronize, labeled, unlabeled]
   push:
-    branches: [main, master]
+    branches: [${branches}]
   workflow_dispatch:
 permissions:
   contents: read
@@ -95,17 +122,17 @@ jobs:
       # A pull request is checked out as a merge commit, whose first parent is the base.
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 2
+          fetch-depth: 2${submodules}
       - uses: actions/setup-node@v6
         with:
           node-version: ${process.versions.node.split('.')[0]}
-      ${steps.join('\n      ')}${isRoot ? '\n      # On Ubuntu, only root may create network namespaces.' : ''}
+      ${steps.join('\n      ')}${whyRoot ? `\n      # ${whyRoot}` : ''}
       - name: Test
         env:
           BASE: ${expression("github.event_name == 'pull_request' && 'HEAD^1' || ''")}
           ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || ''")}
         run: >-
-          ${isRoot ? 'sudo -E env "PATH=$PATH" ' : ''}npx --no hearsay test --out "$RUNNER_TEMP/hearsay"
+          ${whyRoot ? 'sudo -E env "PATH=$PATH" ' : ''}npx --no hearsay test --out "$RUNNER_TEMP/hearsay"
           \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}
       - name: Summary
         if: ${expression('!cancelled()')}
