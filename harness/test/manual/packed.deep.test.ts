@@ -66,3 +66,19 @@ test("every Go file is in a module of its own, and so not part of the user's ./.
   expect(sources.length).toBeGreaterThan(10);
   expect(sources.filter((path) => !modules.some((directory) => path.startsWith(directory)))).toEqual([]);
 });
+
+test('every bundled package has its licence in the package, and those of a page in its script', () => {
+  const textOf = (file: string): string => texts.find(({ path }) => path === `dist/${file}`)?.text ?? '';
+  // esbuild names the source of each part of a bundle that is not minified.
+  const bundled = texts
+    .filter(({ path }) => path.startsWith('dist/'))
+    .flatMap(({ text }) =>
+      [...text.matchAll(/^ *\/\/ \S*node_modules\/((?:@[^/]+\/)?[^/]+)\/\S+$/gm)].map(([, name]) => name),
+    );
+  const notices = textOf('THIRD-PARTY-LICENSES.txt');
+  expect(new Set(bundled).size).toBeGreaterThan(40);
+  expect([...new Set([...bundled, 'vega', 'd3-scale'])].filter((name) => !notices.includes(`=== ${name} `))).toEqual(
+    [],
+  );
+  expect(textOf('play.js')).toMatch(/=== pure-rand .*\n[\s\S]*Permission is hereby granted/);
+});

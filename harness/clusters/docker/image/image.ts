@@ -1,10 +1,11 @@
-/** Provides the member image without a registry: assembles it from local files, or builds it from the Dockerfile on non-Linux hosts. */
+/** Provides the member image without a registry: assembles it from local files, or builds it from the Dockerfile if those do not run in it. */
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { UnavailableError } from '../../../model/errors.ts';
 import { NODE_PATH, PROGRAM_DIRECTORY } from '../../common/image-layout.ts';
 import { reasonOf, statusOf } from '../engine/engine.ts';
+import { labelsOf } from '../engine/labels.ts';
 import { build, collectContext } from './built-image.ts';
 import { collectImageFiles, MEMBER_UID } from './image-files.ts';
 import { type TarEntry, tarOf } from './tar.ts';
@@ -33,10 +34,47 @@ export async function ensureImage(engine: Docker, override = process.env.HEARSAY
   const { entries, hash, missing } = await collectImageFiles();
   const entrypoint = [NODE_PATH, `${PROGRAM_DIRECTORY}/member.js`];
   const image = await ensureImported(engine, { repository: REPOSITORY, entries, hash, entrypoint });
+  const problem = image.built ? await whyNodeFails(engine, image.name) : undefined;
+  if (problem !== undefined) {
+    await engine.getImage(image.name).remove();
+    return ensureBuilt(engine).catch((error: unknown) => {
+      const what = `this machine's Node does not run in a container (${problem}), and docker/Dockerfile cannot be built`;
+      const hint =
+        'use a Node from nodejs.org, or build docker/Dockerfile elsewhere and set HEARSAY_IMAGE to the image';
+      throw new UnavailableError(what, reasonOf(error), hint);
+    });
+  }
   // Add a stable tag for users and Compose files, which do not know the content hash.
   if (image.built && (await isFreeOrOurs(engine, `${REPOSITORY}:${manifest.version}`)))
     await engine.getImage(image.name).tag({ repo: REPOSITORY, tag: manifest.version });
   return { ...image, missing };
+}
+
+/** Distributions keep parts of Node in other files, which `ldd` does not list, such as the code behind `fetch`. */
+const NODE_CHECK = "import('node:crypto').then(() => new Request('http://localhost').url.normalize())";
+
+/** Returns the first line of Node's complaint. If the engine starts no container at all, the run will say why. */
+async function whyNodeFails(engine: Docker, image: string): Promise<string | undefined> {
+  const settings = {
+    Image: image,
+    Entrypoint: [NODE_PATH, '-e', NODE_CHECK],
+    Tty: true,
+    Labels: labelsOf('image', 'helper'),
+  };
+  const HostConfig = { NetworkMode: 'none', CapDrop: ['ALL'], LogConfig: { Type: 'json-file', Config: {} } };
+  const container = await engine.createContainer({ ...settings, HostConfig }).catch(() => undefined);
+  if (container === undefined) return undefined;
+  try {
+    await container.start();
+    const { StatusCode: code } = await container.wait();
+    if (code === 0) return undefined;
+    const output = String(await container.logs({ stdout: true, stderr: true }));
+    return output.trim().split(/\r?\n/)[0] || `exit code ${code}`;
+  } catch {
+    return undefined;
+  } finally {
+    await container.remove({ force: true }).catch(() => undefined);
+  }
 }
 
 /** The user may have given this name to a build of docker/Dockerfile. */
