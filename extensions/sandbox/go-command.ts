@@ -36,11 +36,18 @@ export function runGo(args: readonly string[], { given, cwd, env, go = 'go', pro
   const result = withScratch(({ path, marker }) => {
     // With PWD, Go does not resolve symbolic links in the working directory. It leaves its temporary files behind if it is killed.
     const added = { ...marker, PWD: cwd, GOTMPDIR: process.env.GOTMPDIR || path, ...env };
-    const options = { cwd, encoding: 'utf8', maxBuffer: 2 ** 28, ...environmentFor('go', added) } as const;
-    if (progress === undefined) return spawnSync(go, args, options);
+    const run = (stderr: 'pipe' | number) =>
+      spawnSync(go, args, {
+        cwd,
+        encoding: 'utf8',
+        maxBuffer: 2 ** 28,
+        stdio: ['pipe', 'pipe', stderr],
+        ...environmentFor('go', added),
+      });
+    if (progress === undefined) return run('pipe');
     const log = join(path, 'stderr');
     const file = openSync(log, 'w');
-    const ended = withProgress(progress, log, () => spawnSync(go, args, { ...options, stdio: ['pipe', 'pipe', file] }));
+    const ended = withProgress(progress, log, () => run(file));
     closeSync(file);
     return { ...ended, stderr: readFileSync(log, 'utf8').replace(COMPILED_LINE, '') };
   });
