@@ -94,7 +94,7 @@ describe.skipIf(!hasGo)('a search of a change to Go source (needs go)', { timeou
     expect([code, regressions.length, stdout]).toEqual([3, 1, expect.stringContaining('the first error: too large')]);
     const again = await cli(
       'explore',
-      ...(/--plan .*/.exec(regressions[0].example.commands.both)?.[0].split(' ') ?? []),
+      ...(/--plan .*/.exec(regressions[0].example.commands.both)?.[0].replaceAll("'", '').split(' ') ?? []),
     );
     expect(again, again.stderr).toMatchObject({
       code: 3,
