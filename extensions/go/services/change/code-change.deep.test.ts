@@ -113,3 +113,15 @@ describe.skipIf(!hasGo)('the change between two Go sources (needs go)', () => {
     expect(changeTo(edited('n > limit', 'n < limit')).words).toEqual([]);
   });
 });
+
+it('does not take a field for an import of the same name, when a function moves to another file', () => {
+  const [head, moved] = ['package a\nimport "log"\nvar _ = log.Ldate\n', 'func f(x T) {\n\tx.log.Print()\n}\n'];
+  const inputs = (...texts: string[]) => ({
+    files: texts.map((text, index) => ({ package: 'a', name: `${index}.go`, text, isBuilt: true })),
+    others: '',
+  });
+  expect(changeBetween(inputs(head + moved), inputs(head, `package a\n${moved}`), [])).toMatchObject({
+    lines: [],
+    guards: [],
+  });
+});

@@ -67,7 +67,8 @@ export function declarationsOf(source: string): Declaration[] {
   const unused = new Set(imports.filter((tokens) => pathOf(tokens) !== undefined));
   const lineOf = (tokens: Token[]): CodeLine => {
     const texts = tokens.map(({ text }, at) => {
-      const imported = tokens[at + 1]?.text === '.' ? importsByName.get(text) : undefined;
+      const isQualifier = tokens[at + 1]?.text === '.' && tokens[at - 1]?.text !== '.';
+      const imported = isQualifier ? importsByName.get(text) : undefined;
       if (imported === undefined) return text;
       unused.delete(imported);
       return `${text}=${pathOf(imported)}`;
