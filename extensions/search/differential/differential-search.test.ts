@@ -1,7 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { split } from '../../../harness/util/rng.ts';
-import { faultPlan } from '../../../tools/bench/plans.ts';
+import { NEMESES } from '../../../nemesis/registry.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
 import { withCalls } from '../api/sample-calls.ts';
 import { type DifferentialOptions, differentialSearch } from './differential-search.ts';
@@ -37,8 +39,15 @@ function outcomeOf({ fails = {}, slowdown = 1, noise = 0.2, logs }: Behaviour, s
   return { calls: [], measures, failures: new Map(failed.map(([name]) => [name, failureOf(name)])) };
 }
 
+const FAULTS = NEMESES.filter(({ type }) => type === 'partition' || type === 'loss').map((nemesis) => ({
+  nemesis,
+  argument: nemesis.parse(nemesis.type === 'loss' ? '0.1' : true),
+}));
 const PLAN = withCalls(
-  faultPlan(5, 30_000, ['swim']),
+  makePlan(
+    { seed: 'bench', protocols: ['swim'], profile: 'quick', overrides: [], nodes: 5, timeMs: 30_000, faults: FAULTS },
+    builtinProtocols().catalog,
+  ),
   { options: {}, actions: Object.fromEntries(['join', 'ping'].map((name) => [name, ACTION])) },
   { actions: ['join', 'ping'], options: {}, windowMs: undefined },
   split('plan'),

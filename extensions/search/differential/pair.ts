@@ -1,7 +1,6 @@
 /** The unit of a differential search: one plan and one schedule, run with both builds. */
 
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { Clue } from './smaller-plans.ts';
 
 export interface Sides<T> {
   readonly old: T;
@@ -115,3 +114,12 @@ export interface Finding extends Sides<number> {
 }
 
 export const ALL_PLANS = 'all plans';
+
+/** What preceded an event of a run. */
+export interface Clue {
+  readonly atMs: number;
+  /** When its cause acted, if that was earlier. */
+  readonly causeMs?: number | undefined;
+  /** Of the calls that were in progress or had just ended, or else of all earlier ones, the latest first. */
+  readonly actions: readonly string[];
+}

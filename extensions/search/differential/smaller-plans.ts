@@ -8,7 +8,7 @@ import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { withCore, withFaults, withHealAt, withMembers } from '../shrink/smaller-plan.ts';
 import { withoutFaults } from '../systems/triage.ts';
-import type { RunOutcome } from './pair.ts';
+import type { Clue, RunOutcome } from './pair.ts';
 
 const FEW_MEMBERS = 3;
 /** By its start, a cluster has formed and counts as healthy. */
@@ -17,15 +17,6 @@ const FIRST_OPERATION_MS = 1000;
 /** The time in which an effect reaches other members. */
 const SPREAD_MS = 2000;
 const [MAX_CLUE_ACTIONS, MAX_CLUE_FAULTS] = [3, 5];
-
-/** What preceded an event of a run. */
-export interface Clue {
-  readonly atMs: number;
-  /** When its cause acted, if that was earlier. */
-  readonly causeMs?: number | undefined;
-  /** Of the calls that were in progress or had just ended, or else of all earlier ones, the latest first. */
-  readonly actions: readonly string[];
-}
 
 export function clueAt({ calls }: RunOutcome, atMs: number): Clue {
   const earlier = calls.filter(({ fromMs }) => fromMs <= atMs).reverse();

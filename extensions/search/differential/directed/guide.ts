@@ -6,8 +6,8 @@
 import { split } from '../../../../harness/util/rng.ts';
 import type { Random } from '../../../../impl/protocol.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
-import { type Pair, type PlanSource, planOf, type Recipe } from '../pair.ts';
-import { type Clue, clueAt, faultFeaturesOf } from '../smaller-plans.ts';
+import { type Clue, type Pair, type PlanSource, planOf, type Recipe } from '../pair.ts';
+import { clueAt, faultFeaturesOf } from '../smaller-plans.ts';
 
 /** Each kind's weight and relative cost, before its results count. */
 const KINDS = {

@@ -2,11 +2,27 @@
 
 import { startThreads } from '../../../../harness/gates/runner/threads.ts';
 import { programPath } from '../../../../harness/host/program-path.ts';
+import type { Api } from '../../../../harness/model/api.ts';
+import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
 import { rethrowFromWorker } from '../../../../harness/model/errors.ts';
+import type { CodeChange } from '../../../go/services/change/code-change.ts';
 import type { PairTask } from '../../differential/pair.ts';
 import type { TalliedPair } from '../../differential/run-pair.ts';
+import type { SearchedBuilds } from '../../explore-file.ts';
 import type { ComparisonTask } from './builds.ts';
-import type { ComparedSources, DeclaredApis } from './worker.ts';
+
+export interface ComparedSources {
+  readonly identities: SearchedBuilds;
+  /** Of the new build. */
+  readonly covered: readonly CoveredFile[];
+  readonly change: CodeChange | undefined;
+}
+
+export interface DeclaredApis {
+  readonly old: Api | undefined;
+  /** The part that the new build declares too. */
+  readonly common: Api | undefined;
+}
 
 export interface PairPool {
   compareSources(task: ComparisonTask): Promise<ComparedSources | undefined>;

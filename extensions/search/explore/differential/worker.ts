@@ -3,21 +3,20 @@
 import { preloadSubjects } from '../../../../harness/app/protocol-registry.ts';
 import { EXTENSIONS } from '../../../../harness/builtins.ts';
 import { type Api, commonApi } from '../../../../harness/model/api.ts';
-import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
 import { rethrowToParent, UserError } from '../../../../harness/model/errors.ts';
 import { installExtensions } from '../../../../harness/model/extension-point.ts';
 import { sendConsoleToStderr } from '../../../../harness/subjects/protocols/console-to-stderr.ts';
 import { latestBuild } from '../../../go/services/build/build-service.ts';
 import { withUnbuiltFiles } from '../../../go/services/build/program-inputs.ts';
-import { type CodeChange, changeBetween } from '../../../go/services/change/code-change.ts';
+import { changeBetween } from '../../../go/services/change/code-change.ts';
 import { servicePart } from '../../../go/subject/service-part.ts';
 import { discoverApi, firstFaultFreePlan } from '../../api/discover.ts';
 import { makeTrialPlan } from '../../differential/directed/make-plan.ts';
 import type { PairTask } from '../../differential/pair.ts';
 import { type PairDependencies, runPair, type TalliedPair } from '../../differential/run-pair.ts';
-import type { SearchedBuilds } from '../../explore-file.ts';
 import { withMembers } from '../../shrink/smaller-plan.ts';
 import { type ComparisonTask, type LoadedBuilds, loadBuilds } from './builds.ts';
+import type { ComparedSources, DeclaredApis } from './pair-pool.ts';
 
 sendConsoleToStderr();
 await installExtensions(EXTENSIONS);
@@ -42,13 +41,6 @@ function withLoaded<T>(task: ComparisonTask, use: (loaded: Loaded) => T | Promis
   return loading.then(use).catch(rethrowToParent);
 }
 
-export interface ComparedSources {
-  readonly identities: SearchedBuilds;
-  /** Of the new build. */
-  readonly covered: readonly CoveredFile[];
-  readonly change: CodeChange | undefined;
-}
-
 /** Compiles both builds. Resolves to undefined unless they are Go programs. */
 export function compareSources(task: ComparisonTask): Promise<ComparedSources | undefined> {
   return withLoaded(task, async ({ sources, go }) => {
@@ -56,12 +48,6 @@ export function compareSources(task: ComparisonTask): Promise<ComparedSources | 
     const identities = { tested: await servicePart(sources.new), against: await servicePart(sources.old) };
     return { identities, covered: latestBuild(sources.new).covered, change: go?.change };
   });
-}
-
-export interface DeclaredApis {
-  readonly old: Api | undefined;
-  /** The part that the new build declares too. */
-  readonly common: Api | undefined;
 }
 
 /** Loads both builds. Rejects with a UserError if a cluster of the old one does not start. */
