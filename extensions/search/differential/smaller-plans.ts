@@ -132,9 +132,9 @@ const shifted = (operations: readonly PlannedOperation[], byMs: number): Planned
 /** Returns a short plan without faults, in which few members make the same calls in the same order. */
 export function callsOnly(plan: Plan, keepsPreemption: boolean, size = FEW_MEMBERS): Plan {
   const dropped = plan.faults.filter(({ type }) => !keepsPreemption || type !== preempt.type).map(({ id }) => id);
-  const calm = withoutFaults({ ...plan, closing: withCore(plan.closing, undefined) }, dropped);
-  const names = calm.members.slice(0, size).map(({ name }) => name);
-  const few = withMembers(calm, new Set(names), names[0]);
+  const faultFree = withoutFaults({ ...plan, closing: withCore(plan.closing, undefined) }, dropped);
+  const names = faultFree.members.slice(0, size).map(({ name }) => name);
+  const few = withMembers(faultFree, new Set(names), names[0]);
   const fromMs = Math.max(CALL_WINDOW_MS[0], quietMsOf(plan));
   const lengthMs = CALL_WINDOW_MS[1] - CALL_WINDOW_MS[0];
   const calls = plan.operations.filter(isApiOperation);

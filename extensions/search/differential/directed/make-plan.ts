@@ -90,12 +90,12 @@ function derivedPlan(recipe: Recipe & { type: 'calls' | 'variant' }, seed: strin
   const preemptionP = PREEMPTION_P[recipe.type] * (isConcurrent ? CONCURRENT_FACTOR : 1);
   if (samplesPreemption(context) && !hasPreemption(plan) && random.next() < preemptionP)
     plan = preempted(plan, subjects, random);
-  const isCalm = plan.faults.every(({ type }) => type === preempt.type);
+  const isFaultFree = plan.faults.every(({ type }) => type === preempt.type);
   const options = { ...sampleOptions(api, random, recipe.type === 'variant'), ...draft.options };
   plan = withCalls(
     plan,
     api,
-    { actions: draft.actions, options, windowMs: isCalm ? CALL_WINDOW_MS : undefined },
+    { actions: draft.actions, options, windowMs: isFaultFree ? CALL_WINDOW_MS : undefined },
     random,
   );
   return random.next() < draft.quietP && canStartQuietly(plan) ? withQuietLead(plan, context) : plan;
