@@ -49,11 +49,11 @@ beforeAll(async () => {
   await execa('tar', ['-xzf', join(dir, filename), '--strip-components', '1', '-C', installed]);
 });
 
-it('installing the package compiles no add-on', () => {
+it('no dependency of the package has an install script', () => {
   const withScripts = Object.entries(lock.packages).filter(
     ([, entry]) => 'hasInstallScript' in entry && !('dev' in entry),
   );
-  expect(withScripts.map(([path]) => path)).toEqual(['node_modules/esbuild']);
+  expect(withScripts.map(([path]) => path)).toEqual([]);
 });
 
 it('the packed package alone has a working Docker client', async () => {
