@@ -142,6 +142,9 @@ describe('client impact', () => {
     [0, 1000, 1000],
     [3000, 1000, 0],
     [3000, 3000, 3000],
+    [150, 350, 350],
+    [300, 350, 0],
+    [300, 600, 600],
   ])('with %d ms of CPU wait, gives %d ms of failed probes the lower bound %d', (lateMs, ms, low) => {
     const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
     const path = { type: 'probes', member: 'n3', channel: 'kv', f: 'write', key: 0, served: true, gap: 1e8 } as const;
@@ -154,6 +157,18 @@ describe('client impact', () => {
       { ...path, time: 12e9, from: until, until: 12e9 },
     );
     expect(fixture.end().writes?.boundsMs).toEqual([low, ms + 100]);
+  });
+
+  it('gives probes whose answers waited for the controller no lower bound', () => {
+    const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
+    const path = { type: 'probes', member: 'n3', channel: 'kv', f: 'write', key: 0, served: true, gap: 1e8 } as const;
+    fixture.history.lines.push(
+      { ...path, time: 6e9, from: 0.1e9, until: 4.9e9 },
+      { ...path, time: 6e9, from: 5e9, until: 5.4e9, served: false, gap: 0 },
+      { type: 'lateness', since: 5e9, time: 6e9, lateMs: 380 },
+      { ...path, time: 12e9, from: 5.4e9, until: 12e9 },
+    );
+    expect(fixture.end().writes?.boundsMs).toEqual([0, 500]);
   });
 
   it.each([

@@ -69,10 +69,13 @@ export function outagesOf<Cause>(
 /** Probes that may have waited only for the host's CPU count for the upper bound alone. */
 export function conclusiveStreaks({ timeline }: CheckContext): (streak: Streak) => boolean {
   const stalls = mergeIntervals([...timeline.stalls]);
-  return (streak) =>
-    streak.served ||
-    streak.until - streak.from > MAX_STALLED_NS ||
-    !stalls.some(([from, until]) => contains({ from, until }, streak));
+  const isExplained = (streak: Streak): boolean =>
+    stalls.some(([from, until]) => contains({ from, until }, streak)) ||
+    timeline.longWaits.some(
+      ({ since, time, waitMs }) =>
+        since < streak.until && streak.from < time && streak.until - streak.from <= waitMs * MS + PATIENCE_NS,
+    );
+  return (streak) => streak.served || streak.until - streak.from > MAX_STALLED_NS || !isExplained(streak);
 }
 
 function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak): boolean {

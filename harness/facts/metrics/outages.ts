@@ -53,20 +53,23 @@ function measureShare(sink: MetricSink, context: CheckContext): void {
   const running = new Map(
     [...timeline.actualUptimes.keys()].map((name) => [name, runningIntervals(timeline, name, Infinity)]),
   );
-  const shares = [...byType.values()].map((lines) => {
+  const shareOf = (lines: readonly ProbesLine[], counts: (line: ProbesLine) => boolean): number => {
     const paths = new Map(lines.map(({ member, key }) => [`${member} ${key}`, member]));
     const watchedAt = coverageOf([...paths.values()].flatMap((member) => running.get(member) ?? []));
     const failures = lines
       .filter(({ served, from, until }) => !served && until - from > PATIENCE_NS)
-      .filter(isConclusive)
+      .filter(counts)
       .flatMap(({ member, from, until }) =>
         (running.get(member) ?? []).map(([start, stop]) => [Math.max(from, start), Math.min(until, stop)] as const),
       )
       .filter(([from, until]) => from < until);
     const failingAt = coverageOf(failures);
     return failures.reduce((max, [from]) => Math.max(max, failingAt(from) / watchedAt(from)), 0);
-  });
-  if (shares.length > 0) sink.set('outage_share', Math.min(1, Math.max(...shares)));
+  };
+  const [low = 0, high = 0] = [isConclusive, () => true].map((counts) =>
+    Math.min(1, Math.max(...[...byType.values()].map((lines) => shareOf(lines, counts)))),
+  );
+  if (byType.size > 0) sink.set('outage_share', low, low < high ? [low, high] : undefined);
 }
 
 /** Returns a function that counts the intervals which contain a time. */

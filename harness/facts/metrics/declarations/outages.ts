@@ -24,7 +24,7 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'The lower bound ends with the last failed request. The upper bound is the longest time without a success on a path (of a key: ' +
         'only around a failure); successes at most 250 ms apart are kept as one streak with its longest gap. ' +
         'With probes every 100 ms they are 200 ms apart, or more if a real system responds slowly or not at all; operations alone give much wider bounds. ' +
-        'Up to 2 s of failed probes while the host stalled count only for the upper bound. ' +
+        'Up to 2 s of failed probes while the host stalled count only for the upper bound, as do those that last at most 250 ms longer than a CPU wait of 200 ms or more. ' +
         'Of a real system without declared shards, only the first key of each member and the oldest failure are probed that often, the first keys only until there is a longer outage. Other keys are probed ' +
         'every 2 s and when a fault begins or a member exits, and count only around a failure. If their first failure falls in a time without a success of a first ' +
         'key that failed too, they count from the start of that time (of several, the first) at the earliest. ' +
@@ -71,7 +71,7 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
     doc: 'The largest fraction of the probed keys whose reads, or whose writes, failed at the same time.',
     sample:
       'the paths (see write_outage_ms) of one type of probe at the members that are up and not paused when a path begins to fail. A path ' +
-      'fails during each of its streaks of failed probes that lasts more than 250 ms, or 2 s while the host stalled',
+      'fails during each of its streaks of failed probes that lasts more than 250 ms. A streak that a wait for a CPU can explain counts only for the upper bound',
     resolution: {
       text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system.',
       absolute: 0.25,

@@ -3,6 +3,7 @@ import { distribution, type EventLog, MEMBERS, MS, type Range, type Truths } fro
 
 /** No faster operation counts as degraded on a real cluster. */
 const SLOW_MS = 100;
+const PATIENCE_MS = 250;
 
 const countOf = (log: EventLog, outcome: string): number =>
   log.operations.filter(({ response }) => response.outcome === outcome).length;
@@ -72,8 +73,21 @@ function mostIsolated(log: EventLog): number {
   return Math.max(...counts);
 }
 
+/** Returns how many members ever stopped for long enough to fail a probe, as when a write to their log blocks. They log ten times a second. */
+function stoppedMembers(log: EventLog): number {
+  return MEMBERS.filter((name) =>
+    log
+      .events('sent')
+      .filter(({ member, at }) => member === name && at > 0)
+      .some(({ at }, index, all) => at - (all[index - 1]?.at ?? at) > PATIENCE_MS),
+  ).length;
+}
+
 export const OUTAGES: Truths = {
-  outage_share: (log) => mostIsolated(log) / MEMBERS.length,
+  outage_share: (log) => [
+    mostIsolated(log) / MEMBERS.length,
+    (mostIsolated(log) + stoppedMembers(log)) / MEMBERS.length,
+  ],
   write_outage_ms: (log) => longestIsolation(log, ['suspect', 'dead']),
   read_outage_ms: (log) => longestIsolation(log, ['dead']),
   'register/outage_ms': (log) => longestIsolation(log, ['suspect', 'dead']),
