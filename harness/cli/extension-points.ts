@@ -32,6 +32,7 @@ export interface AdapterCheckRequest {
   readonly system?: string | undefined;
   readonly binary?: string | undefined;
   readonly image?: string | undefined;
+  readonly cluster?: 'netns' | 'docker' | undefined;
   readonly json?: boolean | undefined;
 }
 

@@ -47,6 +47,7 @@ export class ProcessClock {
 
   /** Patches the process's vDSO. Throws if the process does not exist or its memory is not writable. */
   constructor(pid: number) {
+    if (process.arch !== 'x64') throw new Error('its machine is not x86-64');
     this.#pid = pid;
     const [from, until] = vdsoRangeOf(pid);
     const page = Buffer.alloc(until - from);
@@ -89,6 +90,19 @@ export class ProcessClock {
       closeSync(memory);
     }
   }
+}
+
+/** Sets a process's clock offset, and returns the offset that it reads back, in ms. */
+export type ShiftClock = (aheadMs: number) => number | Promise<number>;
+
+/** Patches the process at the first call, by which time it must have executed its program. */
+export function clockShifterOf(pid: number): (aheadMs: number) => number {
+  let clock: ProcessClock | undefined;
+  return (aheadMs) => {
+    clock ??= new ProcessClock(pid);
+    clock.set(aheadMs);
+    return clock.read();
+  };
 }
 
 function write(memory: number, bytes: Buffer, at: number): void {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, afterEach, expect, it, vi } from 'vitest';
 import { engineAt, engineHost, probeEngine } from '../../../harness/clusters/docker/engine/engine.ts';
-import { dockerRequirements } from '../../../harness/clusters/docker/engine/requirements.ts';
+import { dockerRequirements } from '../../../harness/clusters/docker/requirements.ts';
 import { startFakeProject } from '../docker/fake-project.testkit.ts';
 import { refuseProduction, resolveAttachTarget } from '../subject/attach-target.ts';
 

@@ -1,9 +1,9 @@
 /** Determines which of the benchmark's systems can run on this machine, and why the others cannot. */
 
-import { clusterOf, missingRequirements } from '../../../harness/app/cluster-registry.ts';
+import { clusterOf } from '../../../harness/app/cluster-registry.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
-import { findProgram, hasProgram } from '../../../harness/clusters/requirements.ts';
+import { findProgram, hasProgram, missingRequirements } from '../../../harness/clusters/requirements.ts';
 import { declarationOf } from '../../../harness/model/declarations.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
 import { parseSetting } from '../../../harness/plan/check-settings.ts';

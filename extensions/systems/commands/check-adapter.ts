@@ -95,8 +95,9 @@ const blameOf = ({ party, check }: Row): string =>
       ? 'a member did not respond'
       : 'the service failed';
 
-function nextStep({ flags }: SystemSubject, failed: Row | undefined, exitCode: number): string {
-  const nemesis = formatCommand(`nemesis ${flags.map(shellQuote).join(' ')}`);
+function nextStep({ flags, kind, defaults }: SystemSubject, failed: Row | undefined, exitCode: number): string {
+  const cluster = kind === 'system' && defaults.cluster === 'docker' ? ' --cluster docker' : '';
+  const nemesis = formatCommand(`nemesis ${flags.map(shellQuote).join(' ')}${cluster}`);
   if (exitCode === EXIT.ok)
     return `next: ${nemesis} --partition --loss 0.1\nor, if init wrote the adapter, repeat that command\n`;
   if (failed === undefined) return '';

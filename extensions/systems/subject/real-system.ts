@@ -79,7 +79,8 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   if (newBuild !== undefined) flags.push('--upgrade-to', newBuild.program ?? newBuild.image ?? '');
   if (image === undefined) {
     const subject = managedSystem(adapter, systemSpec, flags, undefined, newBuild);
-    return inProcessAdapter === undefined ? subject : inProcess(subject);
+    if (inProcessAdapter !== undefined) return inProcess(subject);
+    return cluster === 'docker' ? { ...subject, defaults: { ...subject.defaults, cluster } } : subject;
   }
   flags.push('--image', image);
   if (cluster === 'kubernetes')

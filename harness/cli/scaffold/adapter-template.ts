@@ -2,7 +2,11 @@
 
 /** Paths are relative to the adapter. */
 export type Launch =
-  | { readonly type: 'node'; readonly script: string }
+  | {
+      readonly type: 'node';
+      readonly script: string;
+      readonly hooks?: readonly (readonly [flag: string, path: string])[];
+    }
   | { readonly type: 'go'; readonly program: string; readonly source: string; readonly help: string }
   | { readonly type: 'process'; readonly program: string }
   | { readonly type: 'image' };
@@ -21,8 +25,12 @@ function programLines(name: string, launch: Launch): string {
 }
 
 export function adapterText(name: string, launch: Launch, docs: string): string {
+  const located = (path: string): string => `fileURLToPath(new URL(${stringLiteral(path)}, import.meta.url))`;
+  const hooks = (launch.type === 'node' && launch.hooks) || [];
   const script =
-    launch.type === 'node' ? `fileURLToPath(new URL(${stringLiteral(launch.script)}, import.meta.url))` : '';
+    launch.type === 'node'
+      ? [...hooks.map(([flag, path]) => `'${flag}', ${located(path)}`), located(launch.script)].join(', ')
+      : '';
   return `// Tells hearsay how to start a member and talk to it. The guide is ${docs}/adapters.md.
 ${script && "import { fileURLToPath } from 'node:url';\n"}
 const PORT = 8080;

@@ -41,12 +41,21 @@ export interface InitRequest {
 
 /** Resolves to the exit code. */
 export async function initProject(request: InitRequest, io: CliIo): Promise<number> {
-  const { go, build, measure } = request;
+  const { go, measure } = request;
   const existing = suiteFileIn('.');
   if (existing !== undefined) return measureAgain(existing, request, io);
-  const { options: given, scaffold } = await chooseInitSubject(request.options, go);
+  const { options: given, scaffold, containers, install } = await chooseInitSubject(request.options, go);
+  const steps = [install, request.build, containers?.build].filter((step) => step !== undefined);
+  // A user's command may be a list, whose failure must stop the next step.
+  const build =
+    steps.length < 2 ? steps[0] : steps.map((step) => (/[;|&#\n]/.test(step) ? `(${step}\n)` : step)).join(' && ');
+  if (containers !== undefined)
+    io.stdout.write('members run in containers, because this machine has no network namespaces for you\n');
+  writeNewFiles(
+    [...(containers?.files ?? []), ...(scaffold === undefined ? [] : [...scaffold.files, ...(await ignoreFiles())])],
+    io,
+  );
   if (scaffold !== undefined) {
-    writeNewFiles([...scaffold.files, ...(await ignoreFiles())], io);
     const check = `${build === undefined ? '' : `(${build}) && `}${checkCommand(given)}`;
     io.stdout.write(
       `${paragraphs(...scaffold.steps)}check: ${check}\nthen, to write ${SUITE_FILE} and a workflow: ${request.command}\n`,
@@ -135,9 +144,14 @@ async function measureText(draft: string, path: string, options: Partial<SuiteOp
 /** Returns a short command that shows whether the subject works. */
 function checkCommand({ system, protocol, program, image, binary, cluster }: Options): string {
   const isReal = system !== undefined && cluster !== 'sim';
-  const flags = Object.entries({ system, protocol, program, image, binary, ...(!isReal && { cluster }) }).flatMap(
-    ([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(String(value))}`),
-  );
+  const flags = Object.entries({
+    system,
+    protocol,
+    program,
+    image,
+    binary,
+    ...((!isReal || cluster === 'docker') && { cluster }),
+  }).flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(String(value))}`));
   return formatCommand(`${isReal ? 'doctor' : 'nemesis'} ${flags.join(' ')}`);
 }
 

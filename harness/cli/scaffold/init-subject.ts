@@ -1,20 +1,28 @@
 /** Decides what `init` tests, and prepares an adapter or glue if there is none. */
 import { existsSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { UserError } from '../../model/errors.ts';
 import { type ChosenSubject, GO_SCAFFOLD } from '../extension-points.ts';
 import { adapterText, type Launch } from './adapter-template.ts';
-import { explicitPath, nodeEntry, packageDir, projectName } from './project.ts';
+import { type Containers, chooseContainers } from './containers.ts';
+import { packageManager } from './package-manager.ts';
+import { directoryWith, explicitPath, nodeEntry, packageDir, projectName } from './project.ts';
 
 export const ADAPTER = './hearsay/adapter.mjs';
 
 export const ownName = (path?: string): string =>
   projectName([...builtinSystems().keys(), ...builtinProtocols().byName.keys()], path);
 
-export async function chooseInitSubject(given: Options, go: string | undefined): Promise<ChosenSubject> {
+export interface InitSubject extends ChosenSubject {
+  readonly containers?: Containers;
+  /** Installs the service's packages, before its build. */
+  readonly install?: string;
+}
+
+export async function chooseInitSubject(given: Options, go: string | undefined): Promise<InitSubject> {
   const { protocol, program, image, binary } = given;
   const system = String(given.system ?? ADAPTER);
   const kinds = Object.entries({ system: given.system, go, protocol, program }).filter(
@@ -28,14 +36,34 @@ export async function chooseInitSubject(given: Options, go: string | undefined):
     );
   if (go !== undefined) return (await GO_SCAFFOLD.loadOne()).initSubject(given, go);
   if ((protocol ?? program) !== undefined) return { options: given };
-  const options = { system, ...given };
-  if (existsSync(system) || !system.endsWith('.mjs')) return { options };
-  if (image !== undefined) return withAdapter(options, { type: 'image' });
-  if (binary !== undefined) return withAdapter(options, { type: 'process', program: basename(binary) });
+  const containers = await chooseContainers({ system, ...given }, ownName());
+  const options = { system, ...given, ...containers?.options };
   const script = nodeEntry();
-  if (script !== undefined)
-    return withAdapter(options, { type: 'node', script: explicitPath(dirname(system), script) });
-  if (given.system !== undefined) return withAdapter(options, { type: 'process', program: ownName() });
+  const chosen =
+    existsSync(system) || !system.endsWith('.mjs') ? { options } : withAdapter(options, launchOf(given, containers));
+  if (containers !== undefined) return { ...chosen, containers };
+  // Another revision gets a copy of node_modules, which only npm's lock file can be checked against.
+  const { setUp, install } = await packageManager();
+  const isNode = script !== undefined && system.endsWith('.mjs') && (image ?? binary) === undefined;
+  return isNode && setUp !== undefined ? { ...chosen, install } : chosen;
+}
+
+function launchOf(given: Options, containers: Containers | undefined): Launch {
+  if (given.image !== undefined || containers?.hasOwnCommand) return { type: 'image' };
+  if (given.binary !== undefined) return { type: 'process', program: basename(given.binary) };
+  const script = nodeEntry();
+  if (script !== undefined) {
+    const fromAdapter = (path: string): string => explicitPath(dirname(String(given.system ?? ADAPTER)), path);
+    // With Plug'n'Play, Node finds packages only through these.
+    const hooks = Object.entries({ '--require': '.pnp.cjs', '--experimental-loader': '.pnp.loader.mjs' }).flatMap(
+      ([flag, file]) => {
+        const directory = directoryWith(file);
+        return directory === undefined ? [] : [[flag, fromAdapter(join(directory, file))] as const];
+      },
+    );
+    return { type: 'node', script: fromAdapter(script), hooks };
+  }
+  if (given.system !== undefined) return { type: 'process', program: ownName() };
   throw new UserError(
     'init found no Node service here, and needs to know what to test',
     undefined,

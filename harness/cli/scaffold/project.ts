@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { execa } from 'execa';
 import { readText } from '../../app/execution/files.ts';
-import { shellQuote } from '../../app/execution/self-command.ts';
+import { packagePath, shellQuote } from '../../app/execution/self-command.ts';
 import { tryGit } from '../../app/revisions/git.ts';
 import { environmentFor } from '../../host/environment.ts';
 import type { NewFile } from './write-files.ts';
@@ -11,7 +11,7 @@ import type { NewFile } from './write-files.ts';
 interface Manifest {
   readonly main?: unknown;
   readonly scripts?: { readonly start?: unknown };
-  readonly dependencies?: { readonly hearsay?: unknown };
+  readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: { readonly hearsay?: unknown };
 }
 
@@ -31,9 +31,14 @@ export function directoryWith(file: string, dir = resolve()): string | undefined
 export const explicitPath = (from: string, to: string): string => relative(from, to).replace(/^(?!\.\.(\/|$))/, './');
 
 export const packageDir = (): string =>
-  explicitPath('.', join(directoryWith('node_modules/hearsay') ?? '.', 'node_modules/hearsay'));
+  explicitPath(
+    '.',
+    process.versions.pnp
+      ? packagePath('.')
+      : join(directoryWith('node_modules/hearsay') ?? '.', 'node_modules/hearsay'),
+  );
 
-function manifestIn(dir: string): Manifest {
+export function manifestIn(dir: string): Manifest {
   try {
     return JSON.parse(readText(join(dir, 'package.json'), 'package.json')) ?? {};
   } catch {

@@ -2,10 +2,11 @@
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
-import { shellQuote } from '../../app/execution/self-command.ts';
+import { installedPrefix, shellQuote } from '../../app/execution/self-command.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { packageManager } from './package-manager.ts';
 import {
   defaultBranch,
   directoryWith,
@@ -16,14 +17,6 @@ import {
 } from './project.ts';
 import type { NewFile } from './write-files.ts';
 
-/** Node 25 and later come without Corepack. */
-const COREPACK = '(command -v corepack || npm install --global --force corepack) && corepack enable';
-const INSTALLERS = {
-  'package-lock.json': 'npm ci',
-  'pnpm-lock.yaml': `${COREPACK} && pnpm install --frozen-lockfile`,
-  'yarn.lock': `${COREPACK} && yarn install --frozen-lockfile`,
-  'package.json': 'npm install',
-};
 /** The first part of such an image's name is a host. For any other name, Docker Hub may have a stranger's image. */
 const HAS_REGISTRY = /^(?!localhost[:/]|127\.)[^/]*[.:][^/]*\//;
 
@@ -42,7 +35,7 @@ function scalar(text: string): string {
 }
 
 /** Returns the steps that install the project and the subject. */
-async function setUp({ only }: Subject, options: Options, build: string | undefined, cluster: string) {
+async function setUpSteps({ only }: Subject, options: Options, build: string | undefined, cluster: string) {
   const { binary, image } = options;
   const steps: string[] = [];
   const problem = await installProblem();
@@ -56,14 +49,12 @@ async function setUp({ only }: Subject, options: Options, build: string | undefi
     const choice = version === undefined ? `go-version-file: ${file}` : `go-version: ${version}`;
     steps.push('- uses: actions/setup-go@v6', '  with:', `    ${choice}`, `    cache-dependency-path: ${file}`);
   }
-  const [lock, installer] = Object.entries(INSTALLERS).find(([file]) => directoryWith(file)) ?? [
-    'package.json',
-    'npm install',
-  ];
-  run(installer);
-  const ignored = await ignoredProblem(join(directoryWith(lock) ?? '.', lock));
+  const { lock, directory, setUp, install } = await packageManager();
+  if (setUp !== undefined) run(setUp);
+  run(install);
+  const ignored = await ignoredProblem(join(directory, lock));
   if (ignored !== undefined) gaps.push(`${lock}: ${ignored}`);
-  const installDir = fromRoot(directoryWith(lock) ?? '.');
+  const installDir = fromRoot(directory);
   if (installDir !== fromRoot('.')) steps.push(`  working-directory: ${scalar(installDir)}`);
 
   // The image of hearsay's containers is made of the runner's tools.
@@ -87,14 +78,11 @@ async function setUp({ only }: Subject, options: Options, build: string | undefi
 export async function workflowFor(subject: Subject, options: Options, build: string | undefined): Promise<Workflow> {
   const cluster =
     options.cluster === undefined || options.cluster === 'auto' ? subject.defaults.cluster : options.cluster;
-  const { steps, gaps } = await setUp(subject, options, build, cluster);
+  const { steps, gaps } = await setUpSteps(subject, options, build, cluster);
   const dir = fromRoot('.');
   // Each project of a repository has its own workflow.
   const name = dir === '.' ? 'hearsay' : `hearsay-${dir.replace(/\W+/g, '-')}`;
-  const whyRoot =
-    cluster === 'netns'
-      ? 'On Ubuntu, only root may create network namespaces.'
-      : cluster === 'docker' && isAdapter(subject.only) && 'Only root may change the clocks of containers.';
+  const needsRoot = cluster === 'netns';
   const branch = await defaultBranch();
   // A filter is a pattern, and within a list it needs quotes.
   const branches = branch === undefined ? 'main, master' : JSON.stringify(branch.replace(/[+!]/g, '\\$&'));
@@ -126,13 +114,13 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: ${process.versions.node.split('.')[0]}
-      ${steps.join('\n      ')}${whyRoot ? `\n      # ${whyRoot}` : ''}
+      ${steps.join('\n      ')}${needsRoot ? '\n      # On Ubuntu, only root may create network namespaces.' : ''}
       - name: Test
         env:
           BASE: ${expression("github.event_name == 'pull_request' && 'HEAD^1' || ''")}
           ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || ''")}
         run: >-
-          ${whyRoot ? 'sudo -E env "PATH=$PATH" ' : ''}npx --no hearsay test --out "$RUNNER_TEMP/hearsay"
+          ${needsRoot ? 'sudo -E env "PATH=$PATH" ' : ''}${installedPrefix()} test --out "$RUNNER_TEMP/hearsay"
           \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}
       - name: Summary
         if: ${expression('!cancelled()')}

@@ -8,6 +8,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BALLAST, readDiskUsage } from '../../../nemesis/linux/disk-usage.ts';
+import { clockShifterOf } from '../../../nemesis/linux/process-clock.ts';
 import { serve } from './rpc.ts';
 
 const CONNECT_TIMEOUT_MS = 250;
@@ -43,6 +44,8 @@ function fillDisk(path: string): void {
   }
 }
 
+const shiftFirstClock = clockShifterOf(1);
+
 const methods = {
   /** Concatenates the named files in /proc/net, skipping missing ones. */
   readNetworkCounters: ({ files }: { readonly files: readonly string[] }): string =>
@@ -59,6 +62,9 @@ const methods = {
     }
     return true;
   },
+
+  /** Shifts the wall clock of the first process in this pid namespace, which a helper may share with a member. */
+  shiftClock: ({ aheadMs }: { readonly aheadMs: number }): number => shiftFirstClock(aheadMs),
 
   readDiskUsage: ({ directory }: { readonly directory: string }) => readDiskUsage(directory),
 

@@ -15,7 +15,14 @@ describe("a real system's container", () => {
     if (host === undefined) throw new Error('no engine');
     const command = { args: ['-a'], environment: { LEVEL: 'high' } };
     const member = { run: 'aaaaaaaa', member: 'n1', life: 2, name: 'one', network: 'net', address: '198.18.7.10' };
-    return systemContainerSettings({ host: { ...host, image: 'own' }, image: 'shop', program, command, ...member });
+    return systemContainerSettings({
+      host: { ...host, image: 'own' },
+      image: 'shop',
+      program,
+      paths: new Map(),
+      command,
+      ...member,
+    });
   }
 
   it("runs the adapter's command in the member's state directory", async () => {

@@ -11,28 +11,32 @@ import { directoriesOf } from '../common/backend.ts';
 import { throwStartFailure } from './engine/engine.ts';
 import { labelsOf, volumeMount } from './engine/labels.ts';
 import { CONTAINER_NAME_VARIABLE } from './engine/sidecar.ts';
+import type { SystemImage } from './image/system-image.ts';
 import { type TarEntry, tarOf } from './image/tar.ts';
 import { type Placement, withStaticAddress } from './member-container.ts';
 
 /** Mount point of the volume. Each life (incarnation with its own state) gets a subdirectory, so one without state starts empty. */
 const STATE_DIRECTORY = '/hearsay-state';
 
-export interface SystemContainerSpec extends Placement {
-  readonly image: string;
-  /** Empty to use the image's own command and working directory. */
-  readonly program: string;
+export interface SystemContainerSpec extends Placement, SystemImage {
   readonly command: MemberCommand;
   readonly life: number;
 }
 
 export function systemContainerSettings(spec: SystemContainerSpec): Docker.ContainerCreateOptions {
-  const { image, program, command, run, member, life, name } = spec;
+  const { image, program, paths, command, run, member, life, name } = spec;
   const { args, environment = {} } = command;
   return {
     name,
     Image: image,
     Hostname: member,
-    ...(program === '' ? {} : { Entrypoint: [program], Cmd: [...args], WorkingDir: `${STATE_DIRECTORY}/${life}` }),
+    ...(program === ''
+      ? {}
+      : {
+          Entrypoint: [program],
+          Cmd: args.map((arg) => paths.get(arg) ?? arg),
+          WorkingDir: `${STATE_DIRECTORY}/${life}`,
+        }),
     Labels: labelsOf(run, 'member', member),
     Env: Object.entries({ ...environment, [CONTAINER_NAME_VARIABLE]: name }).map(([key, value]) => `${key}=${value}`),
     Tty: false,

@@ -35,7 +35,7 @@ export function namespacesHint(read: (setting: string) => string | undefined = r
   const hints = blocking.map(({ hint }) => hint);
   // Inside a container, no sysctl reveals the cause.
   const how = hints.length === 0 ? 'in a container: start it with --privileged' : hints.join('; and ');
-  return `run as root, or allow user namespaces; ${how}`;
+  return `use --cluster docker, run as root, or allow user namespaces; ${how}`;
 }
 
 function readSetting(setting: string): string | undefined {

@@ -7,7 +7,7 @@ import type { Plan } from '../../../model/plan.ts';
 import { sampleMember } from '../../../model/sample-member.ts';
 import type { Installation } from '../../../model/system-capabilities.ts';
 import type { SystemPackage } from '../../common/backend.ts';
-import { searchPath } from '../../requirements.ts';
+import { type EnvironmentVariables, findProgram } from '../../requirements.ts';
 import { throwStartFailure } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { ensureImported, inspectImage } from './image.ts';
@@ -23,7 +23,12 @@ export interface SystemImage {
   readonly image: string;
   /** The system's program in the image. Empty to use the image's entrypoint. */
   readonly program: string;
+  /** The image's copy of each local script that the members' arguments name. */
+  readonly paths: ReadonlyMap<string, string>;
 }
+
+/** An image brings its own copy of code. Its copy of a configuration file may not be the one that was meant. */
+const CODE = /\.([cm]?[jt]s|py|rb|jar)$/;
 
 /** Ensures that the engine has the system's image, or throws a UserError or UnavailableError. `run` labels temporary containers. */
 export async function ensureSystemImage(
@@ -32,16 +37,16 @@ export async function ensureSystemImage(
   { plan, run }: { readonly plan: Plan; readonly run: string },
 ): Promise<SystemImage> {
   if (image !== undefined) {
-    checkNoLocalFiles(system, plan, image);
-    if ((await inspectImage(engine, image)) !== undefined)
-      return { image, program: await findProgramInImage(engine, image, system, run) };
+    const files = localFilesOf(system, plan);
+    const other = files.find((file) => !CODE.test(file));
+    if (other !== undefined) throw notInImage(other, image);
+    if ((await inspectImage(engine, image)) !== undefined) {
+      const program = await findProgramInImage(engine, image, system, run);
+      return { image, program, paths: await findCopies(engine, image, program === '' ? [] : files, run) };
+    }
     throw new UnavailableError('the image was not found on the Docker engine', image, `run docker pull ${image}`);
   }
   const program = findLocalProgram(system);
-  if (readFileSync(program).subarray(0, 2).toString() === '#!') {
-    const message = `cannot build an image of ${system.name}: its executable is a script that needs other files`;
-    throw new UnavailableError(message, program, 'remove --cluster docker, or specify an image with --image');
-  }
   // Keep both paths: some programs locate files relative to their real path, and others dispatch on argv[0].
   const name = join('/usr/bin', basename(system.program));
   const links = new Map(name === program ? [] : [[name, program]]);
@@ -52,21 +57,56 @@ export async function ensureSystemImage(
   for (const file of [...localFilesOf(system, plan), ...dataFiles, ...libraries]) entries.set(file, realpathSync(file));
   const command = basename(system.program);
   const content = { repository: `hearsay-${system.name}`, entrypoint: [command], ...packImage(entries, links) };
-  return { image: (await ensureImported(engine, content)).name, program: command };
+  return { image: (await ensureImported(engine, content)).name, program: command, paths: new Map() };
 }
 
 /** Throws a UserError if the members' command refers to a local file, which a user-supplied image would not contain. */
 export function checkNoLocalFiles(system: SystemPackage, plan: Plan, image: string): void {
   const [file] = localFilesOf(system, plan);
-  if (file === undefined) return;
+  if (file !== undefined) throw notInImage(file, image);
+}
+
+function notInImage(file: string, image: string): UserError {
   const message = `the adapter's command refers to a local file that is not in --image ${image}`;
-  throw new UserError(message, file, "remove --image, or return the file in the command's `files`");
+  return new UserError(message, file, "remove --image, or return the file in the command's `files`");
+}
+
+/** Looks into a container that is never started. */
+async function inImage<T>(
+  engine: Docker,
+  image: string,
+  run: string,
+  use: (config: Docker.ContainerInspectInfo['Config'], has: (path: string) => Promise<boolean>) => Promise<T>,
+): Promise<T> {
+  const options = { Image: image, Entrypoint: ['-'], Labels: labelsOf(run, 'helper') };
+  const container = await engine.createContainer(options).catch(throwStartFailure);
+  const has = async (path: string) =>
+    (await Promise.allSettled([container.infoArchive({ path })]))[0].status === 'fulfilled';
+  try {
+    return await use((await container.inspect()).Config, has);
+  } finally {
+    await container.remove({ v: true, force: true }).catch(() => undefined);
+  }
+}
+
+/** An image of a project has its files below the working directory. The longest end of a file's path that exists there is its copy. */
+async function findCopies(engine: Docker, image: string, files: readonly string[], run: string) {
+  const copies = new Map<string, string>();
+  if (files.length === 0) return copies;
+  return inImage(engine, image, run, async ({ WorkingDir: root }, has) => {
+    for (const file of files) {
+      const ends = file.split('/').map((_, index, parts) => posix.join('/', root, ...parts.slice(index + 1)));
+      for (const path of ends.slice(0, -1)) if (!copies.has(file) && (await has(path))) copies.set(file, path);
+      if (!copies.has(file)) throw notInImage(file, image);
+    }
+    return copies;
+  });
 }
 
 /** What the engine sets if an image has no PATH. */
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-/** Returns the first of the system's program names that exists in the image, checked in a container that is never started. */
+/** Returns the first of the system's program names that exists in the image. */
 export async function findProgramInImage(
   engine: Docker,
   image: string,
@@ -74,34 +114,36 @@ export async function findProgramInImage(
   run: string,
 ): Promise<string> {
   if (system.program === '') return '';
-  const options = { Image: image, Entrypoint: ['-'], Labels: labelsOf(run, 'helper') };
-  const container = await engine.createContainer(options).catch(throwStartFailure);
-  try {
-    const { Config: config } = await container.inspect();
+  return inImage(engine, image, run, async (config, has) => {
     const path = config.Env?.find((text) => text.startsWith('PATH='))?.slice('PATH='.length) ?? DEFAULT_PATH;
     for (const program of system.programs) {
-      for (const file of program.includes('/') ? [program] : path.split(':').map((dir) => posix.join(dir, program))) {
-        const [lookup] = await Promise.allSettled([container.infoArchive({ path: file })]);
-        if (lookup.status === 'fulfilled') return program;
-      }
+      for (const file of program.includes('/') ? [program] : path.split(':').map((dir) => posix.join(dir, program)))
+        if (await has(file)) return program;
     }
-  } finally {
-    await container.remove({ v: true, force: true }).catch(() => undefined);
-  }
-  const hint = 'use another image, or specify its executable with --binary';
-  throw new UserError(`this image has no executable ${system.programs.join(' or ')}`, image, hint);
+    const hint = 'use another image, or specify its executable with --binary';
+    throw new UserError(`this image has no executable ${system.programs.join(' or ')}`, image, hint);
+  });
 }
 
-function findLocalProgram({ name, program, install }: Installation): string {
+/** Returns the real path of the local program. Throws UnavailableError if no image can be made of it. */
+export function findLocalProgram(
+  { name, program, install }: Installation,
+  environment: EnvironmentVariables = process.env,
+): string {
   if (process.platform !== 'linux') {
     const message = `cannot build an image of ${name}: the local executable is not a Linux binary`;
     throw new UnavailableError(message, process.platform, 'specify an image that contains it with --image');
   }
-  const directories = searchPath(process.env).split(':');
-  const found = isAbsolute(program) ? program : directories.map((dir) => join(dir, program)).find(existsSync);
-  if (found !== undefined) return realpathSync(found);
-  const hint = `${install}, or specify an image with --image`;
-  throw new UnavailableError(`the program ${program} is not installed`, undefined, hint);
+  const found = findProgram(environment, program);
+  if (found === undefined)
+    throw new UnavailableError(
+      `the program ${program} is not installed`,
+      undefined,
+      `${install}, or specify an image with --image`,
+    );
+  if (readFileSync(found).subarray(0, 2).toString() !== '#!') return realpathSync(found);
+  const message = `cannot build an image of ${name}: its executable is a script that needs other files`;
+  throw new UnavailableError(message, found, 'remove --cluster docker, or specify an image with --image');
 }
 
 function filesBelow(dir: string): string[] {

@@ -1,7 +1,9 @@
 /** Chooses the standard scenarios that a subject and this host support. No member is started. */
 
+import { clusterOf } from '../../../app/cluster-registry.ts';
 import { isAdapter, isBuiltIn } from '../../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../../app/subjects/subject.ts';
+import type { Requirement } from '../../../clusters/requirements.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import { UserError } from '../../../model/errors.ts';
 import { AdapterSupport, whyUnsupported } from '../../../subjects/adapter/adapter-support.ts';
@@ -67,8 +69,14 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
     'clock-skew': [{ clockSkew: '500ms', ...load }, { clockSkew: '500ms' }],
     'rolling-restart': [await rollingRestart(shared, planOf(1).closing.healAtMs)],
   };
+  const requirements =
+    target.cluster === 'kubernetes'
+      ? []
+      : await clusterOf(target.cluster).requirements(process.env, target.subject.kind);
+  const unmet = requirements.filter(({ found }) => !found);
   const scenarios: Record<string, Options | string> = {};
-  for (const [name, each] of Object.entries(variants)) scenarios[name] = await firstSupported(name, shared, each);
+  for (const [name, each] of Object.entries(variants))
+    scenarios[name] = await firstSupported(name, shared, each, unmet);
   return scenarios;
 }
 
@@ -86,12 +94,19 @@ async function rollingRestart(shared: Options, usualMs: number): Promise<Options
   );
 }
 
-async function firstSupported(name: string, shared: Options, variants: readonly Options[]): Promise<Options | string> {
+async function firstSupported(
+  name: string,
+  shared: Options,
+  variants: readonly Options[],
+  unmet: readonly Requirement[],
+): Promise<Options | string> {
   let refusal = '';
   for (const options of variants) {
     try {
-      await plan(name, { ...shared, ...options });
-      return options;
+      const { faults } = (await plan(name, { ...shared, ...options })).after.planOf(1);
+      const missing = unmet.find(({ brings }) => faults.some(({ type }) => brings?.includes(type)));
+      if (missing === undefined) return options;
+      refusal = `this machine lacks ${missing.name}`;
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       // The user gave no flag that could be left out.

@@ -1,5 +1,6 @@
 /** Writes the text of hearsay.yaml. */
 import { Document, isMap, isScalar, Pair, parseDocument, Scalar, visit, YAMLMap } from 'yaml';
+import { installedPrefix } from '../../../app/execution/self-command.ts';
 import { wrapped } from '../../../app/text/terminal-text.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type Proposal, REVIEW } from './propose.ts';
@@ -51,12 +52,12 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
         ? ['Timeouts are shortened. For the real ones, write production and measure again.']
         : [],
     scenarios: [
-      'Run them: npx --no hearsay test',
-      'Measure them again, and get new thresholds: npx --no hearsay init',
+      `Run them: ${installedPrefix()} test`,
+      `Measure them again, and get new thresholds: ${installedPrefix()} init`,
       ...entries.flatMap(([name, each]) => (typeof each === 'string' ? `${name} is left out: ${oneLine(each)}` : [])),
     ],
     capacity: [
-      'Estimate a larger cluster: npx --no hearsay capacity --file hearsay.yaml',
+      `Estimate a larger cluster: ${installedPrefix()} capacity --file hearsay.yaml`,
       ...(options.system === undefined
         ? []
         : [
