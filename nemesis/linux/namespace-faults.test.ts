@@ -36,7 +36,7 @@ const links = [{ from: ['n1', 'n2'], to: ['n1', 'n2'] }];
 
 test('partitions and delays a multi-homed member on all of its networks', async () => {
   const text = await commandsFor(
-    { ...window, type: 'partition', id: 'cut', shape: 'halves', cuts: links },
+    { ...window, type: 'partition', id: 'cut', shape: 'halves', cuts: [{ from: ['n2'], to: ['n1'] }] },
     { ...window, type: 'delay', id: 'slow', links, delayMs: 50, jitterMs: 0 },
   );
   for (const pair of ['198.18.1.2 . 198.18.1.1', '198.18.2.2 . 198.18.2.1']) expect(text).toContain(pair);
@@ -53,4 +53,13 @@ test("partitions a member's companions with it, but spares them other faults", a
   const slow = await commandsFor({ ...window, type: 'delay', id: 'slow', links, delayMs: 50, jitterMs: 0 });
   expect(slow).toContain('198.18.1.2/32');
   expect(slow).not.toContain('198.18.1.9');
+});
+
+test('leaves the packets of a partitioned link to the partition, so that a loss does not count them', async () => {
+  const loss: PlannedFault = { ...window, type: 'loss', id: 'loss', links, probability: 0.1 };
+  const cut = (from: string, to: string): PlannedFault => {
+    return { ...window, type: 'partition', id: 'cut', shape: 'chosen', cuts: [{ from: [from], to: [to] }] };
+  };
+  expect(await commandsFor(loss, cut('n1', 'n2'))).not.toContain('198.18.1.2/32');
+  expect(await commandsFor(loss, cut('n2', 'n1'))).toContain('198.18.1.2/32');
 });

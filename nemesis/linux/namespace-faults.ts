@@ -72,7 +72,7 @@ export class NamespaceFaults {
       active.filter((fault) => wanted.some((feature) => feature === features.get(fault)));
     await this.#updateQueue(faultsUsing('queue'), nowMs);
     await this.#filterPackets(faultsUsing('drop', 'copy'), faultsUsing('queue'));
-    await this.#shape(faultsUsing('netem'));
+    await this.#shape(faultsUsing('netem'), faultsUsing('drop'));
   }
 
   /** The faults' seen and affected counts in this namespace, as of the last `apply`. */
@@ -109,13 +109,15 @@ export class NamespaceFaults {
     this.#installedRules = rulesJson;
   }
 
-  async #shape(faults: readonly PlannedFault[]): Promise<void> {
+  async #shape(faults: readonly PlannedFault[], partitions: readonly PlannedFault[]): Promise<void> {
     const { sender, addresses, shell } = this.#options;
     if (sender === undefined) return;
     const stagesByAddress = new Map<string, NetemFault[]>();
     for (const [to, memberAddresses] of addresses) {
-      const onLink = faults.filter((fault) => containsLink(linksOf(fault) ?? [], sender.name, to));
-      const stages = onLink.flatMap((fault) => {
+      const isOnLink = (fault: PlannedFault): boolean => actsOnLink(fault, sender.name, to);
+      // As in the shaper, no other fault sees the packets that a partition drops.
+      if (partitions.some(isOnLink)) continue;
+      const stages = faults.filter(isOnLink).flatMap((fault) => {
         const netem = kindOf(fault).link?.netem?.(fault);
         return netem === undefined ? [] : [{ id: fault.id, netem }];
       });
