@@ -11,7 +11,17 @@ export interface KernelCapabilities {
   readonly features: ReadonlySet<KernelFeature>;
   /** The error message for each feature that does not work. */
   readonly reasons: ReadonlyMap<KernelFeature, string>;
+  /** Members' devices outlive their processes, and send one TCP segment per packet. Those of containers do neither. */
+  readonly hasPlainDevices?: boolean;
+  /** Members' sent traffic is counted only after it has left their devices. */
+  readonly countsTrafficInHub?: boolean;
 }
+
+/**
+ * netem draws jitter as a 32-bit number modulo the range in ns, which favours short delays: by about 1% of the packets at this jitter, and
+ * by 12% at 1.5 s. It silently caps jitter at 2.147 s.
+ */
+export const MAX_NETEM_JITTER_MS = 100;
 
 /** Install hint for each missing feature, with Debian's module and package names. */
 export const FEATURE_HINTS: { readonly [feature in KernelFeature]: string } = {
@@ -35,7 +45,9 @@ const PROBES: { readonly [feature in KernelFeature]: string } = {
   netem: [
     'tc qdisc add dev lo root handle 1: htb default 0',
     'tc class add dev lo parent 1: classid 1:1 htb rate 10gbit',
-    'tc qdisc add dev lo parent 1:1 handle 2: netem delay 1ms',
+    `tc qdisc add dev lo parent 1:1 handle 2: netem delay 60s ${MAX_NETEM_JITTER_MS}ms loss gemodel 1% 50% 100% 0%`,
+    // netem may store other values than it was given, so the largest ones that a plan can ask of it are read back.
+    `case $(tc -j qdisc show dev lo) in *'"delay":60,"jitter":${MAX_NETEM_JITTER_MS / 1000},'*) ;; *) echo 'tc does not read back the delay that it set'; false;; esac`,
     'tc filter add dev lo parent 1: prio 1 protocol ip u32 match ip dst 198.18.0.1/32 flowid 1:1',
   ].join(' && '),
   queue: `iptables ${QUEUE_RULE.join(' ')} && perl -e 'socket(my $s, 16, 3, 12) or die "no netlink: $!"'`,

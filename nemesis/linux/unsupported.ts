@@ -1,7 +1,7 @@
 /** Determines, before a run, which kernel feature injects each fault, and which of a plan's faults this machine cannot inject. */
 import { UnavailableError } from '../../harness/model/errors.ts';
-import { blocksIo, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
-import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature } from './capabilities.ts';
+import { blocksIo, effectOf, endsProcesses, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
+import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature, MAX_NETEM_JITTER_MS } from './capabilities.ts';
 
 /** Returns the kernel features that can inject the fault, best first. Empty if it is not a packet fault. */
 function kernelFeaturesFor(fault: PlannedFault): readonly KernelFeature[] {
@@ -31,6 +31,40 @@ export function kernelFeatureFor(
   return kernelFeaturesFor(fault).find((feature) => features.has(feature));
 }
 
+/** Traffic is read once a second, so counting a packet this much later is within the error of a reading. */
+const MAX_UNCOUNTED_MS = 100;
+
+/** Returns why netem, at the sender, would not have the effect and the counts of the shaper's rules in this plan, if it would not. */
+function whyNetemDiffers(faults: readonly PlannedFault[], capabilities: KernelCapabilities): string | undefined {
+  const onPackets = faults.filter(isPacketFault);
+  const hasPartition = onPackets.some((fault) => kernelFeaturesFor(fault).includes('drop'));
+  for (const fault of onPackets) {
+    if (kernelFeatureFor(fault, capabilities) === 'queue') return 'it would act before the faults in NFQUEUE';
+    if (kindOf(fault).link?.netem === undefined) continue;
+    const { lossRate = 0, lossBurst, delayMs = 0, atMs, untilMs } = effectOf(fault);
+    const jitterMs = fault.type === 'delay' ? fault.jitterMs : 0;
+    const isWithin = (ms: number): boolean => atMs < ms && ms < untilMs;
+    if (jitterMs > MAX_NETEM_JITTER_MS) return `its jitter is not uniform above ${MAX_NETEM_JITTER_MS} ms`;
+    if (delayMs > 0 && hasPartition) return 'a partition or host failure would drop packets that were sent before it';
+    if (lossBurst !== undefined && onPackets.some((other) => isWithin(other.atMs) || isWithin(other.untilMs)))
+      return 'a burst of losses would end whenever another fault begins or ends';
+    if (capabilities.countsTrafficInHub && (lossRate > 0 || delayMs > MAX_UNCOUNTED_MS))
+      return 'the packets that it drops or holds would be missing from the sent traffic';
+    if (capabilities.hasPlainDevices) continue;
+    if (lossRate > 0 || jitterMs > 0) return 'in a container it treats up to 64 kB of TCP segments as one packet';
+    if (faults.some(endsProcesses)) return "delayed packets would vanish with their sender's container";
+  }
+  return undefined;
+}
+
+/** Returns the capabilities for a run with these faults: without netem, unless it is equivalent to NFQUEUE for all of them. */
+export function capabilitiesFor(faults: readonly PlannedFault[], probed: KernelCapabilities): KernelCapabilities {
+  const reason = probed.features.has('netem') ? whyNetemDiffers(faults, probed) : undefined;
+  if (reason === undefined) return probed;
+  const features = new Set([...probed.features].filter((feature) => feature !== 'netem'));
+  return { ...probed, features, reasons: new Map(probed.reasons).set('netem', reason) };
+}
+
 export interface UnsupportedFault {
   readonly type: string;
   readonly reason: string;
@@ -39,10 +73,8 @@ export interface UnsupportedFault {
 }
 
 /** Returns the packet faults that this kernel and its tools cannot inject, in plan order. */
-export function unsupportedFaults(
-  faults: readonly PlannedFault[],
-  capabilities: KernelCapabilities,
-): UnsupportedFault[] {
+export function unsupportedFaults(faults: readonly PlannedFault[], probed: KernelCapabilities): UnsupportedFault[] {
+  const capabilities = capabilitiesFor(faults, probed);
   return faults
     .filter((fault) => isPacketFault(fault) && kernelFeatureFor(fault, capabilities) === undefined)
     .map((fault) => {
@@ -50,7 +82,7 @@ export function unsupportedFaults(
       return {
         type: fault.type,
         reason: features.map((feature) => `${feature}: ${capabilities.reasons.get(feature) ?? 'missing'}`).join('; '),
-        hint: features.map((feature) => FEATURE_HINTS[feature]).join('; or '),
+        hint: features.flatMap((feature) => (probed.features.has(feature) ? [] : FEATURE_HINTS[feature])).join('; or '),
       };
     });
 }

@@ -38,6 +38,8 @@ export async function supportedOnThisMachine(
   const { probeHostKernel, detectPrivilege } = await import('../../clusters/netns/requirements.ts');
   const privilege = await detectPrivilege(process.env);
   if (privilege === undefined) return isSupported;
-  const kernel = await probeHostKernel(privilege);
+  const { features, reasons } = await probeHostKernel(privilege);
+  // Whether netem can be used depends on the whole plan, so a single fault cannot rely on it.
+  const kernel = { features: new Set([...features].filter((feature) => feature !== 'netem')), reasons };
   return (fault) => isSupported(fault) && unsupportedFaults([withId(fault)], kernel).length === 0;
 }
