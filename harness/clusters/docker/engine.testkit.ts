@@ -107,16 +107,18 @@ interface SwitchLink {
   readonly aheadS: number;
 }
 
-/** An additional TCP port that the engine listens on, on loopback in its namespace. */
+/** An additional TCP port that the engine listens on, in its namespace. */
 interface TcpPort {
   readonly port: number;
+  /** By default loopback. */
+  readonly address?: string;
   /** Enables mutual TLS: the directory with ca.pem, server.pem and server-key.pem. */
   readonly certificates?: string;
 }
 
-function tcpListenFlags({ port, certificates }: TcpPort): string {
+function tcpListenFlags({ port, address = '127.0.0.1', certificates }: TcpPort): string {
   const tls = `--tlsverify --tlscacert=${certificates}/ca.pem --tlscert=${certificates}/server.pem --tlskey=${certificates}/server-key.pem`;
-  return `-H tcp://127.0.0.1:${port} ${certificates === undefined ? '' : tls}`;
+  return `-H tcp://${address}:${port} ${certificates === undefined ? '--tls=false' : tls}`;
 }
 
 /** Starts a private engine whose network namespace has only loopback and the optional link to a switch. */
@@ -219,26 +221,31 @@ const SWARM_PORT = 2377;
 /** Offset between the monotonic clocks of consecutive engines, in seconds. */
 const CLOCK_STEP_S = 1000;
 
-/** Starts a Swarm of `count` engines, plus one engine outside it. */
-export async function startTestSwarm(count: number): Promise<TestSwarm> {
-  const switchProcess = execa('unshare', ['--net', 'sh', '-c', SWITCH_SCRIPT], {
+/** Starts a network namespace that has only the bridge `switch`. */
+export async function startSwitch(): Promise<{ readonly pid: number; stop(): Promise<void> }> {
+  const holder = execa('unshare', ['--net', 'sh', '-c', SWITCH_SCRIPT], {
     stdin: 'pipe',
     stderr: 'inherit',
     reject: false,
     detached: true,
     cleanup: false,
   });
+  const pid = await new Promise<number>((resolve, reject) => {
+    holder.stdout.once('data', () => resolve(holder.pid ?? 0));
+    void holder.then(() => reject(new Error('there is no namespace for a switch')));
+  });
+  return { pid, stop: async () => void (await Promise.all([holder.stdin.end(), holder])) };
+}
+
+/** Starts a Swarm of `count` engines, plus one engine outside it. */
+export async function startTestSwarm(count: number): Promise<TestSwarm> {
+  const { pid, stop: stopSwitch } = await startSwitch();
   const engines: TestEngine[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(engines.map((engine) => engine.stop()));
-    switchProcess.stdin.end();
-    await switchProcess;
+    await stopSwitch();
   };
   try {
-    const pid = await new Promise<number>((resolve, reject) => {
-      switchProcess.stdout.once('data', () => resolve(switchProcess.pid ?? 0));
-      void switchProcess.then(() => reject(new Error('there is no namespace for a switch')));
-    });
     const addresses = Array.from({ length: count + 1 }, (_, i) => `${SWITCH_SUBNET}.${i + 1}`);
     // Start sequentially: each starting engine keeps two CPUs busy.
     for (const [i, address] of addresses.entries())

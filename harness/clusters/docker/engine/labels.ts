@@ -37,10 +37,27 @@ export function labelsOf(run: string, role: Role, member?: string): Labels {
   return labels;
 }
 
-/** Returns the mount of a local volume that the engine creates on first use. It starts empty. */
+/** Returns the mount of a local volume, for `createWithVolumes`. It starts empty. */
 export function volumeMount(name: string, path: string, labels: Labels): Docker.MountSettings {
   const options = { NoCopy: true, Labels: labels, DriverConfig: { Name: 'local', Options: {} } };
   return { Type: 'volume', Source: name, Target: path, VolumeOptions: options };
+}
+
+/** Creates a container after its volumes, because Podman would create those without their labels and options. */
+export async function createWithVolumes(
+  engine: Docker,
+  options: Docker.ContainerCreateOptions,
+): Promise<Docker.Container> {
+  for (const { Source: name, VolumeOptions: volume } of options.HostConfig?.Mounts ?? []) {
+    if (volume === undefined) continue;
+    await engine
+      .createVolume({ Name: name, Labels: volume.Labels, DriverOpts: volume.DriverConfig.Options })
+      .catch((error: unknown) => {
+        // Docker returns a volume that exists.
+        if (!/already exists/.test(String(error))) throw error;
+      });
+  }
+  return engine.createContainer(options);
 }
 
 /**

@@ -132,7 +132,8 @@ export async function ensureImported(engine: Docker, content: ImageContent): Pro
       `LABEL ${VERSION_LABEL}=${manifest.version}`,
       `LABEL ${CONTENT_LABEL}=${hash}`,
     ];
-    const options = { repo: repository, tag, changes };
+    // Podman ignores a separate tag.
+    const options = { repo: `${repository}:${tag}`, changes };
     await awaitProgress(await engine.importImage(Readable.from(tarOf(entries), { objectMode: false }), options));
   });
 }

@@ -15,7 +15,7 @@ export type Options = Scenario['options'];
 /** The options of a scenario, or why it is left out. */
 export type StandardScenarios = Readonly<Record<string, Options | string>>;
 
-/** With its extension, a run of this fraction of the default length has as much time for the steps. */
+/** A rollout's default length allows 8 s for each restart. A process in a namespace needs this fraction at most. */
 const ROLLOUT_SHARE = 0.4;
 
 const plan = (name: string, options: Options) =>
@@ -80,10 +80,10 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
   return scenarios;
 }
 
-/** A rollout's default length allows for slow restarts. A run is extended for those anyway, so a real one can be planned shorter. */
 async function rollingRestart(shared: Options, usualMs: number): Promise<Options> {
-  // The first process of a container ignores SIGTERM unless it handles it.
-  const options = { rollout: 'same-address', ...(shared.image !== undefined && { grace: '3s' }) };
+  const options = { rollout: 'same-address' };
+  // The first process of a container ignores SIGTERM unless it handles it. A given `time` would not be extended for a slow engine.
+  if (shared.image !== undefined || shared.cluster === 'docker') return { ...options, grace: '3s' };
   if (shared.cluster === 'sim') return options;
   return plan('rolling-restart', { ...shared, ...options }).then(
     ({ after }) => ({
