@@ -10,16 +10,9 @@ import type { SubjectKind } from '../capabilities.ts';
 import { kernelRequirements } from '../common/kernel-requirements.ts';
 import { type EnvironmentVariables, hasProgram, missingRequirements, type Requirement } from '../requirements.ts';
 import { currentContextName, DEFAULT_CONTEXT } from './engine/contexts.ts';
-import {
-  CPU_QUOTA_HINT,
-  describeHost,
-  engineAt,
-  engineHost,
-  probeEngine,
-  reasonOf,
-  supportsCpuQuotas,
-} from './engine/engine.ts';
-import { probeAccess, SYSTEM_FEATURES, type SystemFeature } from './hosts/namespace-access.ts';
+import { describeHost, engineAt, engineHost, probeEngine, reasonOf } from './engine/engine.ts';
+import { ENGINE_FEATURES, type EngineFeature, featuresAmong } from './hosts/engine-features.ts';
+import { probeAccess } from './hosts/namespace-access.ts';
 import { ensureImage } from './image/image.ts';
 
 /** Starts a container as a run does, and so leaves the member image on the engine. Throws UserError if DOCKER_HOST is invalid. */
@@ -75,7 +68,7 @@ async function requirementsAt(
   ];
   if (problem !== undefined) return basics;
   const probed = missingRequirements(basics).length > 0 ? [] : await probedRequirements(engine, environment, kind);
-  return [...basics, await cpuQuotaRequirement(engine), ...probed];
+  return [...basics, ...probed];
 }
 
 async function probedRequirements(
@@ -87,35 +80,24 @@ async function probedRequirements(
   try {
     const image = (await ensureImage(engine, environment.HEARSAY_IMAGE)).name;
     const run = randomBytes(4).toString('hex');
-    const access = await probeAccess(engine, { image, run, clocks: undefined, isRemote: false, hasSystem: true });
-    const forSystems = Object.entries(SYSTEM_FEATURES).map(([need, feature]): Requirement => {
-      const reason = access.lacks[need as SystemFeature];
-      const faults = FAULT_KINDS.filter(({ needs }: FaultKind) => needs.includes(need as SystemFeature));
+    const features = Object.keys(ENGINE_FEATURES) as EngineFeature[];
+    const access = await probeAccess(engine, { image, run, clocks: undefined, isRemote: false, features });
+    const hasSystem = kind === 'system' || kind === 'image';
+    const tried = features.map((feature): Requirement => {
+      const { name, hint } = ENGINE_FEATURES[feature];
+      const reason = access.lacks[feature];
+      const faults = FAULT_KINDS.filter(({ needs }: FaultKind) => featuresAmong(needs, hasSystem).includes(feature));
+      const brings = faults.map(({ type }) => type);
       return {
-        name: reason === undefined ? feature.name : `${feature.name} (${reason})`,
+        name: reason === undefined ? name : `${name} (${reason})`,
         found: reason === undefined,
-        hint: feature.hint,
+        hint,
         optional: true,
-        brings: kind === 'system' || kind === 'image' ? faults.map(({ type }) => type) : undefined,
+        brings,
       };
     });
-    return [
-      { name, found: true, hint: 'hearsay builds it' },
-      ...kernelRequirements(access.capabilities),
-      ...forSystems,
-    ];
+    return [{ name, found: true, hint: 'hearsay builds it' }, ...kernelRequirements(access.capabilities), ...tried];
   } catch (error) {
     return [{ name, found: false, hint: error instanceof UserError ? error.message : reasonOf(error) }];
   }
-}
-
-/** Returns the requirement of the `cpu` fault, which relies on the engine's CPU quotas. `brings` lists the faults that it enables. */
-async function cpuQuotaRequirement(engine: Docker): Promise<Requirement> {
-  return {
-    name: 'CPU quotas for containers',
-    found: await supportsCpuQuotas(engine).catch(() => false),
-    hint: `${CPU_QUOTA_HINT}; without it, --cpu is unavailable and a member may use all CPUs`,
-    optional: true,
-    brings: ['cpu'],
-  };
 }

@@ -1,7 +1,8 @@
 /** Accounts that exist only in the mount namespace of their commands, each with an empty home and so with empty caches. Needs root. */
-import { chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { chownSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { execa, type Options } from 'execa';
+import { writeFiles } from '../../app/subjects/project.testkit.ts';
 
 export const UID = 61_234;
 export const DOCKER_GID = 61_235;
@@ -17,13 +18,6 @@ export interface AccountKind {
 /** What lets package managers reach their registry. */
 const INHERITED = /^(\w+_proxy|npm_config_registry|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+)$/i;
 const SYSTEM_PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
-
-export function writeFiles(directory: string, files: Readonly<Record<string, string>>, mode = 0o644): void {
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(directory, path)), { recursive: true });
-    writeFileSync(join(directory, path), text, { mode });
-  }
-}
 
 export class Account {
   readonly home: string;
@@ -47,16 +41,12 @@ export class Account {
       sudoers: `Defaults secure_path="${bin}:${SYSTEM_PATH}", !fqdn\n${kind.hasSudo ? 'user' : 'root'} ALL=(ALL) NOPASSWD: ALL\n`,
     });
     const denied = '[ "$(id -u)" = 0 ] || { echo "unshare: Operation not permitted" >&2; exit 1; }';
-    writeFiles(
-      bin,
-      {
-        // Checks the rights and the names of the packages, and leaves the machine as it is.
-        'apt-get':
-          '#!/bin/sh\n[ "$(id -u)" = 0 ] || exit 100\n[ "$1" = update ] || exec /usr/bin/apt-get --simulate -qq "$@"\n',
-        ...(kind.hasNoNamespaces && { unshare: `#!/bin/sh\n${denied}\nexec /usr/bin/unshare "$@"\n` }),
-      },
-      0o755,
-    );
+    writeFiles(bin, {
+      // Checks the rights and the names of the packages, and leaves the machine as it is.
+      'apt-get':
+        '#!/bin/sh\n[ "$(id -u)" = 0 ] || exit 100\n[ "$1" = update ] || exec /usr/bin/apt-get --simulate -qq "$@"\n',
+      ...(kind.hasNoNamespaces && { unshare: `#!/bin/sh\n${denied}\nexec /usr/bin/unshare "$@"\n` }),
+    });
     for (const path of [this.home, join(this.home, 'tmp')]) {
       mkdirSync(path);
       chownSync(path, this.uid, this.uid);

@@ -4,13 +4,14 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { execa } from 'execa';
+import { writeFiles } from '../../app/subjects/project.testkit.ts';
 import { engineAt, probeEngine } from '../../clusters/docker/engine/engine.ts';
 import { startPrivateEngine, startSwitch } from '../../clusters/docker/engine.testkit.ts';
 import { awaitProgress } from '../../clusters/docker/image/image.ts';
 import { collectImageFiles } from '../../clusters/docker/image/image-files.ts';
 import { type TarEntry, tarOf } from '../../clusters/docker/image/tar.ts';
 import { findProgram } from '../../clusters/requirements.ts';
-import { type Account, DOCKER_GID, writeFiles } from './account.testkit.ts';
+import { type Account, DOCKER_GID } from './account.testkit.ts';
 
 export interface Engine {
   /** For the account's DOCKER_HOST. */
