@@ -79,3 +79,38 @@ test('names the Go that is installed, and not the oldest that go.mod allows', as
   onTestFinished(() => void vi.unstubAllEnvs());
   expect((await workflowOf()).steps[2].with['go-version']).toBe('1.26.8');
 });
+
+test.each([
+  [
+    'pnpm-lock.yaml',
+    '',
+    'pnpm',
+    '12.1.0',
+    ['npm install --global --force pnpm@12.1.0', 'pnpm install --frozen-lockfile'],
+  ],
+  ['yarn.lock', '', 'yarn', '1.22.22', ['npm install --global --force yarn@1.22.22', 'yarn install --frozen-lockfile']],
+  [
+    'yarn.lock',
+    '__metadata:\n',
+    'yarn',
+    '4.9.0',
+    ['npm install --global --force @yarnpkg/cli-dist@4.9.0', 'yarn install --immutable'],
+  ],
+  [
+    'yarn.lock',
+    '__metadata:\n',
+    'yarn',
+    '1.22.22',
+    ['npm install --global --force @yarnpkg/cli-dist', 'yarn install --immutable'],
+  ],
+])('installs the package manager of %s %j, %s %s', async (lock, text, program, version, expected) => {
+  const root = enterProject({ [lock]: text, [`bin/${program}`]: `#!/bin/sh\necho ${version}\n` });
+  vi.stubEnv('PATH', `${root}/bin:${process.env.PATH}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect((await workflowOf()).steps.slice(2, 4)).toEqual(expected.map((run) => ({ run })));
+});
+
+test('lets npm 12 fetch hearsay from git', async () => {
+  enterProject({ ...INSTALLED, 'package.json': '{"devDependencies": {"hearsay": "git+https://example.org/h.git"}}' });
+  expect((await workflowOf()).steps[2]).toEqual({ run: 'npm ci --allow-git=root' });
+});

@@ -21,8 +21,9 @@ describe('a member of the docker cluster', () => {
   }
 
   it.each([
-    ['1.41', undefined, MAC_ADDRESS],
-    ['1.43', undefined, MAC_ADDRESS],
+    // Podman has this version, and reads the endpoint's.
+    ['1.41', MAC_ADDRESS, MAC_ADDRESS],
+    ['1.43', MAC_ADDRESS, MAC_ADDRESS],
     ['1.44', MAC_ADDRESS, undefined],
     ['1.54', MAC_ADDRESS, undefined],
   ])('has its MAC address in the field that API %s honours', async (ApiVersion, ofEndpoint, ofContainer) => {

@@ -73,6 +73,28 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
     },
   );
 
+  it.runIf(process.arch === 'x64')("have their clocks shifted without root on the engine's host", async () => {
+    const flags = [
+      '--system',
+      'serf',
+      '--cluster',
+      'docker',
+      '--nodes',
+      '3',
+      '--clock-skew',
+      '500ms',
+      '--clock-drift',
+      '1.1',
+    ];
+    const controller = start('clocks', flags, AS_IF_REMOTE);
+    expect((await verdictsOf(controller)).get('fault-effect')).toBe('valid');
+    const counts = readHistoryLines(controller.run).flatMap((line) =>
+      line.type === 'effects' ? Object.values(line.counts) : [],
+    );
+    expect(counts.map(([seen, affected]) => seen > 0 && affected === seen)).toEqual([true, true]);
+    expect(await leftoversOf(server.host)).toEqual([]);
+  });
+
   it('come back at new addresses when replaced, and faults apply there too', async () => {
     const controller = start('replaced', [
       '--system',

@@ -19,10 +19,10 @@ export interface PathOptions {
   readonly isQuick: boolean;
   /** Runs the workflow for a pull request, with one scenario. */
   readonly isPullRequest?: boolean;
-  log(text: string): void;
+  log?(text: string): void;
 }
 
-const ROOT = join(programPath('cli.js'), '../..');
+export const ROOT = join(programPath('cli.js'), '../..');
 const STEP_TIMEOUT_MS = 20 * 60_000;
 const ATTEMPTS = 3;
 const RUNNER = { hasSudo: true, isInDockerGroup: true, hasNoNamespaces: true };
@@ -54,7 +54,7 @@ export async function followReadme(row: Row, options: PathOptions): Promise<{ su
       for (let attempt = 1; ; attempt++) {
         const started = performance.now();
         const { all, exitCode } = await account.shell(script, { cwd, env, timeout: STEP_TIMEOUT_MS }, enter);
-        options.log(
+        options.log?.(
           `${name}$ ${script}\n${all}\n[exit code ${exitCode} after ${Math.round((performance.now() - started) / 1000)} s]\n`,
         );
         if (exitCode === 0) return all;
@@ -83,7 +83,7 @@ export async function followReadme(row: Row, options: PathOptions): Promise<{ su
       project,
     );
 
-    copyFileSync(new URL('as-mac.cjs', `file://${ROOT}/harness/test/machines/`), join(directory, 'as-mac.cjs'));
+    copyFileSync(join(ROOT, 'harness/test/machines/as-mac.cjs'), join(directory, 'as-mac.cjs'));
     const esbuild = `${project}/node_modules/@esbuild/linux-${process.arch}/bin/esbuild`;
     const env = row.isMac ? { NODE_OPTIONS: `--require=${directory}/as-mac.cjs`, ESBUILD_BINARY_PATH: esbuild } : {};
     const use = (script: string): Promise<string> => run(script, project, env, engine?.enter);

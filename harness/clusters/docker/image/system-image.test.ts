@@ -33,3 +33,13 @@ test.skipIf(process.platform !== 'linux')(
     }
   },
 );
+
+test("takes no image's file for a local configuration file", async () => {
+  const system = { ...installationOf(serf), command: () => ({ args: ['/etc/passwd'] }) };
+  const plan = {
+    members: [{ name: 'n1' }],
+    channels: [{ name: 'serf', protocol: 'serf', settings: {} }],
+  } as unknown as Plan;
+  const building = ensureSystemImage({} as Docker, { system, image: 'shop' }, { plan, run: '00000000' });
+  await expect(building).rejects.toMatchObject({ exitCode: 64, message: expect.stringContaining('/etc/passwd') });
+});
