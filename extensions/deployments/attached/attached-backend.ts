@@ -111,6 +111,11 @@ export class AttachedBackend implements Backend {
     }
   }
 
+  /** Shells in the members' network namespaces, after `prepareNetworks`. */
+  get shells(): ReadonlyMap<string, NamespaceShell> {
+    return new Map([...this.#slots].flatMap(([name, { namespace }]) => (namespace ? [[name, namespace.shell]] : [])));
+  }
+
   addressOf(member: string): ReturnType<Backend['addressOf']> {
     const { endpoint } = this.#slot(member);
     const forwarded = this.#setup.driver.forwardedPorts?.get(member);

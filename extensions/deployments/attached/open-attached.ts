@@ -9,9 +9,10 @@ import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
-import { unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
+import { isPacketFault, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
 import { longestGraceMs } from '../../../nemesis/registry.ts';
 import { AttachedBackend } from './attached-backend.ts';
+import { detectBypass } from './bypass-detector.ts';
 import { checkNoOtherRun, checkPacketFaults } from './check-run.ts';
 import type { AttachedMember } from './find-members.ts';
 import { InjectorPool } from './injector-pool.ts';
@@ -49,6 +50,8 @@ export interface AttachedOptions extends Omit<SafetyOverrides, 'allowDataLoss'> 
   readonly partitionedClients?: readonly ClientContainer[] | undefined;
   /** Returns the `hearsay` arguments that rejoin replaced members. The guardian runs them if this process dies. */
   readonly rejoinArgs?: ((plan: Plan) => readonly string[]) | undefined;
+  /** Receives the result of bypass-detector.ts, for `checkFaults`. */
+  onBypass(description: string | undefined): void;
   /** Receives each run's Restoration before any fault is injected. */
   onConnect(restoration: Restoration): void;
 }
@@ -80,8 +83,8 @@ export const attachedBackend =
   };
 
 async function open(
-  { system, systemSpec, members, anyway, ipv4Only, partitionedClients = [], rejoinArgs }: AttachedOptions,
-  { plan }: BackendContext,
+  { system, systemSpec, members, anyway, ipv4Only, partitionedClients = [], rejoinArgs, ...options }: AttachedOptions,
+  { plan, proxySocket }: BackendContext,
   setup: RestorationSetup,
   restoration: Restoration,
 ): Promise<Backend> {
@@ -124,7 +127,17 @@ async function open(
     onReplace,
   });
   await backend.prepareNetworks();
-  return backend;
+  if (!plan.faults.some(isPacketFault)) return backend;
+  const memberAddresses = endpoints.flatMap(({ addresses }) => addresses);
+  const detector = detectBypass(backend.shells, memberAddresses, driver.addresses);
+  const checkBypass = async (): Promise<void> => {
+    options.onBypass(await detector.find());
+    // Only a step-by-step run has a proxy socket. It may never inject a packet fault, and checks each step.
+    if (proxySocket === undefined) await options.checkFaults(plan);
+  };
+  // Check before the views are compared, which may list a proxy's address, and again after any warm-up has made quiet members talk.
+  await checkBypass().catch((error: unknown) => backend.close().then(() => Promise.reject(error)));
+  return Object.assign(backend, { beforeRun: () => checkBypass().finally(detector.stop) });
 }
 
 /** Returns the member with its current addresses, since an earlier run may have restarted it. Throws if it is down. */

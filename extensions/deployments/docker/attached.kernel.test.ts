@@ -44,6 +44,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
   let server: PrivateEngine;
   let engine: Docker;
   let before: string[];
+  let Image: string;
 
   const inNetworkOf = async (pid: number, ...command: string[]): Promise<string> =>
     (await execa('nsenter', ['--target', String(pid), '--net', ...command], { reject: false, timeout: 5000 })).stdout;
@@ -100,11 +101,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     server = await startPrivateEngine('attached');
     engine = engineAt(server.host);
     const files = await collectImageFiles(['redis-server', 'bash', 'sleep']);
-    const { name: Image } = await ensureImported(engine, {
-      ...files,
-      repository: 'scripted-redis',
-      entrypoint: ['bash'],
-    });
+    Image = (await ensureImported(engine, { ...files, repository: 'scripted-redis', entrypoint: ['bash'] })).name;
     await engine.createNetwork({ Name: 'shop', IPAM: { Driver: 'default', Config: [{ Subnet: `${SUBNET}.0/24` }] } });
     for (const number of ['1', '2', '3']) {
       const compose = { project: 'shop', service: 'redis', 'container-number': number };
@@ -210,5 +207,49 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     // The injector that `clean` itself starts must not be counted as a leftover.
     expect(Number(/removed (\d+) container/.exec(stdout)?.[1] ?? 0)).toBeLessThanOrEqual(leftovers.length);
     expect([await state(), await leftoversOf(server.host)]).toEqual([before, []]);
+  });
+
+  // Only the first member announces the host's address. Its own connections are direct, so every pair also has direct traffic.
+  it('refuses packet faults, but no others, if a member is reached through a published port', async () => {
+    const host = `${SUBNET}.1`;
+    const announced = [host, `${SUBNET}.22`, `${SUBNET}.23`];
+    const pids: number[] = [];
+    for (const [index, address] of announced.entries()) {
+      const ports = index === 0 ? ['6379', '16379'] : [];
+      const flags = `--protected-mode no --cluster-enabled yes --cluster-node-timeout 2000 --cluster-announce-ip ${address}`;
+      const container = await engine.createContainer({
+        Image,
+        Cmd: ['-c', `exec redis-server --dir ${STATE_DIRECTORY} ${flags}`],
+        Labels: { 'com.docker.compose.project': 'published', 'com.docker.compose.service': `r${index + 1}` },
+        ExposedPorts: Object.fromEntries(ports.map((port) => [`${port}/tcp`, {}])),
+        HostConfig: {
+          NetworkMode: 'shop',
+          PortBindings: Object.fromEntries(ports.map((port) => [`${port}/tcp`, [{ HostIp: host, HostPort: port }]])),
+        },
+        NetworkingConfig: { EndpointsConfig: { shop: { IPAMConfig: { IPv4Address: `${SUBNET}.2${index + 1}` } } } },
+      });
+      await container.start();
+      const pid = await pidOf(container);
+      await until(async () => (await inNetworkOf(pid, 'redis-cli', 'ping')) === 'PONG', 'it responds', WAIT_MS);
+      pids.push(pid);
+    }
+    const create = ['--cluster', 'create', ...announced.map((address) => `${address}:6379`), '--cluster-yes'];
+    await execa('nsenter', ['--target', String(server.pid), '--net', 'redis-cli', ...create], { timeout: WAIT_MS });
+
+    const out = join(directory, 'published');
+    const refused = await hearsay('nemesis', '--system', 'redis', '--attach', 'published', '--partition', '--out', out);
+    expect([refused.exitCode, refused.all]).toEqual([64, expect.stringMatching(`${host}\\b.*--partition`)]);
+
+    const cluster = await startCluster({
+      system: 'redis',
+      attach: 'published',
+      dockerHost: server.host,
+      out: `${out}-steps`,
+    });
+    await expect(cluster.partition('r2')).rejects.toThrow(host);
+    await cluster.pause('r3');
+    await cluster.end();
+    for (const pid of pids) expect(await inNetworkOf(pid, 'nft', 'list', 'tables')).not.toContain('hearsay');
+    expect(await leftoversOf(server.host)).toEqual([]);
   });
 });

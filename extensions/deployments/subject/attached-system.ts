@@ -10,9 +10,11 @@ import { unidentified } from '../../../harness/app/subjects/identity/build-input
 import type { RestorationSummary, SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { rolesOf } from '../../../harness/model/declarations.ts';
+import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { names, plural } from '../../../harness/util/format.ts';
+import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { changesAddress, isGraceful } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
 import { createOpenSystem } from '../../systems/driver/open-system.ts';
@@ -41,6 +43,7 @@ import type { RejoinRequest } from './rejoin-pods.ts';
 const WORKLOADS = ['membership'];
 const READ_ONLY_NOTE =
   'clients only read the membership; with --workload register they also write and read test keys, and delete them afterwards';
+const BYPASS_HINT = "have members announce and use their own containers' IPv4 addresses, or use --kill or --pause";
 const MAX_NAMES = 20;
 
 /** Switches that the repeat command keeps. Consent to production or data loss is deliberately not carried over. */
@@ -132,9 +135,12 @@ export async function attachedSystem(
     });
   };
 
+  let bypass: string | undefined;
   const checkFaults = async (requested: Plan): Promise<void> => {
     const plan = withRecreations(platform, requested, members);
     checkPlan(plan, system, members);
+    const missed = bypass && plan.faults.find(isPacketFault);
+    if (missed) throw new UserError(`${bypass}, so packet faults would miss it`, `--${missed.type}`, BYPASS_HINT);
     if (!plan.faults.some(killsMembers)) return;
     await checkKills(platform, plan, members);
     await checkReplacements(platform, plan, members);
@@ -200,6 +206,7 @@ export async function attachedSystem(
         checkFaults,
         partitionedClients: clients,
         rejoinArgs: system.reunite === undefined ? undefined : rejoinArgs,
+        onBypass: (description) => (bypass = description),
         onConnect: (restoration) => restorations.push(restoration),
       });
       return createOpenSystem(system, systemSpec, opened, {

@@ -214,6 +214,7 @@ export class SystemLauncher implements Launcher {
 
   async beforeRun(): Promise<void> {
     await this.#checkClients();
+    await this.#context.backend.beforeRun?.();
     const preload = plannedStoredKeys(this.#context.plan);
     if (!hasStoredKeys(preload)) return;
     const response = new Promise<void>((resolve) => (this.#onPreloaded = resolve));
