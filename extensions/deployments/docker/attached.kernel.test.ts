@@ -132,19 +132,15 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('is restored after a partition, a delay, a pause and a kill', async () => {
-    const run = nemesis(
-      'all',
-      '--partition',
-      '--delay',
-      '5ms',
-      '--pause',
-      'redis-3',
-      '--kill',
-      'redis-2',
-      '--time',
-      '15s',
-    );
+  it("is restored after a partition, a delay, a pause and a kill, by a controller whose clock is not the engine's", async () => {
+    const faults = '--partition --delay 5ms --pause redis-3 --kill redis-2 --time 15s'.split(' ');
+    const target = ['--system', 'redis', '--attach', 'shop', '--docker-host', server.host];
+    const args = [programPath('cli.js'), 'nemesis', ...target, ...faults, '--out', join(directory, 'all')];
+    // Unless the offset is measured, members' events get impossible times, which end the run with exit code 69.
+    const run = execa('unshare', ['--time', '--fork', '--monotonic=3', process.execPath, ...args], {
+      reject: false,
+      all: true,
+    });
     await until(isPaused, 'the server itself is stopped', WAIT_MS);
     expect(await ping(2, 2)).toBe(false);
     const { exitCode, all } = await run;
