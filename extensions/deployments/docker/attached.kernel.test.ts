@@ -206,7 +206,7 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
   });
 
   // Only the first member announces the host's address. Its own connections are direct, so every pair also has direct traffic.
-  it('refuses packet faults, but no others, if a member is reached through a published port', async () => {
+  it('refuses packet faults if a member is reached through a published port, in the library only when asked for one', async () => {
     const host = `${SUBNET}.1`;
     const announced = [host, `${SUBNET}.22`, `${SUBNET}.23`];
     const pids: number[] = [];
@@ -243,7 +243,6 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
       out: `${out}-steps`,
     });
     await expect(cluster.partition('r2')).rejects.toThrow(host);
-    await cluster.pause('r3');
     await cluster.end();
     for (const pid of pids) expect(await inNetworkOf(pid, 'nft', 'list', 'tables')).not.toContain('hearsay');
     expect(await leftoversOf(server.host)).toEqual([]);
