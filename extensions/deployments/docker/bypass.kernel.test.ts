@@ -64,7 +64,7 @@ const CASES: readonly (readonly [string, string, string, string, string | undefi
   ],
 ];
 
-describe.concurrent.skipIf(skipLoudly('detectBypass', whyNoPrivateEngine()))('detectBypass', () => {
+describe.skipIf(skipLoudly('detectBypass', whyNoPrivateEngine()))('detectBypass', () => {
   /** Returns a new network namespace, which lasts as long as its program. */
   async function startNamespace() {
     const program = execa('unshare', ['--net', 'sh', '-c', 'echo; exec cat'], { reject: false });
@@ -72,7 +72,7 @@ describe.concurrent.skipIf(skipLoudly('detectBypass', whyNoPrivateEngine()))('de
     return { pid: program.pid ?? 0, shell: shellOfPid(program.pid ?? 0), end: () => program.stdin.end() };
   }
 
-  it.for(CASES)('with %s', async ([, a, b, other, via], { expect, onTestFinished }) => {
+  it.concurrent.for(CASES)('with %s', async ([, a, b, other, via], { expect, onTestFinished }) => {
     const bridge = await startNamespace();
     onTestFinished(() => void bridge.end());
     await bridge.shell.run(['ip', 'link', 'add', 'switch', 'up', 'type', 'bridge'], '');
