@@ -141,6 +141,9 @@ export class SystemLauncher implements Launcher {
         const withCpu = withCpuWait(report, cpuWait);
         const completed = backend.enrichReport === undefined ? withCpu : backend.enrichReport(name, withCpu);
         if (completed?.type === 'failed') events.report(withState(completed, name, readState()));
+        // A container may respond before its helpers run, and would then miss the active faults.
+        else if (completed?.type === 'ready' && started.prepared)
+          void started.prepared.then(() => events.report(completed));
         else if (completed !== undefined) events.report(completed);
         if (report.type === 'failed') killOrRelease(started);
       },
