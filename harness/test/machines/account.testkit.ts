@@ -59,6 +59,8 @@ export class Account {
       TMPDIR: join(this.home, 'tmp'),
       PATH: [join(global, 'bin'), bin, ...programs, SYSTEM_PATH].join(':'),
       npm_config_prefix: global,
+      // Yarn 1 ignores root's HOME.
+      XDG_CACHE_HOME: join(this.home, '.cache'),
       ...Object.fromEntries(
         ['AUTHOR', 'COMMITTER'].flatMap((role) => [
           [`GIT_${role}_NAME`, 'user'],
