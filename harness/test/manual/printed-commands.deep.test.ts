@@ -32,7 +32,7 @@ beforeAll(async () => {
     mkdirSync(dirname(join(modules, name)), { recursive: true });
     symlinkSync(target, join(modules, name));
   };
-  for (const name of Object.keys(manifest.dependencies)) link(join(ROOT, 'node_modules', name), name);
+  for (const name of [...Object.keys(manifest.dependencies), '@esbuild']) link(join(ROOT, 'node_modules', name), name);
   link(`../hearsay/${manifest.bin.hearsay}`, '.bin/hearsay');
   writeFileSync(join(modules, 'hearsay/dist/vega.js'), EMPTY_VEGA);
   writeFiles(project, {
