@@ -42,7 +42,7 @@ export const OPTION_GROUPS = {
       ...text(
         '<name|file>',
         () =>
-          `${[...builtinSystems().keys()].join(', ')}, or your adapter; needs root or user namespaces, except in sim`,
+          `${[...builtinSystems().keys()].join(', ')}, or your adapter; needs namespaces or Docker, except in sim`,
         ['subject', 'startCluster'],
       ),
       parse: canonicalSystemName,

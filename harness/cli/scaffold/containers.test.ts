@@ -6,6 +6,7 @@ import { CLUSTERS } from '../../app/cluster-registry.ts';
 import { enterProject } from '../../app/subjects/project.testkit.ts';
 import type { Requirement } from '../../clusters/requirements.ts';
 import { callCli } from '../call-cli.testkit.ts';
+import { adapterText } from './adapter-template.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -71,4 +72,16 @@ test('a scenario that the backend would refuse is left out', async () => {
   enter({}, ['docker'], 'linux', [{ name: 'x', found: false, hint: '', optional: true, brings: ['clock-skew'] }]);
   const { cluster, scenarios } = await initTwice('--system', 'serf');
   expect([cluster, 'crash' in scenarios, 'clock-skew' in scenarios]).toEqual(['docker', true, false]);
+});
+
+test('--cluster docker chooses containers although there are namespaces, and no prepare script runs in them', async () => {
+  enter({ ...SERVICE, 'package.json': '{"dependencies": {"ms": "2"}, "scripts": {"prepare": "husky"}}' }, ['netns']);
+  expect((await initTwice('--cluster', 'docker')).image).toMatch(/:hearsay$/);
+  expect(readFileSync('hearsay/Dockerfile', 'utf8')).toContain('\nRUN npm pkg delete scripts.prepare && npm ci\n');
+});
+
+test('the adapter of an installed program ignores an unrelated Dockerfile', async () => {
+  enter({ Dockerfile: '', 'a.mjs': adapterText('a', { type: 'process', program: 'serf' }, '') }, ['docker']);
+  const { cluster, image } = await initTwice('--system', './a.mjs');
+  expect([cluster, image]).toEqual(['docker', undefined]);
 });

@@ -49,7 +49,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
   // A user's command may be a list, whose failure must stop the next step.
   const build =
     steps.length < 2 ? steps[0] : steps.map((step) => (/[;|&#\n]/.test(step) ? `(${step}\n)` : step)).join(' && ');
-  if (containers !== undefined)
+  if (containers !== undefined && request.options.cluster !== 'docker')
     io.stdout.write('members run in containers, because this machine has no network namespaces for you\n');
   writeNewFiles(
     [...(containers?.files ?? []), ...(scaffold === undefined ? [] : [...scaffold.files, ...(await ignoreFiles())])],

@@ -10,7 +10,7 @@ import type { NewFile } from './write-files.ts';
 
 interface Manifest {
   readonly main?: unknown;
-  readonly scripts?: { readonly start?: unknown };
+  readonly scripts?: { readonly start?: unknown; readonly prepare?: unknown };
   readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: { readonly hearsay?: unknown };
 }

@@ -18,12 +18,14 @@ export const FEATURE_NAMES: { readonly [feature in KernelFeature]: string } = {
 
 /**
  * Lists kernel features as optional requirements; `brings` lists the faults that one enables. A plan whose faults need a missing one is
- * refused.
+ * refused. Containers and real systems can rarely use netem (nemesis/linux/unsupported.ts).
  */
-export function kernelRequirements({ features }: KernelCapabilities): Requirement[] {
+export function kernelRequirements({ features }: KernelCapabilities, mayUseNetem: boolean): Requirement[] {
   const nfqueueFaults = FAULT_KINDS.filter(
     ({ link }: FaultKind) =>
-      link !== undefined && link.filter === undefined && !(link.netem !== undefined && features.has('netem')),
+      link !== undefined &&
+      link.filter === undefined &&
+      !(link.netem !== undefined && mayUseNetem && features.has('netem')),
   ).map(({ type }) => type);
   return KERNEL_FEATURES.map((feature) => ({
     name: FEATURE_NAMES[feature],

@@ -96,7 +96,11 @@ async function probedRequirements(
         brings,
       };
     });
-    return [{ name, found: true, hint: 'hearsay builds it' }, ...kernelRequirements(access.capabilities), ...tried];
+    return [
+      { name, found: true, hint: 'hearsay builds it' },
+      ...kernelRequirements(access.capabilities, false),
+      ...tried,
+    ];
   } catch (error) {
     return [{ name, found: false, hint: error instanceof UserError ? error.message : reasonOf(error) }];
   }

@@ -37,8 +37,9 @@ export async function ensureSystemImage(
   { plan, run }: { readonly plan: Plan; readonly run: string },
 ): Promise<SystemImage> {
   if (image !== undefined) {
-    const files = localFilesOf(system, plan);
-    const other = files.find((file) => !CODE.test(file));
+    // A script that only the image's build writes is missing here.
+    const files = argumentsOf(system, plan).filter((text) => isAbsolute(text) && CODE.test(text));
+    const other = localFilesOf(system, plan).find((file) => !CODE.test(file));
     if (other !== undefined) throw notInImage(other, image);
     if ((await inspectImage(engine, image)) !== undefined) {
       const program = await findProgramInImage(engine, image, system, run);
@@ -96,8 +97,10 @@ async function findCopies(engine: Docker, image: string, files: readonly string[
   return inImage(engine, image, run, async ({ WorkingDir: root }, has) => {
     for (const file of files) {
       const ends = file.split('/').map((_, index, parts) => posix.join('/', root, ...parts.slice(index + 1)));
-      for (const path of ends.slice(0, -1)) if (!copies.has(file) && (await has(path))) copies.set(file, path);
-      if (!copies.has(file)) throw notInImage(file, image);
+      const isLocal = existsSync(file);
+      for (const path of [...(isLocal ? [] : [file]), ...ends.slice(0, -1)])
+        if (!copies.has(file) && (await has(path))) copies.set(file, path);
+      if (isLocal && !copies.has(file)) throw notInImage(file, image);
     }
     return copies;
   });
@@ -152,8 +155,9 @@ function filesBelow(dir: string): string[] {
   return all.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile() === true);
 }
 
+const argumentsOf = (system: SystemPackage, plan: Plan) => system.command(sampleMember(plan, system.name)).args;
+
 /** Returns the local files that a member's command line refers to. */
 function localFilesOf(system: SystemPackage, plan: Plan): string[] {
-  const member = sampleMember(plan, system.name);
-  return system.command(member).args.filter((text) => isAbsolute(text) && existsSync(text) && statSync(text).isFile());
+  return argumentsOf(system, plan).filter((text) => isAbsolute(text) && existsSync(text) && statSync(text).isFile());
 }
