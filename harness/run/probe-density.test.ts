@@ -47,7 +47,7 @@ function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = fa
   const actualUptimes = new Map(MEMBERS.map((name) => [name, [{ from: 0, until: Infinity, pauses: [] }]]));
   const context = {
     plan,
-    timeline: { actualUptimes, stalls: [], lastTime: now() },
+    timeline: { actualUptimes, stalls: [], longWaits: [], lastTime: now() },
     facts: {},
   } as unknown as CheckContext;
   const evidence = { channel: 'kv', workload: 'register', ops: [], probes: lines.filter(({ f }) => f === 'write') };

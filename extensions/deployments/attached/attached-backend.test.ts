@@ -14,6 +14,7 @@ test('a member is reported ready only once its exit would be detected', async ()
   const backend = new AttachedBackend({
     plan: { members: [{ name: 'a' }], channels: [], faults: [] },
     system: { name: 'any' },
+    capabilities: { features: new Set() },
     others: [],
     endpoints: [{ name: 'a', id: 'a', address: '127.0.0.1', addresses: [], sharesNetworkWith: 'b' }],
     driver: { addresses: [] },
@@ -58,6 +59,7 @@ test('simultaneous replacements are batched, and the members are found at their 
   const backend = new AttachedBackend({
     plan: { members: [], channels: [], faults: [] },
     system: { name: 'any' },
+    capabilities: { features: new Set() },
     others: [],
     endpoints: [endpoint('a', '10.0.0.1'), endpoint('b', '10.0.0.2')],
     driver: { addresses: [] },
@@ -83,6 +85,7 @@ test("a driver that uses forwarded ports also gets each member's in-cluster addr
   const backend = new AttachedBackend({
     plan: { members: [], channels: [], faults: [] },
     system: { name: 'any' },
+    capabilities: { features: new Set() },
     others: [],
     endpoints: [endpoint],
     driver: { addresses: [], forwardedPorts: new Map([['a', { address: '127.0.0.1', port: 40_001 }]]) },
@@ -108,6 +111,7 @@ function stoppableBackend(stop: Platform['stop']) {
   const backend = new AttachedBackend({
     plan: { members: [], channels: [], faults: [] },
     system: { name: 'any' },
+    capabilities: { features: new Set() },
     others: [],
     endpoints: [endpoint('a'), endpoint('b')],
     driver: { addresses: [] },
