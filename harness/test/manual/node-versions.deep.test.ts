@@ -29,6 +29,7 @@ test.each([
     'ci',
     '--dry-run',
     '--offline',
+    '--loglevel=error',
     '--ignore-scripts',
     ...(flag ? [flag] : []),
   ];
