@@ -41,8 +41,7 @@ export const OPTION_GROUPS = {
     system: {
       ...text(
         '<name|file>',
-        () =>
-          `${[...builtinSystems().keys()].join(', ')}, or your adapter; needs namespaces or Docker, except in sim`,
+        () => `${[...builtinSystems().keys()].join(', ')}, or your adapter; needs namespaces or Docker, except in sim`,
         ['subject', 'startCluster'],
       ),
       parse: canonicalSystemName,
