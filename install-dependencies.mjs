@@ -11,8 +11,8 @@ const require = createRequire(import.meta.url);
 // A checkout inside the user's project finds its dependencies in that project's node_modules.
 const searched = require.resolve.paths('typescript').filter((directory) => directory.endsWith('node_modules'));
 const isInstalled = (name) => searched.some((directory) => existsSync(join(directory, name, 'package.json')));
-const forBuild = ['dockerode', 'es-module-lexer', 'esbuild', 'typescript'];
-const needed = [...Object.keys(require('./package.json').dependencies), ...forBuild];
+const { dependencies, devDependencies } = require('./package.json');
+const needed = Object.keys({ ...dependencies, ...devDependencies });
 
 if (!needed.every(isInstalled)) {
   // The outer npm passes its flags on as environment variables. Its registry and cache apply here too; its target and omissions do not.

@@ -1,4 +1,4 @@
-/** Writes the README's animation from the scene "Partition": `npm run -s film`. */
+/** Writes the README's animation from the scene "Partition": `npm run -s tool -- film`. */
 import { writeFileSync } from 'node:fs';
 import { simulate } from '../extensions/playground/simulate.ts';
 import { animatedSvg } from '../extensions/playground/view/animated-svg.ts';

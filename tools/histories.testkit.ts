@@ -1,5 +1,5 @@
 /**
- * `npm run -s histories -- 200` runs that many random plans in the simulator and prints hashes of each plan, its analysis and its history,
+ * `npm run -s tool -- histories 200` runs that many random plans in the simulator and prints hashes of each plan, its analysis and its history,
  * to compare two versions of hearsay or two processes. Optional arguments: the order (`up` or `down`), and `leak` to make the protocols
  * read the wall clock.
  */

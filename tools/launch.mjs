@@ -1,11 +1,17 @@
-// Bundles and runs a development program: node tools/launch.mjs NAME [ARGUMENT...]. CONTRIBUTING.md says what each does.
-import { readFileSync } from 'node:fs';
+// Bundles and runs a development program: npm run tool -- NAME [ARGUMENT...]. CONTRIBUTING.md says what each does.
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, transform } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const [name] = process.argv.splice(2, 1);
+const EXIT_USAGE = 64;
+const [name = ''] = process.argv.splice(2, 1);
+const names = readdirSync(join(root, 'tools')).flatMap((file) => file.match(/^.+(?=\.testkit\.ts$)/) ?? []);
+if (!names.includes(name)) {
+  console.error(`unknown development program: ${JSON.stringify(name)}; use one of ${names.join(', ')}`);
+  process.exit(EXIT_USAGE);
+}
 const outfile = join(root, `node_modules/.cache/tools/${name}.mjs`);
 
 /** Each module finds the files beside its source. */

@@ -1,7 +1,7 @@
 /**
  * Writes the data of the Redis scene from the directories of a failing run and its control:
  *   npm run hearsay -- reproduce redis-dead-master-unnoticed --runs 1 --out runs/scene
- *   npm run -s redis-scene -- FAILURE CONTROL
+ *   npm run -s tool -- redis-scene FAILURE CONTROL
  */
 import { writeFileSync } from 'node:fs';
 import { readRun } from '../extensions/playground/read-run.ts';

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
 import { deadLinks } from './links.testkit.ts';
 import { packedFiles } from './packed.testkit.ts';
 
@@ -50,7 +51,9 @@ test('every path in node_modules/hearsay exists there', () => {
 });
 
 test('no command in the manual or the examples needs a checkout without saying so', () => {
-  expect(checkoutCommands('npm run hunt\nnpx --no hearsay replay corpus/a.json\nsh examples/a.sh')).toHaveLength(3);
+  expect(
+    checkoutCommands('npm run tool -- hunt\nnpx --no hearsay replay corpus/a.json\nsh examples/a.sh'),
+  ).toHaveLength(3);
   const forUsers = texts.filter(({ path }) => /^(docs|examples|corpus)\//.test(path));
   expect(findIn(forUsers, checkoutCommands)).toEqual([]);
 });
@@ -81,4 +84,11 @@ test('every bundled package has its licence in the package, and those of a page 
     [],
   );
   expect(textOf('play.js')).toMatch(/=== pure-rand .*\n[\s\S]*Permission is hereby granted/);
+});
+
+test('installing the package downloads nothing that it bundles', () => {
+  const bundled = readFileSync('dist/THIRD-PARTY-LICENSES.txt', 'utf8').match(/(?<=^=== )\S+/gm);
+  expect(bundled).toContain('execa');
+  const downloaded = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies });
+  expect(downloaded.filter((name) => bundled?.includes(name))).toEqual([]);
 });

@@ -3,7 +3,7 @@ import type { Access } from '../../../../harness/model/system.ts';
 import { tlsOptionsOf } from '../shared/member-tls.ts';
 
 /** Imported on first connect, because most CLI commands do not need it. */
-const importRedisClient = () => import('@redis/client');
+const importRedisClient = () => import('./redis-package.ts');
 
 /** Both the factory and each connection need it. */
 const PROTOCOL = { RESP: 2 } as const;
