@@ -7,9 +7,10 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../harness/cli/call-cli.testkit.ts';
 import { NO_BROWSER, startBrowser, watchedPage } from '../../harness/cli/chromium.testkit.ts';
+import { seedCount } from '../../harness/test/e2e/scenario.testkit.ts';
 import { generateLink } from './random-link.testkit.ts';
 
-const LINKS = Number(process.env.HEARSAY_SEEDS ?? 3);
+const LINKS = seedCount(3);
 const MAX_BYTES = 800_000;
 const WIDE = { viewport: { width: 1400, height: 900 } };
 const NARROW = { viewport: { width: 400, height: 860 }, hasTouch: true, isMobile: true };

@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import { mutantProtocol } from '../../harness/test/e2e/mutant-protocol.testkit.ts';
-import { planOf } from '../../harness/test/e2e/scenario.testkit.ts';
+import { planOf, seedCount } from '../../harness/test/e2e/scenario.testkit.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from './generate/generate-trial.ts';
 import { runTrial, withSwaps } from './trial.ts';
 
-const PLANS = Number(process.env.HEARSAY_SEEDS ?? 8);
+const PLANS = seedCount(8);
 
 /** Generates plans in which some members restart and others stay down: only there does a restart affect the early exit. */
 function plansFor(protocol: string): Plan[] {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
+import { seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { split } from '../../../harness/util/rng.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';
@@ -108,7 +109,7 @@ const inEveryTenth =
   (behaviour: Behaviour, otherwise: Behaviour = {}): Build =>
   (trial) =>
     trial % 10 === 7 ? behaviour : otherwise;
-const SEEDS = Array.from({ length: Number(process.env.HEARSAY_SEEDS ?? 5) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: seedCount(5) }, (_, seed) => seed);
 
 describe('a differential search', () => {
   it('repeats nothing if histories are equal, and lists the shared failures', async () => {

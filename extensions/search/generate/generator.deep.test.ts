@@ -3,6 +3,7 @@ import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/regist
 import { initialSize } from '../../../harness/model/added-members.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
+import { seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { endsProcesses, type PlannedFault, SEARCHED_NEMESES } from '../../../nemesis/registry.ts';
 import { decideTrial } from '../decide-trial.ts';
@@ -104,7 +105,7 @@ it.each(CORRECT)('%s is valid under each strategy', (name) => {
   const target = targetOf({ ...DEFAULT_SPACE, protocols: [name] }, PLAN_CATALOG, SEARCHED_NEMESES);
   const plans = STRATEGIES.filter(({ weight, stream }) => stream === undefined && weight(target) > 0).flatMap(
     (strategy) =>
-      SEEDS.slice(0, Number(process.env.HEARSAY_SEEDS ?? 4)).flatMap(
+      SEEDS.slice(0, seedCount(4)).flatMap(
         (seed) => planBy(strategy, target, drawOf(`${strategy.name} ${seed}`)) ?? [],
       ),
   );

@@ -11,7 +11,7 @@ import { compareMetrics } from '../../../harness/slo/compare.ts';
 import { comparePairs, type SearchMetrics, TRIAL_METRIC_NAMES } from '../../../harness/slo/paired.ts';
 import { summarize } from '../../../harness/slo/summary.ts';
 import { mutantProtocol } from '../../../harness/test/e2e/mutant-protocol.testkit.ts';
-import { planOf, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
+import { IS_THOROUGH, planOf, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { SLOW_MUTANTS } from '../../../harness/test/e2e/slow-mutants.testkit.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
@@ -105,7 +105,7 @@ const baselineSearches = new Map<string, Search>();
 /** One mutant each that regresses traffic, latency and client responses. */
 const SAMPLE_MUTANTS = ['swimSyncsOften', 'antiEntropyRestsLonger', 'consensusTellsOne'];
 
-it.each(SLOW_MUTANTS.filter(({ name }) => process.env.HEARSAY_SEEDS !== undefined || SAMPLE_MUTANTS.includes(name)))(
+it.each(SLOW_MUTANTS.filter(({ name }) => IS_THOROUGH || SAMPLE_MUTANTS.includes(name)))(
   'detects $name by comparing searches',
   async ({ name, of }) => {
     const before = baselineSearches.get(of) ?? new Search(of);

@@ -7,24 +7,23 @@ import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { MUTANTS, READABLE_SIZE, sizeAllowanceOf } from '../../../harness/test/e2e/mutants.testkit.ts';
-import { seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
+import { IS_THOROUGH, seedCount } from '../../../harness/test/e2e/scenario.testkit.ts';
 import { behaviourLookup, quickSettings, violatedBy } from '../shrink/oracle.ts';
 import { shrink } from '../shrink/shrink.ts';
 import { findBug } from './find-bug.testkit.ts';
 
-const MAX_TRIALS = seedCount(150);
+const MAX_TRIALS = seedCount(150, 400);
 const PREFIX = process.env.HEARSAY_PREFIX ?? 'hunt';
 /** One mutant each of a membership, a replicated-map and a broadcast protocol. */
 const DEFAULT_MUTANTS = ['swimForgetsDead', 'antiEntropyResurrects', 'brachaKeyedByValue'];
 /** Protocols with all-to-all messages for each value, whose trials take longest. */
 export const AGREEMENT_PROTOCOLS: ReadonlySet<string> = new Set(['bracha', 'consensus']);
 const TIMEOUT_MS = 300_000;
-const IS_FULL = (process.env.HEARSAY_SEEDS ?? '') !== '';
 
 /** Declares one search-and-shrink test for each mutant of the selected protocols. */
 export function testMutantSearch(isSelected: (protocol: string) => boolean): void {
   const all = MUTANTS.filter(({ of }) => isSelected(of));
-  const selected = all.filter(({ name }) => IS_FULL || DEFAULT_MUTANTS.includes(name));
+  const selected = all.filter(({ name }) => IS_THOROUGH || DEFAULT_MUTANTS.includes(name));
   it('selects at least one mutant', () => {
     expect(selected.length).toBeGreaterThan(0);
   });

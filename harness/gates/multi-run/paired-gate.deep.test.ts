@@ -2,10 +2,11 @@
 import { expect, it } from 'vitest';
 import { COMPARED_METRICS } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
+import { seedCount } from '../../test/e2e/scenario.testkit.ts';
 import { randomAt, streamKeyOf } from '../../util/rng.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
-const GATES = Number(process.env.HEARSAY_SEEDS ?? 100);
+const GATES = seedCount(100);
 const CHANGED = 'detection_ms.p50';
 const METRICS = COMPARED_METRICS.map(({ name }) => name)
   .filter((name) => /_ms|bytes/.test(name) && !name.includes('share') && name !== CHANGED)

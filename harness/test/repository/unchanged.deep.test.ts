@@ -8,14 +8,15 @@ import fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { git } from '../../app/subjects/project.testkit.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { IS_THOROUGH, seedCount } from '../e2e/scenario.testkit.ts';
 import { asCaller, type Caller, HOOKS, startsRebase, VARIABLES } from './callers.testkit.ts';
 import { type Ending, MOMENTS, runWithoutTrace, SIGNALS } from './endings.testkit.ts';
 import { createWorld, LAYOUTS, type Layout, type World } from './world.testkit.ts';
 
-const DRAWS = Number(process.env.HEARSAY_SEEDS ?? 12);
+const DRAWS = seedCount(12);
 const SEED = Number(process.env.HEARSAY_PREFIX ?? 1);
 
-const GATED_HOOKS = process.env.HEARSAY_SEEDS ? Object.keys(HOOKS) : ['pre-commit', 'pre-push', 'exec of a rebase'];
+const GATED_HOOKS = IS_THOROUGH ? Object.keys(HOOKS) : ['pre-commit', 'pre-push', 'exec of a rebase'];
 
 const callers = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Caller>({ type: 'shell' }) },

@@ -5,11 +5,12 @@ import { engineAt } from '../../../../harness/clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../../../harness/clusters/docker/engine.testkit.ts';
 import { build } from '../../../../harness/clusters/docker/image/built-image.ts';
 import { awaitProgress } from '../../../../harness/clusters/docker/image/image.ts';
+import { seedCount } from '../../../../harness/test/e2e/scenario.testkit.ts';
 import { split } from '../../../../harness/util/rng.ts';
 import { containerOfDockerfile } from './dockerfile.ts';
 import { NO_FILES } from './server-files.ts';
 
-const FILES = Number(process.env.HEARSAY_SEEDS ?? 20);
+const FILES = seedCount(20);
 const VALUES = [
   '1',
   '"2 3"',

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { runOnce } from '../../../app/execution/run-once.ts';
 import type { RunVerdict } from '../../../model/verdict.ts';
+import { seedCount } from '../../../test/e2e/scenario.testkit.ts';
 import { planScenario } from '../plan-scenario.ts';
 import { failedTrials, type Pools } from './resample.testkit.ts';
 import { type Options, standardScenarios, withDefaults } from './standard-scenarios.ts';
 
-const SEEDS = Number(process.env.HEARSAY_SEEDS ?? 20);
+const SEEDS = seedCount(20);
 const TRIALS = 10 * SEEDS;
 
 async function poolsOf(runs: number, set?: Options['set']): Promise<Pools[]> {
