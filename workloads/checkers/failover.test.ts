@@ -73,7 +73,12 @@ describe('failover', () => {
 
 describe('needless failover', () => {
   /** Checks a run in which n1 to n3 each own a shard. n1 is partitioned from the members in `from`, and n4 takes its shard at 8 s. */
-  function checkNeedless(from: readonly string[], others: readonly PlannedFault[] = [], failoverMs = 2000) {
+  function checkNeedless(
+    from: readonly string[],
+    others: readonly PlannedFault[] = [],
+    failoverMs = 2000,
+    owners = ['n1', 'n2', 'n3'],
+  ) {
     const channels = [
       { name: 'redis', role: 'membership', claims: [claim('needless-failover')], bounds: { failoverMs } },
     ];
@@ -84,7 +89,7 @@ describe('needless failover', () => {
       channels,
       faults: [partition, ...others],
     });
-    for (const owner of ['n1', 'n2', 'n3']) history.observe(0, owner, 'redis', { kind: 'owner', part: owner, owner });
+    for (const owner of owners) history.observe(0, owner, 'redis', { kind: 'owner', part: owner, owner });
     history.fault(5000, 'p', 'partition', 'start');
     for (const [atMs, owner] of [
       [100, 'n1'],
@@ -102,6 +107,13 @@ describe('needless failover', () => {
     expect(result.witness?.summary).toMatchInlineSnapshot(
       `"At 8.000 s n4 had taken over n1 from n1, which was up and which 2 of the 3 shard owners could reach throughout."`,
     );
+  });
+
+  it('is flagged for a sole owner only if a majority of members could reach it', () => {
+    expect(checkNeedless(['n2', 'n3', 'n4'], [], 2000, ['n1'])).toMatchObject({ verdict: 'valid', judged: 1 });
+    const { verdict, witness } = checkNeedless(['n3', 'n4'], [], 2000, ['n1']);
+    expect(verdict).toBe('invalid');
+    expect(witness?.summary).toContain('3 of the 5 members could reach');
   });
 
   it('is flagged if the bound reaches back to before the run', () => {
