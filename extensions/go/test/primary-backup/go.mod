@@ -1,0 +1,3 @@
+module example.com/primary-backup
+
+go 1.22
