@@ -1,35 +1,26 @@
 /**
- * Anomalies that make Maelstrom's result invalid, each seeded into a correct program and run in the simulator. The names are those of
- * Maelstrom, Jepsen 0.3.7 and Elle 0.2.2. Anomalies that need exact timing are in workloads/checkers/maelstrom-anomalies.test.ts.
+ * Anomalies that make Maelstrom's result invalid, each seeded into a correct program and run in the simulator. The
+ * names are those of Maelstrom, Jepsen 0.3.7 and Elle 0.2.2. Anomalies that need exact timing are in
+ * workloads/checkers/maelstrom-anomalies.test.ts.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
-import { createRegistry } from '../../../harness/app/registry.ts';
-import { runPlan } from '../../../harness/run/run-plan.ts';
+import { readFileSync } from 'node:fs';
+import { expect } from 'vitest';
 import { failuresOf } from '../../../harness/test/e2e/scenario.testkit.ts';
-import { createOpenSimNodes } from '../subject/open-maelstrom-sim.ts';
+import type { SeededBug } from '../../../harness/test/seeded-bugs/seeded-bug.testkit.ts';
 import { nodesPlan } from './nodes.testkit.ts';
+import { checkSource } from './sim-nodes.testkit.ts';
 
-const workDir = mkdtempSync(join(tmpdir(), 'hearsay-anomalies-test-'));
-afterAll(() => rmSync(workDir, { recursive: true, force: true }));
+const PROGRAM = new URL('../../../harness/test/e2e/central-node.mjs', import.meta.url);
 
-const SOURCE = readFileSync(new URL('../../../harness/test/e2e/central-node.mjs', import.meta.url), 'utf8');
-
-/** `bug` is the body of a function of `request`, `response` and `count`, which returns a response to send instead, or nothing. */
-async function check(workload: string, bug = '') {
-  const program = join(workDir, 'node.mjs');
-  writeFileSync(program, SOURCE.replace('/* bug */', bug).replace("'the workload'", JSON.stringify(workload)));
-  const plan = nodesPlan(workload, {}, 4000);
-  const settings = { patienceMs: 1000, isolation: 'strict-serializable' };
-  const { properties } = await runPlan({
-    plan: { ...plan, channels: plan.channels.map((one) => ({ ...one, settings: { ...one.settings, ...settings } })) },
-    cluster: 'sim',
-    deps: createRegistry().analyzerDeps,
-    open: createOpenSimNodes(program, () => undefined),
-  });
-  return properties;
+/**
+ * `bug` is the body of a function of `request`, `response` and `count`, which returns a response to send instead, or
+ * nothing.
+ */
+function check(workload: string, bug = '') {
+  const source = readFileSync(PROGRAM, 'utf8')
+    .replace('/* bug */', bug)
+    .replace("'the workload'", JSON.stringify(workload));
+  return checkSource(source, nodesPlan(workload, {}, 4000), { patienceMs: 1000, isolation: 'strict-serializable' });
 }
 
 const on = (type: string, action: string, condition = 'true'): string =>
@@ -69,16 +60,14 @@ const ANOMALIES: readonly (readonly [workload: string, anomaly: string, bug: str
   ['txn-rw-register', 'stats: no txn succeeds', on('txn', TIMEOUT), 'answered', /txn requests succeeded/],
 ];
 
-it.each([...new Set(ANOMALIES.map(([workload]) => workload))])('%s: the correct program passes', async (workload) => {
-  const properties = await check(workload);
-  expect(failuresOf(properties)).toEqual([]);
-  const checked = ANOMALIES.filter(([name]) => name === workload).map(([, , , property]) => property);
-  for (const property of checked) expect(properties.find(({ name }) => name === property)?.verdict).toBe('valid');
-});
-
-it.each(ANOMALIES)('%s: finds %s', async (workload, _, bug, property, witness) => {
-  const properties = await check(workload, bug);
-  const found = properties.find(({ name }) => name === property);
-  expect(found?.verdict, `${found?.reason}; failures: ${failuresOf(properties)}`).toBe('invalid');
-  expect(`${found?.witness?.summary} ${found?.reason}`).toMatch(witness);
-});
+export const BUGS: readonly SeededBug[] = ANOMALIES.map(([workload, anomaly, bug, property, witness]) => ({
+  flaw: `"${anomaly}" in ${workload}`,
+  violates: [property],
+  async run(isFlawed) {
+    if (!isFlawed) return check(workload);
+    const properties = await check(workload, bug);
+    const found = properties.find(({ name }) => name === property);
+    expect(`${found?.witness?.summary} ${found?.reason}`, `failures: ${failuresOf(properties)}`).toMatch(witness);
+    return properties;
+  },
+}));
