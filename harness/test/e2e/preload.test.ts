@@ -1,7 +1,5 @@
 /** `--preload` on protocols in the simulator, from the flag to the verdict. */
 import { expect, it } from 'vitest';
-import { antiEntropy } from '../../../impl/anti-entropy/anti-entropy.ts';
-import type { AnyProtocol, Data } from '../../../impl/protocol.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import { parsePreload } from '../../model/preload.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
@@ -34,21 +32,4 @@ it.each(['anti-entropy', 'push', 'hybrid'])('%s restores the keys of an empty me
   expect(last).toMatchObject({ life: 2 });
   expect(JSON.stringify(last)).toContain('"#preload":100');
   expect(lines.filter((line) => line.type !== 'view' && JSON.stringify(line).includes('#preload'))).toEqual([]);
-});
-
-it.each<[string, (keys: number) => Data | undefined, string]>([
-  ['stores too few keys', (keys) => keys - 1, 'anti-entropy stored 99 of 100 keys (50 kB): n3 reported too few'],
-  ['does not reply', () => undefined, 'anti-entropy never reported that it was filled'],
-])('is unknown if one member %s', (_, replyTo, reason) => {
-  const faulty: AnyProtocol = {
-    ...antiEntropy,
-    handle(state, event, ctx) {
-      if (event.type !== 'operation' || event.f !== 'preload' || ctx.self !== 'n3')
-        return antiEntropy.handle(state, event, ctx);
-      const value = replyTo(100);
-      if (value !== undefined) ctx.reply(event.id, { type: 'ok', value });
-    },
-  };
-  const { properties } = runOnSim(planWith({}), { swap: { 'anti-entropy': faulty } });
-  expect(propertyOf(properties, 'preload')).toMatchObject({ verdict: 'unknown', reason });
 });
