@@ -30,7 +30,7 @@ function patchPlugin(edits: readonly SourceEdit[], applied: Set<SourceEdit>): Pl
   };
 }
 
-function mutantNamed(name: string): Mutant {
+export function mutantNamed(name: string): Mutant {
   const mutant = [...MUTANTS, ...RARE_MUTANTS, ...SLOW_MUTANTS, ...LATE_MUTANTS].find((each) => each.name === name);
   if (mutant === undefined) throw new Error(`no mutant is called ${name}`);
   return mutant;
