@@ -9,7 +9,7 @@ import type { SeededBug } from './seeded-bug.testkit.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 const LIST_SUFFIX = '.bugs.testkit.ts';
-const TEST_SUFFIXES = ['.bugs.deep.test.ts', '.bugs.kernel.test.ts'];
+const TEST_SUFFIXES = ['.bugs.test.ts', '.bugs.deep.test.ts', '.bugs.kernel.test.ts'];
 const SKIPPED_DIRECTORY = /^(\..*|node_modules|dist|runs|target)$/;
 
 /**

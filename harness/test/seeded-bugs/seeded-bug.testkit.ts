@@ -1,7 +1,7 @@
 /**
  * The end-to-end test of a checker: a flawed member runs and violates a property, and the same plan passes without the
- * flaw. A file NAME.bugs.testkit.ts, anywhere in the tree, exports a list `BUGS`, which NAME.bugs.deep.test.ts or
- * NAME.bugs.kernel.test.ts passes to `testSeededBugs`. every-property.test.ts requires a bug for each property.
+ * flaw. A file NAME.bugs.testkit.ts, anywhere in the tree, exports a list `BUGS`, which a test beside it passes to
+ * `testSeededBugs`. every-property.test.ts requires a bug for each property.
  */
 import { expect, it } from 'vitest';
 import type { PropertyResult } from '../../model/verdict.ts';
