@@ -1,4 +1,5 @@
 /** Compares a rollout of a StatefulSet with two oracles: the same plan on `netns`, and Kubernetes' own. Setup: kubernetes.kernel.test.ts. */
+// @module-tag host
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

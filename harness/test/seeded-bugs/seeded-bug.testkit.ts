@@ -1,6 +1,6 @@
 /**
  * The end-to-end test of a checker: a flawed member runs and violates a property, and the same plan passes without the
- * flaw. A file NAME.bugs.testkit.ts, anywhere in the tree, exports a list `BUGS`, which a test beside it passes to
+ * flaw. Each file `*.bugs.testkit.ts`, anywhere in the tree, exports a list `BUGS`, which a test beside it passes to
  * `testSeededBugs`. every-property.test.ts requires a bug for each property.
  */
 import { expect, it } from 'vitest';
