@@ -5,6 +5,7 @@ import type { Claim, Exemption, RunEvidence } from '../../impl/protocol.ts';
 import { createAccuracyChecker } from './accuracy.ts';
 import { createConvergenceChecker } from './convergence.ts';
 import { createDetectionChecker } from './detection.ts';
+import { Exemptions, isWholeRun, wholeRun } from './exemptions.ts';
 import { createRegisterChecker } from './register.ts';
 import { createReinstatementChecker } from './reinstatement.ts';
 
@@ -116,3 +117,39 @@ it.each([[undefined], [['why']], [[{ why: 'x' }]], [[{ why: 'x', fromMs: 0, memb
     expect(() => checkConvergence({ exemptions: () => given as never })).toThrow(/convergence.*fromMs/);
   },
 );
+
+describe('a list of exemptions', () => {
+  const ONE = { why: 'a', members: ['n1'], fromMs: 1000, untilMs: 2000 };
+  const exemptions = new Exemptions([ONE, { why: 'b', fromMs: 5000, untilMs: 6000 }]);
+
+  it.each([
+    ['n1', 999, 999, false],
+    ['n1', 0, 1000, true],
+    ['n1', 1999, 1999, true],
+    ['n1', 2000, 3000, false],
+    ['n2', 1500, 1500, false],
+    ['n2', 5000, 5000, true],
+    ['n2', 6000, 6000, false],
+  ])('has half-open intervals: covers %s from %i to %i ms: %s', (member, fromMs, untilMs, expected) => {
+    expect(exemptions.covers([member], fromMs * 1e6, untilMs * 1e6)).toBe(expected);
+  });
+
+  it('ends with the last interval of the members', () => {
+    expect([exemptions.endFor(['n1']), new Exemptions([ONE]).endFor(['n2'])]).toEqual([6e9, 0]);
+  });
+
+  it('drops empty intervals', () => {
+    expect(new Exemptions([{ ...ONE, untilMs: 1000 }]).describe()).toBeUndefined();
+  });
+
+  it('cites scopes, and at most three reasons', () => {
+    const open = new Exemptions([ONE, { why: 'a', fromMs: 5000 }]);
+    expect(open.describe()).toBe('a; exempt: n1 from 1.0 s to 2.0 s and all members from 5.0 s on');
+    const cite = (reasons: string) => new Exemptions([...reasons].map(wholeRun)).describe();
+    expect([cite('abc'), cite('abcd')]).toEqual(['a; b; c', 'a; b; c; 1 more']);
+  });
+
+  it.each([{ members: ['n1'] }, { fromMs: 0 }, { untilMs: 1 }])('does not take %j for the whole run', (scope) => {
+    expect(isWholeRun({ ...wholeRun('a'), ...scope })).toBe(false);
+  });
+});

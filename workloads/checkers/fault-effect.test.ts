@@ -3,6 +3,7 @@ import { TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { EffectCounts } from '../../harness/model/effects.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createFaultEffectChecker } from './fault-effect.ts';
+import { Scenario } from './scenario.testkit.ts';
 
 const window = { atMs: 1000, untilMs: 2000 };
 const LOSS: PlannedFault = { id: 'loss-1', type: 'loss', links: 'all', probability: 0.1, ...window };
@@ -164,4 +165,39 @@ test.each(['leave', 'join'] as const)('is unknown if a %s was refused, although 
   history.add({ type: 'effects', time: 14e9, counts: { 'kill-1': [1, 1] } });
   const result = history.end(15_000).property(createFaultEffectChecker, 'fault-effect');
   expect(result).toMatchObject({ verdict: 'unknown', reason: `n1 could not ${action} (denied)` });
+});
+
+const NO_SEEDS = {
+  id: 'd',
+  type: 'discovery',
+  mode: 'empty',
+  targets: ['n1', 'n2', 'n3'],
+  atMs: 0,
+  untilMs: 2000,
+} as const;
+
+test.each<readonly [string, PlannedFault, subject: string, atMs: number, verdict: string]>([
+  ['finds a peer without seeds', NO_SEEDS, 'n2', 1999, 'unknown'],
+  ['finds a peer while lookups fail', { ...NO_SEEDS, mode: 'failing' }, 'n2', 1999, 'unknown'],
+  ['finds a peer once it has seeds', NO_SEEDS, 'n2', 2000, 'valid'],
+  ['lists only itself', NO_SEEDS, 'n1', 1000, 'valid'],
+  ['is found by a peer that has seeds', { ...NO_SEEDS, targets: ['n1'] }, 'n2', 1000, 'valid'],
+  ['has stale seeds', { ...NO_SEEDS, mode: 'stale' }, 'n2', 1000, 'valid'],
+  ['had seeds at the cold start', { ...NO_SEEDS, atMs: 500 }, 'n2', 1000, 'valid'],
+])('a discovery fault, if a member %s', (_, fault, subject, atMs, verdict) => {
+  const run = new Scenario({ channels: [{ name: 'p', role: 'membership' }], faults: [fault] });
+  run.mark(atMs, 'n1', subject, 'alive').add({ type: 'effects', time: 14e9, counts: { d: [3, 3] } });
+  expect(run.finish().property(createFaultEffectChecker, 'fault-effect').verdict).toBe(verdict);
+});
+
+test.each<readonly [why: string, (run: Scenario) => Scenario]>([
+  ['kill-1 had not finished in time; try a longer --time', (run) => run],
+  ['n1 stayed down after kill-1', (run) => run.member('n1', 1000, 'crash')],
+  ['n2 did not stay ready', (run) => run.event(3000, 'n2', 'unready')],
+])('is unknown if a step was skipped because %s', (why, build) => {
+  const run = new Scenario({ channels: [], faults: [KILL] }, { skipped: [{ ...KILL, id: 'kill-2', after: 'kill-1' }] });
+  expect(build(run).finish().property(createFaultEffectChecker, 'fault-effect')).toMatchObject({
+    verdict: 'unknown',
+    reason: `kill-2 never started, because ${why}`,
+  });
 });

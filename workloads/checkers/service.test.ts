@@ -149,4 +149,21 @@ describe('service', () => {
       `"At 3.500 s a client could not write through n1: refused. No member had started or stopped, and no severe fault had begun or ended, since 1.000 s. The wall clocks of n2 were skewed by up to 3,600 s; the guarantee covers that."`,
     );
   });
+
+  it.each([
+    [1500, false],
+    [1501, true],
+  ])('cites a skew only if it ended within the bound before the write: at %i ms, %s', (untilMs, isCited) => {
+    const skew: PlannedFault = { id: 's', type: 'clock-skew', targets: ['n2'], skewMs: 1000, atMs: 500, untilMs };
+    expect(check([{ atMs: 3500 }], [KILL, skew]).witness?.summary.includes('wall clocks')).toBe(isCited);
+  });
+
+  it.each([
+    [2999, 0],
+    [3000, 1],
+    [7990, 1],
+    [7991, 0],
+  ])('checks writes from the bound until the next event: at %i ms, %i', (atMs, violations) => {
+    expect(check([{ atMs }]).violations).toBe(violations);
+  });
 });
