@@ -72,3 +72,21 @@ describe('self-reported availability', () => {
     expect(servingOf(isServing)?.refused).toEqual([{ members: ['n2'], fromMs: 4000, untilMs: 5000 }]);
   });
 });
+
+it.each([
+  [14_000, { fromMs: 1000, forMs: 18_000 }],
+  [15_000, undefined],
+])('an available member that crashes after %i ms rules out a final outage for less than 5 s', (lastMs, notAgain) => {
+  const isServing = (member: string, atMs: number) => (member !== 'n1' ? false : atMs <= lastMs || undefined);
+  expect(servingOf(isServing, (history) => history.member('n1', lastMs + 1, 'crash'))?.notAgain).toEqual(notAgain);
+});
+
+it.each([
+  [5000, 11_000, []],
+  [5000, 12_000, [{ member: 'n2', forMs: 6000 }]],
+  [14_000, 20_000, []],
+  [13_000, 20_000, [{ member: 'n2', forMs: 6000 }]],
+])('a gap in the reports from %i to %i ms is a silence only above 6 s', (fromMs, untilMs, silent) => {
+  const isServing = (member: string, atMs: number) => member !== 'n2' || atMs <= fromMs || atMs >= untilMs || undefined;
+  expect(servingOf(isServing)?.silent).toEqual(silent);
+});

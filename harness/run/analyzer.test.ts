@@ -105,3 +105,30 @@ describe('on an overloaded host', () => {
     expect(analyzeOne(found)).toEqual({ verdict: found.verdict, reason: 'what was found', overrun: undefined });
   });
 });
+
+describe('the optional parts of an analysis', () => {
+  const create = () => createAnalyzer(plan, 'local', { protocols: new Map(), checkers: [], measures: false });
+  const config = { type: 'observe', kind: 'config', time: 0, member: 'n1', life: 1, channel: 'c' } as const;
+
+  test('are absent if the history has nothing for them', () => {
+    expect(create().end()).toStrictEqual({ properties: [], metrics: {} });
+  });
+
+  test('include the configuration that members reported, with a caveat if it differs', () => {
+    const analyzer = create();
+    analyzer.line({ ...config, equal: ['a'], unreported: ['b', 'c'], differences: ['y is 2'] });
+    analyzer.line({ ...config, member: 'n2', equal: ['a', 'b'], unreported: [], differences: ['x is 1'] });
+    const { configReadBack, caveats } = analyzer.end();
+    expect(configReadBack).toEqual({ members: 2, equal: 2, unreported: ['c'], differences: ['x is 1', 'y is 2'] });
+    expect(caveats).toEqual([expect.stringContaining('x is 1; y is 2')]);
+  });
+
+  test('mention a failed read of the configuration only if no member answered', () => {
+    const analyzer = create();
+    const empty = { ...config, equal: [], unreported: [], differences: [] };
+    analyzer.line({ ...empty, error: 'timeout' });
+    expect(analyzer.end().caveats).toEqual(['the configuration could not be read back: timeout']);
+    analyzer.line(empty);
+    expect(analyzer.end().caveats).toBeUndefined();
+  });
+});

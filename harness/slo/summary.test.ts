@@ -1,0 +1,124 @@
+import { expect, it } from 'vitest';
+import { testPlan } from '../facts/metrics/metrics.testkit.ts';
+import type { Plan } from '../model/plan.ts';
+import { EXIT, type PropertyResult, type Verdict } from '../model/verdict.ts';
+import { selectRuns } from './compared-runs.ts';
+import {
+  anomalyLines,
+  describeConditions,
+  describeSubject,
+  parseSummary,
+  SUMMARY_FORMAT,
+  SUMMARY_VERSION,
+  type SummarizedRun,
+  summarize,
+  uncountedLines,
+} from './summary.ts';
+
+const result = (name: string, verdict: Verdict, more: Partial<PropertyResult> = {}): PropertyResult =>
+  ({ name, verdict, channel: 'c', reason: 'why', judged: 1, violations: 0, ...more }) as const;
+const summaryOf = (verdict: 'valid' | 'invalid' | 'unknown', properties: PropertyResult[], more: object = {}) =>
+  summarize({ seed: 's', verdict, properties, metrics: {}, ...more });
+const run = (seed: string, more: Partial<SummarizedRun> = {}): SummarizedRun =>
+  ({ seed, verdict: 'valid', figures: {}, ...more }) as const;
+
+it('a plain valid run has no optional fields', () => {
+  const expected = { seed: 's', verdict: 'valid', figures: { broken: 0 }, checked: ['c/a'] };
+  expect(summaryOf('valid', [result('a', 'valid')])).toStrictEqual(expected);
+});
+
+it('keeps the exit code, the load of the host, the amounts and the caveats', () => {
+  const cpuWait = { fraction: 0.5, maxMs: 9 };
+  const kept = { exitCode: 0, isOverloaded: true, cpuWait, amounts: { lost_keys: [0, 1] }, caveats: ['note'] };
+  expect(summaryOf('valid', [], kept)).toMatchObject({ ...kept, isUnpromised: true });
+});
+
+it('an invalid run names each violated property once', () => {
+  const violated = [result('b', 'invalid', { details: { isData: true } }), result('b', 'invalid', { channel: 'd' })];
+  const { figures, why, broken } = summaryOf('invalid', [result('a', 'unknown'), ...violated]);
+  expect([figures, why]).toEqual([{ broken: 2 }, { name: 'b', reason: 'why' }]);
+  expect(broken).toEqual([{ name: 'b', reason: 'why', isData: true }]);
+});
+
+it('counts unchecked properties and excused violations, and names lost data and an open property', () => {
+  const summary = summaryOf('unknown', [
+    result('a', 'not-applicable'),
+    result('b', 'not-applicable', { isOpen: true, beyondClaims: 'a partition' }),
+    result('lost-writes', 'not-applicable', { violations: 3 }),
+  ]);
+  expect(summary).toMatchObject({ checked: [], unchecked: 2, excused: 3, loss: { name: 'lost-writes' } });
+  expect([summary.why?.name, summary.open?.name, summary.excusedBy]).toEqual(['b', 'b', { 'lost-writes': 3 }]);
+});
+
+it.each([
+  [[], 'no SLO could be evaluated'],
+  [[{ status: 'met' }, { status: 'unknown', metric: 'm', reason: 'no samples' }], 'm: no samples'],
+])('a valid run whose SLOs %j are undecided says why', (slos, reason) => {
+  expect(summaryOf('valid', [], { exitCode: EXIT.unknown, slos }).why).toEqual({ name: 'SLOs', reason });
+});
+
+it('counts the runs that are excluded, and those with each anomaly', () => {
+  const runs = [run('1', { harm: ['a', 'b'] }), run('2', { harm: ['a'], isOverloaded: true }), run('3')];
+  expect(anomalyLines(runs)).toEqual(['a in 2 of 3 runs', 'b in 1 of 3 runs']);
+  expect([uncountedLines(runs), uncountedLines([run('1')])]).toEqual([[expect.stringMatching(/^1 run excluded/)], []]);
+});
+
+it('describes the conditions with each fault once, and the subject with its settings and configuration', () => {
+  const loss = { id: 'f', type: 'loss', atMs: 0, untilMs: 1, links: 'all', probability: 0.1 } as const;
+  expect(describeConditions(testPlan([], [loss, loss]), 'sim')).toMatch(/^4 members, 10 s, sim; loss 10 ?%$/);
+  const channels = [{ protocol: 'redis', settings: { a: 1 }, config: { lines: ['save 1', 'save 2', 'x=y'] } }];
+  expect(describeSubject({ channels } as unknown as Plan, '7')).toEqual({
+    protocols: 'redis',
+    version: '7',
+    'redis.a': '1',
+    'config save': '1, 2',
+    'config x': 'y',
+  });
+});
+
+const intact = {
+  format: SUMMARY_FORMAT,
+  version: SUMMARY_VERSION,
+  ran: '',
+  conditions: { load: '' },
+  pairing: { id: 'p', runs: 1, maxRuns: 1 },
+  runs: [run('1', { amounts: { a: [0, 1] }, excusedBy: { a: 0 }, bounds: { a: [1, null] }, notDue: { b: 'why' } })],
+};
+const parse = (change: object) => parseSummary(JSON.stringify({ ...intact, ...change }), 'summary.json');
+
+it('parses an intact summary', () => expect(parse({})).toEqual(intact));
+
+it.each<object>([
+  { ran: 1 },
+  { conditions: { load: 1 } },
+  { pairing: { runs: 0, maxRuns: 1 } },
+  { pairing: { runs: 1, maxRuns: 1.5 } },
+  { build: 1 },
+  { expectations: 1 },
+  { runs: {} },
+  ...[
+    { figures: null },
+    { figures: { a: '1' } },
+    { completed: { a: null } },
+    { bounds: { a: [null, 1] } },
+    { bounds: { a: [1, '2'] } },
+    { notDue: { a: 1 } },
+    { excusedBy: { a: -1 } },
+    { amounts: { a: [0.5, 1] } },
+    { amounts: { a: [0, 0] } },
+    { broken: {} },
+    { broken: [{ evidence: 'text' }] },
+    { loss: { evidence: [1] } },
+  ].map((change) => ({ runs: [{ figures: {}, ...change }] })),
+])('rejects a summary with %j', (change) => {
+  expect(() => parse(change)).toThrow('the summary is corrupt');
+});
+
+it('pairs the runs of one gate by seed, even overloaded ones, and otherwise leaves those out', () => {
+  const [a, b, c, d] = [run('a'), run('b', { isOverloaded: true }), run('c'), run('d')] as const;
+  const side = (id: string, ...runs: SummarizedRun[]) => ({ runs, pairing: { id, runs: 2, maxRuns: 6 } });
+  const { look, ...paired } = selectRuns(side('p', a, b, c), side('p', d, b, a));
+  expect(paired).toEqual({ before: [a, b], after: [a, b] });
+  expect(look).toEqual({ runs: 2, next: 4, alphaFraction: expect.closeTo(0.453, 3) });
+  expect(selectRuns(side('p', a, b), side('q', b, c))).toEqual({ before: [a], after: [c] });
+});
