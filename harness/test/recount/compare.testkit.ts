@@ -78,3 +78,19 @@ export function disagreements(run: Run, tally: Tally, measured: Measurements): s
   }
   return found;
 }
+
+/** The metrics that are recounted for a run in the shape of a real system's store. */
+export const STORE_METRICS = [
+  'lost_keys',
+  'unreadable_keys',
+  'diverged_keys',
+  'stale_reads',
+  'outage_share',
+  'outage_ms',
+  'failed_starts',
+  'failed_stops',
+  'unready_members',
+];
+
+export const isAboutStore = (disagreement: string): boolean =>
+  STORE_METRICS.some((name) => disagreement.includes(name));

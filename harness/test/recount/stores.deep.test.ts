@@ -1,20 +1,8 @@
 /** The recount of what only real systems have: values without versions, unreadable and write-once keys, sets, sparse probes, refusals and readiness. */
 import { expect, it } from 'vitest';
 import { seedCount } from '../e2e/scenario.testkit.ts';
-import { disagreements, recount } from './compare.testkit.ts';
+import { disagreements, isAboutStore, recount, STORE_METRICS } from './compare.testkit.ts';
 import { randomStoreRun } from './random-run.testkit.ts';
-
-const NAMES = [
-  'lost_keys',
-  'unreadable_keys',
-  'diverged_keys',
-  'stale_reads',
-  'outage_share',
-  'outage_ms',
-  'failed_starts',
-  'failed_stops',
-  'unready_members',
-];
 
 it('the failures and outages of a real system equal a naive recount', () => {
   const found: string[] = [];
@@ -24,13 +12,13 @@ it('the failures and outages of a real system equal a naive recount', () => {
     const { run, measured } = randomStoreRun(seed) ?? {};
     if (run === undefined || measured === undefined) continue;
     const tally = recount(run);
-    const relevant = disagreements(run, tally, measured).filter((text) => NAMES.some((name) => text.includes(name)));
+    const relevant = disagreements(run, tally, measured).filter(isAboutStore);
     found.push(...relevant.map((text) => `seed ${seed}: ${text}`));
     for (const [name, { low }] of tally.numbers) if (low > 0) nonZero.add(name);
   }
   expect(found).toEqual([]);
   expect(
-    NAMES.filter((name) => !nonZero.has(name)),
+    STORE_METRICS.filter((name) => !nonZero.has(name)),
     'never above 0',
   ).toEqual([]);
 });
