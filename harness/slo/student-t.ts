@@ -1,7 +1,7 @@
 const Z = 1.959964;
 const EXACT = [12.706, 4.303, 3.182, 2.776];
 
-/** Returns the 97.5th percentile of Student's t, within 0.1% (Abramowitz and Stegun, 26.7.5). */
+/** Returns the 97.5th percentile of Student's t, within 0.2% (Abramowitz and Stegun, 26.7.5). */
 export function studentT(degrees: number): number {
   const terms = [
     (Z ** 3 + Z) / 4,
