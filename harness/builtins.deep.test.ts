@@ -62,7 +62,7 @@ test('without any extension, the main run has the same history', async () => {
   expect(refused).toMatchObject({ exitCode: EXIT.unavailable, stderr: expect.stringContaining('real systems') });
 });
 
-test('a command loads only what it uses', async () => {
+test('a command loads only what it uses', { tags: ['slow'] }, async () => {
   const { run } = await bundle('whole');
   const extensionsIn = (files: readonly string[]): string[] => [
     ...new Set(files.flatMap((file) => /^extensions\/(\w+)\/(?!index\.ts|extension-points\.ts)/.exec(file)?.[1] ?? [])),

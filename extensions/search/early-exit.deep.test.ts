@@ -9,7 +9,7 @@ import { NEMESES } from '../../nemesis/registry.ts';
 import { DEFAULT_SPACE, generateTrial } from './generate/generate-trial.ts';
 import { runTrial, withSwaps } from './trial.ts';
 
-const PLANS = seedCount(8);
+const PLANS = seedCount(3, 8);
 
 /** Generates plans in which some members restart and others stay down: only there does a restart affect the early exit. */
 function plansFor(protocol: string): Plan[] {

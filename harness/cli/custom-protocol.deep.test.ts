@@ -114,7 +114,9 @@ it.concurrent.each(['sim', 'local'])(
   },
 );
 
-it.concurrent('new-protocol --from swim writes a protocol whose claims hold, and a search catches a buggy copy', async () => {
+it.concurrent('new-protocol --from swim writes a protocol whose claims hold, and a search catches a buggy copy', {
+  tags: ['slow'],
+}, async () => {
   const { stdout } = await hearsay('new-protocol', 'my-swim', '--from', 'swim');
   expect(stdout).toMatch(
     /^created: my-swim.mjs\ncreated: my-swim.types.d.ts\nnext: .*--protocol \.\/my-swim.mjs --kill$/,

@@ -1,4 +1,5 @@
 /** Runs the deterministic commands of the introductory pages, and checks that the output shown there is real. */
+// @module-tag slow
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

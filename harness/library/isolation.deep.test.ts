@@ -64,7 +64,7 @@ it('reloads a protocol file for every run', async () => {
   expect(read(await runShort({ protocol }), 'history.jsonl')).toContain('edited');
 });
 
-it('isolates concurrent runs whose protocols have the same name', async () => {
+it('isolates concurrent runs whose protocols have the same name', { tags: ['slow'] }, async () => {
   const kinds = ['apple', 'pear'];
   const files = kinds.map((kind) =>
     writeProtocol(`${kind}.mjs`, { header: `console.log('${kind}');`, kind: `'${kind}'` }),

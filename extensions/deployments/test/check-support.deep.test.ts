@@ -108,7 +108,7 @@ async function refusedFlags(options: Options): Promise<string[]> {
 
 test.for(SUBJECTS)(
   'every fault on every backend is accepted or gets a fix that works: %j',
-  { timeout: 120_000 },
+  { tags: ['slow'], timeout: 120_000 },
   async (subject) => {
     const refused: Record<string, string> = {};
     for (const cluster of BACKENDS) {

@@ -89,7 +89,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect(await run()).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/✓ mine +convergence/) });
   });
 
-  it('NameOf follows members to new addresses, without lookups', async () => {
+  it('NameOf follows members to new addresses, without lookups', { tags: ['slow'] }, async () => {
     const flags = ['--protocol', './mine.mjs', '--time', '10s', '--json', ...RUN];
     const { properties } = JSON.parse((await hearsay('nemesis', '--replace', 'n3', ...flags)).stdout);
     expect(properties).toContainEqual(expect.objectContaining({ name: 'convergence', verdict: 'valid' }));
@@ -97,7 +97,9 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect([history.includes('"subject":"n3"'), history.includes('"subject":""')]).toEqual([true, false]);
   });
 
-  it("checks the template's claims about data, and does not count a Mismatch as a failure", async () => {
+  it("checks the template's claims about data, and does not count a Mismatch as a failure", {
+    tags: ['slow'],
+  }, async () => {
     const claims = read('mine.mjs').replaceAll('// claim(', 'claim(');
     go.write('.', { 'data.mjs': claims.replace("workloads: ['membership'", "$&, 'register', 'lin-kv'") });
     const nemesis = async (...flags: string[]) =>
@@ -135,7 +137,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect(errorLine(stderr)).toMatch(/mine failed to start: .* flag provided but not defined: -nme;/);
   });
 
-  it('replay --break says that a member has no view yet', async () => {
+  it('replay --break says that a member has no view yet', { tags: ['slow'] }, async () => {
     go.write('.', {
       'one.mjs': read('mine.mjs').replace(
         "['-name', name, '-listen', address",
@@ -160,7 +162,9 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     ]);
   });
 
-  it('writes a main package for a library, and refuses a search if it needs a child process', async () => {
+  it('writes a main package for a library, and refuses a search if it needs a child process', {
+    tags: ['slow'],
+  }, async () => {
     expect(await hearsay('new', 'protocol', 'shiny', '--go', './lib')).toMatchObject({ exitCode: 0 });
     expect(read('shiny-glue.go')).toContain('_ "example.test/lib"');
     go.write('lib', {

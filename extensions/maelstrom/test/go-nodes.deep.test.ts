@@ -123,7 +123,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     expect(found.get('lost-writes')).toMatchObject({ verdict: 'invalid' });
   });
 
-  it('a search finds the missing retransmission, and shrinking leaves one operation', () => {
+  it('a search finds the missing retransmission, and shrinking leaves one operation', { tags: ['slow'] }, () => {
     const noRetry = patchedExample(
       'send(neighbour, body{Type: "gossip", Messages: list(waiting)})',
       '$&\nclear(waiting)',
@@ -168,7 +168,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     for (const name of ['lost-writes', 'no-crash']) expect(found.get(name)).toMatchObject({ verdict: 'valid' });
   });
 
-  it('replay warns that the program has changed', () => {
+  it('replay warns that the program has changed', { tags: ['slow'] }, () => {
     const dir = patchedExample('200 * time', '200 * time');
     const call = (...args: string[]) =>
       spawnSync(process.execPath, [cli, ...args, '--node', dir], { encoding: 'utf8' }).stdout;
@@ -214,7 +214,7 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     expect(emptied.get('no-crash')).toMatchObject({ verdict: 'valid' });
   });
 
-  it('an infinite loop crashes only its own node', async () => {
+  it('an infinite loop crashes only its own node', { tags: ['slow'] }, async () => {
     const dir = patchedExample('case "read", "recall":', '$&\nfor len(messages) > 20 && me == "n1" {\n}');
     const { found, lines } = await rerunIfStalledAsync(() => run(dir, {}));
     expect(found.get('no-crash')?.witness?.summary).toMatch(/^n1 /);

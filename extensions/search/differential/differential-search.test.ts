@@ -109,7 +109,7 @@ const inEveryTenth =
   (behaviour: Behaviour, otherwise: Behaviour = {}): Build =>
   (trial) =>
     trial % 10 === 7 ? behaviour : otherwise;
-const SEEDS = Array.from({ length: seedCount(5) }, (_, seed) => seed);
+const SEEDS = Array.from({ length: seedCount(2, 5) }, (_, seed) => seed);
 
 describe('a differential search', () => {
   it('repeats nothing if histories are equal, and lists the shared failures', async () => {

@@ -1,4 +1,5 @@
 /** `--binary` and `--upgrade-to` for a Go protocol, from the flags to the printed commands and the stored files. */
+// @module-tag slow
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

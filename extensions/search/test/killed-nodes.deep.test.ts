@@ -20,7 +20,7 @@ const SCRIPT = fileURLToPath(new URL('../../../examples/nodes/broadcast.mjs', im
 const MULTI_WORKLOAD = fileURLToPath(new URL('../../../harness/test/e2e/go-node', import.meta.url));
 /** A search generates kills for a program only if they are listed explicitly. */
 const WITH_KILLS = ['kill', 'churn', 'pause', 'partition', 'loss', 'delay', 'duplicate', 'reorder', 'clock-skew'];
-const SEEDS = seedCount(12);
+const SEEDS = seedCount(4, 12);
 const hasGo = spawnSync('go', ['version']).status === 0;
 const root = mkdtempSync(join(tmpdir(), 'hearsay-killed-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));

@@ -80,7 +80,9 @@ describe('explore, shrink, replay', () => {
     expect(JSON.parse(other.stdout)).toMatchObject({ runs: 1, reproduced: 0, broken: { [property]: 1 } });
   });
 
-  it('finds nothing in a correct protocol; results do not depend on shards or threads', async () => {
+  it('finds nothing in a correct protocol; results do not depend on shards or threads', {
+    tags: ['slow'],
+  }, async () => {
     const search = ['explore', '--protocol', 'rumor', '--seeds', '30', '--all', ...SMALL];
     const unsharded = await callCli(...search, '--json');
     expect(unsharded.code).toBe(0);

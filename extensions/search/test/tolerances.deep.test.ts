@@ -109,64 +109,58 @@ function byzantineMembersIn(plan: Plan): number {
 describe.each(CLAIMED)(
   '$name against Byzantine members ($byzantineBehaviours)',
   ({ name, byzantineBehaviours, variants, properties, byzantineMembers }) => {
-    it(
-      'upholds its claims, also under packet loss and crashes',
-      async () => {
-        const seen = new Map(properties.map((property) => [property, { valid: 0, checked: 0 }]));
-        const violated: string[] = [];
-        const logProgress = (plans: number): void => {
-          const checked = [...seen].map(
-            ([property, count]) => `${count.checked} of ${property} (${count.valid} valid)`,
-          );
-          console.log(
-            `${name} (${byzantineBehaviours}): ${plans} plans, judged ${checked.join(', ')}, ${violated.length} broken`,
-          );
-        };
-        for (let seed = 0; seed < SEEDS; seed++) {
-          const variant = variants[seed % variants.length];
-          if (variant === undefined) throw new Error(`${name} claims nothing of ${byzantineBehaviours}`);
-          // Each variant starts at a different size and fault, so that a few seeds cover them all.
-          const turn = Math.floor(seed / variants.length) + (seed % variants.length);
-          const nodes = SIZES[turn % SIZES.length] ?? 0;
-          // Some plans use half the tolerated number, which leaves more correct members to check.
-          const byzantineCount = Math.ceil(
-            byzantineMembers(variant, nodes) / (Math.floor(turn / SIZES.length) % 2 === 0 ? 1 : 2),
-          );
-          const plan = planFor(
-            variant,
-            `${PREFIX} ${seed}`,
-            nodes,
-            byzantineCount,
-            OTHER_FAULTS[turn % OTHER_FAULTS.length],
-          );
-          expect(byzantineMembersIn(plan)).toBe(byzantineCount);
-          // A trial may end before the delivery bound, which coverage needs.
-          const { properties: checked } = seen.has('coverage') ? runOnSim(plan) : runTrial(plan, ANALYZER_DEPENDENCIES);
-          for (const [wanted, count] of seen) {
-            const property = propertyOf(checked, wanted);
-            // With only one correct member there may be nothing to check, so `valid` is required of some plan, not of each.
-            const holds = property.verdict !== 'invalid' && property.violations === 0;
-            if (!holds || property.beyondClaims?.startsWith(TOLERANCE_EXCEEDED) === true) {
-              const what = property.beyondClaims ?? property.witness?.summary ?? property.reason;
-              violated.push(`${wanted}, ${variant.behaviour}, signed ${variant.signed}, seed ${seed}: ${what}`);
-            }
-            count.checked += property.judged;
-            if (property.verdict === 'valid') count.valid++;
+    it('upholds its claims, also under packet loss and crashes', { tags: ['slow'], timeout: TIMEOUT_MS }, async () => {
+      const seen = new Map(properties.map((property) => [property, { valid: 0, checked: 0 }]));
+      const violated: string[] = [];
+      const logProgress = (plans: number): void => {
+        const checked = [...seen].map(([property, count]) => `${count.checked} of ${property} (${count.valid} valid)`);
+        console.log(
+          `${name} (${byzantineBehaviours}): ${plans} plans, judged ${checked.join(', ')}, ${violated.length} broken`,
+        );
+      };
+      for (let seed = 0; seed < SEEDS; seed++) {
+        const variant = variants[seed % variants.length];
+        if (variant === undefined) throw new Error(`${name} claims nothing of ${byzantineBehaviours}`);
+        // Each variant starts at a different size and fault, so that a few seeds cover them all.
+        const turn = Math.floor(seed / variants.length) + (seed % variants.length);
+        const nodes = SIZES[turn % SIZES.length] ?? 0;
+        // Some plans use half the tolerated number, which leaves more correct members to check.
+        const byzantineCount = Math.ceil(
+          byzantineMembers(variant, nodes) / (Math.floor(turn / SIZES.length) % 2 === 0 ? 1 : 2),
+        );
+        const plan = planFor(
+          variant,
+          `${PREFIX} ${seed}`,
+          nodes,
+          byzantineCount,
+          OTHER_FAULTS[turn % OTHER_FAULTS.length],
+        );
+        expect(byzantineMembersIn(plan)).toBe(byzantineCount);
+        // A trial may end before the delivery bound, which coverage needs.
+        const { properties: checked } = seen.has('coverage') ? runOnSim(plan) : runTrial(plan, ANALYZER_DEPENDENCIES);
+        for (const [wanted, count] of seen) {
+          const property = propertyOf(checked, wanted);
+          // With only one correct member there may be nothing to check, so `valid` is required of some plan, not of each.
+          const holds = property.verdict !== 'invalid' && property.violations === 0;
+          if (!holds || property.beyondClaims?.startsWith(TOLERANCE_EXCEEDED) === true) {
+            const what = property.beyondClaims ?? property.witness?.summary ?? property.reason;
+            violated.push(`${wanted}, ${variant.behaviour}, signed ${variant.signed}, seed ${seed}: ${what}`);
           }
-          if ((seed + 1) % LOG_EVERY === 0) {
-            logProgress(seed + 1);
-            await setImmediate();
-          }
+          count.checked += property.judged;
+          if (property.verdict === 'valid') count.valid++;
         }
-        logProgress(SEEDS);
-        expect(violated).toEqual([]);
-        for (const [property, { valid, checked }] of seen) {
-          expect(valid, property).toBeGreaterThan(0);
-          expect(checked, property).toBeGreaterThan(0);
+        if ((seed + 1) % LOG_EVERY === 0) {
+          logProgress(seed + 1);
+          await setImmediate();
         }
-      },
-      TIMEOUT_MS,
-    );
+      }
+      logProgress(SEEDS);
+      expect(violated).toEqual([]);
+      for (const [property, { valid, checked }] of seen) {
+        expect(valid, property).toBeGreaterThan(0);
+        expect(checked, property).toBeGreaterThan(0);
+      }
+    });
   },
 );
 
@@ -269,6 +263,7 @@ it('Byzantine members in the membership protocol exempt only the liveness of a p
 
 it.each(VARIANTS)(
   '$name, signed $signed: the codec accepts all messages from Byzantine members that $behaviour',
+  { tags: ['slow'] },
   (variant) => {
     // 8 s is enough for a Byzantine member to send nearly every kind of message that it can.
     const plan = planFor(variant, 'codec', 5, 1, {}, 8000);

@@ -57,38 +57,42 @@ test.each<[string, Case, string[]]>([
     { build: link('@/app'), binary: '@/app', failsTogether: true },
     ['after: new', 'before: old'],
   ],
-])('each side tests its own build of %s', async (_, { build, binary, code = binary, failsTogether }, expected) => {
-  const root = enterProject({});
-  const cwd = join(root, 'work');
-  const base = commit(cwd, { source: 'old' });
-  commit(cwd, { source: 'new' });
-  const placed = (text: string): string => text.replaceAll('@', root);
-  const versionIn = (directory: string, file = code) =>
-    readFileSync(resolve(directory, placed(file)), 'latin1').slice(-3);
-  const tested: string[] = [];
-  const note = (text: string): number => {
-    tested.push(text);
-    writeFiles(root, { 'out/after/summary.json': '' });
-    return EXIT.ok;
-  };
-  const environment = {
-    ARGS: placed(`--system serf --binary ${binary}`),
-    BUILD: placed(build),
-    RUNS: '7',
-    OUT: join(root, 'out'),
-  };
-  const job = new Job(environment, new AbortController().signal);
-  job.runSide = async (side, directory) => note(`${side}: ${versionIn(directory)}`);
-  job.runPaired = async (against) => {
-    if (failsTogether) return EXIT.unavailable;
-    return note(`${versionIn(cwd, (await job.identify(cwd, against))?.parts[0]?.path)} with ${versionIn(cwd)}`);
-  };
-  await runWithBaseline(base, { job, cwd, log: () => undefined });
-  expect(tested).toEqual(expected);
-  expect(await job.cleanUp()).toEqual([]);
-  expect(git(cwd, 'worktree', 'list').split('\n')).toHaveLength(1);
-  expect(versionIn(cwd)).toBe('new');
-});
+])(
+  'each side tests its own build of %s',
+  { tags: ['slow'] },
+  async (_, { build, binary, code = binary, failsTogether }, expected) => {
+    const root = enterProject({});
+    const cwd = join(root, 'work');
+    const base = commit(cwd, { source: 'old' });
+    commit(cwd, { source: 'new' });
+    const placed = (text: string): string => text.replaceAll('@', root);
+    const versionIn = (directory: string, file = code) =>
+      readFileSync(resolve(directory, placed(file)), 'latin1').slice(-3);
+    const tested: string[] = [];
+    const note = (text: string): number => {
+      tested.push(text);
+      writeFiles(root, { 'out/after/summary.json': '' });
+      return EXIT.ok;
+    };
+    const environment = {
+      ARGS: placed(`--system serf --binary ${binary}`),
+      BUILD: placed(build),
+      RUNS: '7',
+      OUT: join(root, 'out'),
+    };
+    const job = new Job(environment, new AbortController().signal);
+    job.runSide = async (side, directory) => note(`${side}: ${versionIn(directory)}`);
+    job.runPaired = async (against) => {
+      if (failsTogether) return EXIT.unavailable;
+      return note(`${versionIn(cwd, (await job.identify(cwd, against))?.parts[0]?.path)} with ${versionIn(cwd)}`);
+    };
+    await runWithBaseline(base, { job, cwd, log: () => undefined });
+    expect(tested).toEqual(expected);
+    expect(await job.cleanUp()).toEqual([]);
+    expect(git(cwd, 'worktree', 'list').split('\n')).toHaveLength(1);
+    expect(versionIn(cwd)).toBe('new');
+  },
+);
 
 test("gives no result if the baseline's build may still be installed", async () => {
   const root = enterProject({ 'out/after/summary.json': '' });

@@ -68,7 +68,10 @@ test('both sides get the same seeds and fault times, and compare repeats the res
   expect((await callCli('check', out)).stderr).toContain(`pass one side, such as ${join(out, 'after')}`);
 });
 
-test('a killed gate loses no finished run, and reuses none of a side whose build changed', async () => {
+test('a killed gate loses no finished run, and reuses none of a side whose build changed', {
+  tags: ['slow'],
+  timeout: 180_000,
+}, async () => {
   const [out, old, next] = ['killed', 'old.mjs', 'next.mjs'].map((name) => join(root, name)) as [
     string,
     string,
@@ -93,7 +96,7 @@ test('a killed gate loses no finished run, and reuses none of a side whose build
   expect((await hearsay(...args)).exitCode).toBe(0);
   const reused = Object.entries(finishedRuns(out)).filter(([run, history]) => all[run] === history);
   expect(reused.map(([run]) => dirname(run))).toEqual(Array(7).fill('before'));
-}, 180_000);
+});
 
 test('a killed series resumes to the result of one that was not, and is then closed', async () => {
   const [killed, whole] = [join(root, 'series'), join(root, 'whole')];

@@ -92,6 +92,7 @@ function sweepLibrary(flags: readonly string[]) {
 
 test.runIf(hasProgram(process.env, 'go')).each([[[]], [['--cluster', 'auto']]])(
   'a sweep of a library runs in the simulator with the flags %j',
+  { tags: ['slow'] },
   async (flags) => {
     const { exitCode, stdout, stderr } = await sweepLibrary(flags);
     expect(exitCode, stderr).toBe(0);

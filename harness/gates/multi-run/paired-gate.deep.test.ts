@@ -1,4 +1,5 @@
 /** The error rates of the paired gate, on seeded random values. `HEARSAY_SEEDS` sets the number of gates. */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { COMPARED_METRICS } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';

@@ -15,7 +15,7 @@ import { generateRequest } from '../../plan/random-request.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import { planOf, runOnSim, seedCount } from './scenario.testkit.ts';
 
-const SEEDS = seedCount(4);
+const SEEDS = seedCount(2, 4);
 const PREFIX = process.env.HEARSAY_PREFIX ?? 'defences';
 const OTHER_NEMESES = NEMESES.filter(({ type }) => type !== byzantine.type);
 const SUBJECTS = ['suite', ...protocols.keys()].filter((name) => !name.startsWith('textbook/'));

@@ -13,7 +13,7 @@ import { makePlan } from '../../plan/make-plan.ts';
 import { generateRequest } from '../../plan/random-request.ts';
 import { propertyOf, runOnSim, seedCount } from './scenario.testkit.ts';
 
-const SEEDS = seedCount(24);
+const SEEDS = seedCount(10, 24);
 const SEEDS_PER_PROTOCOL = Math.ceil(SEEDS / 8);
 const TIMEOUT_MS = 60_000 + SEEDS * 1000;
 /** Operation rate for a protocol running alone. If it only sends on request, short faults would otherwise affect no messages. */

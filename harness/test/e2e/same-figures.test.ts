@@ -319,7 +319,7 @@ function addScenario(figures: Figures, name: string, { terminal, page, markdown,
     figures.add("the suite's note", figuresOfText(note));
 }
 
-test.each(Array.from({ length: seedCount(4) }, (_, index) => index + 1))(
+test.each(Array.from({ length: seedCount(1, 4) }, (_, index) => index + 1))(
   'no figure of suite %i differs between the formats, or within one',
   async (seed) => {
     const scenarios = Object.fromEntries(

@@ -87,7 +87,7 @@ test.each([
   expect(codes, all).toEqual(expected);
 });
 
-test('the commands that init prints and writes work', async () => {
+test('the commands that init prints and writes work', { tags: ['slow'] }, async () => {
   const dir = join(project, 'new');
   mkdirSync(dir);
   const { all } = await shell('npx --no hearsay init --protocol swim --members 3 --runs 3 --seed 1', dir);
@@ -99,7 +99,7 @@ test('the commands that init prints and writes work', async () => {
   }
 });
 
-test('the commands that a search prints work', async () => {
+test('the commands that a search prints work', { tags: ['slow'] }, async () => {
   const { all } = await hearsay('explore --protocol textbook/swim --runs 30 --parallel 1 --seed 1');
   const commands = commandsIn(all);
   expect(commands, all).not.toEqual([]);

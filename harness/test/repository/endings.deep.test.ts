@@ -43,7 +43,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
     );
   });
 
-  test('a command leaves the checkout of another that still runs', async () => {
+  test('a command leaves the checkout of another that still runs', { tags: ['slow'] }, async () => {
     const world = enterWorld();
     writeFileSync(join(world.control, 'old-hangs'), '');
     startHearsay(world, world.environment, AGAINST);
@@ -53,7 +53,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
     expect([scratchesIn(world), processesOf(world).join()]).toEqual([before, expect.stringContaining('sleep 600')]);
   });
 
-  test('every result says that the comparison was skipped', async () => {
+  test('every result says that the comparison was skipped', { tags: ['slow'] }, async () => {
     const world = enterWorld();
     const [out, why] = [join(world.root, 'out'), 'not compared with base: its build failed'];
     const args = [...AGAINST, '--allow-regression', '--out', out];

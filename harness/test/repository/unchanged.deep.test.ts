@@ -13,10 +13,8 @@ import { asCaller, type Caller, HOOKS, startsRebase, VARIABLES } from './callers
 import { type Ending, MOMENTS, runWithoutTrace, SIGNALS } from './endings.testkit.ts';
 import { createWorld, LAYOUTS, type Layout, type World } from './world.testkit.ts';
 
-const DRAWS = seedCount(12);
+const DRAWS = seedCount(3, 12);
 const SEED = Number(process.env.HEARSAY_PREFIX ?? 1);
-
-const GATED_HOOKS = IS_THOROUGH ? Object.keys(HOOKS) : ['pre-commit', 'pre-push', 'exec of a rebase'];
 
 const callers = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Caller>({ type: 'shell' }) },
@@ -86,14 +84,14 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
   });
 
   const gates: [string, Layout, Caller][] = [
+    ['pre-commit', 'plain', { type: 'hook', hook: 'pre-commit' }],
     ['a shell with GIT_DIR', 'plain', { type: 'variable', name: 'GIT_DIR', of: 'work' }],
     ['a shell with hooks from git -c', 'plain', { type: 'variable', name: 'GIT_CONFIG_PARAMETERS', of: 'work' }],
     ['pre-push', 'submodule', { type: 'hook', hook: 'pre-push' }],
-    ['pre-commit', 'plain', { type: 'hook', hook: 'pre-commit' }],
     ['pre-commit of commit --all', 'plain', { type: 'hook', hook: 'pre-commit of commit --all' }],
-    ...GATED_HOOKS.map((hook): [string, Layout, Caller] => [hook, 'linked worktree', { type: 'hook', hook }]),
+    ...Object.keys(HOOKS).map((hook): [string, Layout, Caller] => [hook, 'linked worktree', { type: 'hook', hook }]),
   ];
-  test.each(gates)('catches a regression from %s (%s)', async (_, layout, caller) => {
+  test.each(IS_THOROUGH ? gates : gates.slice(0, 1))('catches a regression from %s (%s)', async (_, layout, caller) => {
     const world = enterWorld(layout);
     await asCaller(caller, world, async (environment) => {
       const args = ['--against', 'base', '--runs', '7', '--json'];

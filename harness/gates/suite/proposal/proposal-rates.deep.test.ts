@@ -1,3 +1,4 @@
+// @module-tag slow
 import { expect, test } from 'vitest';
 import { runOnce } from '../../../app/execution/run-once.ts';
 import type { RunVerdict } from '../../../model/verdict.ts';
