@@ -169,7 +169,9 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect([await state(), await leftoversOf(server.host)]).toEqual([before, []]);
   });
 
-  it('refuses a concurrent run without healing, and is restored by a new injector if the first is removed', async () => {
+  it('refuses a concurrent run without healing, and is restored by a new injector if the first is removed', {
+    tags: ['slow'],
+  }, async () => {
     const { ended, container } = await startFaultyRun('injector');
     const second = await nemesis('second', '--pause', 'redis-1', '--anyway');
     expect([second.exitCode, second.all.split('\n').at(-1)]).toEqual([64, expect.stringContaining('another run')]);
@@ -180,7 +182,9 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect([await state(), await leftoversOf(server.host)]).toEqual([before, []]);
   });
 
-  it('is restored by the restarted injector if controller, guardian and injector are killed together', async () => {
+  it('is restored by the restarted injector if controller, guardian and injector are killed together', {
+    tags: ['slow'],
+  }, async () => {
     const { ended, pids } = await startFaultyRun('killed');
     for (const signal of ['SIGSTOP', 'SIGKILL']) for (const pid of Object.values(pids)) process.kill(pid, signal);
     await ended;
@@ -189,7 +193,9 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect(await leftoversOf(server.host)).toEqual([]);
   });
 
-  it('heals a partition by lease expiry once all of hearsay is dead, and `clean` removes the rest', async () => {
+  it('heals a partition by lease expiry once all of hearsay is dead, and `clean` removes the rest', {
+    tags: ['slow'],
+  }, async () => {
     const { ended, container, pids } = await startFaultyRun('expired');
     for (const pid of Object.values(pids)) process.kill(pid, 'SIGSTOP');
     await container.remove({ force: true });

@@ -1,4 +1,5 @@
 /** A search against real Serf runs random plans, and leaves nothing behind however it ends. */
+// @module-tag slow
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 /** A benchmark of two builds of Serf never shows the stored runs of another build. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -36,7 +37,7 @@ it.skipIf(skipReason !== undefined)(
     const refused = { exitCode: 64, stdout: '', stderr: expect.stringMatching(/another build.*out\/next\//) };
 
     const first = await benchmark();
-    skip(first.exitCode === 2 && first.stderr.includes(OVERLOADED), 'the runs of an overloaded machine are discarded');
+    skip(first.exitCode === 2 && first.stderr.includes(OVERLOADED), OVERLOADED);
     expect(first.exitCode, first.stderr).toBe(0);
     install('next', 'exit 1');
     expect(await benchmark()).toMatchObject(refused);

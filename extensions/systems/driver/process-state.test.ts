@@ -21,7 +21,7 @@ test.skipIf(process.platform !== 'linux').for([
   ['::ffff:127.0.0.1', false],
   ['0.0.0.0', true],
   ['::', true],
-] as const)('a port on %s is listed: %s', async ([host, isListed], { skip }) => {
+] as const)('a port on %s is listed: %s', { tags: ['host'] }, async ([host, isListed], { skip }) => {
   const server = createServer().listen(0, host);
   onTestFinished(() => void server.close());
   await once(server, 'listening').catch((error) => (host.includes(':') ? skip('no IPv6') : Promise.reject(error)));

@@ -39,7 +39,9 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     expect(high).toBeGreaterThan(unservedMs - marginMs);
   });
 
-  it('find each other after a rolling replacement, but never if all are replaced at the same time', async () => {
+  it('find each other after a rolling replacement, but never if all are replaced at the same time', {
+    tags: ['slow'],
+  }, async () => {
     const { plan, remedy: workaround } = await readKnownFailure('redis-alone-at-new-addresses');
     for (const [replaced, expected] of [
       [workaround.plan, 'valid'],
@@ -54,7 +56,9 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     }
   });
 
-  it('never serve the slots of a master that is back without its state within a second', async () => {
+  it('never serve the slots of a master that is back without its state within a second', {
+    tags: ['slow'],
+  }, async () => {
     const file = join(runs.root, 'back-empty.json');
     writeFileSync(file, JSON.stringify((await readKnownFailure('redis-master-back-empty')).plan));
     const { verdict, lines } = await runs.run('--plan', file);
@@ -80,7 +84,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     expect(serving).toContain(found);
   });
 
-  it('let a master hand over its slots, leave, and rejoin as a replica', async () => {
+  it('let a master hand over its slots, leave, and rejoin as a replica', { tags: ['slow'] }, async () => {
     const { plan } = await readKnownFailure('redis-dead-master-unnoticed');
     const leave = { id: 'leave', type: 'leave', targets: ['n1'], rejoin: true, atMs: 2000, untilMs: 9000 };
     const file = join(runs.root, 'leave.json');

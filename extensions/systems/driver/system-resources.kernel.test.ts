@@ -1,4 +1,5 @@
 /** CPU limits, blocked I/O and full disks for real Redis, in namespaces and in containers. */
+// @module-tag slow
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** The steps of action.yml for a build that ends in `docker build -t app`, with real Redis. It takes minutes, and is run by hand. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';

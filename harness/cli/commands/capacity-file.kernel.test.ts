@@ -1,4 +1,5 @@
 /** `capacity --file` with a custom adapter: in an image that the file's `build` creates, and as Go source in the simulator. */
+// @module-tag slow
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +32,7 @@ it.skipIf(whyNot !== undefined && skipLoudly('capacity from a file', whyNot)).fo
   const args = [join(ROOT, 'dist/cli.js'), 'capacity', '--file', 'project', '--json'];
   const env = engine === undefined ? {} : { DOCKER_HOST: engine.host };
   const { exitCode, stdout, stderr } = await execa(process.execPath, args, { cwd, env, reject: false });
-  skip(exitCode !== 0 && stderr.includes(OVERLOADED), 'capacity discards the runs of an overloaded machine');
+  skip(exitCode !== 0 && stderr.includes(OVERLOADED), OVERLOADED);
   expect(exitCode, stderr).toBe(0);
   const answers: CapacityEstimate[] = JSON.parse(stdout).answers;
   for (const metric of ['wire_bytes_per_member_second', 'detection_ms.max']) {

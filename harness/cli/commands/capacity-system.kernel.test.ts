@@ -1,4 +1,5 @@
 /** `capacity --system` measures real Redis clusters, and reuses its stored runs. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,10 +28,7 @@ it.skipIf(skipReason !== undefined)('measures real clusters, and resumes', { tim
     });
 
   const first = await capacity();
-  skip(
-    first.exitCode !== 0 && first.stderr.includes(OVERLOADED),
-    'capacity discards the runs of an overloaded machine',
-  );
+  skip(first.exitCode !== 0 && first.stderr.includes(OVERLOADED), OVERLOADED);
   expect(first.exitCode, first.stderr).toBe(0);
   const rows: CapacityRow[] = JSON.parse(first.stdout).rows;
   const at = (members: number, figure: string, scope = ''): number =>

@@ -12,7 +12,7 @@ const WINDOW = { atMs: 500, untilMs: 4000 };
 const SETTLE_MS = 500;
 
 export function resourceConformance(runScenario: RunScenario): void {
-  it('throttles a member to its CPU quota, and lifts the quota again', async (context) => {
+  it('throttles a member to its CPU quota, and lifts the quota again', { tags: ['host'] }, async (context) => {
     const { expect } = context;
     const starve: PlannedFault = { type: 'cpu', id: 'f1', targets: ['n1'], share: 0.01, ...WINDOW };
     let starvedFrom = Number.POSITIVE_INFINITY;

@@ -56,44 +56,49 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
   };
 
   const faults = ['--partition', '--loss', '0.2', '--pause', 'n3'];
-  it.each([
+  for (const [system, program, flags] of [
     ['serf', 'serf', ['--nodes', '4']],
     ['redis', 'redis-server', faults],
     ['consul', 'consul', ['--nodes', '4']],
     ['alertmanager', 'prometheus-alertmanager', ['--nodes', '4', ...faults]],
-  ])(
-    'runs %s through the Engine API alone, kills a member, and leaves nothing behind',
-    async (system, program, flags) => {
-      if (skipLoudly(system, hasProgram(process.env, program) ? undefined : `there is no ${program}`)) return;
-      const all = ['--system', system, '--cluster', 'docker', '--kill', 'n2', ...flags];
-      const verdicts = await verdictsOf(start(system, all, AS_IF_REMOTE));
-      expect(verdicts.get('fault-effect')).toBe('valid');
-      expect([...verdicts.values()]).not.toContain('invalid');
+  ] as const)
+    it.runIf(hasProgram(process.env, program))(
+      `runs ${system} through the Engine API alone, kills a member, and leaves nothing behind`,
+      { tags: system === 'redis' ? [] : ['slow'] },
+      async () => {
+        const all = ['--system', system, '--cluster', 'docker', '--kill', 'n2', ...flags];
+        const verdicts = await verdictsOf(start(system, all, AS_IF_REMOTE));
+        expect(verdicts.get('fault-effect')).toBe('valid');
+        expect([...verdicts.values()]).not.toContain('invalid');
+        expect(await leftoversOf(server.host)).toEqual([]);
+      },
+    );
+
+  it.runIf(process.arch === 'x64')(
+    "have their clocks shifted without root on the engine's host",
+    { tags: ['slow'] },
+    async () => {
+      const flags = [
+        '--system',
+        'serf',
+        '--cluster',
+        'docker',
+        '--nodes',
+        '3',
+        '--clock-skew',
+        '500ms',
+        '--clock-drift',
+        '1.1',
+      ];
+      const controller = start('clocks', flags, AS_IF_REMOTE);
+      expect((await verdictsOf(controller)).get('fault-effect')).toBe('valid');
+      const counts = readHistoryLines(controller.run).flatMap((line) =>
+        line.type === 'effects' ? Object.values(line.counts) : [],
+      );
+      expect(counts.map(([seen, affected]) => seen > 0 && affected === seen)).toEqual([true, true]);
       expect(await leftoversOf(server.host)).toEqual([]);
     },
   );
-
-  it.runIf(process.arch === 'x64')("have their clocks shifted without root on the engine's host", async () => {
-    const flags = [
-      '--system',
-      'serf',
-      '--cluster',
-      'docker',
-      '--nodes',
-      '3',
-      '--clock-skew',
-      '500ms',
-      '--clock-drift',
-      '1.1',
-    ];
-    const controller = start('clocks', flags, AS_IF_REMOTE);
-    expect((await verdictsOf(controller)).get('fault-effect')).toBe('valid');
-    const counts = readHistoryLines(controller.run).flatMap((line) =>
-      line.type === 'effects' ? Object.values(line.counts) : [],
-    );
-    expect(counts.map(([seen, affected]) => seen > 0 && affected === seen)).toEqual([true, true]);
-    expect(await leftoversOf(server.host)).toEqual([]);
-  });
 
   it('come back at new addresses when replaced, and faults apply there too', async () => {
     const controller = start('replaced', [
@@ -209,7 +214,7 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
     return ids;
   }
 
-  it('are restored after faults in attach mode, even if hearsay is killed', async () => {
+  it('are restored after faults in attach mode, even if hearsay is killed', { tags: ['slow'] }, async () => {
     const states = async () => Promise.all(ids.map(async (id) => (await engine.getContainer(id).inspect()).State));
     const areAllRunning = async () => (await states()).every(({ Running, Paused }) => Running && !Paused);
     const attached = start('attached', ['--system', 'serf', '--attach', 'shop', '--kill', 'b', '--partition']);
@@ -231,7 +236,9 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
     );
   });
 
-  it('record a new boot for a member that crashes by itself and is restarted by the engine', async () => {
+  it('record a new boot for a member that crashes by itself and is restarted by the engine', {
+    tags: ['slow'],
+  }, async () => {
     const member = engine.getContainer(ids[2] ?? '');
     await member.update({ RestartPolicy: { Name: 'always' } });
     const controller = start('returned', ['--system', 'serf', '--attach', 'shop', '--partition']);

@@ -56,7 +56,9 @@ describe.skipIf(skipReason !== undefined).concurrent('a bus without views or cla
 
 for (const [system, program] of Object.entries({ serf: 'serf', redis: 'redis-server', consul: 'consul' })) {
   const isMissing = (await whySystemCannotRun(program, `install ${program}`)) !== undefined;
-  it.skipIf(isMissing).concurrent(`${system} delivers its broadcasts`, { timeout: 180_000 }, async ({ expect }) => {
+  // Only the full run of CI builds Consul.
+  const options = { timeout: 180_000, tags: system === 'consul' ? ['slow'] : [] };
+  it.skipIf(isMissing).concurrent(`${system} delivers its broadcasts`, options, async ({ expect }) => {
     const { code, output, verdict } = await nemesis(
       system,
       '--workload',

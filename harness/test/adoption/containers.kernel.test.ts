@@ -1,4 +1,5 @@
 /** A service that runs only in containers: from an image, or in a Compose project beside another Node service. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -83,7 +84,7 @@ describe.skipIf(skipLoudly('a service in containers'))('a service in containers'
   it('capacity measures dissemination under a load', async ({ skip }) => {
     const flags = '--workload register,broadcast --rate 4/s --members 3 --runs 1 --time 3s --seed 1 --json'.split(' ');
     const { code, output } = await hearsay('capacity', ...inImage(), ...flags, '--out', join(directory, 'capacity'));
-    skip(code !== 0 && output.includes(OVERLOADED), 'capacity discards the runs of an overloaded machine');
+    skip(code !== 0 && output.includes(OVERLOADED), OVERLOADED);
     expect(code, output).toBe(0);
     const rows: CapacityRow[] = jsonIn(output).rows;
     for (const name of ['write_all_ms.p50', 'broadcast_all_ms.p50'])

@@ -1,4 +1,5 @@
 /** On real processes every metric is within its declared resolution of the truth. */
+// @module-tag slow
 import { describe, it } from 'vitest';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { CALIBRATIONS } from './all.testkit.ts';

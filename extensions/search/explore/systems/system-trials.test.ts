@@ -28,6 +28,7 @@ describe('plans of a system in the simulator', async () => {
 
   it.runIf(process.arch === 'x64')(
     'are accepted for real processes, but for faults of the simulated machine',
+    { tags: ['host'] },
     async () => {
       const { only, registry } = await resolveSystem('alertmanager');
       for (const plan of plans) {

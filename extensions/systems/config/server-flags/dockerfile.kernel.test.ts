@@ -1,3 +1,4 @@
+// @module-tag slow
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are variables of Dockerfiles
 /** Compares the reader with the engine's own builder, on seeded, generated Dockerfiles. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

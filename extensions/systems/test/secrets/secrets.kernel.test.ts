@@ -19,7 +19,8 @@ for (const system of Object.keys(PLANTED) as SystemName[]) {
   const { program } = PLANTED[system];
   it.skipIf(await whySystemCannotRun(program, `install ${program}`)).concurrent(
     `a run of ${system} writes no secret`,
-    { timeout: 240_000 },
+    // Only the full run of CI builds Consul.
+    { timeout: 240_000, tags: system === 'consul' ? ['slow'] : [] },
     async ({ expect }) => {
       vi.stubEnv('HEARSAY_PASSWORD', 'zq7xj9password');
       const path = writeFiles(join(root, system), { [CONTROL]: formatsOf(system).manifest.m });
