@@ -113,7 +113,13 @@ export type MemberReport =
   /** How many messages, steps or clock readings each fault saw and affected at the member since the last such report. */
   | { readonly type: 'effects'; readonly counts: EffectCounts }
   /** A fatal error, after which the member exits. `portInUse` is its assigned port, if that is taken. */
-  | { readonly type: 'failed'; readonly reason: string; readonly portInUse?: number | undefined };
+  | {
+      readonly type: 'failed';
+      readonly reason: string;
+      readonly portInUse?: number | undefined;
+      /** The member's own code threw, and its process exits for that reason. */
+      readonly hasThrown?: true | undefined;
+    };
 
 /** Derives the hex key of a pair; the order of the names does not matter. Only the controller knows `secret`. */
 export function pairKey(secret: string, a: string, b: string): string {
