@@ -150,7 +150,7 @@ describe.skipIf(!hasGo)('hearsay new --go (needs go)', () => {
     expect(stdout).toContain('n1 has reported no view before this step');
   });
 
-  it('writes an adapter that runs in the simulator once its command is filled in', async () => {
+  it('writes an adapter that runs in the simulator once its command is filled in', { tags: ['slow'] }, async () => {
     expect(await hearsay('new', 'system', 'theirs', '--go', 'service')).toMatchObject({ exitCode: 0 });
     edit('theirs.mjs', 'args: [],', `${ARGS} env: {},`);
     edit('theirs.mjs', 'detectionMs:', 'detection: 1, detectionMs:');

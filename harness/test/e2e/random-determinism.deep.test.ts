@@ -12,7 +12,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { seedCount } from './scenario.testkit.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
-const PLANS = seedCount(4, 12);
+const PLANS = seedCount(12);
 const TIMEOUT_MS = 120_000 + PLANS * 2000;
 
 // Inside node_modules, so that the bundle can resolve its external packages.
