@@ -3,7 +3,7 @@ import type { Cluster } from '../model/cluster.ts';
 import type { Discovery } from '../model/seeds.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 
-it('publishes only changes, lists gone members only for a stale lookup, and keeps a founder for good', () => {
+it('publishes only changes, lists gone members only for a stale lookup, and keeps a founder permanently', () => {
   const window = { type: 'discovery', atMs: 0, untilMs: 1, targets: ['n1'] } as const;
   const stale = { ...window, id: 's', mode: 'stale' } as const;
   const founder = { ...window, id: 'f', mode: 'founder' } as const;

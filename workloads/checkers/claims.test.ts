@@ -71,7 +71,7 @@ it.each<readonly [string, number, () => Scenario]>([
   expect(faultFreeSince(build().replay())).toBe(expectedMs * 1e6);
 });
 
-it('counts a life as lost without a plan only if it ended for good', () => {
+it('counts a life as lost without a plan only if it ended permanently', () => {
   const run = new Scenario({ channels: [], conditions: { livesLost: ['n1'] } });
   for (const member of run.members) run.member(member, 1000, 'crash');
   expect(unplannedLosses(run.up('n2', 2000).finish().replay())).toEqual(['n3']);

@@ -43,7 +43,7 @@ it.each<readonly [string, string, PlannedFault[]]>([
   expect(why(faults)).toContain(expected);
 });
 
-it('takes a lost life as down for good only if views have lives', () => {
+it('takes a lost life as permanently down only if views have lives', () => {
   const faults = [kill(['n2'], 5000, 5100, 'without-state')];
   expect(why(faults, true)).toBe('required');
   expect(why(faults, false)).toContain('no member was down that long');
