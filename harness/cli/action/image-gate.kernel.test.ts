@@ -1,4 +1,4 @@
-/** The steps of action.yml for a build that ends in `docker build -t app`, with real Redis. It takes minutes, and is run by hand. */
+/** The steps of action.yml for a build that ends in `docker build -t app`, with real Redis. */
 // @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

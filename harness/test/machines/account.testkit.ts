@@ -3,6 +3,7 @@ import { chownSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, type Options } from 'execa';
 import { writeFiles } from '../../app/subjects/project.testkit.ts';
+import { extraCertificates } from '../extra-certificates.testkit.ts';
 
 export const UID = 61_234;
 export const DOCKER_GID = 61_235;
@@ -16,7 +17,7 @@ export interface AccountKind {
 }
 
 /** What lets package managers reach their registry. */
-const INHERITED = /^(\w+_proxy|npm_config_registry|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+)$/i;
+const INHERITED = /^(\w+_proxy|npm_config_registry|SSL_CERT_\w+)$/i;
 const SYSTEM_PATH = '/usr/sbin:/usr/bin:/sbin:/bin';
 
 export class Account {
@@ -54,6 +55,7 @@ export class Account {
     const global = join(this.home, '.local');
     this.environment = {
       ...(Object.fromEntries(Object.entries(process.env).filter(([name]) => INHERITED.test(name))) as object),
+      ...extraCertificates(),
       HOME: this.home,
       USER: kind.isRoot ? 'root' : 'user',
       TMPDIR: join(this.home, 'tmp'),
