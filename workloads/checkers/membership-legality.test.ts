@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import type { TestChannel } from '../../harness/facts/history.testkit.ts';
 import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { LifecycleStatus, MemberStatus } from '../../impl/protocol.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createMembershipLegalityChecker } from './membership-legality.ts';
+import { outcomeOf, Scenario } from './scenario.testkit.ts';
 
 type StepOrigin = 'heard' | 'made' | 'converged';
 type Step = readonly [atMs: number, observer: string, subject: string, status: LifecycleStatus, how: StepOrigin];
@@ -122,5 +125,152 @@ describe('leader', () => {
     expect(check(removal([2300, 'n2', 'n3', 'down', 'heard'])).verdict).toBe('invalid');
     expect(check(removal([2100, 'n2', 'n3', 'down', 'heard'])).verdict).toBe('valid');
     expect(check(removal([2100, 'n2', 'n3', 'removed', 'heard'])).verdict).toBe('valid');
+  });
+});
+
+const N3 = 'n3 (life 1, incarnation 1)';
+
+describe('the result', () => {
+  it('counts transitions and leader actions', () => {
+    expect(check([...JOINS, [2000, 'n1', 'n3', 'down', 'made']])).toMatchObject({
+      verdict: 'valid',
+      judged: 15,
+      reason: 'all 12 status transitions are legal; all 3 leader actions followed convergence',
+    });
+  });
+
+  it('adds up both kinds of violation', () => {
+    expect(
+      check([
+        ...JOINS,
+        [2000, 'n1', 'n3', 'joining', 'heard'],
+        [2100, 'n1', 'n3', 'up', 'made'],
+        [2200, 'n1', 'n3', 'removed', 'made'],
+      ]),
+    ).toMatchObject({
+      judged: 19,
+      violations: 4,
+      reason: '1 of 14 status transitions are illegal; 3 of 5 leader actions happened without convergence',
+      forms: [
+        { form: 'illegal-transition', count: 1 },
+        { form: 'without-convergence', count: 3 },
+      ],
+    });
+  });
+
+  it.each<readonly [string, readonly Step[], string[]]>([
+    [
+      `n1 moved ${N3} from nothing to down at 2.000 s, which the lifecycle does not allow.`,
+      [[2000, 'n1', 'n3', 'down', 'made']],
+      ['down'],
+    ],
+    [
+      `n1 learned that ${N3} had moved from up to joining at 2.000 s, which the lifecycle does not allow.`,
+      [...JOINS, [2000, 'n1', 'n3', 'joining', 'heard']],
+      ['up', 'joining'],
+    ],
+    [
+      `n1 moved ${N3} to exiting at 2.100 s without convergence.`,
+      [
+        [2000, 'n1', 'n3', 'leaving', 'heard'],
+        [2000, 'n2', 'n3', 'leaving', 'heard'],
+        [2100, 'n1', 'n3', 'exiting', 'made'],
+      ],
+      ['exiting'],
+    ],
+  ])('has the witness: %s', (summary, steps, statuses) => {
+    expect(check(steps)).toMatchObject({
+      violations: 1,
+      witness: { summary, lines: statuses.map((status) => ({ status })) },
+    });
+  });
+});
+
+describe('convergence for a leader action', () => {
+  it.each([
+    ['leaving', 'invalid'],
+    ['exiting', 'valid'],
+    ['down', 'valid'],
+    ['removed', 'valid'],
+  ] as const)('with an unreachable member that is %s: %s', (status, verdict) => {
+    expect(check([[600, 'n1', 'n2', status, 'heard'], ...JOINS], [[500, 'n1', 'n2', 'suspect']]).verdict).toBe(verdict);
+  });
+
+  it('does not need the subject to be reachable', () => {
+    expect(check(JOINS, [[1100, 'n1', 'n3', 'suspect']]).verdict).toBe('valid');
+  });
+
+  it.each([
+    [1200, 'valid'],
+    [1201, 'invalid'],
+  ])('at 1.2 s, if another member learns of the subject at %i ms: %s', (atMs, verdict) => {
+    expect(
+      check([
+        [1000, 'n1', 'n3', 'joining', 'made'],
+        [1200, 'n1', 'n3', 'up', 'converged'],
+        [atMs, 'n2', 'n3', 'joining', 'heard'],
+      ]).verdict,
+    ).toBe(verdict);
+  });
+
+  it.each<readonly [string, string, readonly Step[]]>([
+    ['is joining', 'valid', []],
+    ['is leaving', 'invalid', [[1100, 'n1', 'n4', 'leaving', 'heard']]],
+    ['the leader moved to up at the same moment', 'valid', [[1200, 'n1', 'n4', 'up', 'converged']]],
+    ['the leader moved to up just before', 'invalid', [[1199, 'n1', 'n4', 'up', 'converged']]],
+    ['the leader learned to be up at the same moment', 'invalid', [[1200, 'n1', 'n4', 'up', 'heard']]],
+  ])('with an unaware member that %s: %s', (_, verdict, steps) => {
+    expect(
+      check([[500, 'n1', 'n4', 'joining', 'made'], [600, 'n2', 'n4', 'joining', 'heard'], ...steps, ...JOINS]).verdict,
+    ).toBe(verdict);
+  });
+});
+
+describe('an illegal transition of n2 in the view of n1', () => {
+  const byzantine = (target: string): PlannedFault => ({
+    id: 'b',
+    type: 'byzantine',
+    channel: 'akka',
+    behaviour: 'lie',
+    targets: [target],
+    atMs: 0,
+    untilMs: 9000,
+  });
+  const exempting = (member: string) => ({
+    claims: [claim('membership-legality', { exemptions: () => [{ why: 'documented', members: [member], fromMs: 0 }] })],
+  });
+
+  function results(channel: Partial<TestChannel>, faults: readonly PlannedFault[] = []) {
+    const channels = [{ name: 'akka', role: 'membership', claims: [claim('membership-legality')], ...channel }];
+    const line = {
+      kind: 'lifecycle',
+      subject: 'n2',
+      subjectLife: 1,
+      incarnation: 1,
+      status: 'down',
+      made: true,
+    } as const;
+    return new Scenario({ channels, faults })
+      .observe(100, 'n1', 'akka', line)
+      .finish()
+      .check(createMembershipLegalityChecker);
+  }
+
+  it.each<readonly [string, string[], Partial<TestChannel>, PlannedFault[]]>([
+    ['the observer is Byzantine', ['unknown'], {}, [byzantine('n1')]],
+    ['the subject is Byzantine', ['unknown'], {}, [byzantine('n2')]],
+    ['another member is Byzantine', ['illegal-transition'], {}, [byzantine('n3')]],
+    ['the subject is exempt', ['not-applicable'], exempting('n2'), []],
+    ['another member is exempt', ['illegal-transition'], exempting('n3'), []],
+    ['the protocol is not for membership', [], { role: 'map' }, []],
+    ['the protocol makes no claim', [], { claims: [] }, []],
+  ])('if %s: %j', (_, expected, channel, faults) => {
+    expect(results(channel, faults).map(outcomeOf)).toEqual(expected);
+  });
+
+  it('is no evidence for another protocol', () => {
+    expect(results({ name: 'other' })).toMatchObject([
+      { verdict: 'unknown', reason: 'no member reported a lifecycle status' },
+    ]);
   });
 });

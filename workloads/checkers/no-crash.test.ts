@@ -68,3 +68,76 @@ it('counts failed starts and stops', () => {
   ]);
   expect(cluster().finish().amounts(createNoCrashChecker)).toEqual([['failed_starts', 0, 3]]);
 });
+
+it('counts every start', () => {
+  expect(check(crash(planned()).up('n3', 6000))).toEqual({
+    name: 'no-crash',
+    verdict: 'valid',
+    reason: 'no member crashed (4 starts)',
+    judged: 4,
+    violations: 0,
+  });
+});
+
+it('takes an exit after a stop as one at the next start', () => {
+  expect(outcomeOf(check(crash(cluster().member('n3', 3000, 'leave').member('n3', 4000, 'stop'))))).toBe('at-start');
+});
+
+it('is a missed time bound only if hearsay ended every process for a timeout', () => {
+  expect(check(crash(cluster(), 5000, { cause: 'timeout', ...UNEXPECTED })).isLate).toBeUndefined();
+  const mixed = check(crash(cluster(), 5000, { cause: 'timeout' }).member('n2', 6000, 'crash'));
+  expect([mixed.reason, mixed.violations, mixed.isLate]).toEqual(['2 of 3 members crashed', 2, undefined]);
+});
+
+it.each([
+  ['n3', 5000, 'crashed with the new version'],
+  ['n3', 5001, 'crashed'],
+  ['n2', 5000, 'crashed'],
+])('after an upgrade of %s at %i ms, n3 %s', (target, atMs, text) => {
+  const run = cluster({
+    id: 'r',
+    type: 'restart',
+    targets: [target],
+    restart: 'with-state',
+    graceMs: 100,
+    version: 'new',
+    atMs,
+    untilMs: 6000,
+  });
+  expect(check(crash(run, 5000, UNEXPECTED)).witness?.summary).toBe(`n3 ${text} at 5.000 s: unexpected: panic`);
+});
+
+it.each([
+  [3999, ['member']],
+  [4000, ['member', 'process']],
+])('cites only the state of the last second before a crash at 5 s: at %i ms, %j', (atMs, types) => {
+  const run = cluster().add({
+    type: 'process',
+    time: atMs * 1e6,
+    member: 'n3',
+    life: 1,
+    event: 'state',
+    log: ['panic'],
+  });
+  expect(check(crash(run)).witness?.lines).toMatchObject(types.map((type) => ({ type })));
+});
+
+it.each([
+  ['n3', 'join', 5000, 1, 0],
+  ['n3', 'join', 5500, 0, 0],
+  ['n3', 'join', 6000, 1, 0],
+  ['n3', 'leave', 5000, 0, 1],
+  ['n2', 'leave', 5000, 0, 0],
+] as const)(
+  'if n3 is stopped from 5 to 6 s, and %s is refused a %s at %i ms, %i starts and %i stops failed',
+  (member, action, atMs, starts, stops) => {
+    const run = cluster().member('n3', 4000, 'leave').member('n3', 5000, 'stop').up('n3', 6000, 2);
+    run
+      .observe(atMs, member, 'p', { kind: 'refusal', action, error: 'denied' })
+      .observe(100, 'n1', 'p', { kind: 'refusal', action: 'leave', error: 'denied' });
+    expect(run.finish().amounts(createNoCrashChecker)).toEqual([
+      ['failed_starts', starts, 4],
+      ['failed_stops', stops, 1],
+    ]);
+  },
+);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { TestHistory } from '../../harness/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import { createNoResponseChecker } from './no-response.ts';
 
 it.each([
@@ -15,4 +15,24 @@ it.each([
   const results = history.phase(500, 'heal').phase(600, 'final').end(1000).check(createNoResponseChecker);
   expect(results.map(({ verdict }) => verdict)).toEqual(expected);
   for (const { reason } of results) expect(reason).toMatch(/\b5\b.*broadcast/);
+});
+
+it.each([
+  ['nothing else applies', 1, 'answers', 'completed', 'info'],
+  ['one protocol claims the property', 0, 'answered', 'completed', 'info'],
+  ['the run was interrupted', 0, 'answers', 'interrupted', 'info'],
+  ['one operation succeeded and one failed', 0, 'answers', 'completed', 'ok'],
+] as const)('with several timeouts, if %s, there are %i results', (_, count, property, outcome, first) => {
+  const claims = [claim('convergence'), claim(property)];
+  const history = new TestHistory({
+    channels: [
+      { name: 'node', role: 'node', claims },
+      { name: 'other', role: 'node' },
+    ],
+  });
+  const types = [first, first === 'ok' ? 'fail' : 'info', 'info', 'info', 'info', 'info', 'info'] as const;
+  for (const type of types) history.complete(20, history.invoke(10, 'n1', 'echo', 'node', 'echo', null), type);
+  expect(history.phase(500, 'heal').phase(600, 'final').end(1000, outcome).check(createNoResponseChecker)).toHaveLength(
+    count,
+  );
 });

@@ -3,6 +3,7 @@ import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createRefutationChecker } from './refutation.ts';
+import { Scenario } from './scenario.testkit.ts';
 
 const PARTITION: PlannedFault = {
   id: 'p',
@@ -383,4 +384,95 @@ it('is unknown if no member reported a status', () => {
   const test = history([]);
   test.lines.splice(0, test.lines.length, ...test.lines.filter((line) => line.type !== 'observe'));
   expect(check(test)).toMatchObject({ verdict: 'unknown' });
+});
+
+describe('a suspicion at 2 s and its refutation', () => {
+  const SUSPECTED: StatusReport = [2000, 'n2', 'n1', 'suspect', 0];
+  const CLEARED: StatusReport = [2500, 'n2', 'n1', 'alive', 1];
+
+  it('are counted in the reason', () => {
+    expect(check(history([])).reason).toBe('no running member was suspected');
+    expect(check(history([SUSPECTED, CLEARED], [[2400, 'n1', 1]]))).toMatchObject({
+      reason:
+        "suspicions of running members were refuted in time (1 case), and 2 status transitions followed SWIM's rules",
+      details: { statuses: 8, incarnations: { judged: 1 }, provoked: { judged: 1 } },
+    });
+  });
+
+  it.each([
+    [2000, undefined],
+    [2500, undefined],
+    [
+      2501,
+      'n2 listed n1 as alive (life 1, incarnation 1) at 2.500 s, but n1 raised its incarnation that far only at 2.501 s.',
+    ],
+  ])('allow the increase from the suspicion until its first report: at %i ms', (atMs, summary) => {
+    expect(check(history([SUSPECTED, CLEARED], [[atMs, 'n1', 1]])).witness?.summary).toBe(summary);
+  });
+
+  it('do not count an increase in another protocol', () => {
+    const test = history([SUSPECTED, CLEARED]).observe(2400, 'n1', 'other', {
+      kind: 'refute',
+      incarnation: 1,
+      against: 'suspect',
+    });
+    expect(check(test).witness?.summary).toBe(
+      'n2 listed n1 as alive (life 1, incarnation 1) at 2.500 s, but n1 never raised its incarnation that far.',
+    );
+  });
+
+  it.each([
+    ['n2', 'n3'],
+    ['n3', 'n2'],
+  ])('count from the first suspicion, by %s, and not that by %s', (first, second) => {
+    const reports: StatusReport[] = [
+      [2000, first, 'n1', 'suspect', 0],
+      [2450, second, 'n1', 'suspect', 0],
+      CLEARED,
+      [2500, 'n3', 'n1', 'alive', 1],
+    ];
+    expect(check(history(reports, [[2400, 'n1', 1]])).verdict).toBe('valid');
+  });
+
+  it("count the earliest report of an increase, once, and not the member's initial incarnation", () => {
+    const own: StatusReport[] = [
+      [5, 'n1', 'n1', 'alive', 0],
+      [2400, 'n1', 'n1', 'alive', 1],
+    ];
+    const result = check(history([...own, SUSPECTED, CLEARED], [[2600, 'n1', 1]]));
+    expect(result).toMatchObject({ verdict: 'valid', details: { provoked: { judged: 1 } } });
+  });
+
+  it('do not justify an increase to the incarnation that was suspected', () => {
+    const result = check(
+      history(
+        [
+          [2000, 'n2', 'n1', 'suspect', 1],
+          [2500, 'n2', 'n1', 'alive', 2],
+        ],
+        [[2400, 'n1', 1]],
+      ),
+    );
+    expect(result.details?.provoked).toEqual({ judged: 1, violations: 1 });
+  });
+});
+
+it('takes a suspicion at the end of the run as in flight, unlike a member that is marked dead', () => {
+  const endingWith = (status: MemberStatus) => check(history([[2000, 'n2', 'n1', status, 0]], [], [PARTITION]), 11_000);
+  expect(endingWith('suspect').verdict).toBe('valid');
+  expect(endingWith('dead').reason).toBe(
+    'the run ended before the bound expired, with 1 running member still suspected or marked dead',
+  );
+});
+
+it('does not check the incarnation increases of an exempt member', () => {
+  const claims = [claim('refutation', { exemptions: () => [{ why: 'documented', members: ['n1'], fromMs: 0 }] })];
+  const run = new Scenario({
+    channels: [{ name: 'swim', role: 'membership', claims, bounds: { refutationMs: 2000 } }],
+  }).meet();
+  for (const member of ['n1', 'n2'])
+    run.observe(2000, member, 'swim', { kind: 'refute', incarnation: 1, against: 'suspect' });
+  expect(run.finish().check(createRefutationChecker)).toMatchObject([
+    { details: { provoked: { judged: 1, violations: 1 } } },
+  ]);
 });

@@ -175,3 +175,89 @@ describe('generations and order', () => {
     expect(result.details?.order).toMatchObject({ violations: 1 });
   });
 });
+
+it('counts statuses, transitions and corrected false positives', () => {
+  expect(check([]).reason).toBe(
+    'no running member was suspected or marked dead, and none of 0 status transitions reverted to an older generation',
+  );
+  expect(
+    check([
+      [2000, 'n2', 'n1', 'dead'],
+      [3000, 'n2', 'n1', 'alive'],
+    ]),
+  ).toMatchObject({
+    reason:
+      'running members were marked alive again in time (1 case), and none of 2 status transitions reverted to an older generation',
+    details: { statuses: 8 },
+  });
+});
+
+it.each([
+  [5000, undefined],
+  [5001, 'n2 listed n1 as alive (life 1, generation 101) at 5.000 s, but n1 reached that generation only at 5.001 s.'],
+])("compares a generation at 5 s with its owner's first report, at %i ms", (atMs, summary) => {
+  const result = check([
+    [atMs, 'n1', 'n1', 'alive', 101],
+    [6000, 'n1', 'n1', 'alive', 101],
+    [5000, 'n2', 'n1', 'alive', 101],
+  ]);
+  expect(result.witness?.summary).toBe(summary);
+});
+
+it.each<readonly [string, number, StatusReport[]]>([
+  [
+    'a later life after a leave',
+    0,
+    [
+      [5000, 'n2', 'n1', 'left'],
+      [6000, 'n2', 'n1', 'alive', 50, 2],
+    ],
+  ],
+  [
+    'an earlier life',
+    1,
+    [
+      [5000, 'n2', 'n1', 'alive', 100, 2],
+      [6000, 'n2', 'n1', 'alive'],
+    ],
+  ],
+  [
+    'a repeated leave',
+    0,
+    [
+      [5000, 'n2', 'n1', 'left'],
+      [6000, 'n2', 'n1', 'left'],
+    ],
+  ],
+])('%s makes %i illegal transitions', (_, violations, reports) => {
+  expect(check(reports).details?.order).toEqual({ judged: 2, violations });
+});
+
+it.each([
+  ['n1', 5000, 0],
+  ['n1', 5001, 1],
+  ['n3', 5000, 1],
+])(
+  'after an operator step on %s at %i ms, the return of n1 from a leave at 5 s makes %i violations',
+  (target, atMs, violations) => {
+    const faults = [atMs, 8000].map(
+      (startMs): PlannedFault => ({
+        id: `step-${startMs}`,
+        type: 'operator',
+        step: 'force-leave',
+        targets: [target],
+        atMs: startMs,
+        untilMs: 9000,
+      }),
+    );
+    expect(
+      check(
+        [
+          [5000, 'n2', 'n1', 'left'],
+          [5500, 'n2', 'n1', 'alive'],
+        ],
+        { faults },
+      ).details?.order,
+    ).toEqual({ judged: 2, violations });
+  },
+);

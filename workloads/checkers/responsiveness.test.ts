@@ -84,3 +84,69 @@ it.each<readonly [string, RegExp, (run: Processes) => Processes]>([
 ])('tells the service from the adapter if %s', (_, expected, build) => {
   expect(build(new Processes().meet().hang('n3')).results[0]?.witness?.summary).toMatch(expected);
 });
+
+it.each<readonly [string, () => Processes]>([
+  ['2 running members responded at the end', () => new Processes().member('n1', 1000, 'crash')],
+  ['n3 did not respond within 100 s of the last fault or start', () => new Processes().hang('n3').hang('n2', 30_000)],
+  ['n3 did not respond, and the run ended before the bound', () => new Processes().hang('n3', 30_000)],
+  [
+    'n3 did not respond, and may need the members that stayed down',
+    () => new Processes().member('n1', 1, 'crash').member('n2', 1, 'crash').hang('n3'),
+  ],
+  [
+    'n3 did not respond, and the run ended before the bound',
+    () => new Processes({ faults: [loss(1000, 120_000)] }).hang('n3'),
+  ],
+])('gives the reason: %s', (reason, build) => {
+  expect(build().results).toMatchObject([{ reason }]);
+});
+
+it.each([
+  [500, undefined],
+  [501, true],
+])('with a CPU wait of %i ms in a second, a miss may be due to overload: %s', (lateMs, isLate) => {
+  const [result] = new Processes().hang('n3').add({ type: 'lateness', since: 0, time: 1e9, lateMs }).results;
+  expect([result?.verdict, result?.isLate, result?.missing]).toEqual(['invalid', isLate, undefined]);
+});
+
+it('describes a first process that never responded, and one that stopped', () => {
+  const [result] = new Processes()
+    .hang('n3')
+    .add({ type: 'process', time: 2e9, member: 'n4', life: 1, event: 'start' }).results;
+  expect(result?.forms?.map(({ witness }) => [witness.summary.split(' To tell')[0], witness.lines])).toEqual([
+    [
+      'n4 was started at 2.000 s. Its process still ran at 120.000 s, but had never responded.',
+      [{ type: 'process', time: 2e9, member: 'n4', life: 1, event: 'start' }],
+    ],
+    [
+      'n3 stopped responding at 5.000 s. Its process still ran at 120.000 s, and had not recovered.',
+      [{ type: 'process', time: 5e9, member: 'n3', life: 1, event: 'unresponsive' }],
+    ],
+  ]);
+});
+
+it.each<readonly [string, RegExp, (run: Processes) => Processes]>([
+  ['no peer has an entry', /recovered\. To tell the adapter/, (run) => run],
+  [
+    'one peer marks it at the final reads, and the other has no entry',
+    /\. n1 did not hear from it/,
+    (run) => run.mark(120_000, 'n1', 'n3', 'dead'),
+  ],
+  [
+    'a peer marks it only after them',
+    /recovered\. To tell the adapter/,
+    (run) => run.mark(120_001, 'n1', 'n3', 'dead'),
+  ],
+  [
+    'only a silent peer lists it as alive',
+    /\. n1 did not hear from it/,
+    (run) => run.mark(6000, 'n1', 'n3', 'dead').mark(6000, 'n2', 'n3', 'alive').hang('n2', 7000),
+  ],
+  [
+    'it has no open port, but all peers are silent',
+    /recovered\. To tell the adapter/,
+    (run) => run.ports('n3', []).hang('n1', 7000).hang('n2', 7000),
+  ],
+])('uses only the views of responding peers if %s', (_, expected, build) => {
+  expect(build(new Processes().hang('n3')).results[0]?.witness?.summary).toMatch(expected);
+});

@@ -3,7 +3,7 @@ import { claim, MEMBERS, TestHistory, type TestOptions } from '../../harness/fac
 import type { MessageCount } from '../../harness/model/history.ts';
 import type { ResourceUsage } from '../../harness/model/idle.ts';
 import { whyPartlyChecked } from '../../harness/model/verdict-display.ts';
-import { createReturnToIdleChecker } from './return-to-idle.ts';
+import { createReturnToIdleChecker, idleViolation } from './return-to-idle.ts';
 
 const channel = { name: 'gossip', role: 'dissemination' };
 const idle = { timeoutMs: 20_000, baseline: { fromMs: 1000, untilMs: 5000, isQuiet: true, retentionMs: 0 } } as const;
@@ -147,5 +147,113 @@ describe('goroutines', () => {
     };
     expect(verdictOf(holdAll('value'))).toBe('valid');
     expect(verdictOf(holdAll(''))).toBe('invalid');
+  });
+});
+
+describe('the result', () => {
+  const resultOf = (history: TestHistory) => history.check(createReturnToIdleChecker)[0];
+  const TRAFFIC = 'the traffic of 1 protocol returned to idle';
+  const PROCESS =
+    'the goroutines, descriptors and heap of 1 process returned to idle; no goroutine of 1 process was stuck on a lock';
+
+  it('names only what was checked', () => {
+    expect(resultOf(historyOf(() => IDLE))).toMatchObject({
+      name: 'return-to-idle',
+      verdict: 'valid',
+      reason: TRAFFIC,
+      judged: 1,
+      violations: 0,
+    });
+  });
+
+  it.each([
+    [2, {}],
+    [5, { 'main.serve': 3 }],
+  ])('has the growth of a process from 2 goroutines to %i', (workers, goroutines) => {
+    const result = resultOf(
+      report(
+        historyOf(() => IDLE),
+        33,
+        workers,
+        { heapBytes: 1.5e6, descriptors: { sockets: 4 } },
+      ),
+    );
+    expect(result).toMatchObject({ verdict: 'valid', judged: 3, reason: `${TRAFFIC}; ${PROCESS}` });
+    const n1 = { goroutines, descriptors: { sockets: 4 }, heapBytes: 5e5, clients: 0, allocations: {} };
+    expect(result?.details).toEqual({ levels: { data: '0/0', members: { n1 } } });
+  });
+
+  it('of a leak counts all checks, and has the causes and the levels', () => {
+    expect(
+      resultOf(
+        report(
+          historyOf(() => IDLE),
+          33,
+          30,
+        ),
+      ),
+    ).toMatchObject({
+      reason: 'goroutines did not return to idle',
+      judged: 3,
+      violations: 1,
+      details: { causes: ['main.serve'], levels: { members: { n1: { goroutines: { 'main.serve': 28 } } } } },
+    });
+  });
+
+  it('is undecided while one level may still fall', () => {
+    expect(
+      resultOf(
+        report(
+          historyOf(() => BUSY, {}, 20),
+          20,
+          2,
+        ),
+      ),
+    ).toMatchObject({
+      verdict: 'not-applicable',
+      judged: 2,
+      reason: `${PROCESS}; the run ended before all levels had to be back`,
+    });
+  });
+
+  it('counts the protocols whose traffic was not checked', () => {
+    const channels = [channel, { ...channel, name: 'quiet' }, { ...channel, name: 'silent' }];
+    expect(resultOf(historyOf(() => BUSY, { channels }).member('n3', 9000, 'crash'))).toMatchObject({
+      verdict: 'valid',
+      judged: 2,
+      reason: expect.stringMatching(
+        /^the traffic of 2 protocols returned to idle; the traffic of 1 protocol was not checked: /,
+      ),
+      details: { unjudged: 1 },
+    });
+  });
+});
+
+describe('idleViolation', () => {
+  const excess = (resource: 'traffic' | 'deadlock', cause?: string) => ({
+    resource,
+    cause,
+    summary: `${resource} in ${cause}`,
+    evidence: cause ?? null,
+  });
+
+  it('groups excesses by resource, and counts each as checked', () => {
+    const locks = { summary: 'deadlock in b', lines: ['b', 'a'] };
+    expect(idleViolation([excess('deadlock', 'b'), excess('traffic'), excess('deadlock', 'a')], 2)).toMatchObject({
+      reason: 'locks and traffic did not return to idle',
+      judged: 3,
+      violations: 3,
+      witness: locks,
+      forms: [
+        { form: 'deadlock', count: 2 },
+        { form: 'traffic', count: 1 },
+      ],
+      details: { causes: ['a', 'b'] },
+    });
+  });
+
+  it('is a missed time bound only if nothing but traffic stayed high', () => {
+    expect(idleViolation([excess('traffic')], 2).isLate).toBe(true);
+    expect(idleViolation([excess('traffic'), excess('deadlock')], 2).isLate).toBeUndefined();
   });
 });

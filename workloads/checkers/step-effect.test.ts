@@ -55,3 +55,43 @@ test.each<[string, Attempt[], string]>([
 ])('a step that %s did not take place', (_, attempts, problem) => {
   expect(problemOf(...attempts)).toBe(problem);
 });
+
+test('counts the targets on which a step took place', () => {
+  const fault: OperatorFault = {
+    id: 'f',
+    type: 'operator',
+    step: 's',
+    targets: ['n1', 'n2', 'n3'],
+    atMs: 0,
+    untilMs: 900,
+  };
+  const results = ['n1', 'n3'].map((subject) => ({ fault: 'f', subject }));
+  expect(stepEffectOf(fault, [fault], results)).toEqual({
+    affected: 2,
+    problem: 'on n2: no result was reported before the run ended',
+  });
+});
+
+test.each<[string, Attempt[], string | undefined]>([
+  ['repeats one of two attempts', [[{ n2: UNREACHABLE }], [{ n1: DONE }], [{ n1: REJECTED }, LATER]], undefined],
+  [
+    'lost to one target of one of two attempts',
+    [[{ n4: UNREACHABLE }], [{ n1: DONE, n3: UNREACHABLE }], [{ n2: ACCEPTED }]],
+    undefined,
+  ],
+  [
+    'raced an attempt that also failed on its target',
+    [[{ n1: DONE, n2: ACCEPTED }], [{ n2: ACCEPTED }]],
+    'nothing happened',
+  ],
+  [
+    'repeats an attempt, both without a group',
+    [
+      [{ n1: DONE }, { group: undefined }],
+      [{ n1: REJECTED }, { group: undefined }],
+    ],
+    'no',
+  ],
+])('finds the problem of a step that %s', (_, attempts, problem) => {
+  expect(problemOf(...attempts)).toBe(problem);
+});

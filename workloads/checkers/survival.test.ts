@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import type { TestChannel, TestOptions } from '../../harness/facts/history.testkit.ts';
 import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import { formatExitReason } from '../../harness/model/exit-reason.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createAccuracyChecker } from './accuracy.ts';
 import { createNoCrashChecker } from './no-crash.ts';
+import { loss, Scenario } from './scenario.testkit.ts';
 import { createSurvivalChecker } from './survival.ts';
 
 const KILL: PlannedFault = { id: 'k', type: 'kill', targets: ['n5'], restart: 'never', atMs: 1000, untilMs: 9000 };
@@ -142,5 +144,119 @@ describe('survival', () => {
     evict(history, 'n3');
     history.phase(10_000, 'heal').phase(11_000, 'final').end(12_000);
     expect(history.property(createAccuracyChecker, 'accuracy')).toMatchObject({ verdict });
+  });
+});
+
+describe('an eviction', () => {
+  const cluster = (
+    faults: readonly PlannedFault[] = [],
+    channel: Partial<TestChannel> = {},
+    options: Partial<TestOptions> = {},
+  ) => new Scenario({ channels: [{ ...CHANNELS[0], ...channel }], members: MEMBERS, faults, ...options });
+  const isolation = (untilMs: number): PlannedFault => ({ ...partitionOf(['n1'], MEMBERS.slice(1)), untilMs });
+
+  function evicting(history: Scenario, atMs = 5000, ...members: string[]) {
+    for (const member of ['n1', ...members]) evict(history, member, atMs);
+    return history.finish().property(createSurvivalChecker, 'survival');
+  }
+
+  it('of connected members is a missed time bound, classified by member', () => {
+    expect(evicting(cluster().member('n2', 100, 'pause').member('n2', 200, 'resume'), 5000, 'n2')).toMatchObject({
+      judged: 5,
+      isLate: true,
+      reason: 'the cluster shut down 2 running members that could reach a majority',
+      forms: [
+        { form: 'bystander', count: 1 },
+        { form: 'fault-target', count: 1 },
+      ],
+    });
+  });
+
+  it('of exactly half of the members is allowed', () => {
+    const history = cluster([partitionOf(['n1', 'n2'], ['n3', 'n4'])], {}, { members: MEMBERS.slice(0, 4) });
+    expect(evicting(history, 5000, 'n2')).toMatchObject({
+      verdict: 'valid',
+      reason: 'the cluster shut down only members that were not fully connected to a majority: n1, n2',
+    });
+  });
+
+  it('is neither another crash nor a stop', () => {
+    const reason = formatExitReason({ cause: 'downed', detail: 'down' });
+    const history = cluster().member('n1', 5000, 'crash').event(5000, 'n2', 'stop', { reason }).finish();
+    expect(history.property(createSurvivalChecker, 'survival').reason).toBe(
+      'the cluster shut down none of its members',
+    );
+  });
+
+  it('is not checked without a claim', () => {
+    expect(cluster([], { claims: [] }).finish().check(createSurvivalChecker)).toEqual([]);
+  });
+
+  it.each([
+    [2999, 'invalid'],
+    [3000, 'valid'],
+  ])('at 5 s, with a bound of 2 s and a partition until %i ms, is %s', (untilMs, verdict) => {
+    expect(evicting(cluster([isolation(untilMs)])).verdict).toBe(verdict);
+  });
+
+  it('is not excused by the time before all members had started', () => {
+    const members = MEMBERS.map((name) => ({ name, startAtMs: 0 }));
+    const history = new Scenario({ channels: CHANNELS, members: ['n1', 'n2'] }, { members });
+    expect(evicting(history.up('n3', 500).up('n4', 500).up('n5', 500), 1000).verdict).toBe('invalid');
+  });
+
+  /** The cluster can have recovered from the partition at 4 s. */
+  const healed = () => cluster([isolation(2000)], { bounds: { refutationMs: 60_000, detectionMs: 2000 } });
+  const suspected = (fromMs: number, subject = 'n1') => healed().meet().mark(fromMs, 'n2', subject, 'suspect');
+
+  it.each<readonly [string, number, string, () => Scenario]>([
+    ['nobody is suspected', 4000, 'valid', () => healed().meet()],
+    ['nobody is suspected', 4001, 'invalid', () => healed().meet()],
+    ['no member reports a status', 6000, 'valid', healed],
+    [
+      'there is no detection bound',
+      6000,
+      'valid',
+      () => cluster([isolation(2000)], { bounds: { refutationMs: 60_000 } }).meet(),
+    ],
+    ['a suspicion begins at the recovery', 6000, 'valid', () => suspected(4000)],
+    ['a suspicion begins after it', 6000, 'invalid', () => suspected(4001)],
+    ['a suspicion ends at the recovery', 6000, 'invalid', () => suspected(1500).mark(4000, 'n2', 'n1', 'alive')],
+    ['a suspicion ends after it', 6000, 'valid', () => suspected(1500).mark(4001, 'n2', 'n1', 'alive')],
+    ['one of two suspicions is open', 6000, 'valid', () => suspected(1500).mark(5000, 'n3', 'n1', 'suspect')],
+    ['the suspected member has crashed', 6000, 'invalid', () => suspected(1500, 'n5').member('n5', 500, 'crash')],
+  ])('after a healed partition, if %s, at %i ms is %s', (_, atMs, verdict, build) => {
+    expect(evicting(build(), atMs).verdict).toBe(verdict);
+  });
+
+  it.each([
+    [5000, 4],
+    [5001, 3],
+    [5999, 3],
+    [6000, 4],
+  ])(
+    'at 6 s belongs to a decision at 5 s unless a fault began between them: at %i ms, %i violations',
+    (atMs, violations) => {
+      const history = cluster([loss(atMs, 9000, 0.001)]);
+      evict(history, 'n4', 6000);
+      expect(evicting(history, 5000, 'n2', 'n3').violations).toBe(violations);
+    },
+  );
+
+  it('counts only for members that are not exempt', () => {
+    const claims = [claim('survival', { exemptions: () => [{ why: 'documented', members: ['n1'], fromMs: 0 }] })];
+    expect(evicting(cluster([], { claims }), 5000, 'n2')).toMatchObject({
+      verdict: 'invalid',
+      violations: 1,
+      witness: { lines: [{ member: 'n2' }] },
+    });
+  });
+
+  it('with a documented reason is exempt from its decision on, if any fault preceded it', () => {
+    const claims = [claim('survival', { except: { said: /DownReachable/, why: 'documented' } })];
+    expect(evicting(cluster([loss(1000, 2000, 0.001), loss(7000, 8000)], { claims }))).toMatchObject({
+      verdict: 'not-applicable',
+      beyondClaims: 'documented; exempt: n1 from 5.0 s to 5.0 s',
+    });
   });
 });

@@ -50,3 +50,18 @@ it('ignores a behaviour that is known to have affected nothing', () => {
   expect(why({ b: [9, 2] })).toContain('affected 2 messages');
   expect(why({}, 50)).toBeDefined();
 });
+
+it('applies the lowest tolerance of several behaviours, and adds up their effects', () => {
+  const tolerates = [1, 2].map((f) => ({
+    behaviours: [`b${f}`],
+    byzantineMembers: () => f,
+    properties: ['convergence'],
+    statement: 'tolerated',
+  }));
+  const faults = [attack('b1', 'n1'), { ...attack('b2', 'n2'), id: 'c' }];
+  const context = new Scenario({ channels: [{ name: 'swim', role: 'membership', tolerates }], faults }).context();
+  const effects: EffectCounts = { b: [9, 2], c: [9, 3] };
+  expect(
+    context.channels.map((channel) => whyToleranceExceeded({ ...context, facts: { effects } }, channel, 'convergence')),
+  ).toEqual(['2 Byzantine members on swim (n1, n2: b1, b2) affected 5 messages; the claim tolerates at most f = 1']);
+});

@@ -19,3 +19,19 @@ describe('firstDifference', () => {
     expect(firstDifference(undefined, {})).toBeUndefined();
   });
 });
+
+it.each<[string, Data, Data, string, string, string]>([
+  ['skips equal keys', { a: 1, b: 2 }, { a: 1, c: 2, b: 2 }, 'c', 'nothing', '2'],
+  ['descends two levels into records', { a: { b: { c: 1 } } }, { a: { b: { c: 2 } } }, 'a.b', '{"c":1}', '{"c":2}'],
+  ['descends two levels into lists', [[[1]]], [[[2]]], '[0][0]', '[1]', '[2]'],
+  ['descends into a pair that is no entry', [1, 2], [1, 3], '[1]', '2', '3'],
+  ['descends if only one side is an entry', ['v1', 'x'], ['v1', 'x', 'y'], '[2]', 'nothing', '"y"'],
+  ['does not compare a list with a record', [1], { 0: 2 }, 'view', '[1]', '{"0":2}'],
+  ['does not compare a record with a list', { 0: 2 }, [1], 'view', '{"0":2}', '[1]'],
+])('the first difference %s', (_, left, right, path, leftText, rightText) => {
+  expect(firstDifference(left, right)).toEqual({ path, left: leftText, right: rightText });
+});
+
+it('there is no difference from a missing view', () => {
+  expect(firstDifference({}, undefined)).toBeUndefined();
+});

@@ -35,3 +35,21 @@ it.each([
     expect(describeClockSetBack(planOf(skewMs), crash) !== '').toBe(expected);
   },
 );
+
+it('cites the largest of several skews', () => {
+  const faults = [...planOf(3000).faults, ...planOf(5000).faults, ...planOf(1000, ['n1']).faults];
+  const plan = { ...planOf(0), faults };
+  expect(describeWallClockErrors(plan, 0, 9e9)).toBe(
+    ' The wall clocks of n1, n2 were skewed by up to 5 s; the guarantee covers that.',
+  );
+  const crash = { member: 'n2', life: 1, at: 5e9, since: 5e9, until: Infinity };
+  expect(describeClockSetBack(plan, crash)).toBe(', after its wall clock had been 5 s ahead and was corrected');
+});
+
+it('takes the step back after a drift from its duration', () => {
+  const drift = { id: 'd', type: 'clock-drift', targets: ['n2'], factor: 1.5, atMs: 2000, untilMs: 6000 } as const;
+  const crash = { member: 'n2', life: 1, at: 7e9, since: 7e9, until: Infinity };
+  expect(describeClockSetBack({ ...planOf(0), faults: [drift] }, crash)).toBe(
+    ', after its wall clock had been 2 s ahead and was corrected',
+  );
+});
