@@ -35,3 +35,33 @@ it.each<readonly [string, boolean, KeyOperation[]]>([
     ) === undefined,
   ).toBe(isAtomic);
 });
+
+it.each<readonly [string, KeyOperation[], number[] | undefined]>([
+  ['no compare-and-set', [write('a', 2, 3), read('a', 0, 1)], undefined],
+  ['a value that nobody wrote', [write('a', 0, 1), cas('x', 'b', 2, 3)], [1]],
+  ['rivals', [write('a', 0, 1), cas('a', 'b', 2, 3), cas('a', 'c', 4, 5)], [1, 2]],
+  ['a chain that is listed backwards', [cas('b', 'c', 4, 5), cas('a', 'b', 2, 3), write('a', 0, 1)], undefined],
+  ['a read before its compare-and-set', [write('a', 0, 1), cas('a', 'b', 4, 5), read('b', 2, 3)], [1, 2, 1]],
+  [
+    'two reads that start together',
+    [write('a', 0, 1), cas('a', 'b', 2, 3), read('a', 4, 5), read('a', 4, 6)],
+    [1, 1, 2],
+  ],
+  [
+    'a write after a read that shows the start of the chain',
+    [write('a', 0, 9), cas('a', 'b', 5, 6), read('a', 1, 2), read('a', 0, 2), write('x', 3, 4)],
+    [1, 2, 1, 4, 4],
+  ],
+  [
+    'only plain writes that interleave',
+    [write('a', 0, 1), read('a', 4, 5), write('x', 2, 3), write('y', 6, 7), cas('y', 'z', 8, 9)],
+    undefined,
+  ],
+])('with %s, cites the operations that no order explains', (_, all, expected) => {
+  const writes = new Map(all.filter(({ f }) => f === 'write').map((one) => [one.value, one]));
+  const found = findNonAtomicCas(
+    writes,
+    all.filter(({ f }) => f === 'read'),
+  );
+  expect(found?.map((one) => all.indexOf(one))).toEqual(expected);
+});

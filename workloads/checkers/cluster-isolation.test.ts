@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { claim } from '../../harness/facts/history.testkit.ts';
+import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { ForeignLine } from '../../harness/model/history.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createClusterIsolationChecker } from './cluster-isolation.ts';
@@ -57,6 +57,29 @@ it('counts the members that merged, whatever the claim says, and cites the first
       witness: {
         summary: 'f1, of another cluster, started at the freed address 10.0.0.3 at 2.000 s. n1 listed f1 at 3.000 s.',
       },
+    },
+  ]);
+});
+
+it('adds up the last counts of all foreign members', () => {
+  expect(check([UP, view(1), view(3), { ...view(4), member: 'f2' }])).toMatchObject([
+    { judged: 7, reason: 'the clusters stayed apart; 7 messages reached f1, f2' },
+  ]);
+});
+
+it('cites the earliest listing even if its line comes late, and needs no claim', () => {
+  const run = new TestHistory({ channels: [{ name: 'p', role: 'membership' }], faults: [REPLACE] });
+  run
+    .add(view(5))
+    .add(lists(4e9, 'n1', 'f1'))
+    .add(lists(3e9, 'n2', 'f1'))
+    .add(lists(5e9, 'n3', 'f1'));
+  expect(run.check(createClusterIsolationChecker)).toMatchObject([
+    {
+      judged: 5,
+      reason: 'two clusters merged: 3 members listed a member of the other',
+      witness: { summary: 'n2 listed f1 at 3.000 s.', lines: [{ member: 'n2' }] },
+      forms: [{ form: 'merged', count: 3 }],
     },
   ]);
 });

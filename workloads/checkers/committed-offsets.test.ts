@@ -39,3 +39,30 @@ it.each<readonly [string, number, ClientOperation[]]>([
   findOffsetRegressions(operations, violations);
   expect(violations.count).toBe(expected);
 });
+
+const SECOND = 1e9;
+
+it.each<readonly [string, string | undefined, ClientOperation[]]>([
+  [
+    'the first commit of the highest offset',
+    'n1 reported at 9.000 s that 3 is the committed offset of log k, but 5 was committed by 2.000 s.',
+    [commit(2 * SECOND, 5), commit(4 * SECOND, 5), list(9 * SECOND, 3)],
+  ],
+  [
+    'a missing offset',
+    'n1 reported at 9.000 s that none is the committed offset of log k, but 5 was committed by 2.000 s.',
+    [commit(2 * SECOND, 5), list(9 * SECOND)],
+  ],
+  ["nothing for another node's commit", undefined, [commit(0, 5, 'ok', 'n2'), list(2, 4)]],
+  [
+    'nothing for an indeterminate response',
+    undefined,
+    [commit(0, 5), operation('list-committed', 2, null, 'info', 'n1')],
+  ],
+  ['nothing for another operation', undefined, [commit(0, 5), operation('poll', 2, null, 'ok', 'n1')]],
+  ['nothing after a commit of a lower offset', undefined, [commit(0, 5), commit(2, 4), list(4, 4)]],
+])('cites %s', (_, summary, operations) => {
+  const violations = new Violations();
+  findOffsetRegressions(operations, violations);
+  expect(violations.witness?.summary).toBe(summary);
+});

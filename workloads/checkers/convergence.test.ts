@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { claim, MEMBERS, TestHistory, type TestOptions } from '../../harness/facts/history.testkit.ts';
-import type { Data } from '../../impl/protocol.ts';
+import type { Plan } from '../../harness/model/plan.ts';
+import type { Bounds, Data } from '../../impl/protocol.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import { linksBetween } from '../../nemesis/targets.ts';
 import { createConvergenceChecker } from './convergence.ts';
+import { loss, outcomeOf, Scenario } from './scenario.testkit.ts';
 
 type Digests = readonly [string, string, string];
 
@@ -246,5 +250,333 @@ describe('convergence checker', () => {
         "At 12.001 s all views were equal but wrong; on n1: n3/2 down but listed.",
       ]
     `);
+  });
+});
+
+interface Setup extends Partial<TestOptions> {
+  readonly role?: string;
+  readonly bounds?: Bounds;
+  readonly exempt?: readonly string[];
+  readonly exemptUntilMs?: number;
+  readonly plan?: Partial<Plan>;
+}
+
+/** By default a membership protocol with a bound of 1 s. The heal is at 10 s, and the final reads are at 12 s. */
+class Views extends Scenario {
+  #round = 0;
+
+  constructor({
+    role = 'membership',
+    bounds = { convergenceMs: 1000 },
+    exempt = [],
+    exemptUntilMs,
+    plan,
+    ...options
+  }: Setup = {}) {
+    const exemptions = () => [{ why: 'documented', members: exempt, fromMs: 0, untilMs: exemptUntilMs }];
+    const claims = [claim('convergence', { exemptions })];
+    super({ ...options, channels: [{ name: 'c', role, converges: true, claims, bounds }] }, plan);
+  }
+
+  write(atMs: number): this {
+    this.invoke(atMs, 'n1', 'register', 'c', 'write', { key: 'k', value: 'x' });
+    return this;
+  }
+
+  /** One view for each member, in order. A string is only a digest, and null is no response. */
+  poll(atMs: number, ...views: readonly Data[]): this {
+    this.#round++;
+    for (const [index, view] of views.entries()) {
+      if (view === null) continue;
+      const full = typeof view === 'string' ? undefined : view;
+      this.view(atMs, `n${index + 1}`, this.#round, 'c', typeof view === 'string' ? view : JSON.stringify(view), full);
+    }
+    return this;
+  }
+
+  results(...views: readonly Data[]) {
+    return this.poll(12_000, ...views)
+      .finish(12_000)
+      .check(createConvergenceChecker);
+  }
+
+  result(...views: readonly Data[]) {
+    return this.results(...views)[0];
+  }
+}
+
+const alive = (...members: string[]) => ({ alive: members, suspect: [] });
+const ALL = alive(...MEMBERS);
+const WITHOUT_N3 = alive('n1', 'n2');
+const DATA = { k: 'x' };
+const SLOW = { convergenceMs: 60_000 };
+const mapWrittenAt = (atMs: number, setup: Setup = {}) => new Views({ role: 'map', ...setup }).write(atMs);
+
+describe('the convergence bound', () => {
+  it('is reported with the time of the first equal poll', () => {
+    expect(
+      mapWrittenAt(10_000).poll(11_000, 'a', 'a', 'b').poll(11_500, 'a', 'a', 'a').result(DATA, DATA, DATA),
+    ).toEqual({
+      name: 'convergence',
+      channel: 'c',
+      verdict: 'valid',
+      reason: 'all 3 views equal 1.5 s after the heal; bound: 1 s',
+      judged: 3,
+      violations: 0,
+      details: { members: 3, convergenceMs: 1500, lastUnequalMs: 1000, boundMs: 1000, deadlineMs: 5000, polls: 3 },
+    });
+  });
+
+  it.each([
+    [10_000, 11_001, '1 s after the heal'],
+    [10_200, 11_500, '1.5 s after the heal'],
+    [4000, 11_500, '7.5 s after the last fault or write'],
+  ])('after a write at %i ms is missed by views that differ at %i ms', (writeMs, pollMs, when) => {
+    const summary = `n1 and n3 had different data at ${(pollMs / 1000).toFixed(3)} s; their digests differ; full views were not read at that time.`;
+    const line = { type: 'view', channel: 'c', round: 1, time: pollMs * 1e6 };
+    const witness = {
+      summary,
+      lines: [
+        { ...line, member: 'n1', digest: 'a' },
+        { ...line, member: 'n3', digest: 'b' },
+      ],
+    };
+    const result = mapWrittenAt(writeMs).poll(pollMs, 'a', 'a', 'b').result(DATA, DATA, DATA);
+    expect(result).toMatchObject({
+      verdict: 'invalid',
+      reason: `data still differed ${when}; bound: 1 s`,
+      details: { isData: true },
+    });
+    expect([result?.witness, result?.forms, result?.missing]).toEqual([
+      witness,
+      [{ form: 'late', count: 1, witness }],
+      undefined,
+    ]);
+  });
+
+  it.each([
+    [11_000, 'unknown'],
+    [10_999, 'invalid'],
+  ])('restarts when an exemption ends at %i ms: %s', (exemptUntilMs, verdict) => {
+    expect(mapWrittenAt(4000, { exempt: ['n2'], exemptUntilMs }).result('a', 'a', 'b')?.verdict).toBe(verdict);
+  });
+
+  it('cannot be missed if there is none', () => {
+    expect(mapWrittenAt(4000, { bounds: {} }).result('a', 'a', 'b')).toMatchObject({
+      verdict: 'unknown',
+      reason: 'data still differed when the run ended, 2 s after the heal; no known bound',
+      details: { boundMs: null, convergenceMs: null },
+    });
+  });
+
+  it('is reported with the assistance that the protocol had', () => {
+    const run = new Views().poll(12_000, ALL, ALL, ALL).finish(12_000);
+    const results = run.check((context) =>
+      createConvergenceChecker({
+        ...context,
+        channels: context.channels.map((channel) => ({ ...channel, assistance: 'rejoins' })),
+      }),
+    );
+    expect(results).toMatchObject([{ details: { assistance: 'rejoins' } }]);
+  });
+});
+
+describe('the evidence for convergence', () => {
+  const byzantine: PlannedFault = {
+    id: 'b',
+    type: 'byzantine',
+    targets: ['n3'],
+    channel: 'c',
+    behaviour: 'x',
+    atMs: 0,
+    untilMs: 9000,
+  };
+  const alsoN2: PlannedFault = { ...byzantine, targets: ['n2', 'n3'] };
+  const crashed = (setup: Setup, ...members: string[]) =>
+    members.reduce((run, member) => run.member(member, 500, 'crash'), new Views(setup));
+  const ONE = 'only one correct member was up at the end';
+  const HELD = 'all 2 views equal and correct at the end; bound: 1 s';
+
+  it.each<[reason: string, verdict: string, build: () => Views, views: Data[], isOpen?: true]>([
+    [
+      'the plan has one member, so there is no other view to compare',
+      'not-applicable',
+      () => new Views({ members: ['n1'] }),
+      [alive('n1')],
+    ],
+    [HELD, 'valid', () => new Views({ members: ['n1', 'n2'] }), [WITHOUT_N3, WITHOUT_N3]],
+    ['no correct member was up at the end', 'unknown', () => crashed({}, ...MEMBERS), []],
+    [ONE, 'unknown', () => crashed({ conditions: { livesLost: ['n2', 'n3'] } }, 'n2', 'n3'), []],
+    [ONE, 'not-applicable', () => new Views({ faults: [alsoN2] }), [], true],
+    [ONE, 'unknown', () => crashed({ faults: [byzantine] }, 'n2'), []],
+    ['n3 crashed', 'unknown', () => crashed({}, 'n3'), [WITHOUT_N3, WITHOUT_N3]],
+    ['no final view from n3', 'unknown', () => new Views().poll(11_000, 'a', 'a', 'a'), [WITHOUT_N3, WITHOUT_N3, null]],
+    ['no view was read in full, so their correctness is unknown', 'unknown', () => new Views(), ['a', 'a', 'a']],
+    [
+      'the plan has no writes for this protocol',
+      'not-applicable',
+      () => new Views({ role: 'dissemination' }),
+      [DATA, DATA, DATA],
+    ],
+    [
+      'members expose no data in this workload',
+      'not-applicable',
+      () => new Views({ role: 'dissemination' }).write(100),
+      [{}, {}, {}],
+    ],
+    [
+      'all 3 views equal 2 s after the heal; bound: 1 s',
+      'valid',
+      () => new Views({ role: 'consensus' }),
+      [DATA, DATA, DATA],
+    ],
+    [
+      'data still differed when the run ended, 2 s after the heal; bound: 60 s',
+      'unknown',
+      () => new Views({ role: 'dissemination', bounds: SLOW }).write(100),
+      [{}, {}, DATA],
+    ],
+    [
+      'all views were equal but wrong (n3 up but not listed) when the run ended, 2 s after the heal; bound: 60 s',
+      'unknown',
+      () => new Views({ bounds: SLOW }),
+      [WITHOUT_N3, WITHOUT_N3, WITHOUT_N3],
+    ],
+  ])('%s: %s', (reason, verdict, build, views, isOpen) => {
+    const result = build().result(...views);
+    expect([result?.verdict, result?.reason, result?.isOpen, result?.details?.isData]).toEqual([
+      verdict,
+      reason,
+      isOpen,
+      undefined,
+    ]);
+  });
+
+  it('does not compare the data of a map with the running members', () => {
+    expect(mapWrittenAt(100).result(WITHOUT_N3, WITHOUT_N3, WITHOUT_N3)?.verdict).toBe('valid');
+  });
+
+  it('includes the slowest recovery from a partition', () => {
+    const cuts = linksBetween(['n1', 'n2'], ['n3']);
+    const run = new Views({ faults: [{ id: 'p', type: 'partition', shape: 'one', cuts, atMs: 2000, untilMs: 4000 }] });
+    run.meet().mark(3000, 'n1', 'n3', 'dead').mark(5500, 'n1', 'n3', 'alive');
+    expect(run.result(ALL, ALL, ALL)?.reason).toBe(
+      'all 3 views equal and correct at the end, partition recovery max 1.5 s; bound: 1 s',
+    );
+  });
+});
+
+describe('with an exempt member', () => {
+  const run = () => new Views({ exempt: ['n3'] });
+
+  it('views may differ in its entry, and it may have crashed', () => {
+    expect(run().member('n3', 500, 'crash').result(ALL, WITHOUT_N3)).toMatchObject({
+      verdict: 'valid',
+      judged: 2,
+      details: { convergenceMs: 2000 },
+    });
+  });
+
+  it('each of the other views is compared with the running members', () => {
+    expect(run().result(ALL, alive('n2'), ALL)).toMatchObject({
+      verdict: 'invalid',
+      reason: expect.stringContaining(
+        'a view was wrong (n1 up but not listed) 12 s after the last fault or write; bound: 1 s',
+      ),
+      forms: [{ form: 'missing-bystander', count: 1 }],
+    });
+  });
+
+  it('views that differ only in its entry have not diverged', () => {
+    expect(outcomeOf(run().result(alive('n1', 'n3'), alive('n1'), ALL))).toBe('missing-bystander');
+    expect(outcomeOf(run().result(alive('n1', 'n2', 'n3', 'n4'), alive('n1', 'n2', 'n4'), ALL))).toBe(
+      'departed-member',
+    );
+  });
+
+  it('nothing is checked unless all other views were read in full', () => {
+    expect(run().results(ALL, 'b', ALL)).toMatchObject([{ verdict: 'not-applicable' }]);
+  });
+
+  it('the data of the others must still be equal', () => {
+    expect(outcomeOf(mapWrittenAt(100, { exempt: ['n3'] }).result(DATA, {}, DATA))).toBe('diverged');
+  });
+});
+
+describe('the forms of wrong membership views', () => {
+  const paused = () => new Views().member('n3', 500, 'pause').member('n3', 600, 'resume');
+  const suspecting = { alive: ['n1', 'n2'], suspect: ['n3'] };
+
+  it.each<readonly [string, Record<string, number>, () => Views, Data[]]>([
+    ['a bystander is missing', { 'missing-bystander': 2 }, () => new Views(), [WITHOUT_N3, WITHOUT_N3, ALL]],
+    ['the target of a fault is missing', { 'missing-member': 2 }, paused, [WITHOUT_N3, WITHOUT_N3, ALL]],
+    ['a running member is suspected', { 'suspected-member': 1 }, () => new Views(), [ALL, suspecting, ALL]],
+    [
+      'a crashed member is suspected',
+      { 'departed-member': 2 },
+      () => new Views().member('n3', 500, 'crash'),
+      [suspecting, suspecting],
+    ],
+    ['they differ otherwise', { diverged: 1 }, () => new Views(), [ALL, ALL, { ...ALL, leader: 'n3' }]],
+    ['they are right too late', { late: 1 }, () => new Views().poll(11_000, 'a', 'a', 'b'), [ALL, ALL, ALL]],
+    [
+      'they differ within the bound, and end wrong',
+      { 'missing-bystander': 3 },
+      () => new Views({ faults: [loss(9000, 10_000)] }).poll(10_500, 'a', 'a', 'b'),
+      [WITHOUT_N3, WITHOUT_N3, WITHOUT_N3],
+    ],
+  ])('if %s: %j', (_, expected, build, views) => {
+    const forms = build().result(...views)?.forms ?? [];
+    expect(Object.fromEntries(forms.map(({ form, count }) => [form, count]))).toEqual(expected);
+  });
+
+  it('include a wrong address', () => {
+    const run = new Views();
+    const entry = { kind: 'entry', id: 'two', subject: 'n2', status: 'alive' } as const;
+    run.observe(100, 'n2', 'c', { ...entry, address: 'new' }).observe(200, 'n1', 'c', { ...entry, address: 'old' });
+    const witness = {
+      summary: 'At 12.000 s, and since 0.200 s, n1 lists n2 at old instead of new.',
+      lines: [{ member: 'n1', address: 'old' }],
+    };
+    expect(run.result(ALL, ALL, ALL)).toMatchObject({
+      reason: 'n1 lists n2 at old instead of new 12 s after the last fault or write; bound: 1 s',
+      witness,
+      forms: [{ form: 'wrong-address', witness }],
+    });
+  });
+});
+
+describe('the views of a real system', () => {
+  const system = () => new Views({ plan: { systemData: { isCompared: true } } });
+  const [a, b] = [
+    { ...ALL, values: { k: 1 } },
+    { ...ALL, values: { k: 2 } },
+  ];
+
+  it.each<readonly [string, string, () => Views, Data[]]>([
+    ['data', 'only values differ', system, [a, a, b]],
+    ['views', 'they do not cover data', () => new Views(), [a, a, b]],
+    ['views', 'the live members differ', system, [a, a, WITHOUT_N3]],
+    ['views', 'the suspects differ', system, [a, a, { ...a, suspect: ['n1'] }]],
+    ['views', 'only digests were read', system, ['a', 'a', 'b']],
+    ['data', 'a status changed before', () => system().meet().mark(11_999, 'n3', 'n1', 'alive'), [a, a, b]],
+    ['views', 'a status has changed since', () => system().meet().mark(12_000, 'n3', 'n1', 'alive'), [a, a, b]],
+    [
+      'data',
+      "a third member's status has changed since",
+      () => system().meet().mark(12_000, 'n2', 'n1', 'alive'),
+      [a, a, b],
+    ],
+  ])('count as differing %s if %s', (what, _, build, views) => {
+    expect(build().result(...views)?.reason).toBe(
+      `${what} still differed 12 s after the last fault or write; bound: 1 s`,
+    );
+  });
+
+  it('are cited with the value that differs', () => {
+    expect(system().result(a, a, b)?.witness).toMatchObject({
+      summary: 'n1 and n3 had different data at 12.000 s; the first difference is at values.k: n1 has 1, n3 has 2.',
+      lines: [{ 'values.k': '1' }, { 'values.k': '2' }],
+    });
   });
 });

@@ -12,3 +12,13 @@ it('finds no cycle in a DAG, and node-disjoint shortest cycles otherwise', () =>
     ['c', 'd'],
   ]);
 });
+
+it.each<readonly [string, Record<string, string>, string[]]>([
+  ['a self-loop', { a: 'a' }, ['a']],
+  ['the shorter of two paths', { a: 'bc', b: 'c', c: 'a' }, ['ac']],
+  ['a cycle with an exit', { a: 'xb', b: 'a', x: '' }, ['ab']],
+  ['only one of two cycles that share a node', { a: 'b', b: 'ac', c: 'b' }, ['ab']],
+  ['no cycle through a node that is used', { a: 'b', b: 'ac', c: 'bd', d: 'e', e: 'd' }, ['ab', 'de']],
+])('finds %s', (_, edges, expected) => {
+  expect(cycles(edges).map((cycle) => cycle.join(''))).toEqual(expected);
+});

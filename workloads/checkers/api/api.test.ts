@@ -4,7 +4,7 @@ import type { ApiObservation } from '../../../impl/api-observation.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { loss, outcomeOf, pause, Scenario } from '../scenario.testkit.ts';
 import { createApiChecker, watchApi } from './api.ts';
-import { Health } from './health.ts';
+import { Health, processEndOf } from './health.ts';
 
 type Of<Kind> = Extract<ApiObservation, { kind: Kind }>;
 type Outcome = Of<'return'>['outcome'] | 'open';
@@ -256,4 +256,244 @@ it.each<readonly [string, boolean, (run: Calls) => Calls]>([
 ])('the run waits for %s: %s', (_, expected, build) => {
   const context = build(new Calls()).phase(10_000, 'heal').replay();
   expect(watchApi(context)?.isPending(context)).toBe(expected);
+});
+
+describe('health', () => {
+  const periodsOf = (run: Calls) =>
+    new Health(run.finish().replay()).periodsFor(0).map(({ from, until }) => [from / 1e6, until / 1e6]);
+  const views = (life = 1) => new Calls([], 'membership').meet(ALL, life);
+  const restarted = (run: Calls, life: number) =>
+    run
+      .member('n3', 5000, 'crash')
+      .up('n3', 6000, 2)
+      .mark(6000, 'n3', 'n1', 'alive', life)
+      .mark(6000, 'n3', 'n2', 'alive', life);
+
+  it.each<readonly [string, number[][], () => Calls]>([
+    [
+      'a restart, in views without lives',
+      [
+        [2000, 5000],
+        [8000, Infinity],
+      ],
+      () => restarted(views(0), 0),
+    ],
+    ['a restart that views do not show', [[2000, 5000]], () => restarted(views(), 1)],
+    [
+      'a wrong view that ends with its observer',
+      [
+        [2000, 3000],
+        [9500, Infinity],
+      ],
+      () =>
+        views()
+          .mark(3000, 'n3', 'n1', 'dead')
+          .member('n3', 7000, 'crash')
+          .mark(7500, 'n1', 'n3', 'dead')
+          .mark(7500, 'n2', 'n3', 'dead'),
+    ],
+    [
+      'two wrong views',
+      [
+        [2000, 3000],
+        [6000, 9000],
+        [12_000, Infinity],
+      ],
+      () =>
+        views()
+          .mark(3000, 'n1', 'n2', 'dead')
+          .mark(4000, 'n1', 'n2', 'alive')
+          .mark(9000, 'n1', 'n2', 'suspect')
+          .mark(10_000, 'n1', 'n2', 'alive'),
+    ],
+    ['a wrong view of the member itself', [[2000, Infinity]], () => views().mark(3000, 'n1', 'n1', 'dead')],
+    [
+      'a crash and a late restart',
+      [
+        [2000, 3000],
+        [5000, 8000],
+        [10_000, Infinity],
+      ],
+      () => new Calls().member('n3', 3000, 'crash').up('n3', 8000),
+    ],
+    ['a call that is not disruptive', [[2000, Infinity]], () => new Calls().call(5000)],
+    [
+      'a disruptive call that ends with its process',
+      [
+        [2000, 3000],
+        [9000, Infinity],
+      ],
+      () => new Calls().call(3000, 'open', { isDisruptive: true }).member('n1', 7000, 'crash'),
+    ],
+  ])('has the right periods after %s', (_, expected, build) => {
+    expect(periodsOf(build())).toEqual(expected);
+  });
+
+  it('resumes only once a crashed member has a status that fits each time', () => {
+    const run = views().member('n3', 3000, 'crash').mark(4000, 'n1', 'n3', 'dead').mark(4000, 'n2', 'n3', 'left');
+    run.up('n3', 9000).mark(9000, 'n3', 'n1', 'alive').mark(9000, 'n3', 'n2', 'alive');
+    run.mark(11_000, 'n1', 'n3', 'alive').mark(10_000, 'n2', 'n3', 'alive');
+    expect(periodsOf(run)).toEqual([
+      [2000, 3000],
+      [6000, 9000],
+      [13_000, Infinity],
+    ]);
+  });
+
+  it('computes the periods once for all calls that are not disruptive', () => {
+    const health = new Health(
+      new Calls().call(3000).call(4000).call(5000, 'ok', { isDisruptive: true }).finish().replay(),
+    );
+    expect(health.periodsFor(1)).toBe(health.periodsFor(2));
+    expect(health.periodsFor(3)).not.toEqual(health.periodsFor(1));
+  });
+
+  it('is local only if no fault at all disturbs the call', () => {
+    const health = new Health(new Calls([pause('n1', 3000, 4000), pause('n1', 9000, 9500)]).finish().replay());
+    expect([3.5e9, 7e9, 9.2e9].map((time) => health.isLocallyHealthy(time, time))).toEqual([false, true, false]);
+  });
+
+  it('knows when the process that reported a line ended', () => {
+    const { timeline } = new Calls().member('n1', 3000, 'crash').up('n1', 5000).finish().replay();
+    expect([2e9, 4e9, 6e9].map((time) => processEndOf(timeline, { member: 'n1', time }))).toEqual([3e9, 4e9, Infinity]);
+  });
+});
+
+describe('the messages of calls', () => {
+  const gossip = { isGossip: true };
+  const reuse: PlannedFault = {
+    id: 'r',
+    type: 'replace',
+    targets: ['n3'],
+    restart: 'with-state',
+    foreignMember: true,
+    atMs: 8000,
+    untilMs: 9000,
+  };
+
+  it.each<readonly [name: string, arrived: number, received: number, violations: number, build: () => Calls]>([
+    ['gossip reaches all', 1, 2, 0, () => new Calls().send(3000, gossip).receive(3500, 'n2', 'n3')],
+    ['gossip reaches some', 1, 1, 0, () => new Calls().send(3000, gossip).receive(3500, 'n2')],
+    ['gossip misses its only recipient', 0, 0, 0, () => new Calls().send(3000, { ...gossip, to: ['n2'] })],
+    ['gossip misses all its recipients', 0, 0, 1, () => new Calls().send(3000, { ...gossip, to: ['n2', 'n3'] })],
+    ['gossip is lost before a crash', 0, 0, 1, () => new Calls().send(3000, gossip).member('n3', 9000, 'crash')],
+    ['a message reaches some', 0, 1, 1, () => new Calls().send(3000).receive(3500, 'n2')],
+    [
+      'one of two payloads arrives',
+      1,
+      2,
+      1,
+      () => new Calls().send(3000, { payloads: ['x', 'y'] }).receive(3500, 'n2', 'n3'),
+    ],
+    ['the sender is down', 0, 0, 0, () => new Calls().member('n1', 100, 'crash').send(3000)],
+    [
+      'each of two recipients gets its own',
+      2,
+      2,
+      0,
+      () =>
+        new Calls()
+          .send(3000, { to: ['n2'] })
+          .send(3200, { to: ['n3'] })
+          .receive(3500, 'n2', 'n3'),
+    ],
+    [
+      'another member may have the address',
+      1,
+      2,
+      0,
+      () => new Calls([loss(15_000, 16_000), reuse]).send(3000, { to: ['n2'] }).receive(3500, 'n2', 'n3'),
+    ],
+    [
+      'one of two sends may be duplicated',
+      2,
+      4,
+      0,
+      () => new Calls().send(3000).send(3200, { atMostOnce: false }).receive(3500, 'n2', 'n3', 'n3', 'n3'),
+    ],
+  ])('if %s, %i arrived, %i were received, and %i checks fail', (_, arrived, received, violations, build) => {
+    expect(build().result('api-data')).toMatchObject({ violations, details: { arrived, received } });
+  });
+
+  it('are due from their own time if that follows the return of the call', () => {
+    const message = { topic: 't', payloads: ['x', 'x'], withinMs: 1000, atMostOnce: true, isGossip: false };
+    const run = new Calls().call(3000).observe(5000, 'n1', 'p', { kind: 'send', call: 1, ...message });
+    expect(run.receive(6000, 'n2', 'n3').result('api-data').reason).toBe(
+      '2 payloads received intact; 2 messages and values arrived in time on a healthy cluster',
+    );
+  });
+
+  it.each<readonly [string, (run: Calls) => Calls]>([
+    [
+      '3.000 s, n1 sent "x" on a healthy cluster, and it did not reach n3 within 1 s',
+      (run) => run.send(3000).receive(3500, 'n2'),
+    ],
+    ['3.500 s, n2 received "x", which nobody sent', (run) => run.receive(3500, 'n2')],
+    [
+      '3.500 s, n3 received "x", which was meant for others',
+      (run) => run.send(3000, { to: ['n2'] }).receive(3500, 'n2', 'n3'),
+    ],
+    ['3.600 s, n3 received "x" again', (run) => run.send(3000).receive(3500, 'n2', 'n3').receive(3600, 'n3')],
+  ])('are cited: at %s', (text, build) => {
+    expect(build(new Calls()).result('api-data').witness?.summary).toBe(`t: at ${text}`);
+  });
+
+  it('are checked even if the plan has no calls', () => {
+    const run = new Scenario({ channels: [] }).observe(3000, 'n2', 'p', { kind: 'receive', topic: 't', payload: 'x' });
+    expect(run.finish().check(createApiChecker)).toMatchObject([
+      { name: 'api-data', reason: '1 of 1 checks failed: t' },
+    ]);
+  });
+});
+
+describe('the writes of calls', () => {
+  it.each<readonly [name: string, arrived: number, violations: number, build: (run: Calls) => Calls]>([
+    ['a value is replaced before it arrives', 3, 0, (run) => run.write(3000, 'a').write(4100, 'b').hold(4200, 'b')],
+    ['a value is replaced after its deadline', 3, 3, (run) => run.write(3000, 'a').write(4101, 'b').hold(4200, 'b')],
+    ['a value flaps at its deadline', 3, 0, (run) => run.write(3000, 'a').hold(4100, 'b').hold(4100, 'a')],
+    ['a deletion is followed at once by a write', 0, 0, (run) => run.write(3000, '').write(3100, 'b')],
+    [
+      'a write is concurrent with only the last of two',
+      3,
+      0,
+      (run) => run.write(3000, '').write(5000, 'a').write(5100, 'b'),
+    ],
+    [
+      'one call writes twice',
+      3,
+      0,
+      (run) =>
+        run
+          .write(3000, 'a')
+          .observe(3050, 'n1', 'p', { kind: 'write', call: 1, key: 'k', value: 'b', withinMs: 1000 })
+          .hold(3500, 'b'),
+    ],
+    [
+      'a member holds the value as it restarts',
+      6,
+      0,
+      (run) => run.write(3000, 'a').hold(3500, 'a').member('n3', 5000, 'crash').up('n3', 6000).hold(6000, 'a', ['n3']),
+    ],
+    ['an earlier call never returns', 0, 0, (run) => run.write(3000, 'a', 'open').write(5000, 'b')],
+    ['an earlier call failed', 0, 3, (run) => run.write(3000, 'a', 'error').write(5000, 'b')],
+  ])('if %s, %i arrived and %i checks fail', (_, arrived, violations, build) => {
+    expect(build(new Calls()).result('api-data')).toMatchObject({ violations, details: { arrived } });
+  });
+
+  it('are cited with the value to which a member went back', () => {
+    expect(new Calls().write(3000, '').hold(5000, 'a', ['n2']).result('api-data').witness).toMatchObject({
+      summary: 'act: at 3.000 s, n1 wrote no value to k, but on a healthy cluster n2 went back to "a" at 5.000 s',
+      lines: [{ kind: 'write' }, { kind: 'hold' }],
+    });
+  });
+});
+
+it('checks the calls of one protocol among several, and says if none returned', () => {
+  const run = new Calls().planned(0, 'n1', 'register', 'q', 'read', null).call(3000, 'open');
+  expect(run.result('api-calls').reason).toBe('no call ran to its end: its member was down, or lacks the action');
+});
+
+it('waits for one open call among those that returned', () => {
+  const context = new Calls().call(3000).call(4000, 'open').phase(10_000, 'heal').replay();
+  expect(watchApi(context)?.isPending(context)).toBe(true);
 });
