@@ -1,9 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { claim, type TestChannel, TestHistory, type TestOptions } from '../../harness/facts/history.testkit.ts';
 import { targetsOf } from '../../harness/model/fault.ts';
-import type { MemberStatus } from '../../impl/protocol.ts';
+import type { Plan } from '../../harness/model/plan.ts';
+import { namesOf } from '../../impl/protocol.testkit.ts';
+import type { Exemption, MemberStatus } from '../../impl/protocol.ts';
 import { endsProcesses, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
 import { createDetectionChecker } from './detection.ts';
+import { kill as killOf, loss, outcomeOf, pause, Scenario } from './scenario.testkit.ts';
 
 const KILL: PlannedFault = { id: 'k', type: 'kill', targets: ['n3'], restart: 'never', atMs: 1000, untilMs: 10_000 };
 const LOSS: PlannedFault = { id: 'l', type: 'loss', links: 'all', probability: 0.3, atMs: 0, untilMs: 10_000 };
@@ -328,4 +331,270 @@ describe('crashes that no member has to detect', () => {
     history.member('n3', 1000, 'crash');
     expect(check(finish(history))).toMatchObject({ verdict: 'invalid', violations: 1 });
   });
+});
+
+interface Setup extends Partial<Omit<TestOptions, 'channels'>> {
+  readonly channel?: Partial<TestChannel>;
+  readonly exempt?: readonly Omit<Exemption, 'why'>[];
+  readonly plan?: Partial<Plan>;
+}
+
+/** A cluster with a bound of 2 s, whose members have yet to list each other. */
+function cluster({ channel, exempt = [], plan, faults = [KILL], ...options }: Setup = {}): Scenario {
+  const claims = [claim('detection', { exemptions: () => exempt.map((one) => ({ why: 'documented', ...one })) })];
+  const channels = [{ name: 'swim', role: 'membership', claims, bounds: { detectionMs: 2000 }, ...channel }];
+  return new Scenario({ channels, faults, ...options }, plan);
+}
+
+/** All members list each other, and n3 crashes at 1 s. */
+const crashed = (setup?: Setup) => cluster(setup).meet().member('n3', 1000, 'crash');
+const detectedByN1 = (setup?: Setup) => crashed(setup).mark(2000, 'n1', 'n3', 'dead');
+const resultOf = (run: Scenario) => run.finish().check(createDetectionChecker)[0];
+const checkOn = (backend: string, run: Scenario) =>
+  run.finish().property((context) => createDetectionChecker({ ...context, cluster: backend }), 'detection');
+
+function countsOf(run: Scenario) {
+  const result = resultOf(run);
+  return [result?.judged, result?.violations, result?.details?.unjudged];
+}
+
+describe('the result of detection', () => {
+  it('accepts a detection at the deadline, and reports the slowest', () => {
+    expect(resultOf(detectedByN1().mark(3000, 'n2', 'n3', 'left'))).toEqual({
+      name: 'detection',
+      channel: 'swim',
+      verdict: 'valid',
+      reason: 'every crash was detected in time (2 observations, bound: 2 s); max 2 s',
+      judged: 2,
+      violations: 0,
+      details: { crashes: 1, unjudged: 0, boundMs: 2000, slowestMs: 2000 },
+    });
+  });
+
+  it('has no maximum if the member was marked dead before it crashed', () => {
+    expect(resultOf(crashed().mark(500, 'n1', 'n3', 'dead').mark(500, 'n2', 'n3', 'dead'))?.reason).toBe(
+      'every crash was detected in time (2 observations, bound: 2 s)',
+    );
+  });
+
+  it('counts the detections that only a restart of the bound made timely', () => {
+    const run = crashed({ faults: [KILL, loss(0, 5000)] });
+    const result = resultOf(run.mark(3000, 'n1', 'n3', 'dead').mark(3001, 'n2', 'n3', 'dead'));
+    expect(result).toMatchObject({ verdict: 'valid', details: { excused: 1 } });
+    expect(result?.reason).toMatch(/; 1 only because other faults restarted the bound$/);
+  });
+
+  it('adds up several crashes, and cites the first', () => {
+    const run = cluster({ members: namesOf(4) }).meet();
+    const result = resultOf(run.member('n3', 1000, 'crash').member('n4', 5000, 'crash'));
+    expect(result).toMatchObject({
+      reason: '5 of 5 observations missed the detection bound of 2 s',
+      forms: [{ form: 'never', count: 5 }],
+      details: { crashes: 2 },
+    });
+    expect(result?.missing).toBeUndefined();
+    expect(result?.witness?.lines).toMatchObject([
+      { type: 'member', time: 1e9, member: 'n3', life: 1, event: 'down' },
+      { time: 0, member: 'n1', subject: 'n3', status: 'alive' },
+      { type: 'view', time: 3e9, member: 'n1', n3: 'alive' },
+    ]);
+  });
+
+  it('is not left open if no crash was planned', () => {
+    expect(resultOf(cluster({ faults: [] }).meet())?.isOpen).toBeUndefined();
+  });
+
+  it('is absent without a claim', () => {
+    expect(resultOf(crashed({ channel: { claims: [] } }))).toBeUndefined();
+  });
+
+  it('is unknown without a bound, unless nothing crashed', () => {
+    const channel = { bounds: {} };
+    expect([crashed({ channel }), cluster({ channel })].map(resultOf)).toMatchObject([
+      { verdict: 'unknown', reason: 'swim claims detection, but declares no bound for it' },
+      { verdict: 'not-applicable', reason: 'no crash planned' },
+    ]);
+  });
+
+  it('is unknown if no observer knew the member', () => {
+    expect(resultOf(cluster().member('n3', 1000, 'crash'))).toMatchObject({
+      verdict: 'unknown',
+      reason: 'a crash was planned, but no observer ran fault-free for the length of the detection bound',
+    });
+  });
+
+  it('states the longest downtime if all observers stopped before the deadline', () => {
+    const run = crashed({ channel: { bounds: { detectionMs: 5000 } } });
+    expect(resultOf(run.member('n1', 5000, 'stop').member('n2', 2000, 'stop'))?.reason).toBe(
+      'no crash was detected; the longest downtime was 4 s, but no observer ran fault-free for the length of the detection bound',
+    );
+  });
+
+  it.each([
+    [3999, 'not-applicable'],
+    [4000, 'unknown'],
+  ])('takes a third of the load phase for a long outage: a restart at %i ms is %s', (backMs, verdict) => {
+    const run = crashed({
+      channel: { bounds: { detectionMs: 60_000 } },
+      faults: [killOf(['n3'], 1000, backMs)],
+      plan: { closing: { healAtMs: 9000, pollEveryMs: 100, deadlineMs: 5000 } },
+    });
+    expect(resultOf(run.up('n3', backMs))?.verdict).toBe(verdict);
+  });
+
+  it.each([
+    [2999, 'not-applicable'],
+    [3000, 'unknown'],
+  ])('without observers, a restart by Kubernetes at %i ms is %s', (backMs, verdict) => {
+    const run = cluster({ faults: [killOf(['n3'], 1000, 9000)] }).member('n3', 1000, 'crash');
+    expect(checkOn('kubernetes', run.up('n3', backMs)).verdict).toBe(verdict);
+  });
+
+  it('is unknown if a planned crash did not occur on Kubernetes', () => {
+    expect(checkOn('kubernetes', cluster().meet()).verdict).toBe('unknown');
+  });
+});
+
+describe('required observers', () => {
+  const byzantine = (member: string): PlannedFault => {
+    return { id: 'b', type: 'byzantine', targets: [member], channel: 'swim', behaviour: 'lie', atMs: 0, untilMs: 500 };
+  };
+  const restartN2 = (atMs: number) =>
+    detectedByN1().member('n2', 500, 'stop').up('n2', atMs).mark(atMs, 'n2', 'n3', 'alive');
+
+  it.each<readonly [string, checked: number, violations: number, unchecked: number, () => Scenario]>([
+    ['stops as the member crashes', 1, 0, 0, () => detectedByN1().member('n2', 1000, 'stop')],
+    ['stops before the deadline', 1, 0, 1, () => detectedByN1().member('n2', 2999, 'stop')],
+    ['stops at the deadline', 2, 1, 0, () => detectedByN1().member('n2', 3000, 'stop')],
+    ['leaves before the deadline', 1, 0, 1, () => detectedByN1().member('n2', 2999, 'leave')],
+    ['starts as the member crashes', 2, 1, 0, () => restartN2(1000)],
+    ['starts after the crash', 1, 0, 0, () => restartN2(1001)],
+    ['is Byzantine', 1, 0, 0, () => detectedByN1({ faults: [KILL, byzantine('n2')] })],
+    [
+      'stays exempt',
+      1,
+      0,
+      1,
+      () => detectedByN1({ exempt: [{ members: ['n2'], fromMs: 500 }] }).mark(2000, 'n2', 'n3', 'dead'),
+    ],
+    [
+      'knows only an earlier life',
+      1,
+      0,
+      1,
+      () =>
+        crashed()
+          .member('n3', 500, 'stop')
+          .up('n3', 600, 2)
+          .mark(2000, 'n1', 'n3', 'dead', 2)
+          .mark(700, 'n1', 'n3', 'alive', 2),
+    ],
+  ])('if n2 %s: %i checked, %i missed, %i unchecked', (_, checked, violations, unchecked, build) => {
+    expect(countsOf(build())).toEqual([checked, violations, unchecked]);
+  });
+
+  it('there are none for the crash of a Byzantine member', () => {
+    const result = resultOf(crashed({ faults: [KILL, byzantine('n3')] }));
+    expect(result).toMatchObject({ judged: 0, details: { crashes: 0 } });
+  });
+
+  it('are named unless they are all other members, and several', () => {
+    const pair = crashed({ members: ['n1', 'n3'] });
+    const some = crashed({ members: namesOf(4) }).member('n4', 2000, 'stop');
+    expect([pair, some].map((run) => resultOf(run)?.witness?.summary)).toEqual([
+      'n3 crashed at 1.0 s. By 3.0 s n1 had to detect it; it never did.',
+      'n3 crashed at 1.0 s. By 3.0 s n1, n2 had to detect it; none ever did.',
+    ]);
+  });
+});
+
+describe('a member that is back before the deadline', () => {
+  const back = (setup?: Setup) => detectedByN1({ faults: [killOf(['n3'], 1000, 2500)], ...setup }).up('n3', 2500);
+  const faults: PlannedFault[] = [{ ...KILL, type: 'host-failure', restart: 'with-state', untilMs: 2200 }];
+  const exempt = [{ members: ['n2'], fromMs: 1800, untilMs: 2200 }];
+
+  it.each<readonly [string, checked: number, unchecked: number, () => Scenario]>([
+    ['detects it as it restarts', 2, 0, () => back().mark(2500, 'n2', 'n3', 'dead')],
+    ['detects it after the restart', 0, 2, () => back().mark(2501, 'n2', 'n3', 'dead')],
+    ['had marked it dead before the crash', 1, 1, () => back().mark(900, 'n2', 'n3', 'dead')],
+    ['detects it while exempt', 1, 1, () => back({ exempt }).mark(2000, 'n2', 'n3', 'dead')],
+    ['detects it as its host returns', 2, 0, () => back({ faults }).mark(2200, 'n2', 'n3', 'dead')],
+    ['detects it after its host returned', 0, 2, () => back({ faults }).mark(2201, 'n2', 'n3', 'dead')],
+    ['stops before the restart', 1, 1, () => back().member('n2', 2499, 'stop')],
+    ['stops at the restart', 0, 2, () => back().member('n2', 2500, 'stop')],
+  ])('if n2 %s: %i checked, %i unchecked', (_, checked, unchecked, build) => {
+    expect(countsOf(build())).toEqual([checked, 0, unchecked]);
+  });
+
+  it('differs from one that is back at the deadline', () => {
+    expect([2999, 3000].map((atMs) => resultOf(detectedByN1().up('n3', atMs))?.violations)).toEqual([0, 1]);
+  });
+});
+
+it.each<readonly [string, Readonly<Record<number, MemberStatus>>]>([
+  ['late', { 4999: 'dead' }],
+  ['never', { 5000: 'dead' }],
+  ['suspected-only', { 900: 'suspect' }],
+  ['suspected-only', { 4999: 'suspect' }],
+  ['never', { 5000: 'suspect' }],
+  ['never', { 500: 'suspect', 600: 'alive' }],
+])('a missed crash from 1 to 5 s has the form %s after the marks %j', (form, marks) => {
+  const run = detectedByN1().up('n3', 5000);
+  for (const [atMs, status] of Object.entries(marks)) run.mark(Number(atMs), 'n2', 'n3', status);
+  expect(outcomeOf(resultOf(run))).toBe(form);
+});
+
+describe('a pause of n1 during the crash', () => {
+  /** All observers detect the crash at 3.5 s, which is in time only if their bound restarted. */
+  function paused(n: number, untilMs: number, away = [[0]]): Scenario {
+    const faults = [KILL, pause('n1', 1500, untilMs)];
+    const run = crashed({ members: namesOf(n), faults, conditions: { away, stayDown: ['n3'] } });
+    for (const observer of run.members) if (observer !== 'n3') run.mark(3500, observer, 'n3', 'dead');
+    return run;
+  }
+
+  it.each([
+    ['sim', 3000, 0],
+    ['sim', 3001, 3],
+    ['docker', 3200, 0],
+    ['docker', 3201, 3],
+  ])('restarts the bound of the others only when it ends: on %s at %i ms, %i miss it', (backend, untilMs, missed) => {
+    expect(checkOn(backend, paused(5, untilMs))).toMatchObject({ judged: 4, violations: missed });
+  });
+
+  it('restarts all bounds if half of the members may be away', () => {
+    expect([paused(4, 6000), paused(5, 6000, [[0], [0, 1]])].map(resultOf)).toMatchObject([
+      { judged: 3, violations: 0 },
+      { judged: 4, violations: 0 },
+    ]);
+  });
+});
+
+it.each<readonly [string, string, readonly (readonly [atMs: number, part: string, owner: string, channel?: string])[]]>(
+  [
+    ['takes a shard as it crashes', 'Master n3', [[1000, 'a', 'n3']]],
+    ['is listed as an owner only later', 'n3', [[1001, 'a', 'n3']]],
+    [
+      'had lost its shard',
+      'n3',
+      [
+        [100, 'a', 'n3'],
+        [500, 'a', 'n1'],
+      ],
+    ],
+    [
+      'owns one of two shards',
+      'Master n3',
+      [
+        [100, 'a', 'n3'],
+        [500, 'b', 'n1'],
+      ],
+    ],
+    ['owns a shard of another protocol', 'n3', [[100, 'a', 'n3', 'other']]],
+  ],
+)('a crashed member that %s is called %s', (_, name, owners) => {
+  const run = crashed({ channel: { words: { owner: 'master' } } });
+  for (const [atMs, part, owner, channel = 'swim'] of owners)
+    run.observe(atMs, 'n1', channel, { kind: 'owner', part, owner });
+  expect(resultOf(run)?.witness?.summary.split(' crashed')[0]).toBe(name);
 });

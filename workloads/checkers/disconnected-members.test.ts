@@ -1,6 +1,12 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { namesOf } from '../../impl/protocol.testkit.ts';
-import { acquaintedGroups, failedJoinExemptions, strandedExemptions } from './disconnected-members.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import {
+  acquaintedGroups,
+  failedJoinExemptions,
+  strandedExemptions,
+  topologyExemptions,
+} from './disconnected-members.ts';
 import { kill, Scenario } from './scenario.testkit.ts';
 
 const channels = [{ name: 'p', role: 'membership', bounds: { convergenceMs: 1000 } }];
@@ -53,4 +59,83 @@ it.each([
     life,
   );
   expect(failedJoinExemptions(run.finish().replay())).toEqual(expected);
+});
+
+function strandedIn(run: Scenario, system?: true) {
+  const context = run.finish().replay();
+  return context.channels.flatMap((channel) =>
+    strandedExemptions(context, { ...channel, plan: { ...channel.plan, system } }),
+  );
+}
+
+describe('members that never listed another before the seeds went down', () => {
+  const seeds = namesOf(3);
+  function cluster(hasFormed?: true): Scenario {
+    const options = { members: namesOf(5), channels, faults: [kill(seeds, 500, 10_000, 'never')] };
+    const run = new Scenario({ ...options, conditions: { stayDown: seeds, livesLost: seeds } }, { hasFormed });
+    for (const seed of seeds) run.member(seed, 500, 'crash');
+    return run.meet(namesOf(4)).meet(['n5']);
+  }
+
+  it('are exempt', () => {
+    const why = 'n5 had yet to join while the seeds were down or isolated, and did not find the cluster';
+    expect(strandedIn(cluster())).toEqual([{ why, members: ['n5'], fromMs: 0 }]);
+  });
+
+  it('do not include one whose earlier process listed a member', () => {
+    expect(strandedIn(cluster().mark(100, 'n5', 'n1', 'alive').member('n5', 1000, 'crash').up('n5', 2000))).toEqual([]);
+  });
+
+  it('do not exist in a cluster that starts formed', () => {
+    expect(strandedIn(cluster(true).member('n5', 1000, 'crash').up('n5', 2000, 2))).toEqual([]);
+  });
+});
+
+describe('seeds that left together, and found only each other', () => {
+  const seeds = namesOf(4);
+  const replace: PlannedFault = {
+    id: 'r',
+    type: 'replace',
+    targets: seeds,
+    restart: 'without-state',
+    graceMs: 100,
+    atMs: 1000,
+    untilMs: 2000,
+  };
+  function cluster(): Scenario {
+    const run = new Scenario({ members: namesOf(5), channels, faults: [replace] });
+    for (const [index, seed] of seeds.entries()) run.member(seed, 1000, 'crash').up(seed, 2000 + index, 2);
+    for (const seed of seeds) for (const other of seeds) run.mark(3000, seed, other, 'alive', 2);
+    return run;
+  }
+
+  it('are exempt from the first restart on', () => {
+    const why = 'the seeds n1, n2, n3, n4 left together, restarted without state, and did not find the cluster';
+    expect(strandedIn(cluster())).toEqual([{ why, members: seeds, fromMs: 2000 }]);
+  });
+
+  it('are not exempt in a real system', () => {
+    expect(strandedIn(cluster(), true)).toEqual([]);
+  });
+});
+
+it('lists the largest group first', () => {
+  const { timeline, facts } = new Scenario({ channels }).meet(['n2', 'n3']).replay();
+  expect(acquaintedGroups(timeline, facts.views.get('p'))).toEqual([['n2', 'n3'], ['n1']]);
+});
+
+it.each<readonly [string, string, string[], boolean]>([
+  ['line', 'broadcast', ['n2', 'n4'], true],
+  ['line', 'broadcast', ['n4'], false],
+  ['line', 'broadcast', [], false],
+  ['line', 'add', ['n2', 'n4'], false],
+  ['total', 'broadcast', ['n2', 'n4'], false],
+])('a %s topology with the operation %s, and without %j, is exempt: %s', (topology, f, stayDown, isExempt) => {
+  const node = { name: 'node', role: 'dissemination', settings: { topology } };
+  const run = new Scenario({ members: namesOf(4), channels: [node], conditions: { stayDown } });
+  for (const [index, member] of stayDown.entries()) run.member(member, 3000 + index, 'crash');
+  const context = run.planned(100, 'n1', 'broadcast', 'node', f, 1).finish().replay();
+  expect(context.channels.flatMap((channel) => topologyExemptions(context, channel))).toEqual(
+    isExempt ? [{ why: 'every neighbour through which n3 can reach the cluster is gone', fromMs: 3000 }] : [],
+  );
 });

@@ -1,9 +1,12 @@
 /** Tests which acknowledged values may be lost when the nodes that stored them are killed. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
+import type { TestOptions } from '../../harness/facts/history.testkit.ts';
 import { claim, TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { Data } from '../../impl/protocol.ts';
 import type { KillFault } from '../../nemesis/kill.ts';
+import { DurabilityObligation, type ValueHolder } from './durability-obligation.ts';
 import { createNodesChecker } from './nodes.ts';
+import { loss, Scenario } from './scenario.testkit.ts';
 
 const claims = ['lost-writes', 'phantom-values', 'answers'].map((name) => claim(name));
 const BOUND_MS = 1000;
@@ -77,4 +80,57 @@ it("accepts a counter with or without a killed node's last increment", () => {
   const read = (value: number, killedAtMs: number) =>
     checkLostWrites({ workload: 'g-counter', killedAtMs, finalViews: [{ value }, { value }, { value }] }).verdict;
   expect([read(8, 300), read(15, 300), read(8, 1500), read(7, 300)]).toEqual(['valid', 'valid', 'invalid', 'invalid']);
+});
+
+describe('a value that n1 acknowledges at 2 s', () => {
+  const channel = { name: 'node', role: 'dissemination', bounds: { convergenceMs: BOUND_MS } };
+  const cluster = (options: Partial<TestOptions> = {}) => new Scenario({ channels: [channel], ...options });
+  const crashAt = (atMs: number, options?: Partial<TestOptions>) =>
+    cluster(options).member('n1', atMs, 'crash').finish();
+  const byzantine = {
+    id: 'b',
+    type: 'byzantine',
+    targets: ['n2'],
+    channel: 'node',
+    behaviour: 'forge',
+    atMs: 0,
+    untilMs: 90,
+  } as const;
+
+  it.each<readonly [string, boolean, () => Scenario, ValueHolder[]]>([
+    ['n1 is still running', true, () => cluster({ members: ['n1'], channels: [{ ...channel, bounds: {} }] }), []],
+    ['n1 runs to the end', true, () => cluster({ channels: [{ ...channel, bounds: {} }] }).finish(), []],
+    ['n1 runs for the bound', true, () => crashAt(3000), []],
+    ['n1 crashes within the bound', false, () => crashAt(2999), []],
+    ['n1 was down by then', false, () => crashAt(1000), []],
+    ['there is no bound', false, () => crashAt(9000, { channels: [{ ...channel, bounds: {} }] }), []],
+    ['loss restarts the bound', false, () => crashAt(3000, { faults: [loss(2100, 2200)] }), []],
+    [
+      'the downtime of n2 restarts the bound',
+      false,
+      () => crashAt(3000).member('n2', 2100, 'crash').up('n2', 2200),
+      [],
+    ],
+    ['n1 had it a bound before its crash', true, () => crashAt(2500), [{ member: 'n1', time: 1.5e9 }]],
+    [
+      'only a Byzantine member had it too',
+      false,
+      () => crashAt(2500, { faults: [byzantine] }),
+      [{ member: 'n2', time: 2.1e9 }],
+    ],
+    [
+      'all members crash after the bound',
+      false,
+      () => crashAt(3500).member('n2', 3500, 'crash').member('n3', 3500, 'crash'),
+      [],
+    ],
+  ])('if %s, it must survive: %s', (_, expected, build, holders) => {
+    const context = build().replay();
+    const results = context.channels.map((checked) => {
+      const obligation = new DurabilityObligation(context, checked);
+      for (const holder of holders) obligation.recordHolder(7, holder);
+      return obligation.mustSurvive({ member: 'n1', time: 2e9 }, 7);
+    });
+    expect(results).toEqual([expected]);
+  });
 });

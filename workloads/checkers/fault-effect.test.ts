@@ -1,9 +1,9 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { TestHistory } from '../../harness/facts/history.testkit.ts';
 import type { EffectCounts } from '../../harness/model/effects.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createFaultEffectChecker } from './fault-effect.ts';
-import { Scenario } from './scenario.testkit.ts';
+import { kill, pause as pauseOf, Scenario } from './scenario.testkit.ts';
 
 const window = { atMs: 1000, untilMs: 2000 };
 const LOSS: PlannedFault = { id: 'loss-1', type: 'loss', links: 'all', probability: 0.1, ...window };
@@ -199,5 +199,218 @@ test.each<readonly [why: string, (run: Scenario) => Scenario]>([
   expect(build(run).finish().property(createFaultEffectChecker, 'fault-effect')).toMatchObject({
     verdict: 'unknown',
     reason: `kill-2 never started, because ${why}`,
+  });
+});
+
+const runOf = (faults: readonly PlannedFault[], counts: EffectCounts) =>
+  new Scenario({ channels: [{ name: 'p', role: 'membership' }], faults }).add({ type: 'effects', time: 14e9, counts });
+const resultOf = (run: Scenario) => run.finish(30_000).property(createFaultEffectChecker, 'fault-effect');
+const ALL_DOWN = 'all members that the faults target were down';
+
+describe('the reason', () => {
+  const MTU: PlannedFault = { id: 'mtu-1', type: 'mtu', links: 'all', bytes: 500, ...window };
+  const PAUSE: PlannedFault = { id: 'pause-1', type: 'pause', targets: ['n1', 'n2'], ...window };
+  const attack = (id: string, behaviour = 'forge'): PlannedFault => {
+    return { id, type: 'byzantine', targets: ['n1'], channel: 'p', behaviour, ...window };
+  };
+  const BELOW = 'injected; members stayed below the limit of mtu-1 (largest datagram 400 bytes)';
+
+  test.each<readonly [string, PlannedFault[], EffectCounts]>([
+    ['the fault took effect', [LOSS], { 'loss-1': [9, 1] }],
+    ['all 2 faults took effect', [LOSS, MTU], { 'loss-1': [9, 2], 'mtu-1': [9, 2, 600] }],
+    [`the fault was ${BELOW}`, [MTU], { 'mtu-1': [9, 0, 400] }],
+    [`all 2 faults were ${BELOW}`, [LOSS, MTU], { 'loss-1': [9, 2], 'mtu-1': [9, 0, 400] }],
+    ['1 of 1 fault had no effect: mtu-1 (affected 0 of 9 messages)', [MTU], { 'mtu-1': [9, 0] }],
+    ['the fault took effect', [PAUSE], { 'pause-1': [1, 1] }],
+    ['the fault took effect', [{ ...PAUSE, type: 'clock-skew', skewMs: 100 }], { 'pause-1': [9, 1] }],
+    [
+      '2 of 2 faults missed targets: loss-1 (there were no messages), pause-1 (affected 1 of 2 members)',
+      [LOSS, PAUSE],
+      { 'pause-1': [2, 1] },
+    ],
+    [
+      'the fault took effect; b affected nothing, because the targets were down or sent no messages to tamper with',
+      [attack('a'), attack('b')],
+      { a: [9, 1] },
+    ],
+    [
+      '1 of 2 faults had no effect: b (affected 0 of 9 messages)',
+      [attack('a'), attack('b', 'replay')],
+      { a: [9, 1], b: [9, 0] },
+    ],
+    [
+      '1 of 2 faults had no effect: pause-1 (no member was leader)',
+      [LOSS, { ...PAUSE, targets: [], found: { role: 'leader', members: [] } }],
+      { 'loss-1': [9, 1] },
+    ],
+    [
+      '1 of 1 fault had no effect: p (there were no messages)',
+      [{ id: 'p', type: 'partition', shape: 'few', cuts: [], ...window }],
+      {},
+    ],
+  ])('is: %s', (reason, faults, counts) => {
+    expect(resultOf(runOf(faults, counts)).reason).toBe(reason);
+  });
+
+  test('comes with the peak of a limit, the holders of a role, and times that the run decided', () => {
+    const extended = { ...KILL, extendMs: 500, found: { role: 'leader', members: ['n1'] } };
+    expect(resultOf(runOf([MTU, extended], { 'mtu-1': [9, 0, 400], 'kill-1': [1, 1] })).details).toEqual({
+      effects: [
+        {
+          fault: 'mtu-1',
+          kind: 'mtu',
+          asked: 'at most 500 bytes',
+          what: 'messages',
+          met: 9,
+          hit: 0,
+          peak: 'largest datagram 400 bytes',
+        },
+        {
+          fault: 'kill-1',
+          kind: 'kill',
+          asked: expect.any(String),
+          what: 'members',
+          met: 1,
+          hit: 1,
+          found: 'n1 (leader)',
+          ...window,
+        },
+      ],
+    });
+  });
+
+  test('names an operator step that another attempt made redundant', () => {
+    const step = (id: string): PlannedFault => ({
+      id,
+      type: 'operator',
+      step: 'promote',
+      group: 'g',
+      targets: ['n1'],
+      ...window,
+    });
+    const run = runOf([step('a'), step('b')], {})
+      .observe(1100, 'n2', 'p', { kind: 'operator', fault: 'a', subject: 'n1' })
+      .observe(1200, 'n2', 'p', { kind: 'operator', fault: 'b', subject: 'n1', refused: 'done', response: 'rejected' });
+    expect(resultOf(run).reason).toBe('all 2 faults took effect; b arrived, but another attempt did the work');
+  });
+
+  test('names an operator step that missed one of its targets', () => {
+    const step: PlannedFault = { id: 'a', type: 'operator', step: 'promote', targets: ['n1', 'n2'], ...window };
+    const run = runOf([step], {}).observe(1100, 'n2', 'p', { kind: 'operator', fault: 'a', subject: 'n1' });
+    expect(resultOf(run).reason).toBe(
+      '1 of 1 fault missed targets: a (on n2: no result was reported before the run ended)',
+    );
+  });
+
+  test('lists a refusal after a fault without effect', () => {
+    const run = runOf([LOSS], {}).observe(1100, 'n1', 'p', { kind: 'refusal', action: 'join', error: 'denied' });
+    expect(resultOf(run).reason).toBe(
+      '1 of 1 fault had no effect: loss-1 (there were no messages); n1 could not join (denied)',
+    );
+  });
+
+  test('does not blame a skipped step on a member that was meant to stay down', () => {
+    const faults = [kill(['n1'], 1000, 2000, 'never'), kill(['n2'], 3000, 4000)];
+    const run = new Scenario({ channels: [], faults }, { skipped: [{ ...KILL, after: 'kill-n1-1000' }] });
+    expect(resultOf(run.member('n1', 1000, 'crash').member('n2', 3000, 'crash')).reason).toBe(
+      'kill-1 never started, because kill-n1-1000 had not finished in time; try a longer --time',
+    );
+  });
+});
+
+describe('targets that were down', () => {
+  test.each([
+    [3000, 1200, 3000, true],
+    [3000, 1201, 3000, false],
+    [3000, 1200, 2999, false],
+    [21_000, 2000, 21_000, true],
+    [21_000, 2001, 21_000, false],
+  ])(
+    'a pause from 1000 to %i ms is exempt if its target is down from %i to %i ms: %s',
+    (untilMs, downMs, upMs, isExempt) => {
+      const result = resultOf(
+        runOf([pauseOf('n1', 1000, untilMs)], {})
+          .member('n1', downMs, 'crash')
+          .up('n1', upMs),
+      );
+      expect(result).toMatchObject({ verdict: 'unknown', judged: isExempt ? 0 : 1 });
+      expect(result.reason === ALL_DOWN).toBe(isExempt);
+    },
+  );
+
+  const cut = (...cuts: { from: string[]; to: string[] }[]): PlannedFault => ({
+    id: 'p',
+    type: 'partition',
+    shape: 'few',
+    cuts,
+    ...window,
+  });
+
+  test.each<readonly [string, PlannedFault]>([
+    ['a pause of n1 and n2', { id: 'p', type: 'pause', targets: ['n1', 'n2'], ...window }],
+    ['a partition from n1 and n2', cut({ from: ['n1', 'n2'], to: ['n3'] })],
+    ['a partition to n1 and n2', cut({ from: ['n3'], to: ['n1', 'n2'] })],
+    ['a partition with a second link', cut({ from: ['n1'], to: ['n2'] }, { from: ['n2'], to: ['n3'] })],
+  ])('%s is not exempt if only n1 is down', (_, fault) => {
+    expect(resultOf(runOf([fault], {}).member('n1', 500, 'crash')).judged).toBe(1);
+  });
+
+  test('are named, unless the fault affected something anyway', () => {
+    const run = runOf([KILL, pauseOf('n1', 1200, 1800)], { 'kill-1': [1, 1] }).member('n1', 1000, 'crash');
+    expect(resultOf(run).reason).toBe(
+      'the fault took effect; pause-1200 affected nothing, because the targets were down or sent no messages',
+    );
+  });
+});
+
+describe('members that exchange no messages', () => {
+  /** n1 receives nothing, and n2 this many messages. */
+  function withTraffic(run: Scenario, messages = 0): Scenario {
+    const line = {
+      type: 'traffic',
+      time: 3e9,
+      life: 1,
+      since: 0,
+      sent: {},
+      dropped: {},
+      wallAheadMs: 0,
+      monotonicMs: 3000,
+    } as const;
+    return run
+      .add({ ...line, member: 'n1', received: {} })
+      .add({ ...line, member: 'n2', received: { 'p.ping': [messages, 0] } });
+  }
+
+  test('leave network faults open', () => {
+    expect(resultOf(withTraffic(runOf([LOSS], {})))).toMatchObject({
+      verdict: 'not-applicable',
+      reason: 'members exchanged no messages, so network faults had no effect',
+      isOpen: true,
+    });
+  });
+
+  test.each<readonly [string, string, () => Scenario]>([
+    ['one member received a message', 'unknown', () => withTraffic(runOf([LOSS], {}), 1)],
+    ['the fault saw messages', 'unknown', () => withTraffic(runOf([LOSS], { 'loss-1': [3, 0] }))],
+    ['nothing was counted', 'unknown', () => withTraffic(new Scenario({ channels: [], faults: [LOSS] }))],
+    ['a kill had no effect', 'unknown', () => withTraffic(runOf([KILL], {}))],
+    ['a kill had an effect', 'valid', () => withTraffic(runOf([LOSS, KILL], { 'kill-1': [1, 1] }))],
+    ['the target of a kill was down', 'unknown', () => withTraffic(runOf([LOSS, KILL], {})).member('n1', 500, 'crash')],
+  ])('if %s: %s', (_, verdict, build) => {
+    expect(resultOf(build()).verdict).toBe(verdict);
+  });
+});
+
+describe('a cold start without seeds', () => {
+  test('had no effect if a member found a peer, whatever it marked it later', () => {
+    const run = runOf([KILL, NO_SEEDS], { d: [3, 3], 'kill-1': [1, 1] });
+    expect(resultOf(run.mark(500, 'n1', 'n2', 'alive').mark(600, 'n1', 'n2', 'dead')).reason).toBe(
+      'd had no effect: n1 found n2 without any seeds',
+    );
+  });
+
+  test('is not blamed for a peer that another discovery fault may have supplied', () => {
+    const run = runOf([NO_SEEDS, { ...NO_SEEDS, id: 'e', mode: 'stale' }], { d: [3, 3], e: [3, 3] });
+    expect(resultOf(run.mark(500, 'n1', 'n2', 'alive')).verdict).toBe('valid');
   });
 });

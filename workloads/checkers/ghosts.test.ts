@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import type { TestOptions } from '../../harness/facts/history.testkit.ts';
 import { claim, MEMBERS, type TestChannel, TestHistory } from '../../harness/facts/history.testkit.ts';
-import type { Observation } from '../../impl/protocol.ts';
+import type { Exemption, Observation } from '../../impl/protocol.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
 import { createConvergenceChecker } from './convergence.ts';
 import { createGhostsChecker } from './ghosts.ts';
+import { outcomeOf, Scenario } from './scenario.testkit.ts';
 
 type Entry = Omit<Extract<Observation, { kind: 'entry' }>, 'kind'>;
 
@@ -149,4 +152,185 @@ describe('forms of convergence', () => {
     expect(result.forms?.map(({ form }) => form)).toEqual([...forms, 'wrong-address']);
     expect(result.missing).toBeUndefined();
   });
+});
+
+describe('the result of ghosts', () => {
+  it('states how many entries remain, and for how long', () => {
+    const line = { type: 'observe', time: 3e9, kind: 'entry', id: 'n3-a', subject: 'n3', status: 'dead' };
+    expect(new Cluster().crashN3().finish(17_000).ghosts).toMatchObject({
+      reason: '2 entries (n3) remain in 2 of 2 views 7 s after the last fault; bound: 5 s',
+      isLate: true,
+      witness: {
+        summary: 'At 17.000 s n1 still listed n3-a (n3) as dead, since 3.000 s.',
+        lines: SURVIVORS.map((member) => ({ ...line, member })),
+      },
+    });
+  });
+
+  it('is open until the bound has expired', () => {
+    expect(new Cluster().crashN3().markN3(6000, 'removed', ['n1']).finish(15_000).ghosts).toMatchObject({
+      isOpen: true,
+      reason: '1 entry (n3) remains in 1 of 2 views; the run ended 5 s after the last fault; bound: 5 s',
+    });
+  });
+
+  it('does not count the entries of a member without a final view', () => {
+    expect(new Cluster().crashN3().finish(17_000, ['n2']).ghosts).toMatchObject({
+      violations: 1,
+      missing: 'no final view from n1',
+    });
+  });
+
+  it('counts each departed member in each view', () => {
+    const history = new Cluster().list(500, ['n1'], { id: 'stranger', status: 'dead' });
+    history.list(600, ['n1'], { id: 'stranger', status: 'removed' }).list(600, ['n2'], { id: 'other', status: 'dead' });
+    expect(history.list(700, ['n2'], { id: 'other', status: 'removed' }).finish(17_000, MEMBERS).ghosts).toMatchObject({
+      judged: 6,
+      reason: '2 departed members or old incarnations gone from all 3 views',
+      details: { departed: 2, remaining: 0 },
+    });
+  });
+
+  it('is not applicable in an interrupted run, or if all members are down', () => {
+    const allDown = new Cluster().crashN3().member('n1', 4000, 'crash').member('n2', 4000, 'crash').finish(17_000, []);
+    expect([new Cluster().crashN3().end(17_000, 'interrupted').ghosts, allDown.ghosts]).toMatchObject([
+      { verdict: 'not-applicable', reason: 'the run was interrupted' },
+      { verdict: 'not-applicable', reason: 'no correct member was up at the end' },
+    ]);
+  });
+
+  it('is absent without a claim, unless entries remain in a real system', () => {
+    expect(new Cluster({ claims: [], isSystem: false }).crashN3().finish(17_000).ghosts).toBeUndefined();
+    expect(new Cluster({ claims: [] }).crashN3().markN3(6000, 'removed').finish(17_000).ghosts).toBeUndefined();
+  });
+
+  it.each<readonly [Omit<Exemption, 'why'>, string, number]>([
+    [{ members: ['n1'], fromMs: 1000 }, 'invalid', 1],
+    [{ members: ['n3'], fromMs: 1000 }, 'valid', 0],
+    [{ members: ['n3'], fromMs: 1000, untilMs: 11_999 }, 'invalid', 2],
+    [{ members: ['n3'], fromMs: 1000, untilMs: 12_000 }, 'not-applicable', 0],
+  ])('with the exemption %j is %s', (scope, verdict, violations) => {
+    const claims = [claim('ghosts', { exemptions: () => [{ why: 'documented', ...scope }] })];
+    const judged = scope.members?.[0] === 'n1' ? 1 : 2;
+    expect(new Cluster({ claims }).crashN3().finish(17_000).ghosts).toMatchObject({ verdict, violations, judged });
+  });
+
+  const settings = { retries: 1, nameMs: 'none', probeMs: 100, keepMs: 7_200_000 };
+  /** Each setting but `probeMs` shortens the retention to `shortenedMs` when it is 0. */
+  const retention =
+    (shortenedMs: number) =>
+    (_: unknown, given: unknown = settings) => {
+      const { retries, nameMs, keepMs } = given as Record<string, unknown>;
+      return [retries, nameMs, keepMs].includes(0) ? shortenedMs : settings.keepMs;
+    };
+
+  it.each<readonly [string, Partial<TestChannel>]>([
+    ['the adapter has no retentionMs: declare it, or use --strict', { retentionMs: undefined }],
+    ['sys does not remove them by itself: use --strict to fail on them', { retentionMs: () => Infinity }],
+    ['sys keeps dead members for 1 h: set an SLO on ghost_entries', { retentionMs: () => 3_600_000, isSystem: false }],
+    ['sys keeps dead members for 1,800 s: use --strict', { retentionMs: () => 1_800_000 }],
+    [
+      'sys keeps dead members for 2 h: --set sys.keepMs=10000, or use --strict',
+      { settings, retentionMs: retention(600_000) },
+    ],
+    ['sys keeps dead members for 2 h: use --strict', { settings, retentionMs: retention(600_001) }],
+  ])('explains that %s', (why, channel) => {
+    expect(new Cluster(channel).crashN3().finish(17_000).ghosts?.reason).toBe(
+      `2 entries (n3) remain in 2 of 2 views; ${why}`,
+    );
+  });
+
+  it.each(SURVIVORS)('explains the longest retention, here in the view of %s', (observer) => {
+    const history = new Cluster({ retentionMs: ({ status }) => (status === 'left' ? 9000 : 6000) }).crashN3();
+    expect(history.markN3(4000, 'left', [observer]).finish(17_000).ghosts?.reason).toMatch(/; bound: 11 s$/);
+  });
+});
+
+/** Each member lists all, under their names, and n1 and n2 have a final view. */
+function listing(options: Partial<TestOptions> = {}): Scenario {
+  const run = new Scenario({ channels: [CHANNEL], ...options });
+  for (const member of MEMBERS)
+    for (const id of MEMBERS) run.observe(1, member, 'sys', { kind: 'entry', id, subject: id, status: 'alive' });
+  for (const member of SURVIVORS) run.view(20_001, member, 1, 'sys', 'same');
+  return run;
+}
+
+describe('forms of ghosts', () => {
+  const window = { targets: ['n3'], atMs: 2000, untilMs: 3000 };
+  const remove = (id: string, target = 'n3'): PlannedFault => ({
+    ...window,
+    id,
+    type: 'remove',
+    targets: [target],
+    graceMs: 100,
+  });
+  const restart: PlannedFault = { ...window, id: 'rollout-1', type: 'restart', restart: 'with-state', graceMs: 100 };
+  const forget: PlannedFault = { ...window, id: 'f', type: 'operator', step: 'forget' };
+  const crashed = (...faults: PlannedFault[]) => listing({ faults }).member('n3', 2000, 'crash');
+  const left = () => listing().member('n3', 2000, 'leave').member('n3', 2500, 'stop');
+
+  it.each<readonly [string, string, string, () => Scenario]>([
+    ['crashed', 'crashed-member', '', crashed],
+    ['left unseen', 'removed-member', '', left],
+    [
+      'was seen to leave',
+      'removed-member',
+      ', although it had left the cluster',
+      () => left().mark(2200, 'n2', 'n3', 'left'),
+    ],
+    ['has a new name after a rollout', 'old-address', '', () => crashed(remove('remove-1', 'n2'), remove('rollout-1'))],
+    ['crashed beside a rollout', 'crashed-member', '', () => crashed(remove('rollout-1', 'n2'))],
+    ['did not return from a rollout', 'crashed-member', '', () => crashed(restart)],
+    ['crashed during its removal', 'crashed-member', '', () => crashed(remove('remove-1'))],
+    [
+      'was evicted',
+      'evicted-member',
+      ', although the operator step forget was applied to it',
+      () => crashed(forget).observe(2500, 'n1', 'sys', { kind: 'operator', fault: 'f', subject: 'n3' }),
+    ],
+  ])('a member that %s is a %s', (_, form, remark, build) => {
+    const [result] = build().finish().check(createGhostsChecker);
+    expect([outcomeOf(result), result?.witness?.summary]).toEqual([
+      form,
+      `At 20.000 s n1 still listed n3 as alive, since 0.001 s${remark}.`,
+    ]);
+  });
+});
+
+describe('the amount of ghosts', () => {
+  const amountsOf = (run: Scenario) => run.finish().amounts(createGhostsChecker);
+
+  it('is out of the departed members in all views', () => {
+    const run = listing().member('n3', 2000, 'crash');
+    for (const id of ['x', 'y']) run.observe(10, 'n3', 'sys', { kind: 'entry', id, status: 'dead' });
+    expect(amountsOf(run)).toEqual([['remaining_ghosts', 2, 6]]);
+  });
+
+  it('is due without departures, but not without entries or final reads', () => {
+    expect(amountsOf(listing())).toEqual([['remaining_ghosts', 0, 1]]);
+    expect(amountsOf(new Scenario({ channels: [CHANNEL] }))).toEqual([]);
+    expect(listing().amounts(createGhostsChecker)).toEqual([]);
+  });
+});
+
+it.each<readonly [string, string[], Partial<TestChannel>, livesLost: string[]]>([
+  ['a real system', ['the history has no view entries'], {}, ['n3']],
+  ['a real system with an old plan', ['the history has no view entries'], { retentionMs: undefined }, ['n3']],
+  ['a protocol', ['the history has no view entries'], { isSystem: false }, ['n3']],
+  [
+    'a protocol with an old plan',
+    ['the plan lacks "tracksRetention": true'],
+    { isSystem: false, retentionMs: undefined },
+    ['n3'],
+  ],
+  ['a system that loses no member', [], {}, []],
+  ['a system without a claim', [], { claims: [] }, ['n3']],
+])('without entries, the reasons for %s are %j', (_, reasons, channel, livesLost) => {
+  const run = new Scenario({ channels: [{ ...CHANNEL, ...channel }], conditions: { livesLost } });
+  expect(
+    run
+      .finish()
+      .check(createGhostsChecker)
+      .map(({ reason }) => reason),
+  ).toEqual(reasons);
 });

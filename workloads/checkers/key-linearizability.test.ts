@@ -175,3 +175,91 @@ it.each([
   const first = findOrderViolation(history);
   expect(first && [first, ...findOtherForms(history, first)].map(formOfViolation)).toEqual(forms);
 });
+
+describe('empty reads and deletes', () => {
+  const TWO_ROUNDS = 'w1[1,2] r-[3,4] w2[5,6] r-[7,8]';
+  const THREE_ROUNDS = `${TWO_ROUNDS} w3[9,10] r-[11,12]`;
+
+  it.each([
+    ['w1[1,2] r-[3,4] d[4,5]', undefined],
+    ['w1[1,2] r-[3,4] d[5,6]', 'empty'],
+    ['d[0,1] w1[1,2] r-[3,4]', undefined],
+    ['d[0,1] w1[2,3] r-[4,5]', 'empty'],
+    ['d[0,9] w1[1,2] r-[3,4] r1[4,6]', undefined],
+    ['d[0,9] w1[1,2] r-[3,4] r1[5,6]', 'empty'],
+    ['d[0,9] w1[1,2] r-[3,4] r-[5,6]', undefined],
+    ['d[0,9] w1[1,2] r-[3,5] w2[5,6] r-[7,8]', undefined],
+    [`d[0,9] d[8,9] ${TWO_ROUNDS}`, undefined],
+    [`d[0,9] d[9,10] ${TWO_ROUNDS}`, 'empty-again'],
+    [`d[0,1] d[0,9] ${TWO_ROUNDS}`, undefined],
+    [`d[0,0] d[0,9] ${TWO_ROUNDS}`, 'empty-again'],
+    [`d[7,9] d[0,4] ${TWO_ROUNDS}`, undefined],
+    [`d[0,4] d[1,9] ${TWO_ROUNDS}`, undefined],
+    [`d[0,9] d[1,4] ${TWO_ROUNDS}`, undefined],
+    [`d[0,20] d[1,4] d[2,8] ${THREE_ROUNDS}`, undefined],
+    [`d[0,8] d[1,4] d[2,20] ${THREE_ROUNDS}`, undefined],
+    [`d[0,3] d[0,5] d[0,20] ${THREE_ROUNDS}`, undefined],
+    [`d[0,3] d[0,4] d[0,20] ${THREE_ROUNDS}`, 'empty-again'],
+    ['d[0,3] w1[1,2] r-[3,9] w2[4,5] r-[6,9] d[6,20] w3[10,11] r-[12,13]', 'empty-again'],
+    ['d[0,30] w0[0,0] r-[1,20] w1[2,3] r-[4,5] w2[6,7] r-[8,9]', 'empty-again'],
+    // No delete can take effect between the write of 2 and its read.
+    ['w1[0,1] r-[2,6] w2[3,4] d[5,20] r2[7,8]', 'empty-again'],
+    ['w1[0,1] r-[2,6] w2[3,4] d[4,20] r2[7,8]', undefined],
+    ['w1[0,1] r-[2,7] w2[3,4] d[5,20] r2[7,8]', undefined],
+    ['w1[0,1] r-[2,6] w2[3,4] d[5,20] r2[6,8]', undefined],
+  ])('%s: %s', (text, kind) => {
+    const operations = historyOf(text);
+    expect(findOrderViolation(operations)?.kind).toBe(kind);
+    expect(isLinearizable(operations)).toBe(kind === undefined);
+  });
+});
+
+/** Like `historyOf`, with `c1>2[3,4]` for a compare-and-set that replaces 1 with 2. */
+function withCas(text: string): KeyOperation[] {
+  return text.split(' ').flatMap((token) => {
+    const [, from, rest] = /^c(\w+)>(.*)$/.exec(token) ?? [];
+    if (from === undefined) return historyOf(token);
+    return historyOf(`w${rest}`).flatMap((write) => toOperations({ ...write, f: 'cas', from, replaces: from }));
+  });
+}
+
+const textOf = ({ f, value, start, end }: KeyOperation): string =>
+  `${f[0]}${f === 'delete' ? '' : (value ?? '-')}[${start},${end === Infinity ? '?' : end}]`;
+
+it.each([
+  ['w1[1,2] w3[5,6] w2[3,4] r1[7,8]', 'reappeared', 'w1[1,2] w2[3,4] r1[7,8]'],
+  ['w1[1,2] w2[3,4] r1[9,10] r1[5,6]', 'reappeared', 'w1[1,2] w2[3,4] r1[5,6]'],
+  ['w1[1,9] r1[2,3] r1[3,3] w2[4,5] r1[6,7] r1[6,8]', 'reappeared', 'w1[1,9] r1[2,3] w2[4,5] r1[6,7]'],
+  ['w1[1,6] w2[1,5] r1[7,8] r2[7,9]', 'alternation', 'w2[1,5] w1[1,6] r1[7,8] r2[7,9]'],
+  ['w1[1,5] w2[1,6] r1[7,9] r2[7,8]', 'alternation', 'w1[1,5] w2[1,6] r2[7,8] r1[7,9]'],
+  ['w1[0,20] w2[1,20] r1[2,3] r2[4,5] r1[6,7]', 'alternation', 'w1[0,20] w2[1,20] r1[2,3] r2[4,5] r1[6,7]'],
+  ['w1[1,20] r1[2,3] r-[4,5]', 'empty', 'w1[1,20] r1[2,3] r-[4,5]'],
+  ['d[0,20] w1[1,20] r1[2,3] r-[4,5] r1[6,7]', 'empty', 'w1[1,20] r1[2,3] r-[4,5] r1[6,7]'],
+  [
+    'd[0,4] d[0,20] w1[1,2] r-[3,4] w2[5,6] r2[6,6] r-[7,8] w3[9,10] r-[11,12] w4[13,14] r4[15,16]',
+    'empty-again',
+    'w2[5,6] r-[7,8] w3[9,10] r-[11,12]',
+  ],
+  ['w1[1,2] c1>2[3,9] c1>3[4,9]', 'double-cas', 'w1[1,2] r1[3,9] r1[4,9]'],
+  ['w1[1,2] w2[3,4] c1>3[5,?] r3[7,8]', 'non-atomic-cas', 'w1[1,2] w2[3,4] w3[5,?] r3[7,8]'],
+])('%s is %s, with the witness %s', (text, kind, witness) => {
+  const found = findOrderViolation(withCas(text));
+  expect([found?.kind, found?.witness.map(textOf).join(' ')]).toEqual([kind, witness]);
+});
+
+it('accepts a read that ends as its write begins', () => {
+  expect(findOrderViolation(historyOf('r1[1,3] w1[3,4]'))).toBeUndefined();
+});
+
+it.each([
+  ['r1[1,2] w1[3,20] r-[5,6]', ['unwritten']],
+  ['r9[0,0] r1[1,3] w1[3,20] r-[5,6]', ['unwritten', 'stale-read']],
+  ['w1[1,2] c1>2[3,4] c1>3[3,4] r1[7,8]', ['non-atomic-cas', 'stale-read']],
+  ['w1[1,2] r-[3,4] r1[5,6] r1[7,8]', ['stale-read']],
+  ['w1[1,2] r-[3,4] c1>2[5,6] r2[7,8] r2[9,10]', ['stale-read']],
+  ['w1[1,2] w2[3,4] c1>3[5,6]', ['stale-read', 'non-atomic-cas']],
+])('%s has the forms %j', (text, forms) => {
+  const history = withCas(text);
+  const first = findOrderViolation(history);
+  expect(first && [first, ...findOtherForms(history, first)].map(formOfViolation)).toEqual(forms);
+});
