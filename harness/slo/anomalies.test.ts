@@ -93,3 +93,42 @@ it('compares an amount as failures per item, unless there is a reason to skip it
   });
   expect(testAmounts(selected, () => 'why')).toMatchObject({ tests: [], skipped: [{ reason: 'why', isDue: false }] });
 });
+
+const figuresOf = (before: SummarizedRun[], after: SummarizedRun[]) =>
+  testAnomalies({ before, after }, true).map(({ row }) => row.figure);
+const LOST = 'acknowledged writes were lost';
+
+it('an anomaly names its property, and is left out if its excused violations are counted', () => {
+  const counted = { amounts: {}, harm: [LOST], excused: 2, excusedBy: { 'lost-writes': 2 } };
+  expect(figuresOf(runs(2), runs(2, counted))).toEqual([
+    { name: 'anomaly', doc: LOST, least: 0, isFrequency: true, property: 'lost-writes' },
+  ]);
+  const before = runs(2, { amounts: {} });
+  expect(figuresOf(before, [...before, ...runs(2, counted)])).toEqual([
+    { name: 'excused', doc: 'excused violations of lost-writes', least: 0, property: 'lost-writes' },
+  ]);
+});
+
+it('excused violations are a finding of their own unless one anomaly occurs in exactly the same runs', () => {
+  const docsOf = (...after: Fields[]) =>
+    figuresOf(
+      runs(2),
+      after.flatMap((fields) => runs(1, fields)),
+    ).map(({ doc }) => doc);
+  expect(docsOf({ excused: 1, harm: ['a'] }, { harm: ['b'] })).toEqual(['a', 'b']);
+  expect(docsOf({ excused: 1, harm: ['a'] }, { excused: 1 })).toEqual(['a', 'violations were excused']);
+});
+
+it('an expected failure names its property, and counts in runs that are not valid if it occurred there', () => {
+  const after = runs(2, { verdict: 'invalid', expected: { 'swim/ghosts (old-address)': 3 } });
+  expect(testAnomalies({ before: runs(2), after }, true)).toMatchObject([
+    { row: { figure: { property: 'ghosts' }, after: 3 } },
+  ]);
+});
+
+it('each new violation of a run is a regression', () => {
+  const after = runs(1, { verdict: 'invalid', broken: ['a', 'b'].map((name) => ({ name, reason: '' })) });
+  expect(newViolations(runs(1), after)).toMatchObject(
+    ['a', 'b'].map((name) => ({ figure: { doc: `${name} violated` }, after: 1, p: 1 })),
+  );
+});

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { checkSameConditions } from './conditions.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import { testPlan } from '../facts/metrics/metrics.testkit.ts';
+import { userErrorMessage } from '../model/user-error.testkit.ts';
+import { checkSameConditions, loadAndFaultsOf, loadTimeOf, runConditionsOf } from './conditions.ts';
 
 const side = (type: string, strength: string) => ({
   ran: `5 members, 10 s, sim; ${type} ${strength}`,
@@ -20,4 +23,98 @@ test('a baseline that an earlier release stored with a kill and restart is still
   const current = { ...side('kill', 'restart with state'), ran: '5 members, 10 s, sim; kill, restart with state' };
   expect(() => checkSameConditions(side('kill', 'disk kept'), current)).not.toThrow();
   expect(() => checkSameConditions(side('kill', 'disk lost'), current)).toThrow('different conditions');
+});
+
+const WINDOW = { id: 'f', atMs: 2000, untilMs: 5000 };
+const CUTS = [{ from: ['n1', 'n2'], to: ['n3'] }];
+const pauseAt = (second: number, seconds = 1): PlannedFault => ({
+  id: 'f',
+  type: 'pause',
+  targets: ['n1'],
+  atMs: 1000 * second,
+  untilMs: 1000 * (second + seconds),
+});
+const CHURN: PlannedFault = { ...pauseAt(2), id: 'churn-1' };
+
+test.each<[string, string, PlannedFault[]]>([
+  ['partition', 'halves for 3 s at 2 s', [{ ...WINDOW, type: 'partition', shape: 'halves', cuts: CUTS }]],
+  ['partition', 'chosen on 2 members for 3 s at 2 s', [{ ...WINDOW, type: 'partition', shape: 'chosen', cuts: CUTS }]],
+  ['loss', '10 % for 3 s at 2 s', [{ ...WINDOW, type: 'loss', probability: 0.1, links: 'all' }]],
+  ['loss', '10 % on 2 members for 3 s at 2 s', [{ ...WINDOW, type: 'loss', probability: 0.1, links: CUTS }]],
+  [
+    'pause',
+    'on one leader for 3 s at 2 s',
+    [{ ...WINDOW, type: 'pause', targets: ['n1'], role: 'leader', howMany: 'one' }],
+  ],
+  ['pause', 'on 1 member for 1 s at 2, 4, 6 s', [2, 4, 6].map((second) => pauseAt(second))],
+  ['pause', 'on 1 member for 1 s 4 times from 2 to 8 s', [2, 4, 6, 8].map((second) => pauseAt(second))],
+  ['pause', 'on 1 member for 1 s at 6 s + on 1 member for 2 s at 2 s', [pauseAt(2, 2), pauseAt(6)]],
+  ['churn', '2 events', [CHURN, CHURN]],
+])('describes %s as "%s"', (type, text, faults) => {
+  expect(loadAndFaultsOf({ ...testPlan([], faults), workloads: [] })).toEqual({ load: 'none', [type]: text });
+});
+
+test('describes the load, the preload and the latencies of links in a fixed order', () => {
+  const workloads = Object.entries({ b: 1 / 3, a: 5, unused: 0 }).map(([name, ratePerSecond]) => ({
+    name,
+    channel: 'p',
+    ratePerSecond,
+  }));
+  const links = [30, 100, 5, 30].map((latencyMs) => ({ from: [], to: [], latencyMs, jitterMs: 0 }));
+  const network = { latencyMs: 1, jitterMs: 0, links };
+  expect(loadAndFaultsOf({ ...testPlan(), workloads, network, preload: { keys: 4, channels: [] } })).toEqual({
+    load: 'a 5/s + b 0.333333/s',
+    preload: '4 keys (2 kB)',
+    'link latency': '5, 30, 100 ms',
+  });
+});
+
+test('the conditions of a run say whether it has churn', () => {
+  expect(runConditionsOf(testPlan(), 'sim')).toStrictEqual({
+    ran: '4 members, 10 s, sim',
+    conditions: { load: 'broadcast 1/s + register 1/s' },
+  });
+  expect(runConditionsOf(testPlan([], [pauseAt(1), CHURN]), 'sim').hasChurn).toBe(true);
+});
+
+test('reads the length of the load from the conditions', () => {
+  expect(['5 members, 2.5 s, sim', 'other'].map((ran) => loadTimeOf({ ran }))).toEqual([2500, undefined]);
+});
+
+type Side = Parameters<typeof checkSameConditions>[0];
+const SETUP = '5 members, 10 s, sim';
+const churning = (faults: string): Side => ({ ran: `${SETUP}; ${faults}`, hasChurn: true, conditions: {} });
+
+test.each<[string, Side, Side]>([
+  ['before: none; after: pause', { ran: SETUP }, { ran: `${SETUP}; pause` }],
+  ['before: kill; after: none', { ran: `${SETUP}; kill, restart with state` }, { ran: SETUP }],
+  [
+    'before: restart with state; after: restart without state',
+    { ran: `${SETUP}; kill, restart with state` },
+    { ran: `${SETUP}; kill, restart without state` },
+  ],
+  ['before: leave; after: pause', churning('leave'), { ran: `${SETUP}; pause`, conditions: {} }],
+  ['before: leave; after: pause', churning('leave'), { ran: `${SETUP}; pause`, hasChurn: true }],
+  [
+    'a: 1 → 2; b: 3 → none; c: none → 4',
+    { ran: SETUP, conditions: { a: '1', b: '3', same: '5' } },
+    { ran: SETUP, conditions: { a: '2', c: '4', same: '5' } },
+  ],
+])('names the difference "%s"', (difference, before, after) => {
+  expect(userErrorMessage(() => checkSameConditions(before, after))).toBe(
+    `the two sides ran under different conditions (given: ${difference}); run both with the same flags`,
+  );
+});
+
+test('points to --time if the durations differ', () => {
+  expect(() => checkSameConditions({ ran: SETUP }, { ran: '5 members, 20 s, sim' })).toThrow(
+    'same flags, including --time',
+  );
+});
+
+test('ignores the kinds of fault under churn, and details that one side does not store', () => {
+  const detailed = { ran: SETUP, conditions: { load: 'none' } };
+  expect(() => checkSameConditions(churning('leave'), churning('pause'))).not.toThrow();
+  expect(() => checkSameConditions({ ran: SETUP }, detailed)).not.toThrow();
+  expect(() => checkSameConditions(detailed, { ran: SETUP })).not.toThrow();
 });

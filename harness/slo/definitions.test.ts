@@ -23,3 +23,7 @@ test('the upgrade notes list every metric whose definition has changed', () => {
   const listed = METRICS.filter(({ name }) => notes.includes(`\`${name}\``));
   expect(listed).toEqual(METRICS.filter(({ changed }) => changed !== undefined));
 });
+
+test('the number of violations is comparable in every revision', () => {
+  expect([1, DEFINITIONS + 1].map((revision) => isComparable('broken', revision))).toEqual([true, true]);
+});

@@ -73,3 +73,32 @@ it('the normal distribution has its published values', () => {
   expect(normalCdf(-2)).toBeCloseTo(0.0227501, 6);
   expect(upperTailZ(0.025)).toBeCloseTo(1.96, 2);
 });
+
+it('the deviation of independent samples comes from the larger median absolute deviation', () => {
+  expect(INDEPENDENT.test([10, 14, 20], [5, 6, 7], 0).deviation).toBeCloseTo(Math.SQRT2 * 1.48 * 4, 9);
+});
+
+it('a fall of independent samples is within a margin only if that is larger', () => {
+  const { withinP } = INDEPENDENT.test([11, 13, 15], [1, 2, 3], 0);
+  expect([withinP(15), withinP(5)]).toEqual([0.05, 1]);
+});
+
+it('states the mean log ratio of pairs, its interval and its deviation as changes of the median', () => {
+  // With the offset of 1, the log ratios are 0.1, 0.2 and 0.3: their standard deviation is 0.1, and t(0.975, 2) = 4.303.
+  const after = [0.1, 0.2, 0.3].map((log) => 100 * Math.exp(log) - 1);
+  const { shift, interval, deviation } = PAIRED.test([99, 99, 99], after, 0);
+  const halfWidth = (4.303 * 0.1) / Math.sqrt(3);
+  const expected = [...[0.2, 0.2 - halfWidth, 0.2 + halfWidth].map((log) => 100 * Math.expm1(log)), 10];
+  expect([shift, ...(interval ?? []), deviation]).toEqual(expected.map((value) => expect.closeTo(value, 6)));
+});
+
+it('a pair that completes on one side only counts as the most extreme ratio of the others', () => {
+  expect(PAIRED.test([9, 9], [79, Infinity], 0).shift).toBeCloseTo(70);
+  expect(PAIRED.test([79, Infinity, 79], [9, 9, 9], 0).shift).toBeCloseTo(-70);
+});
+
+it('pairs vary if any of them differs, and two events that never complete do not', () => {
+  expect(PAIRED.test([5, 5], [5, 6], 0).varies).toBe(true);
+  expect(PAIRED.test([Infinity, Infinity], [Infinity, Infinity], 0)).toMatchObject({ varies: false, shift: 0 });
+  expect(PAIRED.smallestP(3, 3)).toBeCloseTo(1 / 64, 12);
+});

@@ -183,3 +183,79 @@ describe('an SLO', () => {
     expect(evaluate(text, {})).toHaveLength(1);
   });
 });
+
+describe('the reason of an unknown SLO', () => {
+  const overloaded: SloInput = {
+    metrics: { forming_ms: 3000 },
+    isOverloaded: true,
+    cpuWait: { fraction: 0.2, maxMs: 1000 },
+  };
+  const UNMEASURED =
+    'nothing was measured, although it was due; run longer, or remove this SLO if the subject cannot report it';
+  const CENSORED = 'it had not completed when the observation ended';
+
+  it.each<[string, SloInput, string]>([
+    ['forming_ms', overloaded, 'the machine was overloaded, so it could be 1-3.6 s; reduce the load on this machine'],
+    [
+      'forming_ms',
+      { metrics: { forming_ms: 1900 }, metricBounds: { forming_ms: [1800, 2100] } },
+      'the threshold is within the resolution of the measurement; move it outside the bounds',
+    ],
+    ['merge_ms.max', sampled('merge_ms', [], [900]), `${CENSORED}; run longer, or lower the threshold`],
+    ['operation_ms.max', sampled('operation_ms', [], [900]), `${CENSORED}; set a threshold below the timeout`],
+    ['merge_ms.max', { metrics: {}, isOverloaded: true }, UNMEASURED],
+    ['merge_ms.max', { metrics: { merge_ms: 5 } }, UNMEASURED],
+    ['swim/merge_ms.max', { metrics: {} }, UNMEASURED],
+    [
+      'swim/merge_ms.max',
+      sampled('merge_ms', [5]),
+      'nothing was measured for swim; choose a scope that --json lists, or remove this SLO',
+    ],
+  ])('on %s says what to do (case %#)', (name, run, reason) => {
+    expect(evaluateRun(`${name}: "< 2s"`, run).slos).toMatchObject([{ status: 'unknown', met: false, reason }]);
+  });
+
+  it('is that the subject cannot report the metric, even if the plan lacks its event', () => {
+    const slos = parseSloFile('delivery_ms.max: "< 2s"', 'slo.yaml', SCOPES).map((slo) => ({
+      ...slo,
+      unsupported: 'why',
+    }));
+    expect(prepareSlos(slos, testPlan())({ metrics: {} }).slos).toStrictEqual([
+      { metric: 'delivery_ms.max', threshold: '< 2s', measured: null, met: false, status: 'unknown', reason: 'why' },
+    ]);
+  });
+});
+
+it('a result has finite bounds, and no fields that do not apply', () => {
+  const run: SloInput = { metrics: { forming_ms: 5 }, metricBounds: { forming_ms: [4, 6] } };
+  expect(evaluateRun('forming_ms: "< 9"\nunknown_runs: "<= 1"', run)).toStrictEqual({
+    slos: [{ metric: 'forming_ms', threshold: '< 9', measured: 5, met: true, status: 'met', bounds: [4, 6] }],
+    slosLeftOut: [],
+  });
+});
+
+const NO_OPERATION = 'no such operation is planned';
+const SYSTEM = { systemData: { isCompared: false } };
+
+it.each<[string, Partial<PlannedOperation>, Partial<Plan>, string | undefined]>([
+  ['after:loss/convergence_ms', {}, {}, undefined],
+  ['after:kill/convergence_ms', {}, {}, 'no kill is planned'],
+  ['after:load/convergence_ms', {}, {}, undefined],
+  ['register/write_all_ms', {}, {}, undefined],
+  ['rumor/write_all_ms', { channel: 'rumor' }, {}, undefined],
+  ['rumor/write_all_ms', {}, {}, NO_OPERATION],
+  ['write_all_ms', { f: 'add' }, {}, NO_OPERATION],
+  ['write_all_ms', { f: 'add' }, SYSTEM, undefined],
+  ['write_all_ms', { f: 'read' }, SYSTEM, NO_OPERATION],
+  ['delivery_ms', { f: 'add' }, SYSTEM, NO_OPERATION],
+  ['during:loss/write_all_ms', { atMs: 0 }, {}, undefined],
+  ['during:loss/write_all_ms', { atMs: 999 }, {}, undefined],
+  ['during:loss/write_all_ms', { atMs: 1000 }, {}, NO_OPERATION],
+])('an SLO on %s, with an operation %j and a plan %j, is left out with: %s', (metric, operation, changes, reason) => {
+  const operations = [
+    { ...OPERATION, f: 'members' },
+    { ...OPERATION, ...operation },
+  ];
+  const plan = { ...testPlan(operations, [LOSS, { ...LOSS, atMs: 5000, untilMs: 6000 }]), ...changes };
+  expect(evaluateRun(`${metric}.max: "< 9"`, { metrics: {} }, plan).slosLeftOut[0]?.reason).toBe(reason);
+});

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
 import { decideCounts, testAnomalies } from './anomalies.ts';
-import { expectationResults, verdictExpecting, violationsOf } from './expectations.ts';
+import { applyExpectations, expectationResults, verdictExpecting, violationsOf } from './expectations.ts';
 
 const KNOWN = { property: 'lost-writes', form: 'during-fault', reason: 'replication is asynchronous' };
 const HELD: PropertyResult = {
@@ -82,4 +82,75 @@ it.each([
     });
   const rows = decideCounts(testAnomalies({ before: runsWith(before), after: runsWith(after) }, true), 0.005, 0.1);
   expect(rows.some(({ change }) => change === 'worse')).toBe(isRegression);
+});
+
+describe('applying an expectation', () => {
+  const applied = (result: PropertyResult, more: Partial<RunVerdict> = {}) =>
+    applyExpectations(runOf([{ ...result, reason: 'why' }], more), [KNOWN]).properties[0];
+  const witness = { summary: 'witness of during-fault', lines: [] };
+
+  it('moves the violations of its form to the expected ones', () => {
+    const expected = [{ ...KNOWN, count: 2, witness }];
+    expect(applied(lost(['during-fault']))).toEqual({ ...HELD, reason: 'expected failure: why', forms: [], expected });
+  });
+
+  it('leaves a property that held unchanged, and only explains one with other forms', () => {
+    expect(applied(HELD)).toEqual({ ...HELD, reason: 'why' });
+    const other = lost(['fault-free', 'low-count']);
+    expect(applied(other)).toEqual({ ...other, reason: 'lost-writes (fault-free, low-count) is not expected: why' });
+  });
+
+  it('leaves the violations without a form, which cannot be expected', () => {
+    const result = lost(['during-fault'], { violations: 5, witness: undefined, reason: 'Lost.' });
+    const { properties } = applyExpectations(runOf([result]), [KNOWN, { ...KNOWN, form: 'unclassified' }]);
+    expect(properties).toMatchObject([
+      { verdict: 'invalid', violations: 3, reason: 'lost-writes (unclassified) is not expected: Lost' },
+    ]);
+    expect(applied(lost([]))?.verdict).toBe('invalid');
+  });
+
+  it.each<[string[], true | undefined, string]>([
+    [['unreplicated'], undefined, 'invalid'],
+    [['unreplicated'], true, 'unknown'],
+    [['unreplicated', 'fault-free'], true, 'invalid'],
+  ])('with the further forms %j (overloaded: %s) gives %s', (forms, isOverloaded, verdict) => {
+    expect(applied(lost(['during-fault', ...forms]), { isOverloaded })?.verdict).toBe(verdict);
+  });
+
+  it('gives unknown under overload for any of the late forms of a property', () => {
+    const run = runOf([lost(['unprovoked', 'late'], { name: 'refutation' })], { isOverloaded: true });
+    expect(applyExpectations(run, [{ ...KNOWN, property: 'refutation', form: 'unprovoked' }]).properties).toMatchObject(
+      [
+        {
+          verdict: 'unknown',
+          reason: 'the machine was overloaded; refutation (late) is not expected: witness of late',
+        },
+      ],
+    );
+  });
+
+  it('returns the same run without expectations, or without a violation', () => {
+    const [invalid, valid] = [runOf([lost(['during-fault'])]), runOf([HELD], { verdict: 'valid' })];
+    expect(applyExpectations(invalid, undefined)).toBe(invalid);
+    expect(verdictExpecting(invalid, undefined)).toBe(invalid);
+    expect(verdictExpecting(valid, [KNOWN])).toBe(valid);
+  });
+
+  it('counts a property as checked if any of its results was', () => {
+    expect(expectationResults([HELD, { ...HELD, verdict: 'unknown' }], [KNOWN])).toEqual([
+      { ...KNOWN, occurred: 0, checked: 1 },
+    ]);
+  });
+});
+
+it('lists the known forms of violated properties, by their shortest names', () => {
+  const properties = [
+    lost(['during-fault', 'other']),
+    lost(['fault-free'], { name: 'stale-reads', channel: 'b', verdict: 'not-applicable' }),
+    lost(['bystander'], { name: 'no-crash', channel: undefined }),
+  ];
+  expect(violationsOf({ properties })).toEqual([
+    { property: 'lost-writes', form: 'during-fault', witness: 'witness of during-fault' },
+    { property: 'no-crash', form: 'bystander', witness: 'witness of bystander' },
+  ]);
 });

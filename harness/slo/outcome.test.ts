@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { EXIT } from '../model/verdict.ts';
-import { exitCodeOfRuns } from './outcome.ts';
+import { exitCodeOfRuns, toleratesUnknownRuns } from './outcome.ts';
 import type { SloOverRuns } from './over-runs.ts';
 
 const slo = (status: string, runs = 2, metric = 'm') =>
@@ -24,4 +24,18 @@ it.each<[string, string[], SloOverRuns[], number, number]>([
 ])('the exit code of %s', (_, verdicts, slos, exitCode, expected) => {
   const runs = verdicts.map((verdict) => ({ seed: '', figures: {}, verdict, exitCode }));
   expect(exitCodeOfRuns({ runs, slos })).toBe(expected);
+});
+
+const runWith = (verdict: string, exitCode = 0) => ({ seed: '', figures: {}, verdict, exitCode });
+
+it.each([EXIT.slo, EXIT.unknown])('one run with the exit code %i decides a series that lists no SLOs', (code) => {
+  expect(exitCodeOfRuns({ runs: [runWith('valid'), runWith('valid', code)] })).toBe(code);
+});
+
+it('unknown runs are tolerated only if unknown_runs is met', () => {
+  const runs = [runWith('valid'), runWith('unknown')];
+  const tolerated = ['met', 'missed'].map((status) =>
+    toleratesUnknownRuns({ runs, slos: [slo('met'), allowance(status)] }),
+  );
+  expect(tolerated).toEqual([true, false]);
 });

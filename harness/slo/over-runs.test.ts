@@ -203,3 +203,89 @@ it('an overloaded run widens only its own samples of a pool', () => {
 it('a missed SLO outranks an unknown run', () => {
   expect(evaluateRuns('bytes_per_member_second: "< 10"', [bytes(50), 'unknown']).code).toBe(EXIT.slo);
 });
+
+const inconclusive = (run: SloInput): Run => ({ ...run, verdict: 'unknown' });
+const UNKNOWN_VERDICT = 'the verdict of the run is unknown; see its report';
+
+it.each([
+  ['< 25', 30, 1],
+  ['> 25', 10, 2],
+])('the result of "%s" has the worst value, %i, and the %i runs that missed it', (threshold, measured, missed) => {
+  expect(evaluateRuns(`bytes_per_member_second: "${threshold}"`, [20, 30, 10].map(bytes)).slos).toStrictEqual([
+    { metric: 'bytes_per_member_second', threshold, measured, runs: 3, missed, met: false, status: 'missed' },
+  ]);
+});
+
+it('of equally bad runs, the result shows the first', () => {
+  expect(evaluateRuns('detection_ms.max: "< 10"', [detected([5]), detected([4, 5])]).slos).toMatchObject([
+    { count: 1 },
+  ]);
+});
+
+it('an SLO that was never due has the first reason', () => {
+  const runs = ['first', 'second'].map((reason) => ({ metrics: {}, notDue: { merge_ms: reason } }));
+  expect(evaluateRuns('merge_ms.max: "< 10"\nunknown_runs: "<= 0"', runs).slos).toStrictEqual([
+    { metric: 'merge_ms.max', threshold: '< 10', runs: 0, measured: null, met: false, reason: 'first' },
+    { metric: 'unknown_runs', threshold: '<= 0', runs: 2, measured: 0, met: true, status: 'met' },
+  ]);
+});
+
+it.each(['', ' over all runs'])('unknown runs are left out of "< 10%s" only if unknown_runs is met', (clause) => {
+  const resultsAt = (allowed: number, runs: Run[]) =>
+    evaluateRuns(`unknown_runs: "<= ${allowed}"\ndetection_ms.max: "< 10${clause}"`, runs).slos;
+  const runs = [detected([5]), detected([6]), inconclusive(detected([7]))];
+  expect(resultsAt(1, runs)).toMatchObject([
+    { runs: 2, unknown: 1, measured: 6, met: true, status: 'met' },
+    { runs: 3, measured: 1, met: true, status: 'met' },
+  ]);
+  expect(resultsAt(0, runs)).toMatchObject([
+    { runs: 3, unknown: 1, measured: 7, met: false, status: 'unknown', reason: UNKNOWN_VERDICT },
+    { runs: 3, measured: 1, met: false, status: 'missed' },
+  ]);
+  expect(resultsAt(1, runs.slice(2))[0]).toMatchObject({ runs: 1, unknown: 1, status: 'unknown' });
+});
+
+it.each<[string, Run[], object]>([
+  [
+    'is missed by the conclusive runs alone',
+    [detected([50]), inconclusive(detected([5, 5]))],
+    { status: 'missed', count: 1 },
+  ],
+  ['is missed with an unknown run', [detected([5]), inconclusive(detected([50, 50]))], { status: 'missed', count: 3 }],
+  [
+    'is met if a run that is undecided alone makes no difference',
+    [detected([5, 5]), overloaded(detected([9]))],
+    { status: 'met', count: 3, unknown: 1 },
+  ],
+  [
+    'is met without leaving out a run whose samples never completed',
+    [detected([5, 5]), detected([], [8])],
+    { status: 'met', runs: 2, count: 3 },
+  ],
+  [
+    'has the reason of the pool if that is undecided',
+    [detected([], [8])],
+    { status: 'unknown', reason: expect.stringContaining('had not completed') },
+  ],
+  [
+    'has the reason of the first run if none has samples',
+    [{ metrics: {} }],
+    { status: 'unknown', measured: null, reason: expect.stringContaining('nothing was measured') },
+  ],
+  [
+    'keeps the margin of an overloaded run that is not the last',
+    [overloaded(detected([9, 9])), detected([9])],
+    { status: 'unknown', reason: expect.stringContaining('overloaded') },
+  ],
+])('a pooled median %s', (_, runs, expected) => {
+  expect(evaluateRuns('detection_ms.p50: "< 10 over all runs"', runs).slos).toMatchObject([expected]);
+});
+
+it('unknown_runs leaves out of a pool an overloaded run near the threshold, but no samples that put it in doubt', () => {
+  const resultWith = (run: Run) =>
+    evaluateRuns('unknown_runs: "<= 1"\ndetection_ms.max: "< 10 over all runs"', [detected([5]), run]).slos[0];
+  expect(resultWith(overloaded(detected([9])))).toMatchObject({ status: 'met', runs: 1, count: 1 });
+  expect(resultWith(inconclusive(detected([], [8])))).toMatchObject({ status: 'unknown', count: 2 });
+  expect(resultWith(overloaded(detected([2])))).toMatchObject({ status: 'met', runs: 2, count: 2 });
+  expect(resultWith(detected([], [8]))).toMatchObject({ status: 'unknown', runs: 2 });
+});

@@ -65,3 +65,11 @@ it('pools the samples of distributions, and takes the median of single numbers',
   expect(metrics).toMatchObject({ t: { count: 3, max: 3 }, n: 6, b: 2 });
   expect([metricBounds, notDue]).toEqual([{ b: [2, null] }, { x: 'no' }]);
 });
+
+it('a property that was checked in every run is not unchecked', () => {
+  const properties = [
+    { name: 'p', verdict: 'valid' },
+    { name: 'q', verdict: 'unknown' },
+  ];
+  expect(totalsOf([{ properties }]).properties).toEqual({ held: 1, unchecked: [] });
+});

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { UserError } from '../model/errors.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
-import { parseSloFile } from './slo-file.ts';
+import { canonicalSloName, parseSloFile } from './slo-file.ts';
 
 const SCOPES = { workloads: ['register', 'broadcast'], channels: ['swim', 'rumor', 'anti-entropy', 'bracha'] };
 const parse = (text: string) => parseSloFile(text, 'slo.yaml', SCOPES);
@@ -204,4 +204,33 @@ it.each([
 it('rejects a scope that the metric does not have, and a unit on a count', () => {
   expect(() => parse('after:load/detection_ms.max: "< 2s"')).toThrow('unknown scope of detection_ms');
   expect(() => parse('detection_ms.count: "< 2s"')).toThrow('write a bare number');
+});
+
+it('names may be in any case, except for a kind of message', () => {
+  const names = ['SWIM.pingReq/Bytes_Per_Member_Second', 'Rumor/Delivery_MS.P99'];
+  expect(names.map(canonicalSloName)).toEqual(['swim.pingReq/bytes_per_member_second', 'rumor/delivery_ms.p99']);
+});
+
+it.each([
+  ['swim./bytes_per_member_second: "< 1"', 'unknown scope of bytes_per_member_second (given: swim.)'],
+  ['swim.ping/merge_ms.max: "< 1"', 'unknown scope of merge_ms (given: swim.ping)'],
+  ['/forming_ms: "< 1"', 'unknown scope of forming_ms (given: nothing); write forming_ms alone'],
+  ['.max: "< 1"', 'unknown metric (given: nothing)'],
+  ['unknown_runs: "<= 2 in 9 of 10 runs"', 'write unknown_runs: "<= 2"'],
+  ['redundancy: true', 'write an operator and a number in quotes: redundancy: "< 10"'],
+  ['---\n', 'the SLO file sets no threshold'],
+])('rejects %j', (text, message) => {
+  expect(() => parse(text)).toThrow(message);
+});
+
+it('accepts a kind of message of one letter', () => {
+  expect(parse('swim.x/bytes_per_member_second: "< 1"')).toMatchObject([{ scope: 'swim.x' }]);
+});
+
+it.each([
+  ['< 100', 'for percent write "< 100 %"'],
+  ['< 101', 'use a threshold between 0% and 100%'],
+  ['< 0', 'use a threshold between 0% and 100%'],
+])('the warning about a fraction %s ends with: %s', (threshold, hint) => {
+  expect(parse(`failed_share: "${threshold}"`)[0]?.remark?.split('; ').at(-1)).toBe(hint);
 });

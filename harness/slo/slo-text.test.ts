@@ -35,3 +35,13 @@ it('describes results in these words', () => {
     ]
   `);
 });
+
+it.each<[Partial<Parameters<typeof sloText>[0]>, string]>([
+  [{ bounds: [3900, 4100] }, 'measured 3.9 s to 4.1 s, must be < 5 s'],
+  [{ bounds: [4000, null], count: 4, never: 3, reason: 'why' }, 'measured > 4 s (3 of 4 never), must be < 5 s: why'],
+  [{ metric: 'merge_ms.count', threshold: '> 10' }, 'measured 4,000, must be > 10'],
+  [{ threshold: 'about 5' }, 'measured 4000, must be about 5'],
+  [{ threshold: 'about 5', measured: null }, 'not measured, must be about 5'],
+])('describes a result with %j', (more, text) => {
+  expect(sloText({ metric: 'merge_ms.max', threshold: '< 5s', measured: 4000, ...more })).toBe(text);
+});

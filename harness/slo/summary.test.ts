@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import type { Plan } from '../model/plan.ts';
 import { EXIT, type PropertyResult, type Verdict } from '../model/verdict.ts';
@@ -11,6 +12,7 @@ import {
   SUMMARY_FORMAT,
   SUMMARY_VERSION,
   type SummarizedRun,
+  samplingOf,
   summarize,
   uncountedLines,
 } from './summary.ts';
@@ -121,4 +123,83 @@ it('pairs the runs of one gate by seed, even overloaded ones, and otherwise leav
   expect(paired).toEqual({ before: [a, b], after: [a, b] });
   expect(look).toEqual({ runs: 2, next: 4, alphaFraction: expect.closeTo(0.453, 3) });
   expect(selectRuns(side('p', a, b), side('q', b, c))).toEqual({ before: [a], after: [c] });
+});
+
+const witnessOf = (summary: string) => ({ summary, lines: [] });
+
+it('a violation has its evidence, and the violation from which it follows', () => {
+  const { broken, loss } = summaryOf('invalid', [
+    result('a', 'valid'),
+    result('no-crash', 'invalid', { witness: witnessOf('n1 crashed.') }),
+    result('service', 'invalid'),
+    result('lost-writes', 'invalid'),
+  ]);
+  expect(broken).toStrictEqual([
+    { name: 'no-crash', reason: 'why', evidence: ['n1 crashed.'] },
+    { name: 'service', reason: 'why', cause: 'no-crash' },
+    { name: 'lost-writes', reason: 'why' },
+  ]);
+  expect(loss).toBeUndefined();
+});
+
+it('an expected failure is counted by its label, and is still a loss of data', () => {
+  const expected = [
+    { property: 'lost-writes', form: 'during-fault', reason: '', count: 3, witness: witnessOf('Lost.') },
+  ];
+  const summary = summaryOf('valid', [result('lost-writes', 'valid', { expected })]);
+  expect(summary.expected).toEqual({ 'lost-writes (during-fault)': 3 });
+  expect(summary.loss).toEqual({ name: 'lost-writes', reason: 'why', evidence: ['Lost.'] });
+});
+
+it('a violation outside the fault model is an anomaly', () => {
+  const outside = result('lost-writes', 'not-applicable', { violations: 2, beyondClaims: 'a partition' });
+  expect(summaryOf('unknown', [outside]).harm).toEqual(['acknowledged writes were lost']);
+});
+
+it('properties of the whole run neither count as checked nor explain an unknown verdict', () => {
+  const properties = [result('no-crash', 'valid', { channel: undefined, isOpen: true }), result('a', 'not-applicable')];
+  const { checked, why, open } = summaryOf('unknown', properties);
+  expect([checked, why?.name, open]).toEqual([[], 'a', undefined]);
+});
+
+it.each<[number | undefined, (true | undefined)[], object | undefined]>([
+  [undefined, [undefined], undefined],
+  [0, [], { hasWriteOnceKeys: true, hasSparseProbes: false }],
+  [undefined, [undefined, true], { hasWriteOnceKeys: false, hasSparseProbes: true }],
+])('%s write-once keys and the sparse probes %j are the sampling %j', (writeOnceKeys, sparse, expected) => {
+  const probes = {
+    everyMs: 100,
+    members: 1,
+    channels: sparse.map((isSparse) => ({ channel: 'p', keys: 1, isSparse })),
+  };
+  expect(samplingOf({ ...testPlan(), systemData: { isCompared: false, writeOnceKeys }, probes })).toEqual(expected);
+});
+
+it('describes how a killed member restarts, the role that a fault targets, and no details of a partition', () => {
+  const base = { id: 'f', atMs: 0, untilMs: 9 };
+  const faults: PlannedFault[] = [
+    { ...base, type: 'kill', targets: ['n1'], restart: 'with-state' },
+    { ...base, type: 'kill', targets: ['n1'], restart: 'never' },
+    { ...base, type: 'pause', targets: ['n1'], role: 'leader', howMany: 'one' },
+    { ...base, type: 'partition', shape: 'halves', cuts: [] },
+  ];
+  expect(describeConditions(testPlan([], faults), 'sim')).toBe(
+    '4 members, 10 s, sim; kill, restart with state; kill permanently; pause one leader; partition',
+  );
+});
+
+it('a built-in subject has no version', () => {
+  expect(describeSubject(testPlan(), undefined)).toStrictEqual({ protocols: 'swim, rumor, anti-entropy' });
+});
+
+it('parses the evidence of violations, and rejects a list in which only some entries are intact', () => {
+  const withEvidence = (...evidence: unknown[]) => ({ runs: [{ figures: {}, broken: [{ evidence }] }] });
+  expect(parse(withEvidence('a', 'b'))).toMatchObject(withEvidence('a', 'b'));
+  for (const change of [withEvidence('a', 1), { runs: [run('1'), {}] }, { conditions: { a: '', b: 1 } }])
+    expect(() => parse(change)).toThrow('the summary is corrupt');
+});
+
+it('says whether a file is no summary, or one of another version', () => {
+  expect(() => parse({ format: 'other' })).toThrow('this is not a summary of runs');
+  expect(() => parse({ version: 2 })).toThrow('the summary has an unsupported version (given: 2)');
 });

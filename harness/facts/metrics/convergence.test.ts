@@ -4,7 +4,9 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { notDueReason, readMetric } from '../../model/measurements.ts';
 import { Facts } from '../facts.ts';
 import { MEMBERS, TestHistory } from '../history.testkit.ts';
+import { measureConvergence } from './convergence.ts';
 import { MetricRecorder } from './recorder.ts';
+import { reportedFor } from './sink.testkit.ts';
 
 type Restart = 'with-state' | 'without-state' | 'never';
 const kill = (restart: Restart): PlannedFault[] => [
@@ -154,5 +156,90 @@ describe('data', () => {
     it('has neither a value nor a reason without polls', () => {
       expect(polled().measure()).toEqual({ kill: undefined, load: undefined, unequal: undefined });
     });
+  });
+});
+
+describe('the clock', () => {
+  const loss = (atMs: number, untilMs: number): PlannedFault => ({
+    id: `l${atMs}`,
+    type: 'loss',
+    links: 'all',
+    probability: 0.1,
+    atMs,
+    untilMs,
+  });
+  const partition = (atMs: number, untilMs: number): PlannedFault => ({
+    id: `p${atMs}`,
+    type: 'partition',
+    shape: 'chosen',
+    cuts: [{ from: ['n1'], to: ['n2'] }],
+    atMs,
+    untilMs,
+  });
+  const pause: PlannedFault = { id: 's', type: 'pause', targets: ['n1'], atMs: 1500, untilMs: 3000 };
+
+  /** n2 and n3 lack a write that was acknowledged before these faults. */
+  function written(...faults: PlannedFault[]): Converging {
+    const history = new Converging('map', faults).write(100, 'k', 'v1');
+    for (const { id, type, atMs, untilMs } of faults)
+      history.fault(atMs, id, type, 'start').fault(untilMs, id, type, 'end');
+    return history;
+  }
+  const replicated = (...faults: PlannedFault[]) => written(...faults).apply(3400, 'k', 'v1', 'n2', 'n3');
+  const report = (history: TestHistory) => reportedFor(history.end(15_000), measureConvergence);
+  const [AFTER_LOSS, AFTER_LOAD] = ['p,after:loss/convergence_ms', 'p,after:load/convergence_ms'];
+
+  it.each<[string, PlannedFault[], unknown[]]>([
+    ['runs during more packet loss', [loss(1500, 3000)], [1400, 400]],
+    ['waits for the end of a partition', [partition(1500, 3000)], [400]],
+    ['waits for the end of a pause', [pause], [400]],
+    ['waits for a partition that begins at the same moment', [partition(2000, 3000)], [400]],
+    ['ignores a partition that has ended', [partition(500, 900)], [1400]],
+    ['gives bounds if a partition interrupts it', [partition(500, 900), partition(2500, 3000)], [[500, 1400]]],
+    ['is exact if the next partition begins after convergence', [partition(5000, 6000)], [1400]],
+  ])('after packet loss %s', (_, others, expected) => {
+    expect(report(replicated(loss(1000, 2000), ...others).heal()).samples[AFTER_LOSS]).toEqual(expected);
+  });
+
+  it('is censored when the first member is stopped at the end of the run', () => {
+    const history = written(loss(1000, 2000), partition(2500, 3000)).heal().member('n3', 12_000, 'crash');
+    const { samples, values } = report(history.member('n1', 14_000, 'stop'));
+    expect([samples[AFTER_LOSS], samples[AFTER_LOAD]]).toEqual([[[12_000, Infinity]], [[4000, Infinity]]]);
+    expect(values).toEqual({ channels_unequal: 1 });
+  });
+
+  it('does not start for a fault that is permanent, is not planned or never ends', () => {
+    const history = new Converging('map', [...kill('never'), loss(1000, 2000)]).write(100, 'k', 'v1');
+    history.apply(200, 'k', 'v1', 'n2', 'n3').crash().fault(2000, 'f', 'kill', 'end');
+    history.fault(1000, 'l1000', 'loss', 'start').fault(1000, 'x', 'loss', 'start').fault(2000, 'x', 'loss', 'end');
+    expect(report(history.heal())).toEqual({
+      samples: { [AFTER_LOAD]: [0] },
+      values: { channels_unequal: 0 },
+      notDue: { 'after:kill/convergence_ms': 'the fault is permanent' },
+    });
+  });
+
+  it('does not start for the load if the run ends before the heal', () => {
+    expect(report(replicated(loss(1000, 2000)))).toEqual({ samples: { [AFTER_LOSS]: [1400] }, values: {}, notDue: {} });
+  });
+
+  it('stops for a protocol whose last poll was unequal, which still counts as unconverged', () => {
+    expect(report(replicated().heal().poll(10_100, 'aab')).values).toEqual({ channels_unequal: 1 });
+  });
+
+  it.each<[string, string[], boolean, string[]]>([
+    ['the plan has one member', ['n1'], true, []],
+    ['convergence is not claimed', ['n1', 'n2'], false, []],
+    ['no data was acknowledged that had to converge', ['n1', 'n2'], true, ['after:load/convergence_ms']],
+  ])('is not due if %s', (reason, members, converges, more) => {
+    const history = new TestHistory({ members, channels: [{ name: 'p', role: 'map', converges }] });
+    const keys = ['p/convergence_ms', 'convergence_ms', 'channels_unequal', ...more];
+    const notDue = Object.fromEntries(keys.map((key) => [key, reason]));
+    expect(report(history.phase(10_000, 'heal'))).toEqual({ samples: {}, values: {}, notDue });
+  });
+
+  it('is not due only for the protocols that do not claim convergence', () => {
+    const channels = ['p', 'q', 'r'].map((name) => ({ name, role: 'map', converges: name !== 'r' }));
+    expect(report(new TestHistory({ channels })).notDue).toEqual({ 'r/convergence_ms': 'convergence is not claimed' });
   });
 });

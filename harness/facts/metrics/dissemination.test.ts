@@ -2,9 +2,13 @@ import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Metrics } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { CheckContext } from '../checker.ts';
 import { Facts } from '../facts.ts';
 import { TestHistory } from '../history.testkit.ts';
+import type { Propagated } from '../propagation.ts';
+import { measureDissemination } from './dissemination.ts';
 import { MetricRecorder } from './recorder.ts';
+import { reportedBy, reportedFor } from './sink.testkit.ts';
 
 const MS = 1e6;
 const END_MS = 10_000;
@@ -172,4 +176,89 @@ describe('a broadcast', () => {
     const { metrics } = partial(byzantine('n1')).fold();
     expect([metrics.delivery_ms, metrics.broadcasts_missing]).toEqual([undefined, undefined]);
   });
+});
+
+describe('the outcome of a propagation', () => {
+  /** Times are in ms. */
+  const outcome = (reached: number, slowest: number, missed: number[] = [], shares: number[] = []): Propagated => ({
+    op: 0,
+    acknowledgedAt: 0,
+    reachedAllAt: undefined,
+    reached,
+    slowest: slowest * MS,
+    missed: missed.map((ms) => ms * MS),
+    untilShares: shares.map((ms) => ms * MS),
+  });
+
+  function measure(given: { writes?: Propagated[]; readBacks?: Propagated[][]; p?: Propagated[]; q?: Propagated[] }) {
+    const logOf = (outcomes: unknown[] = []) => ({ outcomes: () => outcomes });
+    const facts = {
+      operations: { kinds: [], scopes: (_: number, channel: number) => [channel === 0 ? 'p' : 'q'] },
+      writes: new Map([['p', logOf(given.writes)]]),
+      readBacks: new Map([['p', logOf(given.readBacks)]]),
+      broadcasts: new Map((['p', 'q'] as const).map((name) => [name, { propagation: logOf(given[name]) }])),
+    };
+    const context = { facts, plan: {}, channels: [{ name: 'p' }, { name: 'q' }] } as unknown as CheckContext;
+    return reportedBy((sink) => measureDissemination(sink, context));
+  }
+
+  it('of a write is censored at the receiver that has the rank of the fraction', () => {
+    expect(measure({ writes: [outcome(2, 30, [400, 500, 600, 700]), outcome(0, 0)] }).samples).toEqual({
+      'p/write_p50_ms': [[400, Infinity]],
+      'p/write_p95_ms': [[700, Infinity]],
+      'p/write_all_ms': [[700, Infinity]],
+    });
+  });
+
+  it('of a write that was read back has bounds', () => {
+    expect(measure({ readBacks: [[outcome(4, 30, [], [10, 20]), outcome(4, 35, [], [15, 25])]] }).samples).toEqual({
+      'p/write_p50_ms': [[10, 15]],
+      'p/write_p95_ms': [[20, 25]],
+      'p/write_all_ms': [[30, 35]],
+    });
+  });
+
+  it('of broadcasts is counted by protocol and overall', () => {
+    const polled = { ...outcome(2, 50), slowestAtLeast: 25 * MS };
+    const p = [outcome(2, 30), polled, outcome(0, 0), outcome(2, 30, [400, 500])];
+    const { samples, values } = measure({ p, q: [outcome(0, 0, [600])] });
+    expect(samples).toEqual({
+      'p/broadcast_all_ms': [30, [25, 50], [500, Infinity]],
+      'p/delivery_ms': [
+        [400, Infinity],
+        [500, Infinity],
+      ],
+      'q/broadcast_all_ms': [[600, Infinity]],
+      'q/delivery_ms': [[600, Infinity]],
+    });
+    expect(values).toEqual({
+      'p/broadcasts_complete_share': 0.75,
+      'p/broadcasts_missing_share': 0.25,
+      'p/broadcasts_missing': 1,
+      'q/broadcasts_complete_share': 0,
+      'q/broadcasts_missing_share': 1,
+      'q/broadcasts_missing': 1,
+      broadcasts_complete_share: 0.6,
+      broadcasts_missing_share: 0.4,
+      broadcasts_missing: 2,
+    });
+  });
+});
+
+const [NO_WRITE, NO_BROADCAST] = ['no write was sent', 'no broadcast was sent'];
+
+it.each<[string, number, boolean, (string | undefined)[]]>([
+  ['read', 2, true, [NO_WRITE, NO_BROADCAST, NO_BROADCAST]],
+  ['write', 2, false, [undefined, NO_BROADCAST, NO_BROADCAST]],
+  ['delete', 2, false, [undefined, NO_BROADCAST, NO_BROADCAST]],
+  ['add', 2, false, [NO_WRITE, NO_BROADCAST, NO_BROADCAST]],
+  ['add', 2, true, [undefined, NO_BROADCAST, NO_BROADCAST]],
+  ['broadcast', 2, false, [NO_WRITE, undefined, undefined]],
+  ['broadcast', 1, false, [NO_WRITE, 'the cluster has only one member', undefined]],
+])('an unacknowledged %s among %i members (real system: %s) decides what is due', (f, size, isSystem, expected) => {
+  const history = new Spread(size);
+  for (const each of ['members', f]) history.invoke(5, 'n1', 'register', 'p', each, { key: 'k' });
+  const plan = { ...history.plan, ...(isSystem && { systemData: { isCompared: false } }) };
+  const { notDue } = reportedFor(history, measureDissemination, { plan });
+  expect([notDue.write_all_ms, notDue.delivery_ms, notDue.broadcasts_missing]).toEqual(expected);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeReading, formatReading } from './format-metric.ts';
+import { describeReading, formatMetric, formatReading } from './format-metric.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -20,4 +20,20 @@ test('says how many samples never completed', () => {
     '> 12 s (3 of 4 never)',
   );
   expect(describeReading('detection_ms.p50', { low: 5, high: 5, count: 4, never: 0 })).toBe('5 ms');
+});
+
+test.each([
+  ['forming_bytes_per_member', 999, '999 B'],
+  ['forming_bytes_per_member', 1000, '1 kB'],
+  ['peak_bytes_per_second', 999_000, '999 kB'],
+  ['peak_bytes_per_second', 1e6, '1 MB'],
+  ['peak_bytes_per_second', 2.5e6, '2.5 MB'],
+  ['failed_share', 0.25, '25 %'],
+  ['delivery_ms.never_share', 0.25, '25 %'],
+  ['redundancy', 2.5, '2.5'],
+  ['merge_ms.max', NEVER, 'never'],
+  ['merge_ms.max', -NEVER, 'never'],
+  ['redundancy', NEVER, 'none'],
+])('formats %s of %d as %s', (name, value, text) => {
+  expect(formatMetric(name, value)).toBe(text);
 });

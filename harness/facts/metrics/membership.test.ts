@@ -2,9 +2,12 @@ import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { type Measurements, notDueReason, readMetric } from '../../model/measurements.ts';
+import type { CheckContext } from '../checker.ts';
 import { TestHistory } from '../history.testkit.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
+import { measureMembership } from './membership.ts';
 import { MetricRecorder } from './recorder.ts';
+import { reportedBy } from './sink.testkit.ts';
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4'];
 
@@ -261,4 +264,146 @@ it('does not count a mark as a detection once the failed host is back and resets
   history.formed().member('n4', 2000, 'crash').up('n4', 4500, 1, 2);
   for (const observer of ['n1', 'n2', 'n3']) history.marks(observer, 'n4', { 4100: 'dead', 4600: 'alive' });
   expect(readMetric(history.measure(), 'detection_ms.min')).toMatchObject({ low: 2000, high: Infinity });
+});
+
+describe('the findings of failure detectors', () => {
+  const MS = 1e6;
+  const HOUR = 3.6e12;
+  const ns = (...ms: number[]): number[] => ms.map((each) => each * MS);
+  const NONE = { completed: [], never: [] };
+  const crash = (detectedMs: number[], missed = 0, watchedMs = 0, hasRestarted = true) => ({
+    detected: ns(...detectedMs),
+    missedBy: MEMBERS.slice(0, missed),
+    watchedNs: watchedMs * MS,
+    hasRestarted,
+  });
+  const sourceWith = (...partitionEnds: number[]) => ({
+    separations: { partitions: partitionEnds },
+    timeline: { lastTime: 10, faults: partitionEnds.map((until) => ({ kind: 'partition', until })) },
+  });
+  const accuracy = (falseSuspicions: number, falsePositives: number) => ({
+    refutations: NONE,
+    falseSuspicions,
+    falsePositives,
+  });
+  const QUIET = {
+    isObserved: true,
+    source: sourceWith(),
+    detections: [],
+    partitionDetections: { detected: [], missed: [] },
+    rejoins: NONE,
+    accuracy: accuracy(0, 0),
+    recoveries: [],
+  };
+
+  /** The protocols are named `a` and `b`. Each member has a list of uptimes in hours, and the load ends after 2 hours. */
+  function measure(findings: object[], hours: [number, number][][] = []) {
+    const detectors = new Map(findings.map((each, index) => ['ab'[index], { ...QUIET, ...each }]));
+    const uptimes = new Map(
+      hours.map((all, member) => [
+        member,
+        all.map(([from, until]) => ({ from: from * HOUR, until: until * HOUR, endedBy: 'end' })),
+      ]),
+    );
+    const timeline = { uptimes, actualUptimes: uptimes, healedAt: 2 * HOUR, lastTime: 9 * HOUR };
+    return reportedBy((sink) => measureMembership(sink, { facts: { detectors }, timeline } as unknown as CheckContext));
+  }
+
+  it('become samples in ms, which are censored if the event never completed', () => {
+    const { samples, values } = measure([
+      {
+        source: sourceWith(5),
+        detections: [crash([30, 20], 2, 900), crash([], 1, 700), crash([40], 0, 5000), crash([], 0, 6000)],
+        partitionDetections: { detected: ns(50), missed: [[60 * MS, 2]] },
+        rejoins: { completed: ns(70), never: ns(80) },
+        accuracy: { ...accuracy(0, 0), refutations: { completed: ns(90), never: ns(100) } },
+        recoveries: [{ after: 110 * MS }, { after: 115 * MS }, { watchedNs: 120 * MS }],
+      },
+      { isObserved: false, detections: [crash([1])] },
+    ]);
+    const never = (ms: number) => [ms, Infinity];
+    expect(samples).toEqual({
+      'a/detection_ms': [30, 20, never(900), never(900), never(700), 40],
+      'a/first_detection_ms': [20, never(700), 40],
+      'a/partition_detection_ms': [50, never(60), never(60)],
+      'a/return_ms': [70, never(80)],
+      'a/refutation_ms': [90, never(100)],
+      'a/merge_ms': [110, 115, never(120)],
+    });
+    expect(values).toEqual({ 'a/unnoticed_death_ms': 900, unnoticed_death_ms: 900, partitions_unmerged: 1 });
+  });
+
+  it.each<[string, object[], unknown]>([
+    ['0 if all observers detected the crash', [crash([30], 0, 900, false)], 0],
+    ['the downtime if one of two observers missed it', [crash([30], 1, 900)], 900],
+    ['censored while a missed member is down', [crash([], 1, 900), crash([], 1, 700, false)], [900, 900, null]],
+    ['absent without observers', [crash([], 0, 900)], undefined],
+  ])('the longest undetected crash is %s', (_, detections, expected) => {
+    expect(measure([{ detections }]).values.unnoticed_death_ms).toEqual(expected);
+  });
+
+  it('give rates of mistakes per member-hour of load', () => {
+    const hours: [number, number][][] = [
+      [[0, 9]],
+      [
+        [0.5, 1],
+        [1.5, 9],
+      ],
+      [[1, 9]],
+      [[3, 9]],
+    ];
+    expect(measure([{ accuracy: accuracy(8, 2) }, { accuracy: accuracy(12, 4) }], hours).values).toEqual({
+      'a/false_suspicions_per_member_hour': 2,
+      'a/false_deaths_per_member_hour': 0.5,
+      'b/false_suspicions_per_member_hour': 3,
+      'b/false_deaths_per_member_hour': 1,
+      false_suspicions_per_member_hour: 5,
+      false_deaths_per_member_hour: 1.5,
+    });
+  });
+
+  const NO_SUSPICION = 'no running, connected member was suspected during the load';
+
+  it('are not due if their events did not occur', () => {
+    const reasons = {
+      detection_ms: 'no member crashed',
+      first_detection_ms: 'no member crashed',
+      unnoticed_death_ms: 'no member crashed',
+      partition_detection_ms: 'no partition was injected',
+      return_ms: 'no member restarted',
+      refutation_ms: NO_SUSPICION,
+      merge_ms: 'no partition healed',
+    };
+    expect(measure([{}], [[[0, 9]]]).notDue).toEqual({
+      ...reasons,
+      ...Object.fromEntries(Object.entries(reasons).map(([key, reason]) => [`a/${key}`, reason])),
+      partitions_unmerged: 'no partition healed',
+    });
+  });
+
+  it('are not due if the events occurred, but gave no sample', () => {
+    const { notDue } = measure(
+      [{ detections: [crash([])], source: sourceWith(5) }, {}],
+      [
+        [[0, 9]],
+        [
+          [0, 1],
+          [2, 9],
+        ],
+      ],
+    );
+    expect(Object.fromEntries(Object.entries(notDue).filter(([key]) => !key.includes('/')))).toEqual({
+      detection_ms: 'no running member that listed a crashed one as alive stayed connected to it',
+      first_detection_ms: notDue.detection_ms,
+      unnoticed_death_ms: notDue.detection_ms,
+      partition_detection_ms: 'no partition made a listed member unreachable',
+      return_ms: 'no running member was connected to a restarted one',
+      refutation_ms: NO_SUSPICION,
+    });
+  });
+
+  it('point to partition detection if only a partition was injected', () => {
+    const { notDue, values } = measure([{ source: sourceWith(Infinity) }]);
+    expect([notDue.detection_ms, values]).toEqual(['no member crashed; see partition_detection_ms', {}]);
+  });
 });
