@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import { MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
 import type { Metrics } from '../model/measurements.ts';
 import type { ClientSummary } from '../model/verdict.ts';
 import { operationLabel } from '../model/workload.ts';
-import { clientsOf } from './clients.ts';
+import { type ClientImpact, clientImpact, clientsOf } from './clients.ts';
 import { type TestChannel, TestHistory, type TestOptions } from './history.testkit.ts';
 import { MetricRecorder } from './metrics/recorder.ts';
 
@@ -373,5 +374,262 @@ describe('client impact', () => {
     const op = fixture.history.invoke(200, 'n2', 'register', 'kv', 'delete', { key: 'b' });
     fixture.history.complete(210, op, 'fail', { nothingToDo: true });
     expect(fixture.end()).toMatchObject({ operations: 1, failed: 0, withoutEffect: 1 });
+  });
+});
+
+const BYZANTINE: PlannedFault = {
+  id: 'b',
+  type: 'byzantine',
+  channel: 'kv',
+  behaviour: 'silent',
+  targets: ['n3'],
+  atMs: 0,
+  untilMs: 9000,
+};
+
+function fixtureWith(options: Partial<TestOptions>): ClientFixture {
+  return new ClientFixture(
+    undefined,
+    undefined,
+    new TestHistory({ channels: [{ name: 'kv', role: 'map' }], ...options }),
+  );
+}
+
+function failsWith({ history }: ClientFixture, atMs: number, error: string, tookMs = 10): void {
+  const op = history.invoke(atMs, 'n2', 'register', 'kv', 'write', { key: 'a' });
+  history.add({ type: 'fail', time: (atMs + tookMs) * 1e6, process: op, op, member: 'n2', f: 'write', error });
+}
+
+describe('clientImpact', () => {
+  function impactsOf({ history }: ClientFixture) {
+    const { facts, timeline } = history.context();
+    for (const line of history.lines) facts.line(line);
+    return [...clientImpact(facts.operations, timeline)];
+  }
+
+  it('yields completed operations by planned time, then by id', () => {
+    const fixture = new ClientFixture();
+    for (const atMs of [300, 100, 200, 100]) fixture.request(atMs, 'n1', 'write', 'a', 'ok');
+    fixture.history
+      .planned(50, 'n1', 'register', 'kv', 'write', null)
+      .invoke(60, 'n1', 'register', 'kv', 'write', null);
+    expect(impactsOf(fixture).map(({ op }) => op)).toEqual([1, 3, 2, 0]);
+  });
+
+  it.each<[number, ClientImpact]>([
+    [989, 'ok'],
+    [990, 'down'],
+    [2000, 'down'],
+    [2001, 'ok'],
+  ])('counts a success of 10 ms from %d ms on, around a pause from 1 to 2 s, as %s', (atMs, impact) => {
+    const fixture = new ClientFixture();
+    fixture.history
+      .member('n1', 100, 'pause')
+      .member('n1', 200, 'resume')
+      .member('n1', 1000, 'pause')
+      .member('n1', 2000, 'resume');
+    expect(impactsOf(fixture.request(atMs, 'n1', 'write', 'a', 'ok'))).toEqual([{ op: 0, impact }]);
+  });
+
+  it('finds the pauses of a boot that begins with the request', () => {
+    const fixture = new ClientFixture();
+    fixture.history
+      .member('n1', 100, 'crash')
+      .up('n1', 200, 1, 2)
+      .member('n1', 205, 'pause')
+      .member('n1', 208, 'resume');
+    expect(impactsOf(fixture.request(200, 'n1', 'write', 'a', 'ok'))).toEqual([{ op: 0, impact: 'down' }]);
+  });
+
+  it('counts an operation that was never sent as one on a member that was down', () => {
+    const fixture = new ClientFixture();
+    failsWith(fixture, 100, MEMBER_DOWN);
+    failsWith(fixture, 200, 'refused');
+    expect(impactsOf(fixture).map(({ impact }) => impact)).toEqual(['down', 'failed']);
+  });
+});
+
+describe('the summary of client impact', () => {
+  const PROBE = {
+    type: 'probes',
+    time: 12e9,
+    channel: 'kv',
+    f: 'write',
+    key: 0,
+    served: true,
+    from: 1e8,
+    until: 12e9,
+    gap: 1e8,
+  } as const;
+
+  it('has no optional fields for one successful read', () => {
+    const summary = new ClientFixture().request(100, 'n2', 'read', 'a', 'ok').end();
+    const outage = { outageMs: 0, boundsMs: expect.any(Array) };
+    expect(summary).toEqual({
+      operations: 1,
+      failed: 0,
+      errors: [],
+      asked: [{ what: 'key reads', workload: 'register', isRead: true, operations: 1, failed: 0, ...outage }],
+      reads: outage,
+      onDownMembers: 0,
+      withoutEffect: 0,
+      membershipReads: 0,
+      faults: [],
+    });
+  });
+
+  it('counts the operations of Byzantine members separately, and ignores their probes', () => {
+    const fixture = fixtureWith({ faults: [BYZANTINE] })
+      .request(100, 'n2', 'write', 'a', 'ok')
+      .request(200, 'n3', 'write', 'a', 'fail');
+    fixture.history.add({ ...PROBE, member: 'n3' });
+    const summary = fixture.end();
+    expect(summary).toMatchObject({ operations: 1, failed: 0, onByzantineMembers: 1 });
+    expect(summary).not.toHaveProperty('probes');
+  });
+
+  it('counts completed membership reads', () => {
+    const fixture = new ClientFixture()
+      .request(100, 'n2', 'members', '', 'ok')
+      .request(200, 'n2', 'members', '', 'fail');
+    fixture.history.invoke(300, 'n2', 'membership', 'kv', 'members', null);
+    expect(fixture.request(400, 'n2', 'read', 'a', 'ok').end().membershipReads).toBe(2);
+  });
+
+  it('spans the failures, and lists the most frequent error first', () => {
+    const fixture = new ClientFixture().request(100, 'n2', 'write', 'a', 'ok');
+    failsWith(fixture, 200, 'refused');
+    failsWith(fixture, 300, TIMEOUT_ERROR, 900);
+    failsWith(fixture, 400, TIMEOUT_ERROR, 500);
+    expect(fixture.end()).toMatchObject({
+      operations: 4,
+      failed: 3,
+      fromMs: 200,
+      untilMs: 1200,
+      sentUntilMs: 400,
+      errors: [
+        { text: 'timeout', count: 2 },
+        { text: 'refused', count: 1 },
+      ],
+    });
+  });
+
+  it('lists ten errors at most', () => {
+    const fixture = new ClientFixture();
+    for (let at = 1; at <= 11; at++) failsWith(fixture, 100 * at, `error ${at}`);
+    expect(fixture.end().errors).toHaveLength(10);
+  });
+
+  it('orders the types of operation by their failures, then by their outage', () => {
+    const fixture = new ClientFixture();
+    const failures = [
+      [100, 'g-set', 'add', 100],
+      [200, 'echo', 'echo', 200],
+      [300, 'consensus', 'propose', 10],
+      [3000, 'consensus', 'propose', 10],
+    ] as const;
+    for (const [atMs, workload, f, tookMs] of failures)
+      fixture.history.complete(atMs + tookMs, fixture.history.invoke(atMs, 'n2', workload, 'kv', f, null), 'fail');
+    expect(fixture.end().asked?.map(({ workload, failed, outageMs }) => [workload, failed, outageMs])).toEqual([
+      ['consensus', 2, 10],
+      ['echo', 1, 200],
+      ['g-set', 1, 100],
+    ]);
+  });
+
+  it.each([
+    [2, true, 2],
+    [5, false, 3],
+  ])('with probes of %d members that add traffic (%s), reports %d of 3 as probed', (members, addsTraffic, probed) => {
+    const channels = [
+      { channel: 'cache', keys: 1 },
+      { channel: 'kv', keys: 1, ...(addsTraffic && { addsTraffic: true as const }) },
+    ];
+    const fixture = fixtureWith({ probes: { everyMs: 100, members, channels } }).request(100, 'n2', 'write', 'a', 'ok');
+    fixture.history.add({ ...PROBE, member: 'n2' });
+    expect(fixture.end().probes).toEqual({ members: probed, of: 3, addsTraffic });
+  });
+
+  it('includes a fault without operations only if probes saw it', () => {
+    const faultsWith = (isProbed: boolean) => {
+      const fixture = new ClientFixture([
+        { name: 'kv', role: 'map' },
+        { name: 'cache', role: 'map' },
+      ]);
+      const { history } = fixture;
+      history.complete(110, history.invoke(100, 'n2', 'register', 'cache', 'write', { key: 'a' }), 'ok');
+      history.fault(1000, 'cut', 'partition', 'start');
+      if (isProbed) history.add({ ...PROBE, member: 'n2' });
+      return fixture.end().faults;
+    };
+    expect(faultsWith(true)).toMatchObject([{ fault: 'cut', operations: 0, asked: [{ operations: 0, failed: 0 }] }]);
+    expect(faultsWith(false)).toEqual([]);
+  });
+});
+
+describe('the fault that an operation counts for', () => {
+  it.each<[number, string, string | undefined]>([
+    [499, 'n3', undefined],
+    [500, 'n3', 'loss-1'],
+    [999, 'n1', 'loss-1'],
+    [1000, 'n3', 'kill-1'],
+    [1500, 'n3', 'cut'],
+    [2000, 'n1', 'kill-1'],
+    [2001, 'n1', 'cut'],
+    [2999, 'n2', 'cut'],
+    [3000, 'n2', 'disk-1'],
+    [3000, 'n3', 'cut'],
+    [4000, 'n2', 'disk-1'],
+    [4001, 'n2', 'cut'],
+  ])('at %d ms on %s is %s', (atMs, member, fault) => {
+    const fixture = new ClientFixture();
+    fixture.history.fault(500, 'loss-1', 'loss', 'start').fault(1500, 'cut', 'partition', 'start');
+    fixture.history.fault(1000, 'kill-1', 'kill', 'start').fault(2000, 'kill-1', 'kill', 'end');
+    fixture.history.fault(3000, 'disk-1', 'disk-full', 'start').fault(4000, 'disk-1', 'disk-full', 'end');
+    expect(fixture.request(atMs, member, 'write', 'a', 'ok').end().faults[0]?.fault).toBe(fault);
+  });
+
+  it('is a group of simultaneous faults if one of them targets the member', () => {
+    const fixture = new ClientFixture();
+    fixture.history
+      .fault(1000, 'loss-1', 'loss', 'start')
+      .fault(1000, 'disk-1', 'disk-full', 'start')
+      .fault(1500, 'cut', 'partition', 'start');
+    const { faults } = fixture.request(2000, 'n2', 'write', 'a', 'ok').request(2000, 'n3', 'write', 'a', 'ok').end();
+    expect(faults.map(({ fault, together }) => [fault, together])).toEqual([
+      ['loss-1', ['disk-full']],
+      ['cut', undefined],
+    ]);
+  });
+
+  it('is not reported if it is not in the plan', () => {
+    const fixture = new ClientFixture();
+    fixture.history.fault(1000, 'loss-9', 'loss', 'start');
+    expect(fixture.request(2000, 'n2', 'write', 'a', 'ok').end().faults).toEqual([]);
+  });
+
+  it("gets only the part of a member's outage in which it targets that member", () => {
+    const fixture = new ClientFixture();
+    fixture.history.fault(1000, 'cut', 'partition', 'start').fault(3000, 'disk-1', 'disk-full', 'start');
+    fixture.history.fault(4000, 'disk-1', 'disk-full', 'end').fault(9000, 'cut', 'partition', 'end');
+    const { faults } = fixture
+      .request(3500, 'n2', 'write', 'a', 'info', 2000)
+      .request(6000, 'n2', 'write', 'a', 'ok')
+      .end();
+    expect(faults.find(({ fault }) => fault === 'disk-1')?.writes?.outageMs).toBeCloseTo(500);
+  });
+
+  const WINDOW = { id: 'f', atMs: 1000, untilMs: 2000 };
+
+  it.each<[string, PlannedFault]>([
+    ['n1, n2, n3 were paused', { type: 'pause', targets: ['n1', 'n2', 'n3'], ...WINDOW }],
+    ['4 members were killed', { type: 'kill', restart: 'never', targets: ['n1', 'n2', 'n3', 'n4'], ...WINDOW }],
+    ['n1 was stopped', { type: 'remove', graceMs: 500, targets: ['n1'], ...WINDOW }],
+    ['n1 left', { type: 'leave', rejoin: false, targets: ['n1'], ...WINDOW }],
+    ['n1 was added', { type: 'add', targets: ['n1'], ...WINDOW }],
+  ])('is described as "%s"', (event, fault) => {
+    const fixture = fixtureWith({ members: ['n1', 'n2', 'n3', 'n4', 'n5'], faults: [fault] });
+    fixture.history.fault(1000, 'f', fault.type, 'start');
+    expect(fixture.request(1500, 'n5', 'write', 'a', 'ok').end().faults).toMatchObject([{ event, atMs: 1000 }]);
   });
 });

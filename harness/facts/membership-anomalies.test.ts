@@ -149,3 +149,129 @@ test('counts members that the system shut down on purpose', () => {
   }
   expect(fixture.anomalies()).toMatchObject({ stopped: 2, of: 3 });
 });
+
+test.each([
+  [999, undefined],
+  [1000, 1000],
+])('reports a false positive of %d ms with the duration %s', (ms, forMs) => {
+  const fixture = new MembershipFixture().marks(3000, 'n2', 'n1', 'dead').marks(3000 + ms, 'n2', 'n1', 'alive');
+  expect(fixture.anomalies()?.wronglyDead?.forMs).toBe(forMs);
+});
+
+test.each([
+  [1999, undefined],
+  [2000, 1],
+  [8000, 1],
+  [8001, undefined],
+])('with a pause from 2 to 8 s, counts a dead status at %d ms as one of a paused member: %s', (atMs, count) => {
+  const fixture = new MembershipFixture().member('n1', 500, 'pause').member('n1', 600, 'resume');
+  fixture.member('n1', 2000, 'pause').member('n1', 8000, 'resume').marks(atMs, 'n2', 'n1', 'dead');
+  expect(fixture.anomalies()?.pausedDeaths).toBe(count);
+});
+
+test.each([
+  [1500, undefined],
+  [4000, 1],
+  [5999, 1],
+  [6000, undefined],
+])('with a restart at 4 s, counts a dead status at %d ms as one just after a restart: %s', (atMs, count) => {
+  const anomalies = new MembershipFixture()
+    .member('n1', 3500, 'crash')
+    .up('n1', 4000, 1, 2)
+    .marks(atMs, 'n2', 'n1', 'dead')
+    .anomalies();
+  expect([anomalies?.falseDeaths, anomalies?.returnedDeaths]).toEqual([1, count]);
+});
+
+test('counts detections across a partition separately', () => {
+  const fixture = new MembershipFixture([PARTITION])
+    .fault(2000, 'cut', 'partition', 'start')
+    .member('n1', 3000, 'crash');
+  expect(fixture.marks(4000, 'n2', 'n1', 'dead').marks(4000, 'n3', 'n1', 'dead').anomalies()).toEqual({
+    apartDeaths: 1,
+  });
+});
+
+test.each([
+  [11_000, 1000],
+  [11_001, undefined],
+])('reports an undetected crash at %d ms, in a run of 12 s, with the duration %s', (atMs, forMs) => {
+  expect(new MembershipFixture().member('n1', atMs, 'crash').anomalies()?.undeclared?.forMs).toBe(forMs);
+});
+
+test('reports the first of the longest undetected crashes, and counts the others', () => {
+  const fixture = new MembershipFixture().member('n1', 1000, 'crash').up('n1', 2500, 1, 2);
+  fixture.member('n1', 3000, 'crash').up('n1', 6000, 1, 3).member('n2', 7000, 'crash').up('n2', 10_000, 1, 2);
+  expect(fixture.anomalies()?.undeclared).toEqual({
+    channel: 'swim',
+    member: 'n1',
+    forMs: 3000,
+    observers: 2,
+    missed: 2,
+    suspecting: 0,
+    others: 2,
+  });
+});
+
+test.each([
+  [1000, 'n1', 0],
+  [2000, 'n1', 1],
+  [4999, 'n1', 1],
+  [5000, 'n1', 0],
+  [3000, 'n2', 0],
+])('for a crash of n1 from 2 to 5 s, counts a suspicion at %d ms of %s as %d', (atMs, subject, suspecting) => {
+  const fixture = new MembershipFixture()
+    .member('n1', 2000, 'crash')
+    .marks(3000, 'n2', 'n1', 'dead')
+    .up('n1', 5000, 1, 2);
+  fixture.marks(atMs, 'n3', subject, 'suspect').marks(atMs + 100, 'n3', subject, 'alive');
+  expect(fixture.anomalies()?.undeclared).toEqual({
+    channel: 'swim',
+    member: 'n1',
+    forMs: 3000,
+    observers: 2,
+    missed: 1,
+    suspecting,
+  });
+});
+
+test.each([
+  [2000, 'first'],
+  [2001, 'second'],
+])('of two protocols with false positives of 2000 and %d ms, reports the %s', (ms, channel) => {
+  const channels = [
+    { name: 'first', role: 'membership' },
+    { name: 'second', role: 'membership', bounds: { detectionMs: 1000 } },
+  ];
+  const history = new TestHistory({ channels });
+  const marks = (atMs: number, name: string, status: MemberStatus) =>
+    history.observe(atMs, 'n2', name, { kind: 'status', subject: 'n1', subjectLife: 1, status, incarnation: 0 });
+  for (const [name, forMs] of [
+    ['first', 2000],
+    ['second', ms],
+  ] as const) {
+    marks(3000, name, 'dead');
+    marks(3000 + forMs, name, 'alive');
+  }
+  const context = history.member('n1', 8000, 'crash').end(12_000).context();
+  for (const line of history.lines) context.facts.line(line);
+  // Only the second protocol has a detection bound.
+  expect(membershipAnomalies(context)).toMatchObject({
+    wronglyDead: { channel },
+    falsePositives: 2,
+    undeclared: { channel: 'second' },
+  });
+});
+
+test('counts a member that was shut down on purpose, also if it restarted', () => {
+  const reason = formatExitReason({ cause: 'downed', detail: 'pause_minority' });
+  const fixture = new MembershipFixture().add({
+    type: 'member',
+    time: 3e9,
+    member: 'n1',
+    life: 1,
+    event: 'crash',
+    reason,
+  });
+  expect(fixture.up('n1', 3500, 1, 2).anomalies()).toEqual({ stopped: 1, of: 3 });
+});

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import type { MemberStatus } from '../../impl/protocol.ts';
 import type { HistoryLine } from '../model/history.ts';
+import { TestHistory } from './history.testkit.ts';
 import { testPlan } from './metrics/metrics.testkit.ts';
 import { PeerHistory } from './peers.ts';
 import { createTimeline } from './timeline.ts';
@@ -57,5 +59,73 @@ describe('Peers', () => {
     const rebooted = peers([...ALL_AT_1, [10, 'a', 'b', false], [12, 'a', 'b', true]], [15, 'b']);
     expect(rebooted.completeAmong(['a', 'b'], 12, 20)).toBe(false);
     expect(rebooted.completeAmong(['a', 'c'], 12, 20)).toBe(true);
+  });
+});
+
+describe('the times at which views are complete', () => {
+  const MS = 1e6;
+  type Status = readonly [atMs: number, observer: string, subject: string, status: MemberStatus, kind?: 'recall'];
+
+  function peersOf(members: readonly string[], ...statuses: readonly Status[]): PeerHistory {
+    const history = new TestHistory({ channels: [{ name: 'swim', role: 'membership' }], members });
+    for (const [atMs, observer, subject, status, kind] of statuses)
+      history.observe(atMs, observer, 'swim', {
+        kind: kind ?? 'status',
+        subject,
+        subjectLife: 1,
+        status,
+        incarnation: 0,
+      });
+    const { facts, timeline } = history.context();
+    for (const line of history.lines) facts.line(line);
+    return new PeerHistory(timeline, facts.views.values());
+  }
+
+  it('include the start, for a single member', () => {
+    const single = peersOf(['a']);
+    expect([single.formedAt, single.completeThroughout(0, 50)]).toEqual([0, true]);
+  });
+
+  it('are unknown from statuses about the observer itself, or about a member outside the plan', () => {
+    const result = peersOf(['a', 'b'], [10, 'a', 'a', 'alive'], [10, 'a', 'x', 'alive'], [10, 'x', 'a', 'alive']);
+    expect([result.isKnown, result.formedAt]).toEqual([false, undefined]);
+  });
+
+  it('need both directions of each pair', () => {
+    const result = peersOf(['a', 'b'], [10, 'a', 'b', 'alive'], [20, 'b', 'a', 'left']);
+    expect([result.isKnown, result.formedAt]).toEqual([true, undefined]);
+  });
+
+  it('count suspected and recalled members as peers', () => {
+    expect(peersOf(['a', 'b'], [30, 'a', 'b', 'suspect'], [20, 'b', 'a', 'alive', 'recall']).formedAt).toBe(30 * MS);
+  });
+
+  it('resume when the last missing peer is back', () => {
+    const result = peersOf(
+      ['a', 'b'],
+      [10, 'a', 'b', 'alive'],
+      [20, 'b', 'a', 'alive'],
+      [30, 'a', 'b', 'dead'],
+      [40, 'b', 'a', 'dead'],
+      [50, 'a', 'b', 'alive'],
+      [60, 'b', 'a', 'alive'],
+    );
+    const completeAt = [19, 20, 29, 30, 45, 59, 60].filter((atMs) => result.completeThroughout(atMs * MS, atMs * MS));
+    expect([result.formedAt, completeAt]).toEqual([20 * MS, [20, 29, 60]]);
+  });
+
+  it('among some members, last from the gain of a peer until just before its loss', () => {
+    const result = peersOf(
+      ROSTER,
+      [10, 'a', 'b', 'alive'],
+      [20, 'b', 'a', 'alive'],
+      [30, 'a', 'b', 'dead'],
+      [50, 'a', 'b', 'alive'],
+    );
+    const completeAt = [19, 20, 29, 30, 49, 50].filter((atMs) =>
+      result.completeAmong(['a', 'b'], atMs * MS, atMs * MS),
+    );
+    expect(completeAt).toEqual([20, 29, 50]);
+    expect(peers(ALL_AT_1).completeAmong(['a', 'b'], 5, 20)).toBe(true);
   });
 });
