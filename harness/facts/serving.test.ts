@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { TestHistory } from './history.testkit.ts';
+import { ServingLog } from './serving.ts';
 
 /** Logs each member's availability once a second, with ten probes per line. If `isServing` returns undefined, no line is logged. */
 function servingOf(
@@ -89,4 +90,34 @@ it.each([
 ])('a gap in the reports from %i to %i ms is a silence only above 6 s', (fromMs, untilMs, silent) => {
   const isServing = (member: string, atMs: number) => member !== 'n2' || atMs <= fromMs || atMs >= untilMs || undefined;
   expect(servingOf(isServing)?.silent).toEqual(silent);
+});
+
+it('a member is unavailable since its first refusal, across a silence, until it serves again', () => {
+  const log = new ServingLog();
+  const report = (time: number, serves: boolean) => {
+    log.add({ type: 'observe', kind: 'serves', time, member: 'n1', life: 1, channel: 'c', serves, answers: 1 });
+    return log.unavailableSince('n1');
+  };
+  const since = [report(1e9, true), report(2e9, false), report(20e9, false), report(21e9, true)];
+  expect(since).toEqual([undefined, 2e9, 2e9, undefined]);
+  expect([log.hasReported('n1'), log.hasReported('n2')]).toEqual([true, false]);
+});
+
+it('unavailable intervals are listed in order of their start', () => {
+  const serving = servingOf((member, atMs) => atMs !== { n1: 7000, n2: 3000, n3: 5000 }[member]);
+  expect(serving?.refused.map(({ members, fromMs }) => `${members} ${fromMs}`)).toEqual([
+    'n2 3000',
+    'n3 5000',
+    'n1 7000',
+  ]);
+});
+
+it('the silences of a member add up', () => {
+  const serving = servingOf((member, atMs) => member !== 'n2' || [2000, 10_000].includes(atMs) || undefined);
+  expect(serving?.silent).toEqual([{ member: 'n2', forMs: 7000 + 9000 }]);
+});
+
+it('refusals in the last reports alone are no final outage', () => {
+  expect(servingOf((_, atMs) => atMs < 19_000)?.notAgain).toBeUndefined();
+  expect(servingOf((_, atMs) => atMs < 18_000)?.notAgain).toEqual({ fromMs: 18_000, forMs: 1000 });
 });

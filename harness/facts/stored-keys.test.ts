@@ -44,3 +44,24 @@ it.each<[string, ViewLine[], string[], boolean]>([
   for (const line of [...history.lines, ...views]) record(line);
   expect([reads.unreadable, reads.isIncomplete]).toEqual([unreadable, isIncomplete]);
 });
+
+it.each([
+  [{ writeOnce: 1, preload: 3 }, ['once0', 'preload0', 'preload1']],
+  [{ writeOnce: 3, preload: 1 }, ['once0', 'once1', 'preload0']],
+])('of two planned keys of each kind, a report of %j covers %j', (counts, names) => {
+  const stored = new StoredKeys({ writeOnce: 2, preload: 2 });
+  stored.add(viewOf(3, {}));
+  expect(stored.names).toEqual([]);
+  stored.add(viewOf(2, { stored: { ...counts, wrong: {}, unread: [] } }));
+  expect(stored.names).toEqual(names);
+});
+
+it('final reads pass every line on, and expect only the keys of writes', () => {
+  const history = new TestHistory({ channels: [] });
+  for (const f of ['read', 'write']) history.complete(2, history.invoke(1, 'n1', 'register', 'c', f, { key: f }), 'ok');
+  history.complete(2, history.invoke(1, 'n1', 'register', 'c', 'write', {}), 'ok').add(viewOf(0, { values: {} }));
+  const reads = new FinalReads();
+  const recorded: unknown[] = [];
+  history.lines.forEach(reads.tee((line) => void recorded.push(line)));
+  expect([recorded, reads.unreadable]).toEqual([history.lines, ['write']]);
+});

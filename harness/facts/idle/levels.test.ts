@@ -4,7 +4,15 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { IdleBaseline, ResourceUsage } from '../../model/idle.ts';
 import type { CheckContext } from '../checker.ts';
 import { claim, TestHistory, type TestOptions } from '../history.testkit.ts';
-import { baselineOf, overdueAt, peerGrowth, settledAt } from './assessment.ts';
+import {
+  baselineOf,
+  firstDisruptionMs,
+  formedAtMs,
+  idlingChannels,
+  overdueAt,
+  peerGrowth,
+  settledAt,
+} from './assessment.ts';
 import { assessLocks, assessUsage } from './resource-levels.ts';
 import { assessTraffic } from './traffic-level.ts';
 
@@ -174,4 +182,161 @@ describe('resources', () => {
     );
     expect([checked, excesses.map(({ isOverdue }) => isOverdue)]).toEqual([1, expected]);
   });
+});
+
+it('a protocol opts out only by disclaiming this property', () => {
+  const channels = [
+    { name: 'a', role: 'map', claims: [claim('ghosts', { strength: 'none' }), claim('return-to-idle')] },
+    { name: 'b', role: 'map', claims: [claim('ghosts'), claim('return-to-idle', { strength: 'none' })] },
+    { name: 'c', role: 'map' },
+  ];
+  expect(idlingChannels(contextOf({ channels })).map(({ name }) => name)).toEqual(['a', 'c']);
+});
+
+it.each([
+  [500, 5000, 1000],
+  [2500, 5000, 3000],
+  [4000, 5000, 4000],
+  [4001, 5000, Infinity],
+  [500, 4999, Infinity],
+])(
+  'if n1 and n2 meet at %i ms and n3 starts at %i ms, the idle level is measured from %d ms',
+  (atMs, n3Ms, expected) => {
+    const alive = { kind: 'status', subjectLife: 1, status: 'alive', incarnation: 0 } as const;
+    const context = contextOf({ channels: [{ name: 'c', role: 'membership' }] }, (history) =>
+      history
+        .observe(atMs, 'n1', 'c', { ...alive, subject: 'n2' })
+        .observe(atMs, 'n2', 'c', { ...alive, subject: 'n1' }),
+    );
+    const members = context.plan.members.map(({ name }) => ({ name, startAtMs: name === 'n3' ? n3Ms : 0 }));
+    expect(formedAtMs({ ...context, plan: { ...context.plan, members } }, BASELINE)).toBe(expected);
+  },
+);
+
+it.each<[PlannedFault, number]>([
+  [{ id: 'f', type: 'delay', links: 'all', atMs: 2000, untilMs: 3000, delayMs: 50, jitterMs: 0 }, Infinity],
+  [{ id: 'f', type: 'delay', links: 'all', atMs: 2000, untilMs: 3000, delayMs: 51, jitterMs: 0 }, 2000],
+  [{ id: 'f', type: 'pause', targets: ['n1'], atMs: 2000, untilMs: 3000 }, 2000],
+])('%j may make members send less from %d ms on', (fault, expected) => {
+  expect(firstDisruptionMs({ faults: [fault] })).toBe(expected);
+});
+
+const growing = (n: number, added: number) => ({
+  conditions: { n, added: Array.from({ length: added }, (_, place) => ({ name: `added${place}`, place })) },
+});
+
+it.each([
+  [1, 0, 1],
+  [3, 2, 2],
+  [7, 2, 1.5],
+])('with %i members, of which %i were added, the number of peers grows by a factor of %d', (n, added, factor) => {
+  expect(peerGrowth(contextOf(growing(n, added)))).toBe(factor);
+});
+
+it('a cluster that never has more than one member has an idle level', () => {
+  expect(baselineOf(contextOf({ members: ['n1'] }))).toEqual(BASELINE);
+});
+
+describe('the resources of a cluster that grows from three to five members', () => {
+  const MIB = 2 ** 20;
+  const goroutines = (count: number) => [{ creator: 'f', waiting: { select: count - 1, sleep: 1 }, starts: count }];
+  const IDLE = {
+    goroutines: goroutines(5),
+    descriptors: { files: 6 },
+    clients: 0,
+    heapBytes: 4 * MIB,
+    allocations: {},
+  };
+  const LOWER = { ...IDLE, goroutines: goroutines(3), descriptors: {}, heapBytes: MIB };
+  const report = (atMs: number, member: string, usage?: ResourceUsage) =>
+    ({ type: 'resources', time: atMs * 1e6, member, locks: [], usage }) as const;
+
+  /** Two keys are stored, and a third has been deleted. The final reports are those of n1, and the last is at 15 s. */
+  function assess(reports: readonly Partial<ResourceUsage>[], wallErrorMs = 0, restarts = false) {
+    const conditions = { ...growing(5, 2).conditions, wallErrorMs };
+    const context = contextOf({ conditions, ...idleWith({ dataBytes: 1000 }) }, (history) => {
+      history
+        .add(report(4000, 'n1', LOWER))
+        .add(report(4000, 'n2', IDLE))
+        .add(report(15_000, 'n3'));
+      for (const [key, value] of Object.entries({ a: 'x', b: 'x', c: '' }))
+        history.observe(6000, 'n1', 'c', { kind: 'hold', key, value });
+      if (restarts) history.member('n1', 7000, 'crash').up('n1', 8000, 1, 2);
+      for (const [index, change] of reports.entries())
+        history.add(report(15_001 - reports.length + index, 'n1', { ...IDLE, ...change }));
+    });
+    return assessUsage(context);
+  }
+
+  it('may have twice the goroutines, 14 more, and one for each client and stored item', () => {
+    expect(assess([{ goroutines: goroutines(29), clients: 3 }])).toEqual({ checked: 1, excesses: [] });
+    expect(assess([{ goroutines: goroutines(30), clients: 3 }]).excesses).toEqual([
+      {
+        resource: 'goroutines',
+        cause: 'f',
+        summary: 'n1 kept 30 goroutines that f created, and had 5 when idle. They wait in select and sleep',
+        evidence: goroutines(30)[0],
+        isOverdue: true,
+      },
+    ]);
+  });
+
+  it('may have a file for each stored item, and for deleted ones if a clock is wrong', () => {
+    expect(assess([{ descriptors: { files: 28 } }]).excesses).toEqual([]);
+    expect(assess([{ descriptors: { files: 29 } }], 500).excesses).toEqual([]);
+    expect(assess([{ descriptors: { files: 29 } }]).excesses).toEqual([
+      {
+        resource: 'descriptors',
+        cause: 'files',
+        summary: 'n1 kept 29 files open, and had 6 when idle',
+        evidence: { files: 29 },
+        isOverdue: true,
+      },
+    ]);
+  });
+
+  it.each([
+    [3, 0],
+    [6, 1],
+    [9, 2],
+  ])('may have the heap of %i goroutines, of which %i are workers for stored items', (count, workers) => {
+    const limit = 1.5 * 2 * 4 * MIB + 2 * MIB + 8 * 1000 + count * 8192 + workers * 128 * 1024;
+    const excesses = (heapBytes: number) => assess([{ heapBytes, goroutines: goroutines(count) }]).excesses.length;
+    expect([excesses(limit), excesses(limit + 1)]).toEqual([0, 1]);
+  });
+
+  it('name the function that allocated the most, unless the process has restarted', () => {
+    const usage = { heapBytes: 20 * MIB, allocations: { small: 2, large: 5, medium: 3 } };
+    const summary = 'n1 kept a live heap of 20 MiB, and had 4 MiB when idle';
+    const excess = { resource: 'heap', evidence: usage.allocations, isOverdue: true };
+    expect(assess([usage]).excesses).toEqual([
+      { ...excess, cause: 'large', summary: `${summary}; large allocated the most` },
+    ]);
+    expect(assess([usage], 0, true).excesses).toEqual([{ ...excess, cause: undefined, summary }]);
+  });
+
+  it('stay in excess if the cause changes only for the heap', () => {
+    const first = { heapBytes: 20 * MIB, allocations: { a: 2 }, descriptors: { files: 99 } };
+    const last = { heapBytes: 20 * MIB, allocations: { b: 2 }, descriptors: { sockets: 99 } };
+    expect(assess([first, last]).excesses).toMatchObject([{ resource: 'heap', cause: 'b' }]);
+  });
+
+  it('are not checked without an idle level', () => {
+    const write = (history: TestHistory) => history.add(report(15_000, 'n1', IDLE));
+    expect(assessUsage(contextOf({}, write))).toEqual({ checked: 0, excesses: [] });
+    expect(assessUsage(contextOf({ idle: { timeoutMs: 0 } }, write)).whyUnchecked).toBe(
+      'the plan measures no idle level',
+    );
+  });
+});
+
+it('a deadlock names the function that locks, and its callers', () => {
+  const wait = { stack: ['f', 'g'], reason: 'mutex', count: 2, waitedMs: 3000 };
+  const context = contextOf({}, (history) => {
+    for (const time of [12e9, 15e9]) history.add({ type: 'resources', time, member: 'n1', locks: [wait] });
+  });
+  const summary = 'n1 had 2 goroutines stuck in mutex for 3 s: f, called by g';
+  expect(assessLocks(context).excesses).toEqual([
+    { resource: 'deadlock', cause: 'f', summary, evidence: wait, isOverdue: true },
+  ]);
 });

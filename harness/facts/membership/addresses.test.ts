@@ -34,3 +34,54 @@ it.each<[Case, string | undefined]>([
   for (const line of history.lines) facts.line(line);
   expect(facts.entries.get('c')?.addresses.findWrong(5e6, ['n1', 'n2'])?.expected).toBe(expected);
 });
+
+interface Listed {
+  readonly id?: string;
+  readonly subject?: string | undefined;
+  readonly address?: string;
+}
+
+/** n2 has run at each of `hosts` in turn. After a fault, n1 adds the `listed` entries. */
+function findWrong(hosts: readonly string[], listed: readonly Listed[], members = ['n1', 'n2']) {
+  const entry = { kind: 'entry', id: 'id', subject: 'n2', status: 'alive' } as const;
+  const history = new TestHistory({ channels: [{ name: 'c', role: 'membership' }] });
+  for (const host of hosts) history.observe(1, 'n2', 'c', { ...entry, host });
+  history.fault(2, 'f', 'pause', 'start');
+  for (const each of listed) history.observe(3, 'n1', 'c', { ...entry, ...each });
+  const { facts } = history.context();
+  for (const line of history.lines) facts.line(line);
+  return facts.entries.get('c')?.addresses.findWrong(5e6, members);
+}
+
+it('a wrong address is reported with its observer and its entry', () => {
+  expect(findWrong(['old', 'new'], [{ address: 'old' }])).toEqual({
+    observer: 'n1',
+    subject: 'n2',
+    entry: { id: 'id', subject: 'n2', status: 'alive', address: 'old', time: 3e6 },
+    expected: 'new',
+  });
+});
+
+it.each<[string, Parameters<typeof findWrong>]>([
+  ['an address that the member never ran at', [['old', 'new'], [{ address: 'nat' }]]],
+  ['a loopback address of a member that runs at one', [['127.0.0.2'], [{ address: '127.0.0.1' }]]],
+  [
+    'an old incarnation beside the current one',
+    [
+      ['old', 'new'],
+      [{ id: 'earlier', address: 'old' }, { address: 'new' }],
+    ],
+  ],
+  [
+    'an entry without an address',
+    [
+      ['old', 'new'],
+      [{}, { id: 'own', subject: 'n1', address: 'here' }],
+    ],
+  ],
+  ['an entry that matches no member', [['old', 'new'], [{ subject: undefined, address: 'old' }]]],
+  ['an entry of a member that is not checked', [['old', 'new'], [{ address: 'old' }], ['n1']]],
+  ['an entry of a member that does not list itself', [[], [{ address: 'old' }]]],
+])('%s is not wrong', (_, args) => {
+  expect(findWrong(...args)).toBeUndefined();
+});
