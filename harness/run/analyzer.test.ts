@@ -1,9 +1,14 @@
 /** If the analysis throws, no verdict that depends on the failed part may be valid. */
+
 import { describe, expect, test } from 'vitest';
+import type { Checker } from '../facts/checker.ts';
+import { claim } from '../facts/history.testkit.ts';
+import type { HistoryLine } from '../model/history.ts';
 import { OVERLOADED } from '../model/overload.ts';
 import type { Plan } from '../model/plan.ts';
 import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
 import { type AnalyzerDependencies, createAnalyzer } from './analyzer.ts';
+import { declared, MS, type PlanChanges, smallPlan } from './fakes.testkit.ts';
 
 const plan: Plan = {
   format: 'hearsay-plan',
@@ -130,5 +135,185 @@ describe('the optional parts of an analysis', () => {
     expect(analyzer.end().caveats).toEqual(['the configuration could not be read back: timeout']);
     analyzer.line(empty);
     expect(analyzer.end().caveats).toBeUndefined();
+  });
+});
+
+function analysisOf(
+  deps: Partial<AnalyzerDependencies>,
+  changes: PlanChanges = {},
+  lines: readonly HistoryLine[] = [],
+) {
+  const analyzer = createAnalyzer(smallPlan(changes), 'local', {
+    protocols: declared({}),
+    checkers: [],
+    measures: false,
+    ...deps,
+  });
+  for (const line of lines) analyzer.line(line);
+  return analyzer.end();
+}
+
+const returning = (...results: PropertyResult[]) => [{ name: 'one', create: () => ({ end: () => results }) }];
+const load: HistoryLine = { type: 'phase', time: 0, phase: 'load' };
+
+describe('a checker', () => {
+  test.each<[string, () => Checker, string]>([
+    ['when it is created', crash, 'TypeError: an unexpected error'],
+    ['at the end', () => ({ end: crash }), 'TypeError: an unexpected error'],
+    [
+      'at each line',
+      () => {
+        let count = 0;
+        const line = (): never => {
+          throw `line ${++count}`;
+        };
+        return { lineKinds: ['phase'], line, end: () => [fine] };
+      },
+      'line 1',
+    ],
+  ])('that throws %s has its first error reported', (_, create, error) => {
+    expect(analysisOf({ checkers: [{ name: 'one', create }] }, {}, [load, load]).properties).toEqual([
+      { name: 'one', verdict: 'unknown', reason: `the checker crashed: ${error}`, judged: 0, violations: 0 },
+    ]);
+  });
+
+  test('gets only the lines that it requests, and its amounts count only if it did not throw', () => {
+    const seen: HistoryLine[] = [];
+    const counting = (line: (line: HistoryLine) => void): Checker => ({
+      lineKinds: ['phase'],
+      line,
+      end: () => [],
+      amounts: () => [['lost_keys', 2, 5]],
+    });
+    const checkers = [(line: HistoryLine) => void seen.push(line), crash].map((line) => ({
+      name: 'one',
+      create: () => counting(line),
+    }));
+    const { amounts } = analysisOf({ checkers, measures: true }, {}, [load, { type: 'clocks', time: 0, hosts: [] }]);
+    expect([seen, amounts]).toEqual([[load], { lost_keys: [2, 5] }]);
+  });
+});
+
+test.each<[Partial<PropertyResult>, true | undefined]>([
+  [{}, true],
+  [{ name: 'untested' }, undefined],
+  [{ judged: 0 }, undefined],
+  [{ violations: 2 }, undefined],
+  [{ beyondClaims: undefined }, undefined],
+])('a property that a fault tests, and that the run is exempt from, with %j is open: %s', (change, isOpen) => {
+  const exempt: PropertyResult = {
+    ...fine,
+    name: 'convergence',
+    verdict: 'not-applicable',
+    beyondClaims: 'no quorum',
+    ...change,
+  };
+  const faults = [{ id: 'p', type: 'pause', atMs: 1, untilMs: 2, targets: ['n1'] }] as const;
+  expect(analysisOf({ checkers: returning(exempt) }, { faults }).properties).toEqual([{ ...exempt, isOpen }]);
+});
+
+test('a protocol with default claims is listed, and its own guarantees are marked', () => {
+  const protocols = declared({ claims: [{ ...claim('convergence'), isDefault: true }, claim('linearizability')] });
+  const results = ['convergence', 'linearizability'].map((name) => ({ ...fine, name, channel: 'c' }));
+  const { unpromised, properties } = analysisOf({ protocols, checkers: returning(...results) });
+  expect([unpromised, properties.map(({ isPromised }) => isPromised)]).toEqual([['c'], [undefined, true]]);
+});
+
+test('results that rest on assumptions are revised, and all caveats are collected', () => {
+  const deps: Partial<AnalyzerDependencies> = {
+    protocols: declared({ caveat: 'of the protocol' }),
+    checkers: returning(fine),
+    discountAssumptions: (_, __, results) => ({
+      properties: results.map((one) => ({ ...one, verdict: 'unknown' })),
+      caveats: ['assumed'],
+    }),
+  };
+  expect(analysisOf(deps, { caveats: ['of the plan'] })).toEqual({
+    properties: [{ ...fine, verdict: 'unknown' }],
+    metrics: {},
+    caveats: ['of the protocol', 'of the plan', 'assumed'],
+  });
+});
+
+test('overlapping stalls count once, and one missed bound among other results is an overrun', () => {
+  const counts = { life: 1, sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 0, lateMs: 800 };
+  const stall = (member: string, sinceMs: number): HistoryLine => ({
+    type: 'traffic',
+    member,
+    since: sinceMs * MS,
+    time: (sinceMs + 1000) * MS,
+    ...counts,
+  });
+  const checkers = returning(fine, { ...fine, verdict: 'invalid', isLate: true });
+  expect(analysisOf({ checkers }, {}, [stall('n1', 1000), stall('n2', 1500), stall('n1', 4000)])).toMatchObject({
+    stalledMs: 2500,
+    isOverloaded: true,
+    cpuWait: { fraction: 0.8, maxMs: 800 },
+    overrun: expect.stringContaining(OVERLOADED),
+  });
+});
+
+test('a measured run has the availability for clients, as the members report it, and membership anomalies', () => {
+  const head = { process: 0, op: 0, member: 'n1', f: 'write' };
+  const observed = { type: 'observe', member: 'n1', life: 1, channel: 'c' } as const;
+  const lines: HistoryLine[] = [
+    ...['n1', 'n2', 'n3'].map(
+      (member) => ({ type: 'member', time: 0, member, life: 1, event: 'up', boot: 1 }) as const,
+    ),
+    {
+      type: 'invoke',
+      time: 100 * MS,
+      planned: 100 * MS,
+      workload: 'register',
+      channel: 'c',
+      value: { key: 'k' },
+      ...head,
+    },
+    { type: 'fail', time: 110 * MS, error: 'refused', ...head },
+    { ...observed, time: 200 * MS, kind: 'serves', serves: true, answers: 4 },
+    { ...observed, time: 250 * MS, kind: 'status', subject: 'n2', subjectLife: 1, incarnation: 0, status: 'alive' },
+    { ...observed, time: 300 * MS, kind: 'status', subject: 'n2', subjectLife: 1, incarnation: 0, status: 'dead' },
+    { type: 'end', time: 2000 * MS, outcome: 'completed' },
+  ];
+  expect(analysisOf({ measures: true }, {}, lines)).toMatchObject({
+    clients: { operations: 1, failed: 1 },
+    serving: { system: 'c', answers: 4, refusals: 0 },
+    members: { falsePositives: 1 },
+  });
+});
+
+describe('the caveats about Byzantine members', () => {
+  const claims = [claim('delivery'), claim('convergence')];
+  const tolerance = (behaviour: string, properties: string[]) => ({
+    behaviours: [behaviour],
+    properties,
+    byzantineMembers: () => 1,
+  });
+  const signed = {
+    ...tolerance('lie', ['delivery']),
+    byzantineMembers: (settings: { signed: boolean }) => Number(settings.signed),
+  };
+
+  test.each<[string, string | undefined, object[], string[] | undefined]>([
+    ['are absent without any', undefined, [signed], undefined],
+    ['name the defences', 'd', [signed], ['defences against Byzantine members: c.signed=false']],
+    [
+      'name the fewest properties that a spared protocol would lose',
+      'd',
+      [tolerance('drop', []), tolerance('lie', ['delivery']), tolerance('flood', [])],
+      ['no member attacked c: it cannot guarantee convergence with 1 Byzantine member'],
+    ],
+    ['omit a protocol that was attacked', 'c', [tolerance('lie', [])], undefined],
+    ['omit a protocol that would lose nothing', 'd', [tolerance('lie', ['delivery', 'convergence'])], undefined],
+  ])('%s', (_, channel, tolerates, expected) => {
+    const channels = [
+      { name: 'c', protocol: 'c', settings: { signed: false } },
+      { name: 'd', protocol: 'd', settings: {} },
+    ];
+    const window = { id: 'b', type: 'byzantine', behaviour: 'lie', atMs: 1, untilMs: 2, targets: ['n1'] } as const;
+    const faults = channel === undefined ? [] : [{ ...window, channel }];
+    expect(
+      analysisOf({ protocols: declared({ claims, tolerates }, { name: 'd' }) }, { channels, faults }).caveats,
+    ).toEqual(expected);
   });
 });

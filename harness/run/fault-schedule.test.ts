@@ -116,3 +116,36 @@ describe('a gated fault', () => {
     expect(run().slice(2)).toEqual(['5500 +b', '6500 -b', '10000 heal']);
   });
 });
+
+it('a graceful stop of several members lasts until the last has exited', () => {
+  const fault: PlannedFault = { ...kill('a', 1000, 2000), type: 'restart', graceMs: 5000, targets: ['n1', 'n2'] };
+  const plan = testPlan([], [fault]);
+  const clock = fakeClock();
+  const active = new Map<string, PlannedFault>();
+  const members = {
+    tracksReadiness: false,
+    hasPassed: () => true,
+    mayDeploy: () => true,
+    isTerminating: (name: string) => name === 'n2',
+  };
+  const nothing = (): void => undefined;
+  const ports = { record: nothing, apply: nothing, isOpen: () => true, isUndecided: () => false };
+  new FaultSchedule({ plan, active, members, roleHolders: new RoleHolders(plan), ...ports }).begin(clock, nothing);
+  clock.runUntil(3000);
+  expect([...active.keys()]).toEqual(['a']);
+});
+
+it.each([
+  [2500, ['1000 +a', '2000 -a']],
+  [3500, ['1000 +a', '2000 -a', '3000 +b']],
+])('a gated fault neither starts nor ends once the load is over at %i ms', (ms, expected) => {
+  const { set, run } = scenario([kill('a', 1000, 2000), { ...kill('b', 3000, 4000), after: 'a' }]);
+  set(ms, { isOpen: false });
+  expect(run()).toEqual(expected);
+});
+
+it('an extended crash does not end on schedule once the load is over', () => {
+  const { set, run } = scenario([{ ...kill('a', 1000, 2000), extendMs: 1000 }]);
+  set(2100, { isOpen: false, isUndecided: false });
+  expect(run()).toEqual(['1000 +a']);
+});

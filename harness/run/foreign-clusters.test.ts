@@ -77,3 +77,22 @@ it.each<[string, Observation, boolean, number]>([
   for (const time of [20, 30]) expect(foreign.observe(member, observation, time)).toBe(isTaken);
   expect(lines.slice(1)).toMatchObject(Array(count).fill({ event: 'lists', member, time: 20 }));
 });
+
+it('adds up what a foreign member has received', () => {
+  const { foreign, lines } = scenario();
+  const empty = { sent: {}, wallAheadMs: 0, monotonicMs: 0 };
+  for (const time of [20, 30]) {
+    foreign.traffic({
+      type: 'traffic',
+      member: NAME,
+      life: 1,
+      since: 10,
+      time,
+      ...empty,
+      received: { a: [3, 0], b: [4, 0] },
+      dropped: { foreign: 2 },
+    });
+    foreign.responded(NAME, time);
+  }
+  expect(lines.slice(1)).toMatchObject([{ received: 9 }, { received: 18 }]);
+});

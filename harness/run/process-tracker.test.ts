@@ -68,3 +68,22 @@ test.each([
   tracker.exited('n1', isExpected);
   expect(lines).toMatchObject(Array(count).fill({ event: 'state', log: ['panic'] }));
 });
+
+test('errors are written when the process responds again, and those after its exit are dropped', () => {
+  const { lines, clock, tracker, fail } = started();
+  const report = (isResponding: boolean) => tracker.report('n1', { type: 'responsiveness', isResponding, forMs: 2 });
+  tracker.up('n1');
+  fail('refused');
+  clock.now = 1e6;
+  report(false);
+  report(true);
+  tracker.exited('n1', true);
+  fail('late');
+  tracker.end();
+  // The silence cannot have begun before the run.
+  expect(lines).toMatchObject([
+    { event: 'unresponsive', since: 0 },
+    { event: 'error', error: 'refused' },
+    { event: 'responsive' },
+  ]);
+});

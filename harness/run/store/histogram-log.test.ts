@@ -1,3 +1,4 @@
+import { inflateSync } from 'node:zlib';
 import { build, type Histogram, HistogramLogReader } from 'hdr-histogram-js';
 import { expect, it } from 'vitest';
 import { Distribution } from '../../facts/metrics/distribution.ts';
@@ -44,4 +45,24 @@ it('keeps lower bounds and samples that never completed under tags of their own'
     ['merge_ms.low', 201, 2000],
     ['merge_ms.never', 3, 12_000],
   ]);
+});
+
+it('an interval has its length in seconds, its maximum, and the V2 encoding', () => {
+  const distribution = new Distribution();
+  // In thousandths: 64 samples of 0, one of 1 and one of 5.
+  distribution.recordBetween(0, 0, 64);
+  for (const value of [0.001, 0.005]) distribution.record(value);
+  const rows = histogramLog({ merge_ms: distribution.metric('ms') }, 2500)
+    .trimEnd()
+    .split('\n')
+    .slice(4);
+  const [tag, start, length, max, encoded = ''] = rows[0]?.split(',') ?? [];
+  expect([tag, start, length, max]).toEqual(['Tag=merge_ms', '0.000', '2.500', '0.005']);
+  const envelope = Buffer.from(encoded, 'base64');
+  expect([envelope.readUInt32BE(0), envelope.readUInt32BE(4)]).toEqual([0x1c84_9314, envelope.length - 8]);
+  const payload = inflateSync(envelope.subarray(8));
+  expect([payload.readUInt32BE(0), payload.readUInt32BE(4)]).toEqual([0x1c84_9313, 5]);
+  expect([payload.readBigUInt64BE(16), payload.readBigUInt64BE(24), payload.readDoubleBE(32)]).toEqual([1n, 10n, 1]);
+  // ZigZag: 64 is 128 in two bytes, 1 is 2, and three empty buckets are 5.
+  expect([...payload.subarray(40)]).toEqual([0x80, 1, 2, 5, 2]);
 });
