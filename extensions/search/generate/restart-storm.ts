@@ -45,6 +45,8 @@ interface Storm {
   /** Number of members killed at a time. The survivor is spared even if it is among them. */
   readonly size: number;
   readonly isMuting: boolean;
+  /** Whether members are killed at the start of each period, instead of at a random time in its first half. */
+  readonly isPunctual?: boolean;
 }
 
 const STORM_ID = 'storm-';
@@ -92,7 +94,8 @@ export function stormCycleAt(
 ): readonly PlannedFault[] {
   const [periodMs] = PERIODS_MS;
   const size = plan.members.length;
-  return faultsOf({ fromMs: atMs, untilMs: atMs + periodMs, periodMs, restart, size, isMuting: true }, plan, random);
+  const window = { fromMs: atMs, untilMs: atMs + periodMs, periodMs };
+  return faultsOf({ ...window, restart, size, isMuting: true, isPunctual: true }, plan, random);
 }
 
 function faultsOf(storm: Storm, plan: Plan, random: Random): PlannedFault[] {
@@ -103,7 +106,7 @@ function faultsOf(storm: Storm, plan: Plan, random: Random): PlannedFault[] {
   for (let kill = 1; kill <= MAX_KILLS && fromMs + kill * periodMs <= untilMs; kill++) {
     const startMs = fromMs + (kill - 1) * periodMs;
     const half = Math.floor(periodMs / 2);
-    const atMs = startMs + random.int(half);
+    const atMs = storm.isPunctual ? startMs : startMs + random.int(half);
     const window = { atMs, untilMs: atMs + MIN_DOWN_MS + random.int(half - MIN_DOWN_MS) };
     const recentTargets = membersTargetedBetween(plan, atMs - RECENT_MS, atMs);
     const candidates = recentTargets.length > 0 ? recentTargets : names;

@@ -58,7 +58,12 @@ export function withSeed(plan: Plan, seed: string): Plan {
 
 /** Samples one small plan. Undefined if the original has no faults. */
 function regeneratePlan(plan: Plan, random: Random): Plan | undefined {
-  const main = plan.faults[random.int(Math.max(1, plan.faults.length))];
+  // Draw the kind first: a failure may need the one kill among many partitions.
+  const [kind] = random.sample([...new Set(plan.faults.map(({ type }) => type))], 1);
+  const [main] = random.sample(
+    plan.faults.filter(({ type }) => type === kind),
+    1,
+  );
   if (main === undefined) return undefined;
   const operations = sampleOperations(plan.operations, random);
   const subset = withMemberSubset({ ...plan, operations }, random);
