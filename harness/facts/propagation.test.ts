@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { BroadcastLog } from './broadcasts.ts';
 import { TestHistory } from './history.testkit.ts';
 import { Propagation, type PropagationOptions, rankOf } from './propagation.ts';
 import { Receivers } from './receivers.ts';
@@ -188,4 +189,18 @@ describe('the time until a fraction of the receivers has an item', () => {
   it('rounds the rank up', () => {
     expect([rankOf(0.5, 4), rankOf(0.5, 5), rankOf(0.95, 20), rankOf(0.95, 21)]).toEqual([2, 3, 19, 20]);
   });
+});
+
+it('counts a broadcast as acknowledged when its origin accepts it', () => {
+  const test = history();
+  test.invoke(100, 'n1', 'broadcast', 'gossip', 'broadcast', 'x');
+  const { plan, facts } = test.end(1000).context();
+  for (const line of test.lines) facts.line(line);
+  const receivers = new Receivers(plan, facts.timeline, new Set());
+  const propagation = new Propagation(receivers, facts.operations, { includesOrigin: false });
+  const log = new BroadcastLog(['n1', 'n2', 'n3', 'n4'], new Set(), facts.operations, propagation);
+  for (const line of test.lines) if (line.type === 'invoke') log.invoke(line);
+  const origin = { type: 'observe', channel: 'gossip', member: 'n1', life: 1 } as const;
+  log.accept({ ...origin, kind: 'broadcast', time: 110 * MS, operation: 0, sequence: 1 });
+  expect([...propagation.outcomes()]).toMatchObject([{ ...ACKNOWLEDGED, reached: 0 }]);
 });

@@ -4,7 +4,9 @@ import { groupByForm, mergeForms, Violations } from './violations.ts';
 
 const witness = (summary: string) => ({ summary, lines: [] });
 
-function violationsOf(...all: readonly (readonly [form: Form, summary: string, at?: number])[]): Violations {
+function violationsOf(
+  ...all: readonly (readonly [form: Form, summary: string, at?: number | undefined])[]
+): Violations {
   const violations = new Violations();
   for (const [form, summary, at] of all)
     violations.add(

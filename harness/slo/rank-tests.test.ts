@@ -64,3 +64,7 @@ it.each([
 it("Holm's correction tests in ascending order, and never above the level", () => {
   expect(holm([0.04, 0.5, 0.01, 0.02], (p) => p, 3, 0.05)).toEqual([true, false, true, true]);
 });
+
+it("Holm's correction counts a p-value that equals its level as significant", () => {
+  expect(holm([0.025, 0.05], (p) => p, 2, 0.05)).toEqual([true, true]);
+});

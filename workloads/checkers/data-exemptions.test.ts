@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { DataExemptions } from './data-exemptions.ts';
+import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
+import { DataExemptions, withRecovery } from './data-exemptions.ts';
 import { Exemptions } from './exemptions.ts';
 
 const WINDOW = { why: 'failover', fromMs: 5000, untilMs: 6000 };
@@ -27,4 +28,15 @@ it.each([
 
 it('covers all earlier writes of all keys by default', () => {
   expect(new DataExemptions(new Exemptions([WINDOW])).coversWrite('other', 0, 1, 9e9)).toBe(true);
+});
+
+it('extends an exemption by the recovery bound, unless it names its writes or has no end', () => {
+  const unchanged = [
+    { ...WINDOW, writes: { sinceMs: 3000 } },
+    { why: 'failover', fromMs: 7000 },
+  ];
+  const claim = { property: 'lost-writes', channel: 'map', strength: 'guaranteed', rate: 0 } as const;
+  const channel = { bounds: { convergenceMs: 700 } } as CheckedChannel;
+  const { exemptions } = withRecovery({ ...claim, exemptions: new Exemptions([WINDOW, ...unchanged]) }, channel);
+  expect(exemptions.list).toEqual([{ ...WINDOW, untilMs: 6700 }, ...unchanged]);
 });
