@@ -1,0 +1,143 @@
+/** One boot of a member, in its own process: stops and pauses the process, and handles the reports that it sends. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { LEAVE_MS, type Termination } from '../../model/cluster.ts';
+import type { UserError } from '../../model/errors.ts';
+import type { MemberReport, PeerAddress } from './control.ts';
+import type { MemberHandle } from './deployment.ts';
+import { forwardReport, impossibleTime } from './forward-report.ts';
+import type { RunState } from './run-state.ts';
+
+export interface StartFailure {
+  readonly reason: string;
+  readonly portInUse: number | undefined;
+  /** Error to show the user. Undefined if the cause lies in the member's program. */
+  readonly infraError?: UserError | undefined;
+}
+
+/** After SIGSTOP: how often, and for how long, to check whether the process has stopped. */
+const PAUSE_POLL_MS = 10;
+const PAUSE_TIMEOUT_MS = 5000;
+
+/** Per-member state that outlives individual processes. */
+export interface MemberSlot {
+  readonly name: string;
+  /** Address of the current or last process. Undefined if none was ever ready. */
+  address: Required<PeerAddress> | undefined;
+  boot: Boot | undefined;
+  /** A start that was requested before the previous process had exited. */
+  pendingStart: (() => void) | undefined;
+}
+
+export class Boot {
+  readonly #run: RunState;
+  readonly #slot: MemberSlot;
+  readonly life: number;
+  readonly number: number;
+  readonly process: MemberHandle;
+  /** Whether the start of its protocols has been requested. */
+  started = false;
+  /** Whether the process has been sent the `start` command. */
+  running = false;
+  /** The member gets a new address once this process has exited. */
+  moves = false;
+  /** Why the process was told to exit, if it was. */
+  exitReason: string | undefined;
+  /** The fatal error that the process reported, if any. */
+  failure: StartFailure | undefined;
+  ready: (failure: StartFailure | undefined) => void = () => undefined;
+  /** Resolves once the process has bound its sockets, or to the reason why it could not. */
+  readonly readiness = new Promise<StartFailure | undefined>((resolve) => (this.ready = resolve));
+  #paused = false;
+  #resumes = 0;
+
+  constructor(run: RunState, slot: MemberSlot, life: number, number: number, handle: MemberHandle) {
+    this.#run = run;
+    this.#slot = slot;
+    this.life = life;
+    this.number = number;
+    this.process = handle;
+  }
+
+  kill(): void {
+    this.exitReason ??= 'killed';
+    this.process.signal('SIGKILL');
+  }
+
+  stop(): void {
+    this.exitReason ??= 'stopped';
+    this.process.send({ type: 'stop' });
+  }
+
+  terminate(termination: Termination): void {
+    this.exitReason ??= 'terminated';
+    this.moves ||= termination.moves;
+    const { process: handle } = this;
+    if (handle.terminate !== undefined) handle.terminate(termination);
+    else if (!termination.isLeaving || !this.running) handle.send({ type: 'stop' });
+    else {
+      handle.send({ type: 'leave' });
+      const { clock } = this.#run;
+      clock.at(clock.now() + LEAVE_MS * 1e6, () => handle.send({ type: 'stop' }));
+    }
+  }
+
+  pause(): void {
+    this.#paused = true;
+    this.process.signal('SIGSTOP');
+    void this.#watchPause();
+  }
+
+  resume(): void {
+    this.#paused = false;
+    this.#resumes++;
+    this.process.signal('SIGCONT');
+  }
+
+  onReport(report: MemberReport): void {
+    const run = this.#run;
+    const { events, deployment } = run.setup;
+    const { name } = this.#slot;
+    const clockError = this.started ? impossibleTime(name, report, run.clock.now()) : undefined;
+    if (clockError !== undefined && !run.isShuttingDown) run.fail(clockError);
+    if (run.isShuttingDown) return;
+    switch (report.type) {
+      case 'ready':
+        this.#slot.address = { name, host: deployment.addressOf(name).host, port: report.port };
+        this.ready(undefined);
+        break;
+      case 'batch':
+        if (!run.seenBatches.isNew(name, this.life, report.batch)) break;
+        for (const stepReport of report.reports) forwardReport(events, name, this, stepReport);
+        break;
+      case 'effects':
+        run.effects.add(report.counts);
+        break;
+      case 'failed':
+        this.failure = { reason: report.reason, portInUse: report.portInUse };
+        // A member that throws while it shuts down has crashed, although it was told to exit.
+        if (report.hasThrown && this.exitReason === 'terminated') this.exitReason = undefined;
+        break;
+      default:
+        forwardReport(events, name, this, report);
+    }
+  }
+
+  /**
+   * Reports a pause only once the process is seen stopped and, if it is probed, does not respond. Sending SIGSTOP is no
+   * proof.
+   */
+  async #watchPause(): Promise<void> {
+    const run = this.#run;
+    const slot = this.#slot;
+    for (let ms = 0; ms < PAUSE_TIMEOUT_MS && this.#paused && !run.isShuttingDown; ms += PAUSE_POLL_MS) {
+      if (await this.process.isStopped()) {
+        const [time, resumes] = [run.clock.now(), this.#resumes];
+        const isSilent = (await this.process.isSilent?.()) ?? true;
+        const isSamePause = this.#paused && this.#resumes === resumes && slot.boot === this;
+        if (isSilent && isSamePause && !run.isShuttingDown) run.guarded(() => run.setup.events.paused(slot.name, time));
+        return;
+      }
+      await delay(PAUSE_POLL_MS);
+    }
+  }
+}

@@ -1,0 +1,58 @@
+/** The state that all parts of a real cluster share during one run, and the ways in which the run ends. */
+import type { PlannedFault } from '../../../nemesis/registry.ts';
+import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
+import { Effects } from '../../model/effects.ts';
+import type { Plan } from '../../model/plan.ts';
+import { SeenBatches } from './batch-dedup.ts';
+import type { Deployment } from './deployment.ts';
+import type { GuardianClient } from './guardian-client.ts';
+import { RunClock } from './run-clock.ts';
+
+export interface RealSetup {
+  readonly plan: Plan;
+  readonly events: ClusterEvents;
+  readonly deployment: Deployment;
+  readonly guard: GuardianClient;
+  /** Cluster id (uint32) that separates this run's datagrams from those of other runs. */
+  readonly cluster: number;
+  /** Secret from which the members' pairwise keys are derived. */
+  readonly secret: string;
+  readonly onCounters?: ClusterOptions['onCounters'];
+  /** Throws if a disk that members write to is full, which aborts the run. */
+  checkDisks?(): void;
+  /** Final cleanup step of `RealCluster.close`. */
+  dispose(): void;
+}
+
+export class RunState {
+  readonly setup: RealSetup;
+  readonly clock = new RunClock((callback) => this.guarded(callback));
+  readonly effects = new Effects();
+  readonly seenBatches = new SeenBatches();
+  /** The faults of the last `setFaults`, including those that are not injected yet. */
+  activeFaults: readonly PlannedFault[] = [];
+  /** Once this is set, members' reports and exits are no longer passed on as events. */
+  isShuttingDown = false;
+  /** Ends the run, which rejects with the error if there is one. Only the first call counts. */
+  end: (error: Error | undefined) => void = () => undefined;
+  readonly ended = new Promise<Error | undefined>((resolve) => (this.end = resolve));
+
+  constructor(setup: RealSetup) {
+    this.setup = setup;
+  }
+
+  /** Reports the error as an event, and ends the run without rejecting. */
+  fail(error: Error): void {
+    this.setup.events.failed(error);
+    this.end(undefined);
+  }
+
+  /** Runs a callback. If it throws, the run ends and rejects with that error. */
+  guarded(callback: () => void): void {
+    try {
+      callback();
+    } catch (error) {
+      this.end(error instanceof Error ? error : new Error(String(error)));
+    }
+  }
+}
