@@ -2,7 +2,8 @@
 import type { LongestFalsePositive, MembershipAnomalies, UndetectedCrash } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
 import type { DetectorQuality } from './membership/detector-quality.ts';
-import { isRunning, type Timeline, uptimeAt } from './timeline.ts';
+import { isRunning, uptimeAt } from './timeline/uptimes.ts';
+import type { Timeline } from './timeline.ts';
 
 const MS = 1e6;
 /** Shorter anomalies are not reported. This also covers the delay with which real clusters switch faults off. */

@@ -7,7 +7,7 @@ import type { CheckContext } from './checker.ts';
 import { OK } from './operations.ts';
 import { type Attribution, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
 import { PATIENCE_NS, type Streak, StreakEncoder } from './streaks.ts';
-import { mergeIntervals } from './timeline.ts';
+import { mergeIntervals } from './timeline/intervals.ts';
 
 const MS = 1e6;
 /** A host may stall throughout a run, which must not hide longer outages. */

@@ -3,7 +3,8 @@ import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Outage } from '../model/verdict.ts';
 import { PATIENCE_NS, type Streak } from './streaks.ts';
-import type { Intervals, Timeline } from './timeline.ts';
+import type { Intervals } from './timeline/intervals.ts';
+import type { Timeline } from './timeline.ts';
 
 const MS = 1e6;
 

@@ -5,7 +5,8 @@
  */
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
-import { type Timeline, type UptimeInterval, upAtEnd } from './timeline.ts';
+import { type UptimeInterval, upAtEnd } from './timeline/uptimes.ts';
+import type { Timeline } from './timeline.ts';
 
 const MS = 1e6;
 

@@ -2,7 +2,8 @@
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObservedRole } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
-import { endOf, type Timeline } from './timeline.ts';
+import { endOf } from './timeline/uptimes.ts';
+import type { Timeline } from './timeline.ts';
 
 const MS = 1e6;
 

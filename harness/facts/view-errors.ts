@@ -5,7 +5,9 @@
 
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Plan } from '../model/plan.ts';
-import { endOf, type Intervals, mergeIntervals, type Timeline, type UptimeInterval } from './timeline.ts';
+import { type Intervals, mergeIntervals } from './timeline/intervals.ts';
+import { endOf, type UptimeInterval } from './timeline/uptimes.ts';
+import type { Timeline } from './timeline.ts';
 import type { ViewEntry, ViewHistory } from './views.ts';
 
 /** Intervals are merged once there are this many new ones, so that none is kept for each pair of members. */

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { TestHistory } from './history.testkit.ts';
-import { type Crash, createTimeline } from './timeline.ts';
+import type { Crash } from './timeline/uptimes.ts';
+import { createTimeline } from './timeline.ts';
 import { entryAt, showsCrash, staleViewLines, type ViewEntry, ViewHistory } from './views.ts';
 
 const MS = 1e6;

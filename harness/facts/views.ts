@@ -7,8 +7,8 @@
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Data, MemberStatus } from '../../impl/protocol.ts';
 import type { ObserveLine } from '../model/history.ts';
-import type { Crash, Timeline, UptimeInterval } from './timeline.ts';
-import { crashesOf } from './timeline.ts';
+import { type Crash, crashesOf, type UptimeInterval } from './timeline/uptimes.ts';
+import type { Timeline } from './timeline.ts';
 
 export interface ViewEntry {
   /** ns */

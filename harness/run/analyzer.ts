@@ -8,7 +8,7 @@ import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
 import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
-import { type Intervals, mergeIntervals } from '../facts/timeline.ts';
+import { type Intervals, mergeIntervals } from '../facts/timeline/intervals.ts';
 import { checkedChannels, type Declarations, explicitGuarantees, hasDefaultClaims } from '../model/channel-claims.ts';
 import { conditionsOf, plannedKinds } from '../model/conditions.ts';
 import type { ScopedExpectation } from '../model/expectation.ts';

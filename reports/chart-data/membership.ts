@@ -1,7 +1,8 @@
 /** Collects the members' views of each other over time for one membership protocol, as input for charts and summaries. */
 
 import type { DetectorQuality } from '../../harness/facts/membership/detector-quality.ts';
-import { endOf, isRunning, type Timeline } from '../../harness/facts/timeline.ts';
+import { endOf, isRunning } from '../../harness/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../harness/facts/timeline.ts';
 import type { ViewEntry, ViewHistory } from '../../harness/facts/views.ts';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import { type DeadInterval, type DetectionSummary, summarizeDetections } from '../summary/false-positives.ts';

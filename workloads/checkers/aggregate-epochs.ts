@@ -3,7 +3,8 @@
  * the start and ran (nearly) all cycles. Only their estimates can be checked, so a run waits for one.
  */
 import type { CheckContext } from '../../harness/facts/checker.ts';
-import { type Timeline, upAtEnd } from '../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../harness/facts/timeline.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { type AggregateLog, type Epoch, type EpochLine, type EstimateLine, participantKey } from './aggregate-log.ts';
 import { isGuaranteedAtEnd } from './claims.ts';

@@ -1,6 +1,7 @@
 /** Exempts the members that no protocol could have connected to the cluster. */
 import type { CheckContext } from '../../harness/facts/checker.ts';
-import { endOf, type Timeline, upAtEnd } from '../../harness/facts/timeline.ts';
+import { endOf, upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../harness/facts/timeline.ts';
 import type { ViewHistory } from '../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { hasExactTimes } from '../../harness/model/conditions.ts';

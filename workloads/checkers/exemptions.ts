@@ -1,5 +1,5 @@
 /** The members and intervals of a run to which a claim does not apply. */
-import { type Intervals, mergeIntervals } from '../../harness/facts/timeline.ts';
+import { type Intervals, mergeIntervals } from '../../harness/facts/timeline/intervals.ts';
 import { names, seconds } from '../../harness/util/format.ts';
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { Exemption } from '../../impl/protocol.ts';

@@ -5,7 +5,7 @@
 
 import type { CheckContext, Checker, MaybeResult } from '../../harness/facts/checker.ts';
 import { FinalReads } from '../../harness/facts/stored-keys.ts';
-import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import type { HistoryLine } from '../../harness/model/history.ts';
 import type { Form } from '../../harness/model/violation-forms.ts';

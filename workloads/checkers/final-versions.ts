@@ -1,7 +1,7 @@
 /** The versions that the members of a replicated map have at the end, and the failures that are counted from them. */
 import type { CheckContext, CountedAmount } from '../../harness/facts/checker.ts';
 import { OK } from '../../harness/facts/operations.ts';
-import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
 import { READ } from '../../harness/facts/write-log.ts';
 import type { RegisterHistory } from '../../harness/facts/writes.ts';
 import { whyIncomplete, whyNotPlanned } from './claims.ts';

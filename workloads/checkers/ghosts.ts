@@ -5,7 +5,7 @@
 
 import type { CheckContext, Checker, CountedAmount } from '../../harness/facts/checker.ts';
 import { ghostsAt, quietSince, type RetainedGhost, tracksGhosts } from '../../harness/facts/membership/ghosts.ts';
-import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../harness/facts/violations.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../harness/model/channel-claims.ts';
 import { targetsOf } from '../../harness/model/fault.ts';

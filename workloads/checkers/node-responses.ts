@@ -1,6 +1,6 @@
 /** Checks the responses of Maelstrom nodes: that each is correct on its own, and that nodes keep responding. */
 import type { CheckContext, MaybeResult } from '../../harness/facts/checker.ts';
-import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
 import { Violations } from '../../harness/facts/violations.ts';
 import { canonicalJson } from '../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';

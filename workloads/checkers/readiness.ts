@@ -5,7 +5,7 @@
  */
 
 import type { CheckContext, Checker, CountedAmount } from '../../harness/facts/checker.ts';
-import { upAtEnd } from '../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { targetsOf } from '../../harness/model/fault.ts';

@@ -3,7 +3,8 @@
  * adapter. A member may wait for its peers first, so the bound begins when the faults have ended, and needs a running majority.
  */
 import type { CheckContext, Checker } from '../../harness/facts/checker.ts';
-import { type Silence, upAtEnd } from '../../harness/facts/timeline.ts';
+import type { Silence } from '../../harness/facts/timeline/silences.ts';
+import { upAtEnd } from '../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../harness/facts/violations.ts';
 import { type CheckedChannel, responseBoundMs } from '../../harness/model/channel-claims.ts';
 import { nonCoreMembers } from '../../harness/model/liveness-core.ts';

@@ -2,7 +2,7 @@
 import type { CheckContext } from '../../harness/facts/checker.ts';
 import { ghostsAt } from '../../harness/facts/membership/ghosts.ts';
 import { FAIL, OK, OPEN } from '../../harness/facts/operations.ts';
-import { endOf, uptimeAt } from '../../harness/facts/timeline.ts';
+import { endOf, uptimeAt } from '../../harness/facts/timeline/uptimes.ts';
 import type { ViewHistory } from '../../harness/facts/views.ts';
 import type { CheckedChannel } from '../../harness/model/channel-claims.ts';
 import { observedEffect } from '../../harness/model/effects.ts';

@@ -1,5 +1,5 @@
 /** Describes the wrong wall clocks that may explain a missed time bound, for witnesses. */
-import type { Crash } from '../../harness/facts/timeline.ts';
+import type { Crash } from '../../harness/facts/timeline/uptimes.ts';
 import { targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { formatDuration, names } from '../../harness/util/format.ts';

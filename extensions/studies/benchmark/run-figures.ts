@@ -1,6 +1,6 @@
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { finalViewsOf } from '../../../harness/facts/membership/final-views.ts';
-import { upAtEnd } from '../../../harness/facts/timeline.ts';
+import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { readMetric } from '../../../harness/model/measurements.ts';
 import type { Outage, RunVerdict } from '../../../harness/model/verdict.ts';

@@ -8,7 +8,7 @@ import { segmentsOf } from '../../model/packet-headers.ts';
 import { formatNumber, seconds } from '../../util/format.ts';
 import type { CheckContext } from '../checker.ts';
 import { ghostsAt } from '../membership/ghosts.ts';
-import { upAtEnd } from '../timeline.ts';
+import { upAtEnd } from '../timeline/uptimes.ts';
 import { channelOf, sum, type Traffic, type TrafficTotal } from '../traffic.ts';
 import {
   type Assessment,

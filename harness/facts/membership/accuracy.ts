@@ -1,5 +1,6 @@
 import { isPartitionFault } from '../../../nemesis/registry.ts';
-import { type FaultWindow, isRunning } from '../timeline.ts';
+import type { FaultWindow } from '../timeline/fault-windows.ts';
+import { isRunning } from '../timeline/uptimes.ts';
 import { DurationLog, type Durations, maxOf } from './durations.ts';
 import type { Rejoins } from './rejoins.ts';
 import type { Separation } from './separations.ts';

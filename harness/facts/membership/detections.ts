@@ -1,5 +1,5 @@
 /** How long the observers of each crash took to mark the member dead. Times are in ns. */
-import type { Crash } from '../timeline.ts';
+import type { Crash } from '../timeline/uptimes.ts';
 import { entryAt, showsCrash } from '../views.ts';
 import { downAt } from './durations.ts';
 import { overlaps } from './separations.ts';

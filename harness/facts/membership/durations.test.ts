@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { UptimeInterval } from '../timeline.ts';
+import type { UptimeInterval } from '../timeline/uptimes.ts';
 import { DurationLog, downAt, endOfWait, maxOf } from './durations.ts';
 
 const RUNNING: UptimeInterval = {

@@ -1,5 +1,5 @@
 /** The times that observers took to correct their views, including those that never did. */
-import { endOf, type UptimeInterval } from '../timeline.ts';
+import { endOf, type UptimeInterval } from '../timeline/uptimes.ts';
 import { GRACE_NS } from './separations.ts';
 
 /** How a wait ended: the view was corrected, the run ended, or one of the two members went down. */

@@ -4,7 +4,7 @@
  */
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { MemberStatus } from '../../../impl/protocol.ts';
-import type { UptimeInterval } from '../timeline.ts';
+import type { UptimeInterval } from '../timeline/uptimes.ts';
 
 export interface Entry {
   /** What the system identifies the entry by, such as a node id. */

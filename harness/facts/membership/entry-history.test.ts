@@ -4,7 +4,7 @@ import type { MemberStatus, Observation } from '../../../impl/protocol.ts';
 import type { Plan } from '../../model/plan.ts';
 import { Facts } from '../facts.ts';
 import { type TestChannel, TestHistory } from '../history.testkit.ts';
-import type { UptimeInterval } from '../timeline.ts';
+import type { UptimeInterval } from '../timeline/uptimes.ts';
 import { ViewSize } from './entries.ts';
 import type { EntryHistory } from './entry-history.ts';
 

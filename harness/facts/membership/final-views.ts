@@ -1,5 +1,5 @@
 /** How much of the members' views had recovered when the run ended, and when. Times are in ns. */
-import { upAtEnd } from '../timeline.ts';
+import { upAtEnd } from '../timeline/uptimes.ts';
 import type { MembershipSource } from './source.ts';
 
 export interface FinalViews {

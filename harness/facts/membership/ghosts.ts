@@ -4,7 +4,7 @@ import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/channel-claims.ts';
 import type { CheckContext } from '../checker.ts';
-import { endOf, upAtEnd, uptimeAt } from '../timeline.ts';
+import { endOf, upAtEnd, uptimeAt } from '../timeline/uptimes.ts';
 import type { Ghost } from './entries.ts';
 import type { EntryHistory } from './entry-history.ts';
 

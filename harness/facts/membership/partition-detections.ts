@@ -1,6 +1,6 @@
 /** How long observers took to mark dead the members that a partition made unreachable. Times are in ns. */
 import type { LinkBlock } from '../../model/fault.ts';
-import type { FaultWindow } from '../timeline.ts';
+import type { FaultWindow } from '../timeline/fault-windows.ts';
 import { entryAt, type ViewEntry } from '../views.ts';
 import { downAt } from './durations.ts';
 import { overlaps } from './separations.ts';

@@ -1,5 +1,5 @@
 /** How long observers took to list a restarted member as alive. Times are in ns. */
-import type { UptimeInterval } from '../timeline.ts';
+import type { UptimeInterval } from '../timeline/uptimes.ts';
 import { entryAt, type ViewEntry } from '../views.ts';
 import { DurationLog, type Durations, downAt, endOfWait } from './durations.ts';
 import type { Change } from './reported-entries.ts';

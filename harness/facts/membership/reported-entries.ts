@@ -2,7 +2,8 @@
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { LifecycleStatus, MemberStatus } from '../../../impl/protocol.ts';
 import type { ObserveLine } from '../../model/history.ts';
-import type { Timeline, UptimeInterval } from '../timeline.ts';
+import type { UptimeInterval } from '../timeline/uptimes.ts';
+import type { Timeline } from '../timeline.ts';
 import { type Entry, type EntrySource, type Ghost, type Lives, ViewSize } from './entries.ts';
 
 /** An entry from `time` on, or its removal. */

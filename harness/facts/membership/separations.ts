@@ -2,7 +2,8 @@
 import { isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
-import type { FaultWindow, Timeline } from '../timeline.ts';
+import type { FaultWindow } from '../timeline/fault-windows.ts';
+import type { Timeline } from '../timeline.ts';
 
 /** Up to this rate, packet loss is what a failure detector must tolerate. A link that loses more counts as blocked. */
 const MAX_CONNECTED_LOSS = 0.5;

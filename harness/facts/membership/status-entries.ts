@@ -4,7 +4,8 @@
  */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../../model/history.ts';
-import type { Timeline, UptimeInterval } from '../timeline.ts';
+import type { UptimeInterval } from '../timeline/uptimes.ts';
+import type { Timeline } from '../timeline.ts';
 import { entryAt, type ViewHistory, type ViewLog } from '../views.ts';
 import { type EntrySource, type Ghost, type Lives, ViewSize } from './entries.ts';
 

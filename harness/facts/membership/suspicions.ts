@@ -3,7 +3,7 @@
  * (Chen, Toueg and Aguilera, "On the Quality of Service of Failure Detectors", 2002). Times are in ns.
  */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
-import { type UptimeInterval, uptimeAt } from '../timeline.ts';
+import { type UptimeInterval, uptimeAt } from '../timeline/uptimes.ts';
 import type { SuspicionPeriod, ViewEntry, ViewLog } from '../views.ts';
 import { downAt, endOfWait, type Outcome } from './durations.ts';
 import type { Rejoins } from './rejoins.ts';

@@ -4,7 +4,7 @@ import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import { isPartitionFault, isPermanent, processOf } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../checker.ts';
 import { convergenceTimeOf } from '../convergence-times.ts';
-import { mergeIntervals } from '../timeline.ts';
+import { mergeIntervals } from '../timeline/intervals.ts';
 import type { MetricSink } from './sink.ts';
 
 const MS = 1e6;

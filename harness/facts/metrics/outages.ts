@@ -7,7 +7,7 @@ import { VIEW_OPERATION } from '../clients.ts';
 import { conclusiveStreaks } from '../outage-paths.ts';
 import { runningIntervals } from '../outages.ts';
 import { PATIENCE_NS } from '../streaks.ts';
-import type { Intervals } from '../timeline.ts';
+import type { Intervals } from '../timeline/intervals.ts';
 import { OUTAGES_METRICS } from './declarations/outages.ts';
 import type { MetricSink } from './sink.ts';
 

@@ -2,7 +2,7 @@
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { CheckContext } from '../checker.ts';
 import type { EntrySource } from '../membership/entries.ts';
-import { upAtEnd } from '../timeline.ts';
+import { upAtEnd } from '../timeline/uptimes.ts';
 import { VIEW_SIZE_METRICS } from './declarations/view-size.ts';
 import type { MetricSink } from './sink.ts';
 

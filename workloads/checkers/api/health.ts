@@ -1,6 +1,8 @@
 /** When the cluster was healthy: no fault was active, no process started or ended, and every view listed exactly the running members. */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { endOf, type Intervals, mergeIntervals, type Timeline, uptimeAt } from '../../../harness/facts/timeline.ts';
+import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { endOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../harness/facts/timeline.ts';
 import type { ViewHistory } from '../../../harness/facts/views.ts';
 import { type Impairment, impairments, timingMarginMs } from '../fault-free-intervals.ts';
 

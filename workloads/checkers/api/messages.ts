@@ -2,7 +2,7 @@
 
 import { type ApiLine, messageKey } from '../../../harness/facts/api-log.ts';
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { endOf } from '../../../harness/facts/timeline.ts';
+import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { needsOf } from '../../../nemesis/registry.ts';

@@ -1,0 +1,89 @@
+/** When each fault was active, and what it does to members. */
+
+import { isDiscovery } from '../../../nemesis/discovery.ts';
+import {
+  byzantineBehaviourOf,
+  drainMs,
+  isMaintenance,
+  kindOf,
+  operatorStepOf,
+  type PlannedFault,
+  processEndOf,
+  processOf,
+} from '../../../nemesis/registry.ts';
+import { linksOf, targetsOf } from '../../model/fault.ts';
+import type { FaultLine } from '../../model/history.ts';
+import { isolatedBy } from '../../model/liveness-core.ts';
+import type { PlanWithoutOps } from '../../model/plan.ts';
+
+/** When a fault was actually active, in ns. `until` is Infinity until it ends. */
+export interface FaultWindow {
+  readonly id: string;
+  readonly kind: string;
+  readonly from: number;
+  until: number;
+}
+
+/** What a planned fault does to members. */
+export interface FaultImpact {
+  /** Members that may be unresponsive during the fault. Undefined if there are none. */
+  readonly targets: ReadonlySet<string> | undefined;
+  /** How long the fault's effect may outlast it, in ns. */
+  readonly aftermathNs: number;
+  /** Members that the fault permanently isolates from the liveness core (the members that the plan heals). */
+  readonly isolates: readonly string[];
+  /** What the fault does to its targets' processes. */
+  readonly action: 'kill' | 'pause' | 'leave' | 'add' | undefined;
+  readonly isMaintenance: boolean;
+  readonly isSilent: boolean;
+}
+
+export class FaultWindows {
+  /** In the order of their starts. */
+  readonly windows: FaultWindow[] = [];
+  /** By the fault's id. */
+  readonly impacts: ReadonlyMap<string, FaultImpact>;
+  readonly #open = new Map<string, FaultWindow>();
+
+  constructor(plan: PlanWithoutOps) {
+    this.impacts = new Map(plan.faults.map((fault) => [fault.id, impactOf(plan, fault)]));
+  }
+
+  /** Opens a window. Returns false if the fault is already active. */
+  start(line: FaultLine): boolean {
+    if (this.#open.has(line.fault)) return false;
+    const window = { id: line.fault, kind: line.kind, from: line.time, until: Number.POSITIVE_INFINITY };
+    this.windows.push(window);
+    this.#open.set(line.fault, window);
+    return true;
+  }
+
+  end(line: FaultLine): void {
+    const open = this.#open.get(line.fault);
+    if (open !== undefined) open.until = line.time;
+    this.#open.delete(line.fault);
+  }
+}
+
+function impactOf(plan: PlanWithoutOps, fault: PlannedFault): FaultImpact {
+  return {
+    targets: leavesResponsive(fault) ? undefined : new Set(targetsOf(fault)),
+    aftermathNs: drainMs(fault) * 1e6,
+    isolates: isolatedBy(plan, fault),
+    action: processOf(fault)?.action,
+    isMaintenance: isMaintenance(fault),
+    isSilent: processEndOf(fault)?.isSilent === true,
+  };
+}
+
+/** Members still respond under link, clock and discovery faults, Byzantine behaviour and operator actions. */
+function leavesResponsive(fault: PlannedFault): boolean {
+  return (
+    linksOf(fault) !== undefined ||
+    kindOf(fault).clock !== undefined ||
+    isDiscovery(fault) ||
+    kindOf(fault).effect(fault).isPassive === true ||
+    operatorStepOf(fault) !== undefined ||
+    byzantineBehaviourOf(fault) !== undefined
+  );
+}
