@@ -221,7 +221,7 @@ export function directedRun(setup: RunSetup = {}) {
   };
   const quiescence = new QuiescenceDetector(context, undefined, setup.checkers);
   const director: Director = new Director({ plan, quiescence, record, pollLoad: false, ...setup.options });
-  const fake: ReturnType<typeof fakeCluster> = fakeCluster(plan, director, setup);
+  const fake: ReturnType<typeof fakeCluster> = fakeCluster(plan, director.events, setup);
   director.begin(fake.cluster);
   const linesOf = <Type extends HistoryLine['type']>(type: Type) =>
     lines.filter((line): line is HistoryLine & { readonly type: Type } => line.type === type);
@@ -231,9 +231,9 @@ export function directedRun(setup: RunSetup = {}) {
     lines,
     linesOf,
     observe: (ms: number, member: string, observation: Observation, channel = 'c'): void =>
-      fake.at(ms, () => director.observe(member, 1, channel, observation, ms * MS)),
+      fake.at(ms, () => director.events.observe(member, 1, channel, observation, ms * MS)),
     probed: (ms: number, member: string, isReady: boolean): void =>
-      fake.at(ms, () => director.probed(member, isReady, ms * MS)),
+      fake.at(ms, () => director.events.probed?.(member, isReady, ms * MS)),
     /** Returns the history's fault lines, with their times in ms. */
     faults: (): string[] => linesOf('fault').map(({ time, event, fault }) => `${time / MS} ${event} ${fault}`),
     /** Returns when each final read began, in ms. */

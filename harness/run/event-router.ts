@@ -1,0 +1,143 @@
+/** Passes each event of the cluster to the parts of the director that need it, and to the history. */
+import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
+import { hitsColdStart } from '../../nemesis/discovery.ts';
+import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
+import type { ClocksLine, LatenessLine, ObserveLine, TrafficLine } from '../model/history.ts';
+import type { FaultInjector } from './fault-injector.ts';
+import type { Load } from './load.ts';
+import { Readiness } from './readiness.ts';
+import type { RunState } from './run-state.ts';
+import type { ViewPoller } from './view-poller.ts';
+
+export class EventRouter implements ClusterEvents {
+  readonly #run: RunState;
+  readonly #faults: FaultInjector;
+  readonly #load: Load;
+  readonly #poller: ViewPoller;
+  readonly #readiness: Readiness;
+
+  constructor(run: RunState, faults: FaultInjector, load: Load, poller: ViewPoller) {
+    this.#run = run;
+    this.#faults = faults;
+    this.#load = load;
+    this.#poller = poller;
+    this.#readiness = new Readiness((...change) => this.#setReady(...change), run.plan.faults.some(hitsColdStart));
+  }
+
+  up(member: string, life: number, boot: number, time: number): void {
+    const { foreign, members, quiescence, cluster } = this.#run;
+    if (foreign.has(member)) {
+      foreign.up(member, time);
+      return;
+    }
+    members.up(member, life, boot, time);
+    this.#faults.publishDiscovery();
+    quiescence.onBoot(member, time);
+    this.#load.memberUp(member);
+    if (!members.isUp(member)) return;
+    const onProbe = (isReady: boolean): void => this.#setReady(member, isReady, Math.max(time, this.#run.now()));
+    if (cluster?.watchProbes?.(member, onProbe) !== true) this.#readiness.up(member, members.isDeployed(member), time);
+  }
+
+  #setReady(member: string, isReady: boolean, time: number): void {
+    const { members } = this.#run;
+    if (isReady) members.ready(member, time);
+    else if (members.tracksReadiness) members.unready(member, time);
+    this.#faults.schedule.releaseGated();
+  }
+
+  down(member: string, life: number, time: number, expected: boolean, reason: string): void {
+    const { foreign, members } = this.#run;
+    if (foreign.has(member)) {
+      foreign.down(member, time, reason);
+      return;
+    }
+    if (!members.down(member, life, time, expected, reason)) return;
+    this.#faults.memberDown(member);
+    this.#readiness.down(member);
+    this.#load.memberDown(member, time);
+    if (this.#run.phase === 'done') this.#run.finishIfAllDown();
+    // Its faults may have ended before the process did. Then only this call starts it again.
+    else members.startIfWanted(member);
+    this.#faults.schedule.exited();
+  }
+
+  probed(member: string, isReady: boolean, time: number): void {
+    this.#readiness.probed(member, isReady, time);
+  }
+
+  process(member: string, report: ProcessReport): void {
+    // Members fail requests while the cluster shuts down.
+    if (this.#run.phase !== 'done' || report.type === 'state') this.#run.members.processes?.report(member, report);
+  }
+
+  returned(member: string): void {
+    this.#run.members.returned(member);
+  }
+
+  reply(member: string, operation: number, outcome: Outcome, time: number): void {
+    this.#load.reply(member, operation, outcome, time);
+  }
+
+  observe(member: string, life: number, channel: string, observation: Observation, time: number): void {
+    const run = this.#run;
+    if (run.foreign.observe(member, observation, time)) return;
+    // Plans that predate this observation keep their histories.
+    if (observation.kind === 'forget' && run.plan.tracksRetention !== true) return;
+    const line = observedLine(time, member, life, channel, observation);
+    run.quiescence.observe(line);
+    this.#faults.observe(member, channel, observation);
+    this.#load.observe(line, observation);
+    run.record(line);
+    this.#readiness.observe(member, channel, observation, time);
+  }
+
+  view(
+    member: string,
+    life: number,
+    round: number,
+    channel: string,
+    digest: string,
+    view: Data | undefined,
+    time: number,
+  ): void {
+    if (this.#run.foreign.has(member)) this.#run.foreign.responded(member, time);
+    else this.#poller.respond({ type: 'view', time, member, life, round, channel, digest }, view);
+  }
+
+  traffic(line: TrafficLine): void {
+    if (this.#run.foreign.has(line.member)) this.#run.foreign.traffic(line);
+    else this.#run.record(line);
+  }
+
+  paused(member: string, time: number): void {
+    this.#run.members.paused(member, time);
+  }
+
+  lateness(line: LatenessLine): void {
+    this.#run.record(line);
+  }
+
+  clocks(line: ClocksLine): void {
+    this.#run.record(line);
+  }
+
+  failed(error: Error): void {
+    this.#run.error ??= error;
+    this.#run.close();
+    this.#run.cluster?.finish();
+  }
+}
+
+/** Status observations dominate, and copying their fields by name is over five times as fast as a spread. */
+function observedLine(
+  time: number,
+  member: string,
+  life: number,
+  channel: string,
+  observation: Observation,
+): ObserveLine {
+  if (observation.kind !== 'status') return { type: 'observe', time, member, life, channel, ...observation };
+  const { kind, subject, subjectLife, status, incarnation, by } = observation;
+  return { type: 'observe', time, member, life, channel, kind, subject, subjectLife, status, incarnation, by };
+}

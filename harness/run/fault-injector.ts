@@ -1,0 +1,91 @@
+/** Carries out the changes that the fault schedule decides: on the network, on discovery and on the members. */
+import type { Observation } from '../../impl/protocol.ts';
+import { isDiscovery } from '../../nemesis/discovery.ts';
+import { type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import type { Declarations } from '../model/channel-claims.ts';
+import { DiscoveryPublisher } from './discovery-publisher.ts';
+import { FaultSchedule } from './fault-schedule.ts';
+import { RoleHolders } from './role-holders.ts';
+import type { RunState } from './run-state.ts';
+import { UndecidedCrashes } from './undecided-crashes.ts';
+
+type Faults = readonly PlannedFault[];
+
+export class FaultInjector {
+  readonly schedule: FaultSchedule;
+  readonly #run: RunState;
+  readonly #discovery: DiscoveryPublisher;
+  readonly #roleHolders: RoleHolders;
+  readonly #crashes: UndecidedCrashes;
+
+  /** `onInjected` is called after each change, with the faults that it started. */
+  constructor(run: RunState, protocols: Declarations, onInjected: (started: Faults) => void) {
+    const { plan, record, members } = run;
+    this.#run = run;
+    this.#roleHolders = new RoleHolders(plan);
+    this.#discovery = new DiscoveryPublisher(members);
+    this.#crashes = new UndecidedCrashes(plan, protocols);
+    this.schedule = new FaultSchedule({
+      plan,
+      record,
+      members,
+      active: run.activeFaults,
+      roleHolders: this.#roleHolders,
+      isOpen: () => run.phase === 'load',
+      isUndecided: (crash) => this.#crashes.isUndecided(crash, members.namesIn('up')),
+      apply: (expiring, starting) => {
+        this.#apply(expiring, starting);
+        onInjected(starting);
+      },
+    });
+  }
+
+  /** Ends the active faults that match. */
+  remove(matches: (fault: PlannedFault) => boolean): void {
+    this.schedule.change([...this.#run.activeFaults.values()].filter(matches), []);
+  }
+
+  /** Records the end of the faults that outlasted the heal. The cluster removes them as it shuts down. */
+  endAll(): void {
+    const run = this.#run;
+    const stillActive = [...run.activeFaults.values()];
+    for (const { id, type } of stillActive)
+      run.record({ type: 'fault', time: run.now(), fault: id, kind: type, event: 'end' });
+    run.activeFaults.clear();
+    // Resume paused processes so that they can write their last lines.
+    for (const fault of stillActive) if (processOf(fault)?.action === 'pause') run.members.endFault(fault);
+  }
+
+  /** Tells the cluster what a lookup of seeds returns now. */
+  publishDiscovery(): void {
+    this.#discovery.publish(this.#run.cluster);
+  }
+
+  memberDown(member: string): void {
+    this.publishDiscovery();
+    this.#roleHolders.down(member);
+    this.#crashes.down(member);
+  }
+
+  observe(member: string, channel: string, observation: Observation): void {
+    this.#roleHolders.observe(member, channel, observation);
+    this.#crashes.observe(member, observation);
+  }
+
+  #apply(expiring: Faults, starting: Faults): void {
+    const { cluster, activeFaults, members } = this.#run;
+    if ([...expiring, ...starting].some(isClusterFault))
+      cluster?.setFaults([...activeFaults.values()].filter(isClusterFault));
+    this.#discovery.changeFaults(expiring, starting);
+    this.publishDiscovery();
+    // Apply starts before ends, so that a member does not run between two consecutive pauses.
+    for (const fault of starting) members.startFault(fault);
+    for (const fault of expiring) members.endFault(fault);
+    this.publishDiscovery();
+  }
+}
+
+/** Whether `cluster.setFaults` applies the fault. Process faults and discovery have calls of their own. */
+function isClusterFault(fault: PlannedFault): boolean {
+  return processOf(fault) === undefined && !isDiscovery(fault);
+}

@@ -1,0 +1,131 @@
+/** Everything that a run asks of the members: client operations, API calls, probes, operator steps and the preload. */
+import type { Observation, Outcome } from '../../impl/protocol.ts';
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import type { Declarations } from '../model/channel-claims.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { ObserveLine } from '../model/history.ts';
+import { AdminOperations } from './admin-operations.ts';
+import { scheduleApiCalls } from './api-calls.ts';
+import { ClientPool } from './clients.ts';
+import { type BroadcasterPorts, FinalBroadcaster, finalBroadcastChannels } from './final-broadcaster.ts';
+import type { Coroutine } from './phases/coroutine.ts';
+import { Preloader } from './preloader.ts';
+import { Prober } from './prober.ts';
+import { type AdminContext, ProtocolSteps } from './protocol-steps.ts';
+import { NS_PER_MS, type RunState } from './run-state.ts';
+
+export class Load {
+  readonly #run: RunState;
+  readonly #protocols: Declarations;
+  #clients: ClientPool | undefined;
+  #prober: Prober | undefined;
+  #admin: AdminOperations | undefined;
+  #steps: ProtocolSteps | undefined;
+  #preloader: Preloader | undefined;
+  /** Those that are still running. Undefined until they start. */
+  #broadcasters: Set<FinalBroadcaster> | undefined;
+
+  constructor(run: RunState, protocols: Declarations) {
+    this.#run = run;
+    this.#protocols = protocols;
+  }
+
+  get operationsDone(): number {
+    return this.#clients?.done ?? 0;
+  }
+
+  get hasPendingOperations(): boolean {
+    return this.#clients?.pending !== 0;
+  }
+
+  /** Sets up the operator steps, and schedules the preload. */
+  beginAdmin(cluster: Cluster): void {
+    const run = this.#run;
+    const { plan, members } = run;
+    this.#admin = new AdminOperations(cluster);
+    const context: AdminContext = {
+      plan,
+      protocols: this.#protocols,
+      operations: this.#admin,
+      isRunning: (member) => members.isRunning(member),
+      record: (member, channel, observation) =>
+        run.record({ type: 'observe', time: run.now(), member, life: members.lifeOf(member), channel, ...observation }),
+    };
+    this.#steps = new ProtocolSteps(context);
+    const preloader = new Preloader(context);
+    this.#preloader = preloader;
+    for (const { channel, atMs } of preloader.schedule())
+      cluster.at(atMs * NS_PER_MS, () =>
+        preloader.fill(channel, [...members.namesIn('up'), ...members.namesIn('starting')]),
+      );
+  }
+
+  /** Schedules the client operations, the API calls and the probes. */
+  beginClients(cluster: Cluster): void {
+    const { plan, record, members } = this.#run;
+    this.#clients = new ClientPool(plan, cluster, record, (member) => members.isUp(member));
+    this.#clients.begin();
+    scheduleApiCalls(plan, cluster, (member) => this.#run.phase === 'load' && members.isUp(member));
+    this.#prober = plan.probes && new Prober(plan, plan.probes, cluster, record, (member) => members.isRunning(member));
+    this.#prober?.begin();
+  }
+
+  /** Sends no more planned operations. Probes go on. */
+  stopInvoking(): void {
+    this.#clients?.stopInvoking();
+  }
+
+  stopProbes(): void {
+    this.#prober?.stop(this.#run.now());
+  }
+
+  /** Gives up on the operations that are still open. */
+  stop(): void {
+    this.#clients?.abandon(this.#run.now());
+    this.stopProbes();
+  }
+
+  /** Sends the broadcasts that measure coverage without faults, if a protocol claims it. */
+  *broadcastFinal(cluster: Cluster): Coroutine {
+    const run = this.#run;
+    const { context } = run.quiescence;
+    const channels = finalBroadcastChannels(context, run.members.namesIn('up').length);
+    if (channels.length === 0) return;
+    run.waitingFor = 'coverage';
+    this.stopProbes();
+    const send: BroadcasterPorts['send'] = (...args) =>
+      run.phase === 'final' ? this.#clients?.broadcast(...args) : undefined;
+    const running = new Set(channels.map((channel) => new FinalBroadcaster({ cluster, context, send }, channel)));
+    this.#broadcasters = running;
+    yield (resume) => {
+      for (const one of running) one.run(() => running.delete(one) && running.size === 0 && resume());
+    };
+  }
+
+  faultsStarted(faults: readonly PlannedFault[]): void {
+    this.#steps?.start(faults);
+    if (faults.length > 0) this.#prober?.faultBegan();
+  }
+
+  memberUp(member: string): void {
+    // The member handles its start event first.
+    if (this.#preloader?.isWaitingFor(member)) this.#run.after(0, () => this.#preloader?.up(member));
+  }
+
+  memberDown(member: string, time: number): void {
+    this.#clients?.memberDown(member, time);
+    this.#prober?.memberDown(member, time);
+    this.#admin?.memberDown(member);
+  }
+
+  reply(member: string, operation: number, outcome: Outcome, time: number): void {
+    if (operation < 0) this.#prober?.reply(operation, outcome, time);
+    else if (AdminOperations.owns(operation)) this.#admin?.reply(operation, outcome);
+    else this.#clients?.reply(member, operation, outcome, time);
+  }
+
+  observe(line: ObserveLine, observation: Observation): void {
+    this.#steps?.observe(line.member, line.channel, observation);
+    if (this.#broadcasters !== undefined) for (const broadcaster of this.#broadcasters) broadcaster.observe(line);
+  }
+}

@@ -1,0 +1,157 @@
+/** The phases between the heal and the end of the final read: polling until there is no reason to wait, and reading. */
+import type { FinalReads } from '../../facts/stored-keys.ts';
+import { responseBoundMs } from '../../model/channel-claims.ts';
+import { plannedStoredKeys, readBudgetMs } from '../../model/stored-keys.ts';
+import type { Load } from '../load.ts';
+import { NS_PER_MS, type RunState } from '../run-state.ts';
+import type { ViewPoller } from '../view-poller.ts';
+import type { Coroutine } from './coroutine.ts';
+import { decideWait, isPastDeadline, isResponseOverdue, type WaitState } from './wait-conditions.ts';
+
+/** Timeout for a member's final read, which may cover many keys. */
+const READ_TIMEOUT_MS = 10_000;
+const MIN_REREAD_MS = 500;
+
+/** `repeat`: the views differ again, for example by a short suspicion, or keys were unreadable, and there is time left. */
+export type ReadOutcome = 'converged' | 'not-converged' | 'repeat';
+
+export interface RecoveryParts {
+  readonly run: RunState;
+  readonly load: Pick<Load, 'hasPendingOperations'>;
+  readonly poller: ViewPoller;
+  /** Undefined unless the run reads a real system's keys again until it has them all. */
+  readonly finalReads: FinalReads | undefined;
+}
+
+export class Recovery {
+  readonly #parts: RecoveryParts;
+  readonly #healedAtMs: number;
+  #steadyPolls = 0;
+  /** How long after the heal a member was last starting. It postpones the deadline, at most doubling it. */
+  #startingMs = 0;
+  /** How long after the heal a condition last restarted the deadline. */
+  #restartedMs = 0;
+
+  /** `healedAtMs` is later than planned on a busy host. */
+  constructor(parts: RecoveryParts, healedAtMs: number) {
+    this.#parts = parts;
+    this.#healedAtMs = healedAtMs;
+  }
+
+  /** Polls until no condition of wait-conditions.ts holds. */
+  *wait(): Coroutine {
+    const { run } = this.#parts;
+    for (;;) {
+      const state = this.#assessLastPoll();
+      const wait = decideWait(state);
+      if (wait === undefined) return;
+      run.waitingFor = wait.reason;
+      if (wait.restartsDeadline) this.#restartedMs = state.sinceHealMs;
+      yield* this.#poll();
+    }
+  }
+
+  /** Reads the full views. If the read is to be repeated, this includes the pause before the next poll. */
+  *readFinal(): Coroutine<ReadOutcome> {
+    const { run, finalReads } = this.#parts;
+    if (!(yield* this.#readViews())) return 'not-converged';
+    const clock = this.#clock();
+    const { sinceHealMs, deadlineFromMs, limits } = clock;
+    const hasConverged = this.#isQuiescent(sinceHealMs);
+    const mustReread = finalReads?.isIncomplete === true && this.#silentSinceMs().length === 0;
+    if ((hasConverged && !mustReread) || isPastDeadline(clock)) return hasConverged ? 'converged' : 'not-converged';
+    run.phase = 'heal';
+    run.waitingFor = hasConverged ? 'reads' : 'agreement';
+    // Reading all keys is expensive, so the pauses grow.
+    const leftMs = deadlineFromMs + limits.deadlineMs - sinceHealMs;
+    const pauseMs = hasConverged ? Math.min(leftMs, Math.max(MIN_REREAD_MS, sinceHealMs / 2)) : limits.pollEveryMs;
+    yield (resume) => run.after(pauseMs, resume);
+    return 'repeat';
+  }
+
+  /** Returns whether all members responded in time. */
+  *#readViews(): Coroutine<boolean> {
+    const { run, poller } = this.#parts;
+    const readsStored = run.plan.systemData?.writeOnceKeys !== undefined;
+    const timeoutMs = READ_TIMEOUT_MS + (readsStored ? readBudgetMs(plannedStoredKeys(run.plan)) : 0);
+    run.phase = 'final';
+    run.record({ type: 'phase', time: run.now(), phase: 'final' });
+    let isComplete = false;
+    yield (resume) => {
+      poller.readFully(() => {
+        isComplete = true;
+        resume();
+      });
+      run.after(timeoutMs, resume);
+    };
+    return isComplete;
+  }
+
+  /** A poll that reads a real system's data may outlast the interval. It is awaited, so that reads do not pile up. */
+  *#poll(): Coroutine {
+    const { run, poller } = this.#parts;
+    const { closing: limits, systemData, operationTimeoutMs } = run.plan;
+    const isReading = (): boolean =>
+      systemData?.isCompared === true && run.quiescence.awaitsResponse((name) => run.members.isUp(name));
+    poller.poll();
+    const timeoutAt = run.now() + operationTimeoutMs * NS_PER_MS;
+    do yield (resume) => run.after(limits.pollEveryMs, resume);
+    while (isReading() && run.now() < timeoutAt);
+  }
+
+  #assessLastPoll(): WaitState {
+    const { run, load } = this.#parts;
+    const { members, quiescence } = run;
+    const clock = this.#clock();
+    const isAwaited = (name: string): boolean => {
+      const since = members.processes?.silentSince(name);
+      return !members.nonCoreMembers.has(name) && (since === undefined || !isResponseOverdue(clock, since / NS_PER_MS));
+    };
+    const isStarting = [...members.namesIn('starting'), ...members.restarting].some(isAwaited);
+    const isSteady = this.#isQuiescent(clock.sinceHealMs) && !isStarting && !load.hasPendingOperations;
+    this.#steadyPolls = isSteady ? this.#steadyPolls + 1 : 0;
+    // The time bounds begin after the last start, and for a real system after its last operation.
+    if (isStarting || (members.processes !== undefined && load.hasPendingOperations))
+      this.#startingMs = Math.min(clock.sinceHealMs, clock.limits.deadlineMs);
+    return {
+      ...clock,
+      startingMs: this.#startingMs,
+      deadlineFromMs: this.#deadlineFromMs,
+      steadyPolls: this.#steadyPolls,
+      silentSinceMs: this.#silentSinceMs(),
+      quiescence,
+    };
+  }
+
+  get #deadlineFromMs(): number {
+    return Math.max(this.#startingMs, this.#restartedMs);
+  }
+
+  #clock() {
+    const { run } = this.#parts;
+    const nowNs = run.now();
+    return {
+      nowNs,
+      healedAtMs: this.#healedAtMs,
+      sinceHealMs: nowNs / NS_PER_MS - this.#healedAtMs,
+      deadlineFromMs: this.#deadlineFromMs,
+      limits: run.plan.closing,
+      responseBoundMs: responseBoundMs(run.quiescence.context),
+    };
+  }
+
+  #isQuiescent(sinceHealMs: number): boolean {
+    const { quiescence, members } = this.#parts.run;
+    return quiescence.isQuiescent(sinceHealMs) && !members.isAwaitingReadiness;
+  }
+
+  #silentSinceMs(): number[] {
+    const { members } = this.#parts.run;
+    const { processes, nonCoreMembers } = members;
+    if (processes === undefined) return [];
+    return [...members.namesIn('starting'), ...members.namesIn('up')]
+      .filter((name) => !nonCoreMembers.has(name))
+      .flatMap((name) => processes.silentSince(name) ?? [])
+      .map((sinceNs) => sinceNs / NS_PER_MS);
+  }
+}

@@ -1,0 +1,63 @@
+/** What the parts of the director share: the plan, the phase, the members, the history and the cluster's clock. */
+import type { PlannedFault } from '../../nemesis/registry.ts';
+import type { Cluster } from '../model/cluster.ts';
+import type { HistorySink } from '../model/history.ts';
+import type { Plan } from '../model/plan.ts';
+import { ForeignClusters } from './foreign-clusters.ts';
+import { MemberLives } from './member-lifecycle.ts';
+import type { WaitReason } from './phases/wait-conditions.ts';
+import type { QuiescenceDetector } from './quiescence.ts';
+
+export const NS_PER_MS = 1e6;
+
+/** `heal` lasts from the heal to the final read, and `final` from there until the members are stopped. */
+export type RunPhase = 'load' | 'heal' | 'final' | 'done';
+
+export class RunState {
+  /** An interactive run replaces it at the heal. */
+  plan: Plan;
+  phase: RunPhase = 'load';
+  /** Undefined until the first poll after the heal. */
+  waitingFor: WaitReason | undefined;
+  /** Undefined while the cluster opens. It may already report events then. */
+  cluster: Cluster | undefined;
+  /** The first failure of the harness itself. */
+  error: Error | undefined;
+  readonly record: HistorySink;
+  readonly quiescence: QuiescenceDetector;
+  readonly activeFaults = new Map<string, PlannedFault>();
+  readonly members: MemberLives;
+  readonly foreign: ForeignClusters;
+
+  constructor(plan: Plan, record: HistorySink, quiescence: QuiescenceDetector) {
+    this.plan = plan;
+    this.record = record;
+    this.quiescence = quiescence;
+    this.foreign = new ForeignClusters(plan, record);
+    this.members = new MemberLives(plan, record, this.activeFaults, (address) => this.foreign.start(address));
+  }
+
+  /** In ns since the start of the run. */
+  now(): number {
+    return this.cluster?.now() ?? 0;
+  }
+
+  after(delayMs: number, callback: () => void): void {
+    this.cluster?.at(this.now() + delayMs * NS_PER_MS, callback);
+  }
+
+  /** Returns the members that are up, without those that the heal leaves isolated. */
+  healedMembers(): string[] {
+    return this.members.namesIn('up').filter((name) => !this.members.nonCoreMembers.has(name));
+  }
+
+  /** Ends the schedule: from now on no member is started. */
+  close(): void {
+    this.phase = 'done';
+    this.members.close();
+  }
+
+  finishIfAllDown(): void {
+    if (this.members.allDown) this.cluster?.finish();
+  }
+}

@@ -1,0 +1,58 @@
+/** Polls the members' views in numbered rounds, and records the responses. */
+import type { Data } from '../../impl/protocol.ts';
+import { secondsBetweenLines, type ViewLine } from '../model/history.ts';
+import { NS_PER_MS, type RunState } from './run-state.ts';
+
+export class ViewPoller {
+  readonly #run: RunState;
+  #round = 0;
+  /** The full views of this read. Members of a preformed cluster share view objects, and each is written only once. */
+  readonly #recordedViews = new Set<Data>();
+  #onRead: (() => void) | undefined;
+
+  constructor(run: RunState) {
+    this.#run = run;
+  }
+
+  /** Polls until the heal. Only progress and the report need these polls. */
+  pollDuringLoad(): void {
+    const run = this.#run;
+    const { members, loadPollEveryMs = 1000 * secondsBetweenLines(members.length) } = run.plan;
+    const pollAgain = (): void => {
+      if (run.phase !== 'load') return;
+      this.poll();
+      run.after(loadPollEveryMs, pollAgain);
+    };
+    run.cluster?.at(loadPollEveryMs * NS_PER_MS, pollAgain);
+  }
+
+  /** Asks for the digests of the views. */
+  poll(): void {
+    this.#startRound(false);
+  }
+
+  /** Asks for the full views, and calls `onRead` once all members have responded. */
+  readFully(onRead: () => void): void {
+    this.#recordedViews.clear();
+    this.#onRead = onRead;
+    this.#startRound(true);
+  }
+
+  /** `line` has no view, and `view` is undefined unless the full view was asked for. */
+  respond(line: ViewLine, view: Data | undefined): void {
+    const { plan, record, quiescence } = this.#run;
+    const isKnown = view === undefined || (plan.hasFormed === true && this.#recordedViews.has(view));
+    if (!isKnown) this.#recordedViews.add(view);
+    record(isKnown ? line : { ...line, view });
+    if (line.round === this.#round) quiescence.onResponse(line);
+    if (this.#run.phase === 'final' && quiescence.isComplete) this.#onRead?.();
+  }
+
+  #startRound(isFull: boolean): void {
+    const run = this.#run;
+    this.#round++;
+    const polled = run.phase === 'load' ? run.members.namesIn('up') : run.healedMembers();
+    run.quiescence.startRound(polled);
+    for (const name of polled) run.cluster?.poll(name, this.#round, isFull);
+  }
+}
