@@ -1,7 +1,7 @@
 /** Skews wall clocks, some ahead and some behind. */
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';
-import { PLAN_LIMITS } from '../harness/model/plan-limits.ts';
+import { PLAN_LIMITS } from '../harness/model/plans/plan-limits.ts';
 import { halved, parseSkew, perWindow, splitArgument } from './arguments.ts';
 import { parseTargets, pickThird, resolveTargets, type TargetSpec } from './targets.ts';
 

@@ -2,7 +2,7 @@
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from '../harness/model/nemesis.ts';
-import { Refusal } from '../harness/model/refusal.ts';
+import { Refusal } from '../harness/model/support/refusal.ts';
 import { parseDuration } from '../harness/model/units.ts';
 import { formatDuration } from '../harness/util/format.ts';
 import { chooseVictims, parseTargets, type TargetSpec } from './targets.ts';

@@ -1,11 +1,11 @@
 /**
  * An operator action on a running cluster, such as promoting a replica. Adapters and protocols define the steps (`operatorSteps`). A step
- * runs once, at `atMs`; members have until `untilMs` to adjust to it. workloads/checkers/step-effect.ts defines when it took effect.
+ * runs once, at `atMs`; members have until `untilMs` to adjust to it. workloads/checkers/injection/step-effect.ts defines when it took effect.
  */
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, FaultWithoutId, NemesisContext, RequestedNemesis } from '../harness/model/nemesis.ts';
-import { Refusal } from '../harness/model/refusal.ts';
+import { Refusal } from '../harness/model/support/refusal.ts';
 import { plural } from '../harness/util/format.ts';
 import type { OperatorStep } from '../impl/protocol.ts';
 import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';

@@ -1,8 +1,8 @@
 /** Registry of all fault kinds and of the flags that plan them. To add a fault, add a file in this directory and list it here. */
 
-import type { Capability } from '../harness/model/capabilities.ts';
 import { type FaultBase, originOf, targetsOf } from '../harness/model/fault.ts';
 import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
+import type { Capability } from '../harness/model/support/capabilities.ts';
 import type { PlannedEffect } from '../impl/protocol.ts';
 import { bandwidth } from './bandwidth.ts';
 import { byzantine } from './byzantine.ts';

@@ -4,7 +4,7 @@
  */
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';
-import { PLAN_LIMITS } from '../harness/model/plan-limits.ts';
+import { PLAN_LIMITS } from '../harness/model/plans/plan-limits.ts';
 import { halved, perWindow } from './arguments.ts';
 import { parseTargets, resolveTargets, sampleTargets, TARGETS_HELP, type TargetSpec } from './targets.ts';
 

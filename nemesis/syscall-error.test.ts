@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { observedEffect } from '../harness/model/effects.ts';
 import { UserError } from '../harness/model/errors.ts';
+import { observedEffect } from '../harness/model/recorded/effects.ts';
 import { effectOf } from './registry.ts';
 import { syscallError } from './syscall-error.ts';
 

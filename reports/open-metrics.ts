@@ -5,7 +5,7 @@
  */
 import type { MetricSpec } from '../harness/facts/metrics/declaration.ts';
 import { specOfName } from '../harness/facts/metrics/format-metric.ts';
-import { type Measurements, STATISTICS } from '../harness/model/measurements.ts';
+import { type Measurements, STATISTICS } from '../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../harness/model/verdict.ts';
 import { HEARSAY_VERSION } from '../harness/model/version.ts';
 import { sanitize } from './html.ts';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { OVERLOADED } from '../harness/model/overload.ts';
+import { OVERLOADED } from '../harness/model/recorded/overload.ts';
 import { EXIT, type RunVerdict } from '../harness/model/verdict.ts';
 import type { Data } from '../impl/protocol.ts';
 import { createReport, type Report } from './report.ts';

@@ -11,7 +11,7 @@ import { resolveSystem } from '../extensions/systems/subject/real-system.ts';
 import { runIntoDirectory } from '../harness/app/execution/run-once.ts';
 import { readPlanOrRun } from '../harness/app/options/read-plan-argument.ts';
 import { programPath } from '../harness/host/program-path.ts';
-import { readMetric } from '../harness/model/measurements.ts';
+import { readMetric } from '../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../harness/model/verdict.ts';
 
 /** The members cycle through 3, 4 and 5. */

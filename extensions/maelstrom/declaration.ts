@@ -3,7 +3,7 @@
  * https://github.com/jepsen-io/maelstrom (doc/protocol.md, doc/workloads.md).
  */
 
-import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import { guaranteed } from '../../impl/primitives/common-claims.ts';
 import type { Claim, Conditions, Declaration, IgnoredSettings, SettingsSpec } from '../../impl/protocol.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';

@@ -3,7 +3,7 @@
  * acknowledged message. Without it, a message that no poll returned could be either lost or just not requested yet.
  */
 
-import { storedOffset } from '../../harness/model/log-offsets.ts';
+import { storedOffset } from '../../harness/model/recorded/log-offsets.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import type { NodeClients } from './clients.ts';
 import type { Clock } from './clock.ts';

@@ -1,6 +1,6 @@
 /** The `kafka` workload as Maelstrom messages. Each node has one consumer, which resumes from its last position. */
 
-import { higher, isOffset, type StoredOffset } from '../../harness/model/log-offsets.ts';
+import { higher, isOffset, type StoredOffset } from '../../harness/model/recorded/log-offsets.ts';
 import { exactNumber, withPlainNumbers } from '../../harness/util/exact-json.ts';
 import type { Data } from '../../impl/protocol.ts';
 import type { Request } from './clients.ts';

@@ -2,7 +2,7 @@
  * Reads a node continuously, to observe when each value arrives and to detect a hung node. A single read without a response proves nothing,
  * because it may depend on a lost message, so reads are retried until one succeeds.
  */
-import { formatExitReason } from '../../harness/model/exit-reason.ts';
+import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
 import type { ResponseHandler } from './clients.ts';
 import type { Clock } from './clock.ts';
 import type { MaelstromBody } from './messages.ts';

@@ -1,8 +1,8 @@
 /** The network between Maelstrom programs. It applies the same link rules as the simulator, and tampers with the messages of Byzantine nodes. */
 
 import type { FaultInjector } from '../../harness/clusters/common/deployment.ts';
-import { type EffectCounts, Effects } from '../../harness/model/effects.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
+import { type EffectCounts, Effects } from '../../harness/model/recorded/effects.ts';
 import { LinkShaper } from '../../harness/shaping/shaper.ts';
 import { stringifyExact } from '../../harness/util/exact-json.ts';
 import { split } from '../../harness/util/rng.ts';

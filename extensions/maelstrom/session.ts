@@ -1,7 +1,7 @@
 /** hearsay's session with one node: sends Maelstrom's init, topology and client requests, and interprets the responses. */
 
-import { formatExitReason } from '../../harness/model/exit-reason.ts';
-import { higher, isOffset } from '../../harness/model/log-offsets.ts';
+import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
+import { higher, isOffset } from '../../harness/model/recorded/log-offsets.ts';
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { endsProcesses } from '../../nemesis/registry.ts';
 import { elementOf, NOTHING_TO_REQUEST } from '../../workloads/node-workloads.ts';

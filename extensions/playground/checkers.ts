@@ -1,21 +1,21 @@
 /** The checkers that apply to the playground's protocols. The whole registry would make its page much larger. */
 
 import type { NamedChecker } from '../../harness/facts/checker.ts';
-import { createAccuracyChecker } from '../../workloads/checkers/accuracy.ts';
-import { createConvergenceChecker } from '../../workloads/checkers/convergence.ts';
-import { createDeliveryChecker } from '../../workloads/checkers/delivery.ts';
-import { createDetectionChecker } from '../../workloads/checkers/detection.ts';
-import { createFaultEffectChecker } from '../../workloads/checkers/fault-effect.ts';
-import { createFinalAvailabilityChecker } from '../../workloads/checkers/final-availability.ts';
-import { createGhostsChecker } from '../../workloads/checkers/ghosts.ts';
-import { createGracefulLeaveChecker } from '../../workloads/checkers/graceful-leave.ts';
-import { createJoinBeforeServingChecker } from '../../workloads/checkers/join-before-serving.ts';
-import { createNoCrashChecker } from '../../workloads/checkers/no-crash.ts';
-import { createNoResponseChecker } from '../../workloads/checkers/no-response.ts';
-import { createReadinessChecker } from '../../workloads/checkers/readiness.ts';
-import { createRefutationChecker } from '../../workloads/checkers/refutation.ts';
-import { createReinstatementChecker } from '../../workloads/checkers/reinstatement.ts';
-import { createSurvivalChecker } from '../../workloads/checkers/survival.ts';
+import { createFinalAvailabilityChecker } from '../../workloads/checkers/availability/final-availability.ts';
+import { createJoinBeforeServingChecker } from '../../workloads/checkers/availability/join-before-serving.ts';
+import { createNoResponseChecker } from '../../workloads/checkers/availability/no-response.ts';
+import { createReadinessChecker } from '../../workloads/checkers/availability/readiness.ts';
+import { createDeliveryChecker } from '../../workloads/checkers/broadcast/delivery.ts';
+import { createConvergenceChecker } from '../../workloads/checkers/convergence/convergence.ts';
+import { createFaultEffectChecker } from '../../workloads/checkers/injection/fault-effect.ts';
+import { createAccuracyChecker } from '../../workloads/checkers/membership/accuracy.ts';
+import { createDetectionChecker } from '../../workloads/checkers/membership/detection.ts';
+import { createGhostsChecker } from '../../workloads/checkers/membership/ghosts.ts';
+import { createGracefulLeaveChecker } from '../../workloads/checkers/membership/graceful-leave.ts';
+import { createRefutationChecker } from '../../workloads/checkers/membership/refutation.ts';
+import { createReinstatementChecker } from '../../workloads/checkers/membership/reinstatement.ts';
+import { createSurvivalChecker } from '../../workloads/checkers/membership/survival.ts';
+import { createNoCrashChecker } from '../../workloads/checkers/processes/no-crash.ts';
 
 export const PLAYGROUND_CHECKERS: readonly NamedChecker[] = [
   { name: 'convergence', create: createConvergenceChecker },

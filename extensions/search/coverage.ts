@@ -3,7 +3,7 @@
  * should reach).
  */
 
-import { isGoService } from '../../harness/model/declarations.ts';
+import { isGoService } from '../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { preempt } from '../../nemesis/preempt.ts';

@@ -1,10 +1,10 @@
 /** explore.json: the search results of one machine, and how the files of several machines are merged. */
 
-import type { BuildPart } from '../../harness/model/build.ts';
 import { UserError } from '../../harness/model/errors.ts';
-import { exitCodeFor } from '../../harness/model/exit-code.ts';
-import { areExpectationResults } from '../../harness/model/expectation.ts';
-import { NAME_PATTERN } from '../../harness/model/plan-limits.ts';
+import { NAME_PATTERN } from '../../harness/model/plans/plan-limits.ts';
+import type { BuildPart } from '../../harness/model/recorded/build.ts';
+import { exitCodeFor } from '../../harness/model/results/exit-code.ts';
+import { areExpectationResults } from '../../harness/model/results/expectation.ts';
 import { trialSeed } from './batch.ts';
 import type { Shard } from './explore.ts';
 import { isDeploymentTrial } from './generate/deployment.ts';

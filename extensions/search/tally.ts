@@ -1,11 +1,11 @@
 /** Aggregated results of many trials. Tallies of batches, threads and machines can be added in any order. */
 
-import { addCodeCoverage, type CodeCoverage } from '../../harness/model/code-coverage.ts';
-import { conditionsOf } from '../../harness/model/conditions.ts';
-import { type ExpectationResult, sumExpectationResults } from '../../harness/model/expectation.ts';
+import { conditionsOf } from '../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../harness/model/plan.ts';
+import { type ExpectationResult, sumExpectationResults } from '../../harness/model/results/expectation.ts';
+import { excusedViolations } from '../../harness/model/results/verdict-display.ts';
+import { addCodeCoverage, type CodeCoverage } from '../../harness/model/systems/code-coverage.ts';
 import { combineVerdicts, type PropertyResult } from '../../harness/model/verdict.ts';
-import { excusedViolations } from '../../harness/model/verdict-display.ts';
 import { type TrialMetrics, trialMetricsOf } from '../../harness/slo/paired.ts';
 import { addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
 import { failureSignature } from './failure-signature.ts';

@@ -1,8 +1,8 @@
 /** How many trials of a search tested each claimed property. */
 
-import { type Declarations, MAX_RETENTION_MS, retentionOf } from '../../harness/model/channel-claims.ts';
-import { conditionsOf } from '../../harness/model/conditions.ts';
-import { declarationOf } from '../../harness/model/declarations.ts';
+import { type Declarations, MAX_RETENTION_MS, retentionOf } from '../../harness/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../harness/model/claims/conditions.ts';
+import { declarationOf } from '../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';

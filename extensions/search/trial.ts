@@ -2,20 +2,20 @@
 
 import type { StderrLogger } from '../../harness/clusters/sim/program-environment.ts';
 import { createOpenSim, type SimOptions } from '../../harness/clusters/sim/sim.ts';
+import { isProgram } from '../../harness/model/claims/declarations.ts';
 import type { Cluster, ClusterOptions } from '../../harness/model/cluster.ts';
-import { isProgram } from '../../harness/model/declarations.ts';
 import { SetupError, UserError } from '../../harness/model/errors.ts';
-import type { ExpectationResult, ScopedExpectation } from '../../harness/model/expectation.ts';
 import type { HistorySink } from '../../harness/model/history.ts';
-import type { Measurements } from '../../harness/model/measurements.ts';
 import type { Plan } from '../../harness/model/plan.ts';
+import type { ExpectationResult, ScopedExpectation } from '../../harness/model/results/expectation.ts';
+import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import type { AnalyzerDependencies, TrialDependencies } from '../../harness/run/analyzer.ts';
 import { runPlanSync } from '../../harness/run/run-plan.ts';
 import { withExpectedFailures } from '../../harness/slo/expected-failures.ts';
 import { rerunIfStalled } from '../../harness/subjects/watchdog/watchdog.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
-import { isGuaranteedAtEnd } from '../../workloads/checkers/claims.ts';
+import { isGuaranteedAtEnd } from '../../workloads/checkers/common/claims.ts';
 import { nodes } from '../maelstrom/declaration.ts';
 import { type Coverage, coverageOf, emptyCoverage, SometimesTracker } from './coverage.ts';
 import { UntestedProperties } from './systems/untested.ts';

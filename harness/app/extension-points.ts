@@ -2,12 +2,12 @@
 
 import type { EnvironmentVariables, Requirement } from '../clusters/requirements.ts';
 import type { Facts } from '../facts/facts.ts';
-import type { BuildPart } from '../model/build.ts';
 import { ExtensionPoint } from '../model/extension-point.ts';
-import type { GoSource } from '../model/go-source.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import type { BuildPart } from '../model/recorded/build.ts';
 import type { AnySystem } from '../model/system.ts';
+import type { GoSource } from '../model/systems/go-source.ts';
 import type { RunVerdict } from '../model/verdict.ts';
 import type { OtherBuilds, ProtocolBuilds } from '../subjects/protocol-sources.ts';
 import type { ProtocolSet } from './protocol-registry.ts';

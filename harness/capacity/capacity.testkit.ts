@@ -1,5 +1,5 @@
 /** Synthetic runs, whose growth is known. */
-import type { Metric, Metrics } from '../model/measurements.ts';
+import type { Metric, Metrics } from '../model/results/measurements.ts';
 import { Estimates } from './estimates.ts';
 import type { SyncScales } from './growth.ts';
 import { aggregateCapacity, type CapacityRun } from './rows.ts';

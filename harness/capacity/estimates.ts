@@ -1,7 +1,7 @@
 /** The value of each metric at any cluster size: from the runs of that size, or extrapolated where the fit passed its test. */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { channelOf } from '../facts/traffic.ts';
-import { STATISTICS, splitStatistic } from '../model/measurements.ts';
+import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
 import { MIN_SIZES } from './extrapolation.ts';
 import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales, TOLERANCES } from './growth.ts';

@@ -2,7 +2,7 @@
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { channelOf } from '../facts/traffic.ts';
-import { splitStatistic } from '../model/measurements.ts';
+import { splitStatistic } from '../model/results/measurements.ts';
 import { type Curve, type Extrapolation, extrapolate, type Fitter, type SizeSample } from './extrapolation.ts';
 import { type Capacity, PEAK_EVENTS, PHASE_SCOPES, rowsOf } from './rows.ts';
 import { fitScalingModel, meanShapes, type ScalingModelName, SHAPES } from './scaling-model.ts';

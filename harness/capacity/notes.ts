@@ -1,5 +1,5 @@
 /** What a reader must know to use capacity's tables. */
-import { describeExpectation } from '../model/expectation.ts';
+import { describeExpectation } from '../model/results/expectation.ts';
 import { crossRegionFraction } from '../plan/regions.ts';
 import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';

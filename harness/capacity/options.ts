@@ -5,7 +5,7 @@ import { readSlo, slosForPlan } from '../app/options/read-slo.ts';
 import type { Subject, SystemSubject } from '../app/subjects/subject.ts';
 import { UserError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
-import { SEED_PATTERN } from '../model/plan-limits.ts';
+import { SEED_PATTERN } from '../model/plans/plan-limits.ts';
 import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import type { Threshold } from '../slo/threshold.ts';

@@ -7,7 +7,7 @@ import { html, type Markup, SCROLL_ATTRS, tableFrame } from '../../reports/html.
 import { seriesColour } from '../../reports/palette.ts';
 import { STYLE } from '../../reports/style.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
-import { splitStatistic } from '../model/measurements.ts';
+import { splitStatistic } from '../model/results/measurements.ts';
 import { capitalize, formatChange, formatNumber, listed, sentence } from '../util/format.ts';
 import { type CapacityTable, type Column, headingOf, NONE } from './cells.ts';
 import { type GrowthSeries, growthChart } from './chart.ts';

@@ -3,7 +3,7 @@ import { BandwidthLog, BYTE_COUNTS } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
 import type { HistorySink } from '../model/history.ts';
-import type { Bounds, Measurements } from '../model/measurements.ts';
+import type { Bounds, Measurements } from '../model/results/measurements.ts';
 import { PEAK_EVENTS, PHASE_SCOPES, type Phase, scopedName } from './rows.ts';
 
 const NS_PER_MS = 1e6;

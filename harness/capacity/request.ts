@@ -5,7 +5,7 @@ import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
 import { formatCommand } from '../app/execution/artifacts.ts';
 import { shellQuote } from '../app/execution/self-command.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
-import type { ScopedExpectation } from '../model/expectation.ts';
+import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Profile, SettingOverride } from '../plan/plan-request.ts';
 import { betweenText, crossRegionFraction, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
 import { percent } from '../util/format.ts';

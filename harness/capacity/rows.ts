@@ -1,10 +1,16 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import { exitCodeFor } from '../model/exit-code.ts';
-import { type ExpectationResult, sumExpectationResults } from '../model/expectation.ts';
-import { type Measurements, type Reading, readMetric, type Statistic, splitStatistic } from '../model/measurements.ts';
 import type { Plan } from '../model/plan.ts';
+import { exitCodeFor } from '../model/results/exit-code.ts';
+import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
+import {
+  type Measurements,
+  type Reading,
+  readMetric,
+  type Statistic,
+  splitStatistic,
+} from '../model/results/measurements.ts';
 import type { ScalingPoint } from './scaling-model.ts';
 
 export interface CapacityRun extends Measurements {

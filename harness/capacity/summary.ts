@@ -3,10 +3,10 @@
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Result } from '../../reports/summary/model.ts';
 import { type Detail, fitResult, withWarning, wordOf } from '../../reports/summary/result.ts';
-import { exitCodeFor, worstExit } from '../model/exit-code.ts';
-import { expectedPhrase } from '../model/expectation.ts';
-import { splitStatistic } from '../model/measurements.ts';
-import { configPhrase } from '../model/omitted-keys.ts';
+import { exitCodeFor, worstExit } from '../model/results/exit-code.ts';
+import { expectedPhrase } from '../model/results/expectation.ts';
+import { splitStatistic } from '../model/results/measurements.ts';
+import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
 import { type CapacityTable, type Cell, cellOf, DECLINED, headingOf, titleOf, totalCell } from './cells.ts';
 import { type Estimates, HEADLINE_LATENCIES, HEADLINE_METRICS, MEAN, PEAK } from './estimates.ts';

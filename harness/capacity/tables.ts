@@ -2,7 +2,7 @@
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
 import { busiestKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { formatReading } from '../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../model/measurements.ts';
+import { splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
 import {
   type CapacityTable,

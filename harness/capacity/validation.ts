@@ -1,6 +1,6 @@
 /** How far the subject of a capacity plan was validated, for each kind of result. */
 import { formatReading } from '../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../model/measurements.ts';
+import { splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber, listed } from '../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { kindOfMetric, TOLERANCES } from './growth.ts';

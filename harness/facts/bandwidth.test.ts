@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { HistoryLine, TrafficLine } from '../model/history.ts';
-import { notDueReason, readMetric } from '../model/measurements.ts';
 import type { Plan } from '../model/plan.ts';
+import { notDueReason, readMetric } from '../model/results/measurements.ts';
 import { BandwidthLog, BYTE_COUNTS } from './bandwidth.ts';
 import { TestHistory } from './history.testkit.ts';
 import { measuredFrom, testPlan } from './metrics/metrics.testkit.ts';

@@ -4,8 +4,8 @@
  */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
-import { headerBytes, packetHeaderBytes } from '../model/packet-headers.ts';
 import type { Plan } from '../model/plan.ts';
+import { headerBytes, packetHeaderBytes } from '../model/recorded/packet-headers.ts';
 import { type Intervals, mergeIntervals } from './timeline/intervals.ts';
 import type { Timeline } from './timeline.ts';
 import { channelOf, type TrafficTotal } from './traffic.ts';

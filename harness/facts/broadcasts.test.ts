@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Data } from '../../impl/protocol.ts';
-import { UNKNOWN_ORIGIN } from '../model/broadcast-claims.ts';
+import { UNKNOWN_ORIGIN } from '../model/claims/broadcast-claims.ts';
 import type { CompletionLine } from '../model/history.ts';
 import { BroadcastLog, type Deliver } from './broadcasts.ts';
 import { FaultSets, Operations } from './operations.ts';

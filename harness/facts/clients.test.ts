@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
-import type { Metrics } from '../model/measurements.ts';
+import type { Metrics } from '../model/results/measurements.ts';
 import type { ClientSummary } from '../model/verdict.ts';
 import { operationLabel } from '../model/workload.ts';
 import { type ClientImpact, clientImpact, clientsOf } from './clients.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Data, MemberStatus } from '../../impl/protocol.ts';
-import type { CheckedChannel } from '../model/channel-claims.ts';
+import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Plan } from '../model/plan.ts';
 import { convergenceTimeOf } from './convergence-times.ts';
 import { Facts } from './facts.ts';

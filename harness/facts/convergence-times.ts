@@ -1,7 +1,7 @@
 /** When a protocol had converged, counted from a given moment. Times are in ns. */
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
-import type { CheckedChannel } from '../model/channel-claims.ts';
+import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import { isMutation } from '../model/workload.ts';
 import type { CheckContext } from './checker.ts';
 import { isRecord } from './data-fields.ts';

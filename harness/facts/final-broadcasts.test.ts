@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckedChannel } from '../model/channel-claims.ts';
+import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import { FinalBroadcasts, reconnectMs, recoveredAt } from './final-broadcasts.ts';
 import { MEMBERS, type TestChannel, TestHistory } from './history.testkit.ts';
 

@@ -3,7 +3,7 @@
  * other facts, so that they change no metric and cannot repair what the load lost.
  */
 import { entryOf } from '../../impl/primitives/entries.ts';
-import type { CheckedChannel } from '../model/channel-claims.ts';
+import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { HistoryLine } from '../model/history.ts';
 import { BroadcastLog } from './broadcasts.ts';
 import { FaultSets, Operations } from './operations.ts';

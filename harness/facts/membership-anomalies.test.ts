@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { MemberStatus } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { formatExitReason } from '../model/exit-reason.ts';
+import { formatExitReason } from '../model/recorded/exit-reason.ts';
 import type { MembershipAnomalies } from '../model/verdict.ts';
 import { TestHistory } from './history.testkit.ts';
 import { membershipAnomalies } from './membership-anomalies.ts';

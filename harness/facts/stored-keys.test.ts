@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Data } from '../../impl/protocol.ts';
 import type { ViewLine } from '../model/history.ts';
-import { storedKeyNames } from '../model/stored-keys.ts';
+import { storedKeyNames } from '../model/plans/stored-keys.ts';
 import { TestHistory } from './history.testkit.ts';
 import { FinalReads, StoredKeys } from './stored-keys.ts';
 

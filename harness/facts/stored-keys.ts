@@ -1,7 +1,7 @@
 /** What the last final reads of a real system found of the keys that it got before the run. */
 import type { Data } from '../../impl/protocol.ts';
 import type { HistoryLine, HistorySink, ViewLine } from '../model/history.ts';
-import { type StoredKeyCounts, type StoredKeysReport, storedKeyNames } from '../model/stored-keys.ts';
+import { type StoredKeyCounts, type StoredKeysReport, storedKeyNames } from '../model/plans/stored-keys.ts';
 import { fieldsOf, isRecord } from './data-fields.ts';
 
 export interface StoredKey {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Form } from '../model/violation-forms.ts';
+import type { Form } from '../model/results/violation-forms.ts';
 import { groupByForm, mergeForms, Violations } from './violations.ts';
 
 const witness = (summary: string) => ({ summary, lines: [] });

@@ -8,8 +8,8 @@
  */
 
 import type { Data, Observation } from '../../impl/protocol.ts';
-import type { EffectCounts } from './effects.ts';
-import type { Resources } from './idle.ts';
+import type { Resources } from './plans/idle.ts';
+import type { EffectCounts } from './recorded/effects.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
 /** Version 3 adds `process` lines. A history without them keeps version 2, so that earlier releases can read it. */

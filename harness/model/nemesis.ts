@@ -4,8 +4,8 @@
  */
 import type * as Zod from 'zod';
 import type { AnyDeclaration, FaultEffect, Random } from '../../impl/protocol.ts';
-import type { Capability } from './capabilities.ts';
 import type { FaultBase } from './fault.ts';
+import type { Capability } from './support/capabilities.ts';
 
 /** One message in transit on a directed link. The rules of the link's faults modify it in turn. */
 export interface MessageTransit {

@@ -4,8 +4,8 @@
  */
 
 import type { AddedMember, Data, Declaration, MemberStatus, OperatorStep, Outcome } from '../../impl/protocol.ts';
-import type { CommandLine } from './command-line.ts';
-import type { SystemApi } from './system-api.ts';
+import type { CommandLine } from './systems/command-line.ts';
+import type { SystemApi } from './systems/system-api.ts';
 
 /** TLS settings for client connections. All values are PEM. */
 export interface ClientTls {

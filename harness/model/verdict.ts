@@ -1,9 +1,9 @@
 /** The results of checkers and SLOs, and the verdict of a run. */
 
 import type { Data } from '../../impl/protocol.ts';
-import type { Expectation } from './expectation.ts';
-import type { Bounds, Measurements } from './measurements.ts';
-import type { CpuWait } from './overload.ts';
+import type { CpuWait } from './recorded/overload.ts';
+import type { Expectation } from './results/expectation.ts';
+import type { Bounds, Measurements } from './results/measurements.ts';
 
 export const VERDICT_FORMAT = 'hearsay-verdict';
 export const VERDICT_VERSION = 1;

@@ -2,15 +2,15 @@
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
+import type { FaultProblem } from '../model/nemesis.ts';
+import type { Plan } from '../model/plan.ts';
 import {
   donorsOf,
   foreignNamesOf,
   freesAddresses,
   MAX_FOREIGN_MEMBERS,
   startsForeignMember,
-} from '../model/foreign-members.ts';
-import type { FaultProblem } from '../model/nemesis.ts';
-import type { Plan } from '../model/plan.ts';
+} from '../model/plans/foreign-members.ts';
 
 type PlanPart = Pick<Plan, 'faults' | 'members'>;
 

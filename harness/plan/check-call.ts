@@ -2,10 +2,10 @@
 
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { isRecord } from '../facts/data-fields.ts';
-import { API_WORKLOAD, CALL_API, CALL_LIMITS } from '../model/api.ts';
-import { isProgram, isSystem } from '../model/declarations.ts';
+import { isProgram, isSystem } from '../model/claims/declarations.ts';
 import type { FaultProblem } from '../model/nemesis.ts';
 import type { PlannedOperation } from '../model/plan.ts';
+import { API_WORKLOAD, CALL_API, CALL_LIMITS } from '../model/systems/api.ts';
 
 export function callProblem(
   { f, value, channel }: PlannedOperation,

@@ -2,7 +2,7 @@
 import type { AnyDeclaration, Setting } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
 import type { PlannedChannel } from '../model/plan.ts';
-import { channelAt } from '../model/upgrade.ts';
+import { channelAt } from '../model/plans/upgrade.ts';
 import { checkSettingValues } from './check-settings.ts';
 
 /** Throws a UserError. `where` names the source of the upgrade. */

@@ -8,15 +8,19 @@ import {
   mergeIntervals,
   plannedImpairments,
   timingMarginMs,
-} from '../../workloads/checkers/fault-free-intervals.ts';
-import { falsePositiveScaleMs, isMild, severeIntervals } from '../../workloads/checkers/mild-faults.ts';
-import { detectionDueMs, needsDetection, REAL_PLAN_MARGIN_MS } from '../../workloads/checkers/planned-detection.ts';
+} from '../../workloads/checkers/common/fault-free-intervals.ts';
+import { falsePositiveScaleMs, isMild, severeIntervals } from '../../workloads/checkers/common/mild-faults.ts';
+import {
+  detectionDueMs,
+  needsDetection,
+  REAL_PLAN_MARGIN_MS,
+} from '../../workloads/checkers/membership/planned-detection.ts';
 import type { PlanContext } from '../facts/checker.ts';
-import { type CheckedChannel, checkedChannels } from '../model/channel-claims.ts';
-import { conditionsOf, conditionsWithin, plannedKinds } from '../model/conditions.ts';
+import { type CheckedChannel, checkedChannels } from '../model/claims/channel-claims.ts';
+import { conditionsOf, conditionsWithin, plannedKinds } from '../model/claims/conditions.ts';
 import { originOf, targetsOf } from '../model/fault.ts';
 import type { Plan } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plan-limits.ts';
+import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
 
 const MS = 1e6;
 

@@ -1,6 +1,11 @@
 /** Chooses the behaviours of Byzantine members if the user names none: the strongest attacks under which the claims can be checked. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { type ConfiguredProtocol, claimedProperties, defenceSettings, propertiesLost } from '../model/tolerance.ts';
+import {
+  type ConfiguredProtocol,
+  claimedProperties,
+  defenceSettings,
+  propertiesLost,
+} from '../model/claims/tolerance.ts';
 
 export interface AttackTarget extends ConfiguredProtocol {
   readonly protocol: AnyDeclaration;

@@ -4,7 +4,7 @@
  */
 import { UserError } from '../model/errors.ts';
 import type { Nemesis } from '../model/nemesis.ts';
-import { checkFaultCount } from '../model/plan-size.ts';
+import { checkFaultCount } from '../model/plans/plan-size.ts';
 
 export interface PlannedWindow {
   readonly atMs: number;

@@ -2,9 +2,9 @@
 
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { firstDisruptionMs } from '../facts/idle/assessment.ts';
-import { declarationOf, MAELSTROM_PROTOCOL } from '../model/declarations.ts';
+import { declarationOf, MAELSTROM_PROTOCOL } from '../model/claims/declarations.ts';
 import type { Plan } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plan-limits.ts';
+import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
 import { windowCovering } from './fault-shift.ts';
 
 /** Longer than the usual timeouts of idle connections, such as 90 s in Go's HTTP client. */

@@ -2,7 +2,7 @@
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { TargetSpec } from '../../nemesis/targets.ts';
 import type { NemesisContext, RequestedNemesis } from '../model/nemesis.ts';
-import type { Scenario } from '../model/scenario.ts';
+import type { Scenario } from '../model/plans/scenario.ts';
 import type { Stratum } from './fault-shift.ts';
 import type { Region, RegionLatencies } from './regions.ts';
 

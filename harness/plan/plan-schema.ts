@@ -5,8 +5,8 @@
 import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
-import { NAME_PATTERN, PLAN_LIMITS, PLAN_SEED_PATTERN, PROTOCOL_PATTERN } from '../model/plan-limits.ts';
-import { MAX_PRELOAD_KEYS } from '../model/preload.ts';
+import { NAME_PATTERN, PLAN_LIMITS, PLAN_SEED_PATTERN, PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
+import { MAX_PRELOAD_KEYS } from '../model/plans/preload.ts';
 
 /** The schema is strict: an unknown key is an error. */
 export function createPlanSchema(z: typeof Zod) {

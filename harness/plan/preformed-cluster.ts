@@ -6,7 +6,7 @@ import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
 import type { FaultProblem } from '../model/nemesis.ts';
 import type { Plan } from '../model/plan.ts';
-import { PLAN_LIMITS } from '../model/plan-limits.ts';
+import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
 
 const MAX_JOINING = PLAN_LIMITS.joining;
 

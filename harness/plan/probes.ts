@@ -1,9 +1,9 @@
 /** Adds availability probes to a plan. Searches and capacity estimates do without them. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { keyCountOf } from '../../workloads/register.ts';
-import { initialSize } from '../model/added-members.ts';
-import { declarationOf } from '../model/declarations.ts';
+import { declarationOf } from '../model/claims/declarations.ts';
 import type { Plan, PlannedProbes } from '../model/plan.ts';
+import { initialSize } from '../model/plans/added-members.ts';
 
 const EVERY_MS = 100;
 /** Probes that cause traffic count as load, so they begin only shortly before the first fault. */

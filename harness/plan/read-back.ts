@@ -1,6 +1,6 @@
 /** Decides whether a real system's writes are read back at every member, which is how their propagation is timed. */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { declarationOf } from '../model/declarations.ts';
+import { declarationOf } from '../model/claims/declarations.ts';
 import type { Plan } from '../model/plan.ts';
 
 /** About a fifth of a core for a driver that reads over HTTP. */

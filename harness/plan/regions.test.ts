@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { baseDelayOf, maxBaseLatencyMs } from '../model/base-links.ts';
 import type { BaseLink } from '../model/plan.ts';
+import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
 import { userErrorMessage } from '../model/user-error.testkit.ts';
 import { linksBetween, membersIn, parseBetween, parseRegions } from './regions.ts';
 

@@ -4,10 +4,10 @@ import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { CONFLICT_WINDOW_MS, hotKeyFor, isHotKey } from '../../workloads/register.ts';
-import { initialSize } from '../model/added-members.ts';
-import { declarationOf } from '../model/declarations.ts';
+import { declarationOf } from '../model/claims/declarations.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
-import { maxPreloadKeys } from '../model/preload.ts';
+import { initialSize } from '../model/plans/added-members.ts';
+import { maxPreloadKeys } from '../model/plans/preload.ts';
 import { randomAt, streamKeyOf } from '../util/rng.ts';
 
 /** With 8 keys per member, a member owns none of them in one of 3,000 runs. Each key adds to the state that a system may gossip. */

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Observation, Outcome } from '../../impl/protocol.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import type { Declarations } from '../model/channel-claims.ts';
+import type { Declarations } from '../model/claims/channel-claims.ts';
 import { AdminOperations } from './admin-operations.ts';
 import { fakeClock, marks } from './fakes.testkit.ts';
 import { Preloader } from './preloader.ts';

@@ -9,18 +9,23 @@ import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
 import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
 import { type Intervals, mergeIntervals } from '../facts/timeline/intervals.ts';
-import { checkedChannels, type Declarations, explicitGuarantees, hasDefaultClaims } from '../model/channel-claims.ts';
-import { conditionsOf, plannedKinds } from '../model/conditions.ts';
-import type { ScopedExpectation } from '../model/expectation.ts';
+import {
+  checkedChannels,
+  type Declarations,
+  explicitGuarantees,
+  hasDefaultClaims,
+} from '../model/claims/channel-claims.ts';
+import { conditionsOf, plannedKinds } from '../model/claims/conditions.ts';
+import { propertiesTestedBy } from '../model/claims/tested-properties.ts';
+import { configuredOf, defencesOf, propertiesLost } from '../model/claims/tolerance.ts';
 import type { HistoryLine } from '../model/history.ts';
-import type { Measurements } from '../model/measurements.ts';
-import { configCaveats } from '../model/omitted-keys.ts';
-import type { CpuWait } from '../model/overload.ts';
 import type { Plan } from '../model/plan.ts';
-import { propertiesTestedBy } from '../model/tested-properties.ts';
-import { configuredOf, defencesOf, propertiesLost } from '../model/tolerance.ts';
+import type { CpuWait } from '../model/recorded/overload.ts';
+import type { ScopedExpectation } from '../model/results/expectation.ts';
+import type { Measurements } from '../model/results/measurements.ts';
+import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';
+import { configCaveats } from '../model/systems/omitted-keys.ts';
 import type { ClientSummary, ConfigReadBack, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
-import { isExempt, isUnchecked } from '../model/verdict-display.ts';
 import { listed, plural } from '../util/format.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
@@ -178,7 +183,7 @@ function openIfExempt(property: PropertyResult): PropertyResult {
   return isUnchecked(property) && isExempt(property) && property.judged > 0 ? { ...property, isOpen: true } : property;
 }
 
-/** Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/overload.ts). */
+/** Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/recorded/overload.ts). */
 function discountOverload(property: PropertyResult, overload: string | undefined): PropertyResult {
   if (overload === undefined || property.verdict !== 'invalid' || property.isLate !== true) return property;
   return { ...property, verdict: 'unknown', reason: `${overload}; ${property.reason}` };

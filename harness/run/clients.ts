@@ -2,10 +2,10 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Outcome } from '../../impl/protocol.ts';
-import { isApiOperation } from '../model/api.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type HistorySink, MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
+import { isApiOperation } from '../model/systems/api.ts';
 
 const NS_PER_MS = 1e6;
 

@@ -2,7 +2,7 @@
 import { type DiscoveryFault, isDiscovery, isFounding } from '../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type Discovery, HEALTHY_DISCOVERY } from '../model/seeds.ts';
+import { type Discovery, HEALTHY_DISCOVERY } from '../model/plans/seeds.ts';
 
 export interface DiscoveredMembers {
   /** The members that a fault has yet to add, or has removed. */

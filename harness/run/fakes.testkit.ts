@@ -4,9 +4,9 @@ import type { Conditions, Data, MemberStatus, Observation } from '../../impl/pro
 import type { CheckContext, NamedChecker } from '../facts/checker.ts';
 import { Facts } from '../facts/facts.ts';
 import { claim } from '../facts/history.testkit.ts';
-import type { CheckedChannel, Declarations } from '../model/channel-claims.ts';
+import type { CheckedChannel, Declarations } from '../model/claims/channel-claims.ts';
+import { plannedKinds } from '../model/claims/conditions.ts';
 import type { Cluster, ClusterEvents } from '../model/cluster.ts';
-import { plannedKinds } from '../model/conditions.ts';
 import type { HistoryLine } from '../model/history.ts';
 import { PLAN_FORMAT, PLAN_VERSION, type Plan, type PlannedOperation } from '../model/plan.ts';
 import { Director, type DirectorOptions } from './director.ts';

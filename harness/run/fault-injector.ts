@@ -2,7 +2,7 @@
 import type { Observation } from '../../impl/protocol.ts';
 import { isDiscovery } from '../../nemesis/discovery.ts';
 import { type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/channel-claims.ts';
+import type { Declarations } from '../model/claims/channel-claims.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 import { FaultSchedule } from './fault-schedule.ts';
 import { RoleHolders } from './role-holders.ts';

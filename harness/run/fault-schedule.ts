@@ -3,11 +3,11 @@
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { EXTENSION_STEP_MS } from '../model/executed-plan.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { HistorySink } from '../model/history.ts';
-import { outlastsHeal } from '../model/liveness-core.ts';
 import type { Plan } from '../model/plan.ts';
+import { EXTENSION_STEP_MS } from '../model/plans/executed-plan.ts';
+import { outlastsHeal } from '../model/plans/liveness-core.ts';
 import { FaultGates, type GateMembers } from './fault-gates.ts';
 import type { RoleHolders } from './role-holders.ts';
 

@@ -5,7 +5,7 @@
  */
 import type { CheckContext } from '../facts/checker.ts';
 import { recoveredAt } from '../facts/final-broadcasts.ts';
-import type { CheckedChannel } from '../model/channel-claims.ts';
+import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
 

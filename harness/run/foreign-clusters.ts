@@ -4,9 +4,9 @@
  */
 import type { Observation } from '../../impl/protocol.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { foreignNamesOf } from '../model/foreign-members.ts';
 import type { ForeignLine, HistorySink, TrafficLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
+import { foreignNamesOf } from '../model/plans/foreign-members.ts';
 
 const POLL_EVERY_NS = 1e9;
 /** The options of a TCP SYN count as this many bytes of payload. */

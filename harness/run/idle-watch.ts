@@ -5,7 +5,7 @@ import { assessLocks, assessUsage } from '../facts/idle/resource-levels.ts';
 import { assessTraffic } from '../facts/idle/traffic-level.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
-import type { InspectionDepth } from '../model/idle.ts';
+import type { InspectionDepth } from '../model/plans/idle.ts';
 
 const [MS, SECOND] = [1e6, 1e9];
 /** Real members' counts of a second have reached the facts after this long. */

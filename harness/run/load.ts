@@ -1,7 +1,7 @@
 /** Everything that a run asks of the members: client operations, API calls, probes, operator steps and the preload. */
 import type { Observation, Outcome } from '../../impl/protocol.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/channel-claims.ts';
+import type { Declarations } from '../model/claims/channel-claims.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { AdminOperations } from './admin-operations.ts';

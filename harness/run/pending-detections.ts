@@ -2,8 +2,8 @@
 import type { Observation } from '../../impl/protocol.ts';
 import { isPermanent } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
-import { nonCoreMembers } from '../model/liveness-core.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
+import { nonCoreMembers } from '../model/plans/liveness-core.ts';
 
 export class PendingDetections {
   readonly #observers: ReadonlySet<string>;

@@ -1,9 +1,9 @@
 /** Fills the shared state of protocols and libraries before the first fault. A real system is filled by its driver, before the run. */
 import { PRELOAD } from '../../impl/primitives/preload.ts';
 import type { Outcome } from '../../impl/protocol.ts';
-import { declarationOf, isSystem } from '../model/declarations.ts';
+import { declarationOf, isSystem } from '../model/claims/declarations.ts';
 import { firstFaultMs } from '../model/plan.ts';
-import { PRELOAD_VALUE_BYTES } from '../model/preload.ts';
+import { PRELOAD_VALUE_BYTES } from '../model/plans/preload.ts';
 import type { AdminContext } from './protocol-steps.ts';
 
 export class Preloader {

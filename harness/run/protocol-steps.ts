@@ -2,10 +2,10 @@
 import type { MemberStatus, Observation, OperatorStep } from '../../impl/protocol.ts';
 import type { OperatorFault } from '../../nemesis/operator.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/channel-claims.ts';
-import { declarationOf, isSystem } from '../model/declarations.ts';
-import { completedStep, isOperatorFault, type StepOutcome, StepScheduler } from '../model/operator-steps.ts';
+import type { Declarations } from '../model/claims/channel-claims.ts';
+import { declarationOf, isSystem } from '../model/claims/declarations.ts';
 import type { Plan } from '../model/plan.ts';
+import { completedStep, isOperatorFault, type StepOutcome, StepScheduler } from '../model/plans/operator-steps.ts';
 import type { AdminOperations } from './admin-operations.ts';
 
 /** What the director provides for its own operations. */

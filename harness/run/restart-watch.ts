@@ -4,7 +4,7 @@
  */
 import { addedBy } from '../../nemesis/registry.ts';
 import type { CheckContext } from '../facts/checker.ts';
-import type { CheckedChannel } from '../model/channel-claims.ts';
+import type { CheckedChannel } from '../model/claims/channel-claims.ts';
 
 /** For a subject without `restartMs`. It covers the common startup timeout of 10 s, a start delay of up to 1 s, and the exit. */
 export const RESTART_WATCH_MS = 12_000;

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Observation } from '../../impl/protocol.ts';
 import { claim } from '../facts/history.testkit.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import type { Declarations } from '../model/channel-claims.ts';
+import type { Declarations } from '../model/claims/channel-claims.ts';
 import { marks } from './fakes.testkit.ts';
 import { UndecidedCrashes } from './undecided-crashes.ts';
 

@@ -2,8 +2,8 @@
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../nemesis/registry.ts';
-import type { Declarations } from '../model/channel-claims.ts';
-import { declarationOf } from '../model/declarations.ts';
+import type { Declarations } from '../model/claims/channel-claims.ts';
+import { declarationOf } from '../model/claims/declarations.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { Plan } from '../model/plan.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { baseDelayOf, maxBaseLatencyMs } from '../model/base-links.ts';
 import type { BaseLink } from '../model/plan.ts';
+import { baseDelayOf, maxBaseLatencyMs } from '../model/plans/base-links.ts';
 import { BaseLatency } from './base-latency.ts';
 
 const LINKS: readonly BaseLink[] = [

@@ -1,6 +1,6 @@
 /** Counts a member's traffic by message kind, one interval at a time. */
 import type { StreamCount, TrafficLine } from '../model/history.ts';
-import { segmentsOf } from '../model/packet-headers.ts';
+import { segmentsOf } from '../model/recorded/packet-headers.ts';
 
 /** Bootstrap often takes a few milliseconds, which a count per second cannot resolve. So this many first messages are timed. */
 const MAX_FIRST_SENDS = 100;

@@ -1,7 +1,7 @@
 /** Answers one process's lookups of its seeds, and counts those that a fault affected. */
 import type { SeedAnswer } from '../../impl/protocol.ts';
-import type { Effects } from '../model/effects.ts';
-import { type Discovery, discoveryFaultOn, seedsOf, staleSeedsOf } from '../model/seeds.ts';
+import { type Discovery, discoveryFaultOn, seedsOf, staleSeedsOf } from '../model/plans/seeds.ts';
+import type { Effects } from '../model/recorded/effects.ts';
 
 export class SeedResolver {
   readonly #member: string;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
-import { Effects, withoutPeaks } from '../model/effects.ts';
 import type { MessageTransit } from '../model/nemesis.ts';
+import { Effects, withoutPeaks } from '../model/recorded/effects.ts';
 import { LinkShaper } from './shaper.ts';
 
 const window = { atMs: 0, untilMs: 1000 };

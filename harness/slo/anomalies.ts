@@ -1,5 +1,5 @@
 /** Regressions that no time or rate shows: a new violation, more failures of any kind, and a property that is checked less often. */
-import { VIOLATION_TEXTS } from '../model/verdict-display.ts';
+import { VIOLATION_TEXTS } from '../model/results/verdict-display.ts';
 import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
 import { ALPHA, type ComparedRow, estimateOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';

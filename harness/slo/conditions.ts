@@ -4,8 +4,8 @@ import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
 import { linksOf } from '../model/fault.ts';
 import { nominalTimes, type Plan, type PlanWithoutOps } from '../model/plan.ts';
-import { describePreload } from '../model/preload.ts';
-import { describeRoleTargets } from '../model/role-targets.ts';
+import { describePreload } from '../model/plans/preload.ts';
+import { describeRoleTargets } from '../model/plans/role-targets.ts';
 import { plural } from '../util/format.ts';
 import { describeConditions, hasChurn, type Summary } from './summary.ts';
 

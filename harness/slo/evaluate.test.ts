@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import { exitCode } from '../model/exit-code.ts';
-import type { Metrics } from '../model/measurements.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
+import { exitCode } from '../model/results/exit-code.ts';
+import type { Metrics } from '../model/results/measurements.ts';
 import { EXIT, type SloInput } from '../model/verdict.ts';
 import { prepareSlos } from './evaluate.ts';
 import { sampled } from './measured.testkit.ts';

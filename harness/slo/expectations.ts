@@ -1,9 +1,10 @@
 /** Applies expected failures to the results of a run. Stored verdicts never depend on them. */
-import { exitCode } from '../model/exit-code.ts';
-import { type Expectation, type ExpectationResult, expectationLabel } from '../model/expectation.ts';
-import { OVERLOADED } from '../model/overload.ts';
+
+import { OVERLOADED } from '../model/recorded/overload.ts';
+import { exitCode } from '../model/results/exit-code.ts';
+import { type Expectation, type ExpectationResult, expectationLabel } from '../model/results/expectation.ts';
+import { type Form, formsOf } from '../model/results/violation-forms.ts';
 import { combineVerdicts, EXIT, type FormResult, type PropertyResult, type RunVerdict } from '../model/verdict.ts';
-import { type Form, formsOf } from '../model/violation-forms.ts';
 
 type CheckedRun = Pick<RunVerdict, 'properties' | 'isOverloaded'>;
 

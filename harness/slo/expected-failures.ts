@@ -1,12 +1,12 @@
 /** Expected failures in generated plans, whose faults differ from those of the scenario that expects them. */
 
+import type { Plan } from '../model/plan.ts';
 import {
   type ExpectationResult,
   expectationLabel,
   type ScopedExpectation,
   sumExpectationResults,
-} from '../model/expectation.ts';
-import type { Plan } from '../model/plan.ts';
+} from '../model/results/expectation.ts';
 import type { PropertyResult, RunVerdict } from '../model/verdict.ts';
 import { applyExpectations, expectationResults } from './expectations.ts';
 import { sampledKindOf } from './fault-kinds.ts';

@@ -1,6 +1,7 @@
 /** What a value that was measured on an overloaded host could have been on an idle one, given the CPU wait of its run. */
-import { readMetric } from '../model/measurements.ts';
-import type { CpuWait } from '../model/overload.ts';
+
+import type { CpuWait } from '../model/recorded/overload.ts';
+import { readMetric } from '../model/results/measurements.ts';
 import type { SloInput } from '../model/verdict.ts';
 import type { Slo } from './slo-file.ts';
 

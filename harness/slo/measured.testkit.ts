@@ -1,6 +1,6 @@
 /** Builds a run's measurements from samples, for tests of SLOs. */
 import { Distribution } from '../facts/metrics/distribution.ts';
-import type { Measurements } from '../model/measurements.ts';
+import type { Measurements } from '../model/results/measurements.ts';
 
 /** `never` holds, for each sample that never completed, how long it was watched. */
 export function sampled(key: string, completed: readonly number[], never: readonly number[] = []): Measurements {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { summarizeRuns } from '../../reports/summary/runs.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import { exitCode } from '../model/exit-code.ts';
+import { exitCode } from '../model/results/exit-code.ts';
 import { EXIT, type SloInput } from '../model/verdict.ts';
 import { prepareSlos } from './evaluate.ts';
 import { sampled } from './measured.testkit.ts';

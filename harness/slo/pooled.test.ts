@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Measurements } from '../model/measurements.ts';
+import type { Measurements } from '../model/results/measurements.ts';
 import { sampled } from './measured.testkit.ts';
 import { PooledMetrics } from './pooled.ts';
 

@@ -2,7 +2,13 @@
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
 import { InvariantError } from '../model/errors.ts';
-import { type Bounds, type Measurements, type Metric, type Reading, readMetric } from '../model/measurements.ts';
+import {
+  type Bounds,
+  type Measurements,
+  type Metric,
+  type Reading,
+  readMetric,
+} from '../model/results/measurements.ts';
 
 export class PooledMetrics {
   readonly #distributions = new Map<string, { readonly unit: string; readonly samples: Distribution }>();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
-import type { Measurements } from '../model/measurements.ts';
+import type { Measurements } from '../model/results/measurements.ts';
 import type { RunVerdict } from '../model/verdict.ts';
 import { sampled } from './measured.testkit.ts';
 import { PooledMetrics } from './pooled.ts';

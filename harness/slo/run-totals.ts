@@ -1,5 +1,6 @@
 /** What several runs add up to. It is stored in their summary, so that their tables can be shown again without their histories. */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
+import type { Plan } from '../model/plan.ts';
 import {
   type Bounds,
   type Measurements,
@@ -8,8 +9,7 @@ import {
   type Reading,
   readMetric,
   splitStatistic,
-} from '../model/measurements.ts';
-import type { Plan } from '../model/plan.ts';
+} from '../model/results/measurements.ts';
 import { type RunVerdict, type SloResult, type SloStatus, sloStatus, type Verdict } from '../model/verdict.ts';
 
 export interface SloInRun extends Pick<SloResult, 'measured' | 'bounds'> {

@@ -2,7 +2,13 @@
 import { metricSpec } from '../facts/metrics/catalogue.ts';
 import { NEVER_SHARE } from '../facts/metrics/declaration.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
-import { type Bounds, type Measurements, type Metric, type Reading, readMetric } from '../model/measurements.ts';
+import {
+  type Bounds,
+  type Measurements,
+  type Metric,
+  type Reading,
+  readMetric,
+} from '../model/results/measurements.ts';
 import { median } from './rank-tests.ts';
 
 export interface RunValues {

@@ -4,7 +4,7 @@
  */
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
-import { STATISTICS } from '../model/measurements.ts';
+import { STATISTICS } from '../model/results/measurements.ts';
 import { PHASES, scopesOf } from './scope.ts';
 import { UNKNOWN_RUNS } from './slo-file.ts';
 import { OPERATORS, UNITS } from './threshold.ts';

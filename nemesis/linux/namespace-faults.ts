@@ -3,8 +3,9 @@
  * kernel feature supports, NFQUEUE. A member's outgoing packets pass its qdisc. Faults affect all IP packets between two members, UDP and
  * TCP. Nothing is removed afterwards, as most namespaces end with the run; for the others, see `faultRemovalScript` and fault-removal.ts.
  */
-import type { EffectCounts } from '../../harness/model/effects.ts';
+
 import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
+import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 import { blocksIo, kindOf, type PlannedFault } from '../registry.ts';
 import type { KernelCapabilities, KernelFeature } from './capabilities.ts';
 import { FilterLease } from './filter-lease.ts';

@@ -5,7 +5,7 @@
  * An update never modifies a class that carries traffic: it creates a new class and moves the filter. The old class stays and drains,
  * so no packet is lost when a fault begins or ends.
  */
-import type { EffectCounts } from '../../harness/model/effects.ts';
+import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 
 export const ROOT = '4ea5:';
 /** First qdisc handle for netem stages. */

@@ -5,8 +5,9 @@
  * All rules are in one dedicated table, which is flushed and rewritten. The table and its chains stay, because deleting a hook drops
  * every queued packet.
  */
-import type { EffectCounts } from '../../harness/model/effects.ts';
+
 import type { FilterRule } from '../../harness/model/nemesis.ts';
+import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 
 /** Packet mark: send to NFQUEUE. */
 export const QUEUED = 0x4ea5;

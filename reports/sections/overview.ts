@@ -1,5 +1,5 @@
 /** The parts of a first screen that one run and several runs share. They only lay out the summary. */
-import { isConfigCaveat } from '../../harness/model/omitted-keys.ts';
+import { isConfigCaveat } from '../../harness/model/systems/omitted-keys.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
 import { capitalize, plural, sentence } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';

@@ -1,7 +1,7 @@
 /** Summarizes in one sentence whether the members could serve clients, according to the system's own status reports. */
-import { missingEvidence } from '../../harness/model/evidence.ts';
+import { missingEvidence } from '../../harness/model/results/evidence.ts';
+import { outageText } from '../../harness/model/results/verdict-display.ts';
 import type { Serving, UnservedShard } from '../../harness/model/verdict.ts';
-import { outageText } from '../../harness/model/verdict-display.ts';
 import { formatDuration, names, plural } from '../../harness/util/format.ts';
 
 /** Shorter gaps in service are not reported. */

@@ -1,5 +1,11 @@
 /** Names the build that was tested. */
-import { type Build, type BuildPart, type BuiltModule, isSameBuild, type Revision } from '../../harness/model/build.ts';
+import {
+  type Build,
+  type BuildPart,
+  type BuiltModule,
+  isSameBuild,
+  type Revision,
+} from '../../harness/model/recorded/build.ts';
 import { plural } from '../../harness/util/format.ts';
 import type { Tested } from './model.ts';
 

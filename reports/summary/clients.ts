@@ -1,9 +1,9 @@
 /** Summarizes the client impact in one sentence. */
 
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import { missingEvidence } from '../../harness/model/evidence.ts';
-import type { Measurements } from '../../harness/model/measurements.ts';
 import type { Plan } from '../../harness/model/plan.ts';
+import { missingEvidence } from '../../harness/model/results/evidence.ts';
+import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { ClientSummary, OperationImpact, Outage } from '../../harness/model/verdict.ts';
 import { formatNumber, listed, percent, plural } from '../../harness/util/format.ts';
 import { readValue } from './values.ts';

@@ -1,7 +1,7 @@
 /** The findings of one run or of several, in the order of harm, with each symptom under its cause. */
 import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import {
   byHarm,
   evidenceOf,
@@ -11,7 +11,7 @@ import {
   harmOfViolation,
   isMemberFailure,
   titleOf,
-} from '../../harness/model/harm.ts';
+} from '../../harness/model/results/harm.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';

@@ -1,12 +1,12 @@
 /** How far a run's guarantees were checked, and the label that follows from it. */
 
-import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import {
   propertiesHeld,
   unclaimedAnomalies,
   type VerdictDisplay,
   verdictDisplay,
-} from '../../harness/model/verdict-display.ts';
+} from '../../harness/model/results/verdict-display.ts';
+import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { listed } from '../../harness/util/format.ts';
 
 /** The parts of a verdict that decide its label and colour. */

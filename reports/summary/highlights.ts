@@ -1,6 +1,6 @@
 /** The few values that a page shows first. */
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import type { Measurements } from '../../harness/model/measurements.ts';
+import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { LatencyRow, RunSummary } from './model.ts';

@@ -2,9 +2,9 @@
  * What a run, or several, amount to, independent of any format. The terminal, the pages, Markdown, JSON and JUnit only lay this out, so they
  * show the same counts and values. Texts are lower case and have no full stop.
  */
-import type { ExpectationResult } from '../../harness/model/expectation.ts';
-import type { Harm } from '../../harness/model/harm.ts';
-import type { Reading } from '../../harness/model/measurements.ts';
+import type { ExpectationResult } from '../../harness/model/results/expectation.ts';
+import type { Harm } from '../../harness/model/results/harm.ts';
+import type { Reading } from '../../harness/model/results/measurements.ts';
 import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
 
 /** A value of a metric. `text` never shows a censored or bounded value as exact. */

@@ -3,12 +3,12 @@
 import { blocksLinks } from '../../harness/facts/membership/separations.ts';
 import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
-import type { Measurements } from '../../harness/model/measurements.ts';
-import { OVERLOADED, stallText } from '../../harness/model/overload.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../harness/model/plan.ts';
+import { OVERLOADED, stallText } from '../../harness/model/recorded/overload.ts';
+import type { Measurements } from '../../harness/model/results/measurements.ts';
+import { unclaimedAnomalies } from '../../harness/model/results/verdict-display.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { unclaimedAnomalies } from '../../harness/model/verdict-display.ts';
 import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { servingText } from './availability.ts';

@@ -1,12 +1,12 @@
 /** The properties of a run, and their counts. */
-import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
-import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import {
   excusedViolations,
   isUnchecked,
   propertiesHeld,
   whyPartlyChecked,
-} from '../../harness/model/verdict-display.ts';
+} from '../../harness/model/results/verdict-display.ts';
+import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';

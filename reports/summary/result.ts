@@ -1,7 +1,7 @@
 /** The result line: one word, the reason, and the exit code. */
 
-import { causesFirst } from '../../harness/model/harm.ts';
-import { configPhrase } from '../../harness/model/omitted-keys.ts';
+import { causesFirst } from '../../harness/model/results/harm.ts';
+import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
 import { EXIT, type RunVerdict } from '../../harness/model/verdict.ts';
 import { names, plural } from '../../harness/util/format.ts';
 import type { PropertyCounts, Result, SloRow } from './model.ts';

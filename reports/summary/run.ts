@@ -1,7 +1,7 @@
 /** Builds the summary of one run. */
 
-import type { Build } from '../../harness/model/build.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
+import type { Build } from '../../harness/model/recorded/build.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';

@@ -1,11 +1,11 @@
 /** Builds the summary of several runs. Latency samples are pooled; a mean bandwidth is the median of the runs, and a peak their maximum. */
 
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import { worstExit } from '../../harness/model/exit-code.ts';
-import { describeExpectation, expectedPhrase } from '../../harness/model/expectation.ts';
-import { byHarm, harmOfViolation, titleOf } from '../../harness/model/harm.ts';
-import type { Bounds, Measurements } from '../../harness/model/measurements.ts';
-import { configPhrase } from '../../harness/model/omitted-keys.ts';
+import { worstExit } from '../../harness/model/results/exit-code.ts';
+import { describeExpectation, expectedPhrase } from '../../harness/model/results/expectation.ts';
+import { byHarm, harmOfViolation, titleOf } from '../../harness/model/results/harm.ts';
+import type { Bounds, Measurements } from '../../harness/model/results/measurements.ts';
+import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
 import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
 import { type RunTotals, sloKey } from '../../harness/slo/run-totals.ts';

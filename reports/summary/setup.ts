@@ -1,9 +1,9 @@
 /** What ran, and the faults with their measured effects. */
-import { MAELSTROM_PROTOCOL } from '../../harness/model/declarations.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
-import { describeRoleTargets } from '../../harness/model/role-targets.ts';
-import { describeUpgrade } from '../../harness/model/upgrade.ts';
+import { describeRoleTargets } from '../../harness/model/plans/role-targets.ts';
+import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, percent, plural } from '../../harness/util/format.ts';
 import { nameList } from '../../harness/util/member-names.ts';

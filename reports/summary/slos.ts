@@ -1,7 +1,7 @@
 /** The SLO table, for one run and for several. */
 
 import { formatReading, specOfName } from '../../harness/facts/metrics/format-metric.ts';
-import { type Bounds, splitStatistic } from '../../harness/model/measurements.ts';
+import { type Bounds, splitStatistic } from '../../harness/model/results/measurements.ts';
 import { type RunVerdict, type SloResult, sloStatus } from '../../harness/model/verdict.ts';
 import type { SloOverRuns } from '../../harness/slo/over-runs.ts';
 import { type SloInRun, sloKey } from '../../harness/slo/run-totals.ts';

@@ -1,6 +1,6 @@
 /** Reads the values that a summary shows. */
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
-import { type Measurements, readMetric, type Statistic } from '../../harness/model/measurements.ts';
+import { type Measurements, readMetric, type Statistic } from '../../harness/model/results/measurements.ts';
 import type { Value } from './model.ts';
 
 /** With fewer samples, a percentile is just their maximum; a median needs two. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Distribution } from '../../harness/facts/metrics/distribution.ts';
-import type { Measurements } from '../../harness/model/measurements.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
+import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { PropertyResult, RunVerdict, SloResult } from '../../harness/model/verdict.ts';
 import { junit } from '../junit.ts';
 import { type RunContext, summarizeRun } from '../summary/run.ts';

@@ -1,5 +1,5 @@
 /** What `.ci/run` makes of a suite's results: which tests count as failed, and what it prints of them. */
-import { OVERLOADED } from '../../harness/model/overload.ts';
+import { OVERLOADED } from '../../harness/model/recorded/overload.ts';
 
 export interface TestOutcome {
   /** The file and the test's full name. */

@@ -3,7 +3,7 @@
  * one map by anti-entropy. Services know only the control plane, so health flows up to it and configuration down from it. A membership
  * protocol runs alongside, so that failed members are detected and skipped.
  */
-import type { Scenario } from '../../harness/model/scenario.ts';
+import type { Scenario } from '../../harness/model/plans/scenario.ts';
 import type { WorkloadContext, WorkloadOperation } from '../../harness/model/workload.ts';
 import { arrivals } from '../open-loop.ts';
 

@@ -3,9 +3,9 @@
  * applied to a user's cluster unreviewed.
  */
 
-import { hasCalls } from '../../../harness/model/api.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { Obstacle } from '../../../harness/model/refusal.ts';
+import type { Obstacle } from '../../../harness/model/support/refusal.ts';
+import { hasCalls } from '../../../harness/model/systems/api.ts';
 import { endsProcesses, flagOf, type PlannedFault } from '../../../nemesis/registry.ts';
 
 const FAULTS: readonly PlannedFault['type'][] = [

@@ -11,7 +11,7 @@ import { KernelFaults } from '../../../harness/clusters/common/kernel-faults.ts'
 import { SystemTrafficMeter } from '../../../harness/clusters/common/traffic-meter.ts';
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, InvariantError, UnavailableError } from '../../../harness/model/errors.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { AttachedProcess, DETACHED } from './attached-process.ts';

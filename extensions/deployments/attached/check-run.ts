@@ -2,10 +2,10 @@
 
 import { UserError } from '../../../harness/model/errors.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { isOperatorFault } from '../../../harness/model/operator-steps.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { type Obstacle, refuseIfAny } from '../../../harness/model/refusal.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import { isOperatorFault } from '../../../harness/model/plans/operator-steps.ts';
+import { type Obstacle, refuseIfAny } from '../../../harness/model/support/refusal.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
 import { changesAddress, flagOf, losesState, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
 import { unlistedParts } from './allowlist.ts';

@@ -3,7 +3,7 @@ import { normalize } from 'node:path/posix';
 import { UserError } from '../../../harness/model/errors.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { dataModelOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
+import { dataModelOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { changesAddress, flagOf, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
 import type { Mount } from './platform.ts';
 

@@ -7,7 +7,7 @@ import type { Backend, BackendContext, OpenBackend } from '../../../harness/clus
 import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import type { KernelCapabilities } from '../../../nemesis/linux/capabilities.ts';
 import { isPacketFault, unsupportedFaults, unsupportedFaultsError } from '../../../nemesis/linux/unsupported.ts';
 import { longestGraceMs } from '../../../nemesis/registry.ts';

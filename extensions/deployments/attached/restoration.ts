@@ -1,7 +1,7 @@
 /** Teardown of a run on an attached cluster: restores it once, verifies the result, and describes the outcome. */
 
 import type { GuardianClient } from '../../../harness/clusters/common/guardian-client.ts';
-import { missingEvidence } from '../../../harness/model/evidence.ts';
+import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import type { InjectorPool } from './injector-pool.ts';
 import type { AttachedEndpoint } from './member-endpoints.ts';
 import type { PlatformSession, RunRecord, ServerControl } from './platform.ts';

@@ -6,7 +6,7 @@ import type { InjectionTarget } from '../../../harness/clusters/agents/injector-
 import type { MemberTask } from '../../../harness/clusters/common/backend.ts';
 import { stubProgramsDir } from '../../../harness/clusters/stub-programs.testkit.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
-import { installationOf } from '../../../harness/model/system-capabilities.ts';
+import { installationOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { SKIP_FLAGS, testKubectl } from './fake-kubectl.testkit.ts';
 import { SystemPod } from './system-pod.ts';
 

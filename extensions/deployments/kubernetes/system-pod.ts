@@ -9,7 +9,7 @@ import { directoriesOf, type MemberTask } from '../../../harness/clusters/common
 import type { MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
-import type { Installation } from '../../../harness/model/system-capabilities.ts';
+import type { Installation } from '../../../harness/model/systems/system-capabilities.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, startPod } from './managed-pod.ts';

@@ -9,7 +9,7 @@ import { createRegistry } from '../../../harness/app/registry.ts';
 import { unidentified } from '../../../harness/app/subjects/identity/build-inputs.ts';
 import type { RestorationSummary, SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
-import { rolesOf } from '../../../harness/model/declarations.ts';
+import { rolesOf } from '../../../harness/model/claims/declarations.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';

@@ -3,7 +3,7 @@
 import { ReportedSettings } from '../../../harness/app/options/attached-settings.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import type { Access } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import type {

@@ -15,7 +15,7 @@ import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import { errorLine } from '../../../harness/cli/wording.testkit.ts';
 import { readFaults, readOptions } from '../../../harness/library/read-options.ts';
 import { type Plan, planText } from '../../../harness/model/plan.ts';
-import { Refusal } from '../../../harness/model/refusal.ts';
+import { Refusal } from '../../../harness/model/support/refusal.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { systems } from '../../systems/registry.ts';

@@ -1,7 +1,7 @@
 /** Tracks whether the members' views agree on who is alive, and reports changes. */
 
-import { missingEvidence } from '../../../harness/model/evidence.ts';
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import { missingEvidence } from '../../../harness/model/results/evidence.ts';
+import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { formatDuration, names, plural } from '../../../harness/util/format.ts';
 import { findDisagreement, type ViewDisagreement } from '../../systems/driver/view-disagreement.ts';

@@ -2,7 +2,7 @@
 
 import type { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import type { ProgramProtocol, RunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
-import { foreignNamesOf } from '../../../harness/model/foreign-members.ts';
+import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
 import type { AnyProtocol, Context, Declaration, ProtocolEvent } from '../../../impl/protocol.ts';
 import { drive } from '../../maelstrom/drive.ts';
 import type { StartProgram } from '../../sandbox/program.ts';

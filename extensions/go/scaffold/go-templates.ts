@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { isAbsolute, posix } from 'node:path';
 import { stringLiteral } from '../../../harness/cli/scaffold/adapter-template.ts';
-import { isPublished } from '../../../harness/model/go-source.ts';
+import { isPublished } from '../../../harness/model/systems/go-source.ts';
 import { goPath } from '../services/build/overlay.ts';
 
 const MAX_HELP_LINES = 80;

@@ -6,7 +6,7 @@ import { ADAPTER, ownName, withAdapter } from '../../../harness/cli/scaffold/ini
 import { explicitPath } from '../../../harness/cli/scaffold/project.ts';
 import type { Options } from '../../../harness/gates/suite/proposal/standard-scenarios.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { isPublished } from '../../../harness/model/go-source.ts';
+import { isPublished } from '../../../harness/model/systems/go-source.ts';
 import { resolveGoSource } from '../services/build/go-source.ts';
 import { executableOf, fillTemplate, glueFileOf, helpComment } from './go-templates.ts';
 import { inspect } from './new-go.ts';

@@ -2,8 +2,8 @@
 
 import { BASE_REQUEST } from '../../../harness/cli/common/plan-request.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
-import { describeExitReason } from '../../../harness/model/exit-reason.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
+import { describeExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { GoSource } from '../../../harness/model/system.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';

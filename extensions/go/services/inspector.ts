@@ -1,6 +1,12 @@
 /** Has a Go process report its resources. These are the system calls behind go/overlay/inspect.go.in. */
 
-import type { Inspection, InspectionDepth, LockWait, Resources, ResourceUsage } from '../../../harness/model/idle.ts';
+import type {
+  Inspection,
+  InspectionDepth,
+  LockWait,
+  Resources,
+  ResourceUsage,
+} from '../../../harness/model/plans/idle.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { GuestMemory } from '../../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../../sandbox/wasm/web-assembly.ts';

@@ -1,6 +1,6 @@
 /** The names that simulated services can resolve, and what `--discovery` does to them. */
 import type { Plan } from '../../../harness/model/plan.ts';
-import { type Discovery, discoveryFaultOn } from '../../../harness/model/seeds.ts';
+import { type Discovery, discoveryFaultOn } from '../../../harness/model/plans/seeds.ts';
 import type { DnsRecord } from '../../../harness/subjects/dns-response.ts';
 import { SystemSeeds } from '../../systems/driver/system-seeds.ts';
 

@@ -2,7 +2,7 @@
 
 import { type GoProtocol, goProtocolsAmong, isGoProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import type { Upgradable } from '../../../harness/model/upgrade.ts';
+import type { Upgradable } from '../../../harness/model/plans/upgrade.ts';
 import type { ProtocolBuilds } from '../../../harness/subjects/protocol-sources.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { otherSource } from './build/other-source.ts';

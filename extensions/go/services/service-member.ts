@@ -1,10 +1,10 @@
 /** A member of a protocol that is a Go service. It relays between the simulator and the glue in the program (go/hearsay). */
 
 import { ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
-import { hasCalls } from '../../../harness/model/api.ts';
-import { foreignNamesOf } from '../../../harness/model/foreign-members.ts';
-import type { Inspection } from '../../../harness/model/idle.ts';
+import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';
+import type { Inspection } from '../../../harness/model/plans/idle.ts';
 import type { Member, MemberCommand } from '../../../harness/model/system.ts';
+import { hasCalls } from '../../../harness/model/systems/api.ts';
 import type { Context, Data, Observation, Outcome, ProtocolEvent } from '../../../impl/protocol.ts';
 import type { StartProgram } from '../../sandbox/program.ts';
 import { commandOf } from '../../systems/member-command.ts';

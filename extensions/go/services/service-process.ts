@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { ProgramCrash, ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
-import { formatExitReason, parseExitReason } from '../../../harness/model/exit-reason.ts';
-import type { Inspection } from '../../../harness/model/idle.ts';
-import { resolvConf } from '../../../harness/model/resolv-conf.ts';
+import type { Inspection } from '../../../harness/model/plans/idle.ts';
+import { resolvConf } from '../../../harness/model/plans/resolv-conf.ts';
+import { formatExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
 import { parseExact, withPlainNumbers } from '../../../harness/util/exact-json.ts';
 import type { Context, Data } from '../../../impl/protocol.ts';

@@ -2,8 +2,8 @@ import { basename } from 'node:path';
 import { portablePath } from '../../../harness/app/execution/self-command.ts';
 import type { GoServices } from '../../../harness/app/extension-points.ts';
 import { revisionAt } from '../../../harness/app/subjects/identity/revision.ts';
-import type { BuildPart } from '../../../harness/model/build.ts';
-import { type GoSource, isPublished } from '../../../harness/model/go-source.ts';
+import type { BuildPart } from '../../../harness/model/recorded/build.ts';
+import { type GoSource, isPublished } from '../../../harness/model/systems/go-source.ts';
 import { buildAhead, latestBuild } from '../services/build/build-service.ts';
 import { buildNameOf } from '../services/build/other-source.ts';
 

@@ -6,7 +6,7 @@ import { chooseSubject } from '../../../harness/app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import { readFaults, readOptions } from '../../../harness/library/read-options.ts';
 import type { RunOptions } from '../../../harness/library/types.ts';
-import type { SystemBuilds } from '../../../harness/model/go-source.ts';
+import type { SystemBuilds } from '../../../harness/model/systems/go-source.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { maskNumbers, rejectionOf } from '../../../harness/cli/wording.testkit.ts';
 import { markedProcesses } from '../../../harness/clusters/common/marked-processes.ts';
-import { OVERLOADED } from '../../../harness/model/overload.ts';
+import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
 import { checkNodes, nodesPlan } from './nodes.testkit.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../harness/test/e2e/broken-node.mjs', import.meta.url));

@@ -1,7 +1,7 @@
 /**
  * Anomalies that make Maelstrom's result invalid, each seeded into a correct program and run in the simulator. The
  * names are those of Maelstrom, Jepsen 0.3.7 and Elle 0.2.2. Anomalies that need exact timing are in
- * workloads/checkers/maelstrom-anomalies.test.ts.
+ * workloads/checkers/maelstrom/maelstrom-anomalies.test.ts.
  */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';

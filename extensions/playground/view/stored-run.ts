@@ -1,8 +1,8 @@
 /** Builds a recording from a stored run of any system under test. Histories contain no messages, so none are drawn. */
 
-import { executedPlan } from '../../../harness/model/executed-plan.ts';
 import type { EnvironmentLine, FaultLine, HistoryLine, PhaseLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { kindOf, type PlannedFault } from '../../../nemesis/registry.ts';

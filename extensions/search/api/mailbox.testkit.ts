@@ -1,7 +1,7 @@
 /** Test support: the Go service in mailbox/, and plans that call its API. */
 import { fileURLToPath } from 'node:url';
-import type { Api } from '../../../harness/model/api.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { Api } from '../../../harness/model/systems/api.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { type FaultFlags, requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';

@@ -1,8 +1,14 @@
 /** Swarm testing (Groce et al., 2012): each trial has a random subset of the subject's options and actions. */
 
-import { API_WORKLOAD, type Api, CALL_API, CALL_LIMITS, type DeclaredAction } from '../../../harness/model/api.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { firstFaultMs, type Plan, type PlannedOperation } from '../../../harness/model/plan.ts';
+import {
+  API_WORKLOAD,
+  type Api,
+  CALL_API,
+  CALL_LIMITS,
+  type DeclaredAction,
+} from '../../../harness/model/systems/api.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { split } from '../../../harness/util/rng.ts';
 import type { Data, Random } from '../../../impl/protocol.ts';

@@ -11,8 +11,8 @@ import { jsonLine } from '../../../harness/cli/common/json-output.ts';
 import type { CompareSearchesOptions } from '../../../harness/cli/extension-points.ts';
 import { resultFiles } from '../../../harness/gates/multi-run/result-files.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { missingEvidence } from '../../../harness/model/evidence.ts';
-import { exitCodeFor, worstExit } from '../../../harness/model/exit-code.ts';
+import { missingEvidence } from '../../../harness/model/results/evidence.ts';
+import { exitCodeFor, worstExit } from '../../../harness/model/results/exit-code.ts';
 import { isComparable } from '../../../harness/slo/definitions.ts';
 import {
   comparePairs,

@@ -4,10 +4,10 @@ import { createRunDirectory } from '../../../harness/app/execution/run-directory
 import { readPlanOrRun } from '../../../harness/app/options/read-plan-argument.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { type Interruption, trapInterrupt } from '../../../harness/host/interrupt.ts';
-import type { Api } from '../../../harness/model/api.ts';
-import { coverageOfBlocks } from '../../../harness/model/code-coverage.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { Api } from '../../../harness/model/systems/api.ts';
+import { coverageOfBlocks } from '../../../harness/model/systems/code-coverage.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
 import { formatDuration } from '../../../harness/util/format.ts';
 import type { CodeChange } from '../../go/services/change/code-change.ts';

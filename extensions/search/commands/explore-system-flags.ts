@@ -8,7 +8,7 @@ import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts
 import { once } from '../../../harness/cli/common/flags.ts';
 import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import type { ScopedExpectation } from '../../../harness/model/expectation.ts';
+import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
 import { checkKinds, EXPLORE_PARSERS, type FaultSelection, SIMULATED_KINDS } from '../explore/parse-options.ts';
 import { SAMPLED_KINDS, SIMULATED_SYSTEM_KINDS } from '../generate/weighted-faults.ts';
 

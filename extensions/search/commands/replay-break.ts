@@ -10,7 +10,7 @@ import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import { caveatLines, caveatsOfPlan } from '../../../harness/app/text/caveat-lines.ts';
 import type { BreakFlags } from '../../../harness/cli/extension-points.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';

@@ -1,9 +1,9 @@
 /** Finds leaks below the limits of `return-to-idle`, by comparing the final levels of two builds under one plan. */
 
 import type { Excess } from '../../../harness/facts/idle/assessment.ts';
-import { type FinalLevels, type Growth, RETURN_TO_IDLE, totalOf } from '../../../harness/model/idle.ts';
+import { type FinalLevels, type Growth, RETURN_TO_IDLE, totalOf } from '../../../harness/model/plans/idle.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { idleViolation } from '../../../workloads/checkers/return-to-idle.ts';
+import { idleViolation } from '../../../workloads/checkers/processes/return-to-idle.ts';
 
 /** A smaller rise in goroutines or descriptors may be due to exchanges in progress. */
 const [MIN_COUNT, COUNT_FACTOR] = [4, 1.25];

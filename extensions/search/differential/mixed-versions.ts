@@ -1,6 +1,6 @@
 /** Lets some plans run both builds side by side. The plan without versions, on the old build, is the control. */
 import type { Plan } from '../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../harness/model/upgrade.ts';
+import { startsNewVersion } from '../../../harness/model/plans/upgrade.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { split } from '../../../harness/util/rng.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

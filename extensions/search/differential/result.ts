@@ -1,5 +1,5 @@
 /** The result of a differential search, and the evidence that a pass needs. */
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { plural } from '../../../harness/util/format.ts';
 import type { Finding } from './pair.ts';
 

@@ -1,7 +1,8 @@
 /** The failures of one run, by signatures that are fine enough that a known failure hides no other, and that survive edits of the code. */
-import { describeExitReason, parseExitReason } from '../../../harness/model/exit-reason.ts';
-import { causesFirst } from '../../../harness/model/harm.ts';
+
 import type { HistoryLine } from '../../../harness/model/history.ts';
+import { describeExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import { causesFirst } from '../../../harness/model/results/harm.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp } from '../../../harness/util/format.ts';
 import { undecidedProperties } from '../tally.ts';

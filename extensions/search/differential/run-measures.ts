@@ -5,8 +5,8 @@
 import { metricSpec } from '../../../harness/facts/metrics/catalogue.ts';
 import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amounts.ts';
 import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
-import { readMetric } from '../../../harness/model/measurements.ts';
-import { excusedViolations } from '../../../harness/model/verdict-display.ts';
+import { readMetric } from '../../../harness/model/results/measurements.ts';
+import { excusedViolations } from '../../../harness/model/results/verdict-display.ts';
 import type { TrialResult } from '../trial.ts';
 import type { LogCounts, MemberLogs } from './member-logs.ts';
 import type { Measure, RunOutcome } from './pair.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { firstVersionOf, versionSetBy } from '../../../harness/model/upgrade.ts';
+import { firstVersionOf, versionSetBy } from '../../../harness/model/plans/upgrade.ts';
 import { emptyCoverage } from '../coverage.ts';
 import { MemberLogs } from './member-logs.ts';
 import { withMixedVersions, withOneBuild } from './mixed-versions.ts';

@@ -1,5 +1,5 @@
 /** Runs one plan and schedule with both builds. */
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';

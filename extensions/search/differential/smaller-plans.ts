@@ -1,8 +1,9 @@
 /** Cheaper plans that may show the same as a given one, guessed from when it happened and which calls were in progress. */
-import { argumentsOf, isApiOperation } from '../../../harness/model/api.ts';
+
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { RETURN_TO_IDLE } from '../../../harness/model/idle.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
+import { RETURN_TO_IDLE } from '../../../harness/model/plans/idle.ts';
+import { argumentsOf, isApiOperation } from '../../../harness/model/systems/api.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -4,10 +4,10 @@
  */
 
 import { witnessOf } from '../../../harness/app/explain/failure-cause.ts';
-import { executedPlan } from '../../../harness/model/executed-plan.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { ValueTrace } from '../../../harness/model/run-attachments.ts';
+import { executedPlan } from '../../../harness/model/plans/executed-plan.ts';
+import type { ValueTrace } from '../../../harness/model/recorded/run-attachments.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { createAnalyzer, type TrialDependencies } from '../../../harness/run/analyzer.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';

@@ -1,7 +1,7 @@
 /** A search's code coverage, in its summary and in its output directory. */
 import { posix } from 'node:path';
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
-import { type CodeCoverage, coverProfile, uncoveredFunctions } from '../../../harness/model/code-coverage.ts';
+import { type CodeCoverage, coverProfile, uncoveredFunctions } from '../../../harness/model/systems/code-coverage.ts';
 import { formatNumber, plural } from '../../../harness/util/format.ts';
 import { table } from '../../../reports/terminal/layout.ts';
 

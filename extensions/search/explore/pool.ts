@@ -3,8 +3,8 @@
 import { startThreads } from '../../../harness/gates/runner/threads.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import { rethrowFromWorker } from '../../../harness/model/errors.ts';
-import type { ScopedExpectation } from '../../../harness/model/expectation.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
 import type { ProtocolSources } from '../../../harness/subjects/protocol-sources.ts';
 import type { BatchTask } from '../batch.ts';
 import type { SearchedSystem } from '../generate/trial-space.ts';

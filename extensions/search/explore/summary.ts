@@ -11,8 +11,8 @@ import {
   timeLeft,
   wrapped,
 } from '../../../harness/app/text/terminal-text.ts';
-import { noViolationText } from '../../../harness/model/expectation.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { noViolationText } from '../../../harness/model/results/expectation.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { formatNumber, plural } from '../../../harness/util/format.ts';

@@ -1,6 +1,6 @@
 /** Samples the deployments of a trial: rollouts, scaling, wrong seeds, foreign members, and operator steps that repeat or race. */
 
-import { hasAddresses, isGoService, isSystem, usesSeeds } from '../../../harness/model/declarations.ts';
+import { hasAddresses, isGoService, isSystem, usesSeeds } from '../../../harness/model/claims/declarations.ts';
 import type { RequestedNemesis } from '../../../harness/model/nemesis.ts';
 import type { RequestedFault } from '../../../harness/plan/plan-request.ts';
 import { split } from '../../../harness/util/rng.ts';

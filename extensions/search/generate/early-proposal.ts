@@ -1,6 +1,6 @@
 /** A cluster that loses its majority early decides nothing, which leaves no decision that the faults could endanger. */
 
-import { conditionsOf } from '../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { consensus } from '../../../workloads/consensus.ts';
 

@@ -1,6 +1,6 @@
 /** Makes the trials of a simulated system cheaper. */
 
-import { conditionsOf } from '../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 

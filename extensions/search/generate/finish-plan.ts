@@ -1,6 +1,6 @@
 /** The last step of every generated plan, whatever its subject and strategy: what a search adds once the faults are chosen. */
 
-import { isProgram, isSystem } from '../../../harness/model/declarations.ts';
+import { isProgram, isSystem } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { split } from '../../../harness/util/rng.ts';

@@ -2,7 +2,7 @@
 
 import type { Nemesis } from '../../../harness/model/nemesis.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { subjectSupport } from '../../../harness/model/subject-support.ts';
+import { subjectSupport } from '../../../harness/model/support/subject-support.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { checkLoadSize, makePlan } from '../../../harness/plan/make-plan.ts';
 import { generateRequest } from '../../../harness/plan/random-request.ts';

@@ -1,6 +1,6 @@
 /** A search samples host failures by converting the kills of some plans, so that they get all timings and combinations that kills have. */
 
-import { isProgram } from '../../../harness/model/declarations.ts';
+import { isProgram } from '../../../harness/model/claims/declarations.ts';
 import { originOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { split } from '../../../harness/util/rng.ts';

@@ -1,10 +1,10 @@
 /** Gives some trials a quiet lead, in which the idle level is measured, and a tail that outlasts the subject's retention times. */
 
-import { argumentsOf, hasCalls } from '../../../harness/model/api.ts';
-import { MAX_RETENTION_MS } from '../../../harness/model/channel-claims.ts';
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
+import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import type { Plan, PlannedChannel, PlannedOperation } from '../../../harness/model/plan.ts';
 import { firstFaultMs } from '../../../harness/model/plan.ts';
+import { argumentsOf, hasCalls } from '../../../harness/model/systems/api.ts';
 import { isMutation } from '../../../harness/model/workload.ts';
 import { idleTimeoutMs, withLoadedBaseline } from '../../../harness/plan/idle-check.ts';
 import { deadlineOf } from '../../../harness/plan/make-plan.ts';

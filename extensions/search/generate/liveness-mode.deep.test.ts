@@ -4,8 +4,8 @@
  */
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
-import { isolatedBy, nonCoreMembers } from '../../../harness/model/liveness-core.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { isolatedBy, nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';
 import { deadlineOf } from '../../../harness/plan/make-plan.ts';

@@ -1,8 +1,8 @@
 /** Continues a plan's load after its faults. Up to the old heal, the run stays the same. */
 
-import { outlastsHeal } from '../../../harness/model/liveness-core.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { PLAN_LIMITS } from '../../../harness/model/plan-limits.ts';
+import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
+import { PLAN_LIMITS } from '../../../harness/model/plans/plan-limits.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { withDeadline, withRemovals } from '../../../harness/plan/make-plan.ts';
 import { split } from '../../../harness/util/rng.ts';

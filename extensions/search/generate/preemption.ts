@@ -1,6 +1,6 @@
 /** A search preempts goroutines throughout some plans, so that this meets all their starts, stops, calls and other faults. */
 
-import { isGoService } from '../../../harness/model/declarations.ts';
+import { isGoService } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { withDeadline } from '../../../harness/plan/make-plan.ts';
 import { split } from '../../../harness/util/rng.ts';

@@ -1,8 +1,8 @@
 /** The search space for a user's program. */
 
-import type { Capability } from '../../../harness/model/capabilities.ts';
 import type { Nemesis } from '../../../harness/model/nemesis.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { Capability } from '../../../harness/model/support/capabilities.ts';
 import type { PlanRequest, SettingOverride } from '../../../harness/plan/plan-request.ts';
 
 export interface ProgramSpace {

@@ -1,6 +1,6 @@
 /** Reject routes matter only beside a crash or a partition, and excuse nothing, so a search adds them to some plans that have one. */
 
-import { isGoService } from '../../../harness/model/declarations.ts';
+import { isGoService } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { split } from '../../../harness/util/rng.ts';
 import { faultId } from '../../../nemesis/arguments.ts';

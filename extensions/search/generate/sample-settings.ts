@@ -1,6 +1,6 @@
 /** Changes some settings of a trial at random. */
 
-import { defencesOf } from '../../../harness/model/tolerance.ts';
+import { defencesOf } from '../../../harness/model/claims/tolerance.ts';
 import { settingAccepts } from '../../../harness/plan/check-settings.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { split } from '../../../harness/util/rng.ts';

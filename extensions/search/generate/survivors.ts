@@ -1,8 +1,8 @@
 /** How many members a plan leaves to compare. */
 
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { nonCoreMembers } from '../../../harness/model/liveness-core.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Returns the members that never return. A fault that targets a role lists all members but removes one, for which its id stands. */

@@ -1,5 +1,5 @@
 /** What a search generates plans for, and the contract of the strategies that generate them. */
-import { isSystem } from '../../../harness/model/declarations.ts';
+import { isSystem } from '../../../harness/model/claims/declarations.ts';
 import type { Nemesis } from '../../../harness/model/nemesis.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Profile, SettingOverride } from '../../../harness/plan/plan-request.ts';

@@ -1,8 +1,8 @@
 /** The time scales of a plan's subjects, from their bounds, timers and retention times. */
 
-import { retentionOf } from '../../../harness/model/channel-claims.ts';
-import { conditionsOf } from '../../../harness/model/conditions.ts';
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { retentionOf } from '../../../harness/model/claims/channel-claims.ts';
+import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
+import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 

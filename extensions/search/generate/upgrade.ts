@@ -1,6 +1,6 @@
 /** Turns the rollout of some trials into an upgrade: the new version has another value for one timer of the membership protocol. */
 
-import { declarationOf, hasNewVersion } from '../../../harness/model/declarations.ts';
+import { declarationOf, hasNewVersion } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../../harness/plan/check-plan.ts';
 import { settingAccepts } from '../../../harness/plan/check-settings.ts';

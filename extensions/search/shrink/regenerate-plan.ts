@@ -4,8 +4,8 @@
  * little and small plans run fast, so this samples many of them.
  */
 
-import { needsKeys, withPublicKey } from '../../../harness/model/keys.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
+import { needsKeys, withPublicKey } from '../../../harness/model/plans/keys.ts';
 import { split } from '../../../harness/util/rng.ts';
 import type { Random } from '../../../impl/protocol.ts';
 import { byzantineBehaviourOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';

@@ -6,8 +6,8 @@
 
 import { digestOf } from '../../../harness/model/canonical-json.ts';
 import { type LinkBlock, linksOf, targetsOf, withLinks } from '../../../harness/model/fault.ts';
-import { nonCoreMembers } from '../../../harness/model/liveness-core.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
+import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { smallerCalls } from '../api/smaller-calls.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { supportedBy } from '../../../harness/app/support/sampled-faults.ts';
 import { supportOn } from '../../../harness/app/support/support.ts';
-import { conditionsOf } from '../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { startsForeignMember } from '../../../harness/model/foreign-members.ts';
-import { obstaclesOf } from '../../../harness/model/obstacles.ts';
+import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
+import { obstaclesOf } from '../../../harness/model/support/obstacles.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { userErrorMessage } from '../../../harness/model/user-error.testkit.ts';
 import { checkPlan } from '../../../harness/plan/check-plan.ts';

@@ -1,7 +1,7 @@
 /** The part of a real system's run result that a search uses. */
 
-import type { ExpectationResult } from '../../../harness/model/expectation.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../../harness/model/verdict.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
 import { EFFECT_PROPERTIES } from '../tally.ts';

@@ -1,6 +1,7 @@
 /** The progress and findings of a search of a real system. Stored as JSON, so that the search can be resumed. */
-import type { ExpectationResult } from '../../../harness/model/expectation.ts';
+
 import type { Plan } from '../../../harness/model/plan.ts';
+import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
 import { type Coverage, emptyCoverage } from '../coverage.ts';
 import type { ViolationOccurrence } from './outcome.ts';
 import type { Rate } from './rates.ts';

@@ -1,8 +1,8 @@
 /** Triages a failure: reproduces it on fresh clusters, removes unnecessary faults, and measures its rate against a control plan. */
 
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { donorsOf, freesAddresses } from '../../../harness/model/foreign-members.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { donorsOf, freesAddresses } from '../../../harness/model/plans/foreign-members.ts';
 import type { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
 import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
 import { withFaults, withMembers } from '../shrink/smaller-plan.ts';

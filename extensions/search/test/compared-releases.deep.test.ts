@@ -15,7 +15,7 @@ import { IS_THOROUGH, planOf, seedCount } from '../../../harness/test/e2e/scenar
 import { SLOW_MUTANTS } from '../../../harness/test/e2e/slow-mutants.testkit.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
-import { upperTail } from '../../../workloads/checkers/statistics.testkit.ts';
+import { upperTail } from '../../../workloads/checkers/common/statistics.testkit.ts';
 import { runBatch } from '../batch.ts';
 import { withSwaps } from '../trial.ts';
 

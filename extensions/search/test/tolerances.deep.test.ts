@@ -10,8 +10,8 @@ import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { TOLERANCE_EXCEEDED } from '../../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import { TOLERANCE_EXCEEDED } from '../../../harness/model/verdict-display.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import {
   type FaultFlags,

@@ -3,7 +3,7 @@
 import { type PlanOptions, planFromOptions, sharedWindowMs } from '../../../harness/app/options/plan-from-options.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import type { DataFields } from '../../../harness/facts/data-fields.ts';
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { type Plan, type PlannedOperation, planText } from '../../../harness/model/plan.ts';
 import { type Stratum, shiftOf } from '../../../harness/plan/fault-shift.ts';

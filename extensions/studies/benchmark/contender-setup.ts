@@ -4,7 +4,7 @@ import { clusterOf } from '../../../harness/app/cluster-registry.ts';
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';
 import { findProgram, hasProgram, missingRequirements } from '../../../harness/clusters/requirements.ts';
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
 import { parseSetting } from '../../../harness/plan/check-settings.ts';
 import type { AnyDeclaration } from '../../../impl/protocol.ts';

@@ -10,8 +10,8 @@ import type { RunObserver, RunRecords } from '../../../harness/gates/runner/capa
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { buildStateOf, otherBuildError } from '../../../harness/gates/runner/finished-runs.ts';
 import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
-import type { Build } from '../../../harness/model/build.ts';
 import { UserError } from '../../../harness/model/errors.ts';
+import type { Build } from '../../../harness/model/recorded/build.ts';
 import { machineText } from '../../../harness/run/run-and-store.ts';
 import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
 import { SUMMARY_FILE, type Summary } from '../../../harness/slo/summary.ts';

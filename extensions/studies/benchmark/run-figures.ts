@@ -2,9 +2,9 @@ import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { finalViewsOf } from '../../../harness/facts/membership/final-views.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { readMetric } from '../../../harness/model/measurements.ts';
+import { readMetric } from '../../../harness/model/results/measurements.ts';
+import { lostWithReplicas } from '../../../harness/model/results/verdict-display.ts';
 import type { Outage, RunVerdict } from '../../../harness/model/verdict.ts';
-import { lostWithReplicas } from '../../../harness/model/verdict-display.ts';
 import { type SummarizedRun, summarize } from '../../../harness/slo/summary.ts';
 import { isMaintenance } from '../../../nemesis/registry.ts';
 

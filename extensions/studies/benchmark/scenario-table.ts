@@ -1,5 +1,5 @@
 /** A scenario's results as a table with notes, which the terminal, Markdown and the page lay out. */
-import { isSameBuild } from '../../../harness/model/build.ts';
+import { isSameBuild } from '../../../harness/model/recorded/build.ts';
 import { rankOf } from '../../../harness/slo/run-values.ts';
 import { listed, plural } from '../../../harness/util/format.ts';
 import { type BenchmarkCell, type BenchmarkRun, settingsOf, systemRoleOf } from './cells.ts';

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../../../harness/clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
-import { OVERLOADED } from '../../../harness/model/overload.ts';
+import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
 
 const skipReason = !hasProgram(process.env, 'serf')
   ? 'apt-get install serf'

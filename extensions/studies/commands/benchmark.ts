@@ -10,7 +10,7 @@ import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { jsonOutput } from '../../../harness/cli/common/json-output.ts';
 import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { sanitize } from '../../../reports/html.ts';

@@ -11,7 +11,7 @@ import { type CliIo, type Finish, terminalOf } from '../../../harness/cli/common
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
 import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { unknownName } from '../../../harness/model/errors.ts';
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { formatChange, formatNumber } from '../../../harness/util/format.ts';
 import { loadCharts } from '../../../reports/chart.ts';
 import type { TableRow } from '../../../reports/table.ts';

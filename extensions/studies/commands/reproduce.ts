@@ -15,8 +15,8 @@ import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { worstExit } from '../../../harness/model/exit-code.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { worstExit } from '../../../harness/model/results/exit-code.ts';
 import { hasViolation } from '../../../harness/model/verdict.ts';
 import { listed } from '../../../harness/util/format.ts';
 import {

@@ -4,7 +4,7 @@ import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import type { BatchRunResult } from '../../../harness/app/execution/run-once.ts';
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
 import { formatMetric } from '../../../harness/facts/metrics/format-metric.ts';
-import { exitCodeFor } from '../../../harness/model/exit-code.ts';
+import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
 import { prepareSlos } from '../../../harness/slo/evaluate.ts';
 import { parseSloFile } from '../../../harness/slo/slo-file.ts';

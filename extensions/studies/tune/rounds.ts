@@ -7,8 +7,8 @@ import type { OutputDirectory } from '../../../harness/app/execution/files.ts';
 import type { BatchRunResult, RunTarget } from '../../../harness/app/execution/run-once.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
 import type { StopReason } from '../../../harness/gates/runner/schedule.ts';
-import { readMetric } from '../../../harness/model/measurements.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { combineVerdicts } from '../../../harness/model/verdict.ts';
 import { type SummarizedRun, summarize, uncountedLines } from '../../../harness/slo/summary.ts';
 

@@ -1,6 +1,6 @@
 /** Chooses the settings that `hearsay tune` tries: one change at a time, relative to the current configuration. */
 
-import { declarationOf } from '../../../harness/model/declarations.ts';
+import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { parseSetting, settingAccepts } from '../../../harness/plan/check-settings.ts';

@@ -22,9 +22,9 @@ import {
 import { runSuite } from '../../../harness/gates/suite/run-suite.ts';
 import { SUITE_FILE } from '../../../harness/gates/suite/suite.ts';
 import { UserError } from '../../../harness/model/errors.ts';
-import { exitCodeOfVerdicts } from '../../../harness/model/exit-code.ts';
-import { evidenceOf } from '../../../harness/model/harm.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { exitCodeOfVerdicts } from '../../../harness/model/results/exit-code.ts';
+import { evidenceOf } from '../../../harness/model/results/harm.ts';
 import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
 import { FILES } from '../../../harness/run/store/store.ts';
 import { AdapterSupport, type Support } from '../../../harness/subjects/adapter/adapter-support.ts';

@@ -1,8 +1,9 @@
 /** Passes configuration texts through the system's adapter, and merges the results. */
-import { NOT_FOUND, unresolvedIn, withVariableNames } from '../../../harness/model/command-line.ts';
+
 import { excerpt, UserError } from '../../../harness/model/errors.ts';
-import { HARMLESS } from '../../../harness/model/omitted-keys.ts';
 import type { ConfigTaken } from '../../../harness/model/system.ts';
+import { NOT_FOUND, unresolvedIn, withVariableNames } from '../../../harness/model/systems/command-line.ts';
+import { HARMLESS } from '../../../harness/model/systems/omitted-keys.ts';
 import { hasCredential, SECRET } from '../adapters/shared/config-rules.ts';
 import { withoutTemplates } from './server-flags/variables.ts';
 import type { ConfigReader, ConfigSources } from './start-sources.ts';

@@ -1,7 +1,7 @@
 /** Finds a system's configuration in a Kubernetes manifest: what its container gets, or else the entries of a ConfigMap. */
 import { basename } from 'node:path';
-import { NOT_FOUND, type ServerFiles } from '../../../harness/model/command-line.ts';
 import { UserError } from '../../../harness/model/errors.ts';
+import { NOT_FOUND, type ServerFiles } from '../../../harness/model/systems/command-line.ts';
 import { chooseEntries, type EntrySearch, entryName, hasSettings } from './choose-manifest-entries.ts';
 import { isScript, parseManifest } from './manifest-entries.ts';
 import { invocationsInManifest, type ManifestEntry } from './server-flags/kubernetes.ts';

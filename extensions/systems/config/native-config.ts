@@ -3,7 +3,7 @@
 import type { NativeConfig } from '../../../harness/app/subjects/subject.ts';
 import { excerpt, UserError } from '../../../harness/model/errors.ts';
 import type { ConfigTaken } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { readConfigSources } from './config-sources.ts';
 import { importSources, mergeOmitted, readOrReject } from './import-sources.ts';
 import { flagsAsLines } from './server-flags/server-flags.ts';

@@ -1,7 +1,7 @@
 /** Turns the starts of a server into the texts that its adapter reads. */
 import { basename } from 'node:path';
-import { withVariableNames } from '../../../harness/model/command-line.ts';
 import type { ConfigFiles, ConfigTaken } from '../../../harness/model/system.ts';
+import { withVariableNames } from '../../../harness/model/systems/command-line.ts';
 import type { Invocation } from './server-flags/invocations.ts';
 import { filesOf } from './server-flags/process-state.ts';
 import type { Server } from './server-flags/server-flags.ts';

@@ -2,10 +2,10 @@
 
 import { planFromOptions } from '../../../harness/app/options/plan-from-options.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
-import { conditionsOf } from '../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
-import { dataModelOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
-import { isDataWorkload } from '../../../harness/model/system-data.ts';
+import { dataModelOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import { isDataWorkload } from '../../../harness/model/systems/system-data.ts';
 import type { Profile } from '../../../harness/plan/plan-request.ts';
 import { withReadBack } from '../../../harness/plan/read-back.ts';
 import { AdapterSupport } from '../../../harness/subjects/adapter/adapter-support.ts';

@@ -1,8 +1,8 @@
 /** Runs the actions of an adapter's `api` for one process. */
 
-import { type Api, type CallArguments, DESCRIBE_API } from '../../../harness/model/api.ts';
 import type { Member } from '../../../harness/model/system.ts';
-import type { SystemApi } from '../../../harness/model/system-api.ts';
+import { type Api, type CallArguments, DESCRIBE_API } from '../../../harness/model/systems/api.ts';
+import type { SystemApi } from '../../../harness/model/systems/system-api.ts';
 import { split } from '../../../harness/util/rng.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
 import { describeMemberError } from './describe-error.ts';

@@ -1,10 +1,10 @@
 /** Refuses a plan that a system cannot run. The simulator refuses the same, so that real processes can repeat each of its runs. */
 
-import { conditionsOf } from '../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { Plan, PlannedConfig } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 

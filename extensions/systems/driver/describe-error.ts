@@ -1,5 +1,5 @@
 /** Explains to the user why a member does not respond. The hint comes first, because long messages are truncated. */
-import { rewordClientError } from '../../../harness/model/client-error.ts';
+import { rewordClientError } from '../../../harness/model/recorded/client-error.ts';
 import type { Member } from '../../../harness/model/system.ts';
 
 /** The systems' errors for missing or wrong credentials, each with what to do. Consul and Serf have tokens, but no users. */

@@ -2,12 +2,12 @@
 
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
 import { type MemberTraffic, toHistoryCounts } from '../../../harness/clusters/common/member-traffic.ts';
-import { CALL_API, DESCRIBE_API } from '../../../harness/model/api.ts';
 import { digestOf } from '../../../harness/model/canonical-json.ts';
 import { excerpt } from '../../../harness/model/errors.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
-import type { StepResult } from '../../../harness/model/operator-steps.ts';
+import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
 import type { MemberClient, MemberView } from '../../../harness/model/system.ts';
+import { CALL_API, DESCRIBE_API } from '../../../harness/model/systems/api.ts';
 import { names } from '../../../harness/util/format.ts';
 import { probeArgument } from '../../../impl/member/dry-run.ts';
 import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../impl/protocol.ts';

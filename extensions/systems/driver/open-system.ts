@@ -8,7 +8,7 @@ import { programPath } from '../../../harness/host/program-path.ts';
 import type { OpenCluster } from '../../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../../harness/model/errors.ts';
 import type { Access, AnySystem } from '../../../harness/model/system.ts';
-import { installationOf, startupOf } from '../../../harness/model/system-capabilities.ts';
+import { installationOf, startupOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';
 import { localShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { operatorStepOf, type PlannedFault, processOf } from '../../../nemesis/registry.ts';

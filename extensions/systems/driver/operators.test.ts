@@ -1,5 +1,5 @@
 import { expect, it, vi } from 'vitest';
-import type { StepResult } from '../../../harness/model/operator-steps.ts';
+import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
 import type { Member, SystemStep } from '../../../harness/model/system.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';
 import { createStepRunner } from './operators.ts';

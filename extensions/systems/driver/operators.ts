@@ -1,6 +1,6 @@
 /** Runs a plan's operator steps (administrative actions, such as force-leave) through the system's adapter. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { type StepOutcome, type StepResult, StepScheduler } from '../../../harness/model/operator-steps.ts';
+import { type StepOutcome, type StepResult, StepScheduler } from '../../../harness/model/plans/operator-steps.ts';
 import type { AnySystem, Member } from '../../../harness/model/system.ts';
 import { attemptStep } from '../../../harness/subjects/adapter/step-attempt.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';

@@ -6,7 +6,7 @@ import { describe, it } from 'vitest';
 import { netnsSkipReason, whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { addressOf, DEVICE, HUB } from '../../../harness/clusters/netns/star-topology.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
-import { readMetric } from '../../../harness/model/measurements.ts';
+import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { fixture } from '../../../harness/test/adoption/adoption.testkit.ts';
 import { SystemTestRunner } from './system-runs.testkit.ts';
 

@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import { PRELOAD_VALUE_BYTES } from '../../../harness/model/preload.ts';
-import { preloadKey, type StoredKeyCounts, writeOnceKey } from '../../../harness/model/stored-keys.ts';
+import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/preload.ts';
+import { preloadKey, type StoredKeyCounts, writeOnceKey } from '../../../harness/model/plans/stored-keys.ts';
 import type { MemberClient } from '../../../harness/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';

@@ -1,7 +1,7 @@
 /** Maps the values that a run publishes through an adapter to the origins and sequences by which a history identifies broadcasts. */
 
-import { UNKNOWN_ORIGIN } from '../../../harness/model/broadcast-claims.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
+import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';
 

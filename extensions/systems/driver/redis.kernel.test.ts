@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../../harness/model/measurements.ts';
+import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { readKnownFailure } from '../known-failures/known-failures.ts';
 import { SystemTestRunner } from './system-runs.testkit.ts';
 

@@ -1,6 +1,6 @@
 /** Reconnects members that were replaced and may therefore have lost each other's addresses. */
 import type { Member } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 
 /** Asks the driver to reconnect these members, at their current addresses. It responds when done. */
 export interface RejoinCommand {

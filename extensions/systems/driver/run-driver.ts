@@ -4,10 +4,10 @@
  */
 
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
-import type { StepScheduler } from '../../../harness/model/operator-steps.ts';
-import { type StoredKeyCounts, writeOnceKey } from '../../../harness/model/stored-keys.ts';
+import type { StepScheduler } from '../../../harness/model/plans/operator-steps.ts';
+import { type StoredKeyCounts, writeOnceKey } from '../../../harness/model/plans/stored-keys.ts';
 import type { Member, MemberClient } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../adapters/shared/names-by-address.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { readBudgetMs } from '../../../harness/model/stored-keys.ts';
+import { readBudgetMs } from '../../../harness/model/plans/stored-keys.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
 import { preloadKeys, writeOnce } from './preload.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';

@@ -7,7 +7,7 @@ import {
   type StoredKeyCounts,
   type StoredKeysReport,
   storedKeyNames,
-} from '../../../harness/model/stored-keys.ts';
+} from '../../../harness/model/plans/stored-keys.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { DataRound, MAX_RECHECKED } from './data-rounds.ts';

@@ -9,14 +9,18 @@ import { diskErrorsIn, exitedOnDiskError } from '../../../harness/clusters/commo
 import { RunQueueMonitor } from '../../../harness/clusters/common/run-queue-monitor.ts';
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../harness/model/errors.ts';
-import { formatExitReason } from '../../../harness/model/exit-reason.ts';
-import { describePorts } from '../../../harness/model/harm.ts';
 import type { ProcessState } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import type { Discovery } from '../../../harness/model/seeds.ts';
-import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/stored-keys.ts';
+import type { Discovery } from '../../../harness/model/plans/seeds.ts';
+import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/plans/stored-keys.ts';
+import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
+import { describePorts } from '../../../harness/model/results/harm.ts';
 import type { Access } from '../../../harness/model/system.ts';
-import { type GracefulStop, gracefulStopOf, type SystemWith } from '../../../harness/model/system-capabilities.ts';
+import {
+  type GracefulStop,
+  gracefulStopOf,
+  type SystemWith,
+} from '../../../harness/model/systems/system-capabilities.ts';
 import { names } from '../../../harness/util/format.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';

@@ -15,7 +15,7 @@ import {
   type TestEngine,
 } from '../../../harness/clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
-import { parseExitReason } from '../../../harness/model/exit-reason.ts';
+import { parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { findCpuControl, groupOf } from '../../../nemesis/linux/cpu.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { subjectSupport } from '../../../harness/model/subject-support.ts';
+import { subjectSupport } from '../../../harness/model/support/subject-support.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import type { DiscoveryFault, DiscoveryMode } from '../../../nemesis/discovery.ts';
 import { needsOf } from '../../../nemesis/registry.ts';

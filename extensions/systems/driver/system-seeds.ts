@@ -1,8 +1,8 @@
 /** Works out the seeds of a real system's members: the addresses at a start, and the DNS records for later lookups. */
 
-import { SEEDS } from '../../../harness/model/conditions.ts';
+import { SEEDS } from '../../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
-import { type Discovery, discoveryFaultOn, HEALTHY_DISCOVERY, seedsOf } from '../../../harness/model/seeds.ts';
+import { type Discovery, discoveryFaultOn, HEALTHY_DISCOVERY, seedsOf } from '../../../harness/model/plans/seeds.ts';
 import type { AnySystem, Member } from '../../../harness/model/system.ts';
 import type { DnsRecord } from '../../../harness/subjects/dns-response.ts';
 import { isDiscovery } from '../../../nemesis/discovery.ts';

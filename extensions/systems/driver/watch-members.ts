@@ -1,5 +1,5 @@
 import type { Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/system-capabilities.ts';
+import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { describeMemberError } from './describe-error.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 

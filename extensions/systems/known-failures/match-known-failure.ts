@@ -2,8 +2,8 @@
 
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { startsForeignMember } from '../../../harness/model/foreign-members.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { isCrash, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
 import { type KnownFailure, knownFailureNames, readKnownFailure } from './known-failures.ts';

@@ -4,7 +4,7 @@ import type { AnyDeclaration, Data } from '../../../impl/protocol.ts';
 import type { SettingsReport } from '../../clusters/common/backend.ts';
 import { UserError } from '../../model/errors.ts';
 import type { AttachedSettings, Plan, PlannedChannel } from '../../model/plan.ts';
-import type { SystemWith } from '../../model/system-capabilities.ts';
+import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';

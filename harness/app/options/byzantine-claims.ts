@@ -1,13 +1,13 @@
 /** Finds out before a run whether its Byzantine members leave no claim to check, and which flags would leave one. */
 import type { Claim } from '../../../impl/protocol.ts';
 import { byzantine } from '../../../nemesis/byzantine.ts';
-import { type ToleranceContext, whyToleranceExceeded } from '../../../workloads/checkers/tolerance.ts';
-import { type CheckedChannel, checkedChannels } from '../../model/channel-claims.ts';
-import { conditionsOf } from '../../model/conditions.ts';
-import { declarationOf, MAELSTROM_PROTOCOL } from '../../model/declarations.ts';
+import { type ToleranceContext, whyToleranceExceeded } from '../../../workloads/checkers/common/tolerance.ts';
+import { type CheckedChannel, checkedChannels } from '../../model/claims/channel-claims.ts';
+import { conditionsOf } from '../../model/claims/conditions.ts';
+import { declarationOf, MAELSTROM_PROTOCOL } from '../../model/claims/declarations.ts';
+import { configuredOf, defencesOf } from '../../model/claims/tolerance.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
-import { configuredOf, defencesOf } from '../../model/tolerance.ts';
 import { changePlan } from '../../plan/make-plan.ts';
 import { isOwnProtocol } from '../protocol-registry.ts';
 import type { Subject } from '../subjects/subject.ts';

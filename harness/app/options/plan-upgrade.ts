@@ -2,12 +2,12 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../../impl/protocol.ts';
-import { initialSize } from '../../model/added-members.ts';
-import { declarationOf } from '../../model/declarations.ts';
+import { declarationOf } from '../../model/claims/declarations.ts';
 import { UserError, unknownName } from '../../model/errors.ts';
-import { configCaveats } from '../../model/omitted-keys.ts';
 import type { Plan, PlannedChannel, PlannedUpgrade } from '../../model/plan.ts';
-import { startsNewVersion, type Upgradable } from '../../model/upgrade.ts';
+import { initialSize } from '../../model/plans/added-members.ts';
+import { startsNewVersion, type Upgradable } from '../../model/plans/upgrade.ts';
+import { configCaveats } from '../../model/systems/omitted-keys.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { checkUpgrade } from '../../plan/check-upgrade.ts';
 import { withDeadline } from '../../plan/make-plan.ts';

@@ -3,7 +3,7 @@
  * and the types of the parsed values follow from this table. After changing it, run `npm test -- -u`.
  */
 
-import { parsePreload } from '../../model/preload.ts';
+import { parsePreload } from '../../model/plans/preload.ts';
 import { parseInteger } from '../../model/units.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
 import { GATE_DEFAULTS, MAX_RUNS } from '../../slo/run-counts.ts';

@@ -2,10 +2,10 @@
 
 import type { Data, Setting } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
-import { keysByReason } from '../../model/omitted-keys.ts';
 import type { Plan, PlannedConfig } from '../../model/plan.ts';
-import { PLAN_LIMITS } from '../../model/plan-limits.ts';
+import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import type { ConfigTaken } from '../../model/system.ts';
+import { keysByReason } from '../../model/systems/omitted-keys.ts';
 import type { PlanCatalog } from '../../plan/check-plan.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';

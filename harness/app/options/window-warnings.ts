@@ -1,6 +1,6 @@
 /** Says before a run which properties its faults are too short for, and what would be long enough. */
 import type { Plan } from '../../model/plan.ts';
-import { PLAN_LIMITS } from '../../model/plan-limits.ts';
+import { PLAN_LIMITS } from '../../model/plans/plan-limits.ts';
 import { type ShortWindow, shortWindows, withExtendedCrashes } from '../../plan/check-windows.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
 import { sufficientTimeMs } from '../../plan/run-length.ts';

@@ -5,7 +5,7 @@ import { cpSync, existsSync, realpathSync, statSync, symlinkSync, utimesSync } f
 import { basename, join, sep } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createNewDirectory } from '../../host/directories.ts';
-import { isIdentified, isSameBuild } from '../../model/build.ts';
+import { isIdentified, isSameBuild } from '../../model/recorded/build.ts';
 import type { LocatedBuild, LocatedPart } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
 import type { Cleanup } from './cleanup.ts';

@@ -5,7 +5,7 @@ import { isAbsolute, resolve } from 'node:path';
 import { findProgram } from '../../clusters/requirements.ts';
 import { goProtocolsAmong } from '../../clusters/sim/program-environment.ts';
 import { UserError } from '../../model/errors.ts';
-import type { GoSource } from '../../model/go-source.ts';
+import type { GoSource } from '../../model/systems/go-source.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { isProgramSource } from '../declaration-points.ts';
 import { isDirectory } from '../execution/files.ts';

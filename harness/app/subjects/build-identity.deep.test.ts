@@ -1,6 +1,6 @@
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { isSameBuild } from '../../model/build.ts';
+import { isSameBuild } from '../../model/recorded/build.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import { planRuns } from '../options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../options/run-request.ts';

@@ -6,7 +6,7 @@ import type { NewBuild } from '../../clusters/common/backend.ts';
 import { findProgram } from '../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
 import { UserError } from '../../model/errors.ts';
-import type { Upgradable } from '../../model/upgrade.ts';
+import type { Upgradable } from '../../model/plans/upgrade.ts';
 import { withProtocolFiles } from '../load-custom-protocols.ts';
 import { isModule } from '../options/parse-options.ts';
 import { createProtocolSet, customProtocolsIn, type ProtocolSet } from '../protocol-registry.ts';

@@ -3,7 +3,7 @@ import { addTo } from '../../../impl/primitives/entries.ts';
 import { fillsDisk } from '../../../nemesis/registry.ts';
 import { originOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
-import { type Obstacle, omittedFor, Refusal, stepsAround } from '../../model/refusal.ts';
+import { type Obstacle, omittedFor, Refusal, stepsAround } from '../../model/support/refusal.ts';
 import { type ClusterName, maxMembersOn } from '../cluster-registry.ts';
 import type { BackendOptions } from '../options/run-options.ts';
 import type { Subject } from '../subjects/subject.ts';

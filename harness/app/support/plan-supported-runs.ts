@@ -1,4 +1,4 @@
-import { type Obstacle, omittedFor, Refusal } from '../../model/refusal.ts';
+import { type Obstacle, omittedFor, Refusal } from '../../model/support/refusal.ts';
 import { type PlannedRuns, type PlanSourceOptions, planRuns } from '../options/plan-from-options.ts';
 import { subjectOf } from '../subjects/choose-subject.ts';
 import type { Subject } from '../subjects/subject.ts';

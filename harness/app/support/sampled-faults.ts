@@ -5,7 +5,7 @@ import { unsupportedFaults } from '../../../nemesis/linux/unsupported.ts';
 import { needsOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { SubjectKind } from '../../clusters/capabilities.ts';
 import type { FaultWithoutId } from '../../model/nemesis.ts';
-import type { SystemWith } from '../../model/system-capabilities.ts';
+import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { clientMethodsOf } from '../../subjects/adapter/client-methods.ts';
 import type { ClusterName } from '../cluster-registry.ts';
 import type { SystemSubject } from '../subjects/subject.ts';

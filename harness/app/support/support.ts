@@ -1,13 +1,13 @@
 /** What a subject supports on a backend: the capabilities that both have. */
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import { backendSupport, type SubjectKind } from '../../clusters/capabilities.ts';
-import type { Support, Unsupported } from '../../model/capabilities.ts';
-import { declarationOf } from '../../model/declarations.ts';
-import { obstaclesOf } from '../../model/obstacles.ts';
+import { declarationOf } from '../../model/claims/declarations.ts';
 import type { Plan } from '../../model/plan.ts';
-import type { Obstacle } from '../../model/refusal.ts';
-import { subjectName, subjectSupport } from '../../model/subject-support.ts';
-import type { SystemWith } from '../../model/system-capabilities.ts';
+import type { Support, Unsupported } from '../../model/support/capabilities.ts';
+import { obstaclesOf } from '../../model/support/obstacles.ts';
+import type { Obstacle } from '../../model/support/refusal.ts';
+import { subjectName, subjectSupport } from '../../model/support/subject-support.ts';
+import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { type ClusterName, clustersFor } from '../cluster-registry.ts';
 import type { Subject } from '../subjects/subject.ts';
 

@@ -2,7 +2,7 @@
 
 import { MAX_COLUMNS, wordOf } from '../../../reports/summary/result.ts';
 import { type Terminal, wrap } from '../../../reports/terminal/layout.ts';
-import { describeExpectation, type ExpectationResult } from '../../model/expectation.ts';
+import { describeExpectation, type ExpectationResult } from '../../model/results/expectation.ts';
 import { EXIT } from '../../model/verdict.ts';
 
 /** Full width and no colour, for text that may go to either stream or into a log. */

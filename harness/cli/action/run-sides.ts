@@ -11,8 +11,8 @@ import {
   whyNotDistinct,
   whyNotKept,
 } from '../../app/revisions/keep-build.ts';
-import { isSameBuild } from '../../model/build.ts';
-import { exitCodeFor } from '../../model/exit-code.ts';
+import { isSameBuild } from '../../model/recorded/build.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { SUMMARY_FILE } from '../../slo/summary.ts';
 import type { Job } from './job.ts';

@@ -9,7 +9,7 @@ import type { CapacityEstimate } from '../../capacity/estimates.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { skipLoudly, startPrivateEngine, whyNoPrivateEngine } from '../../clusters/docker/engine.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { OVERLOADED } from '../../model/overload.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
 
 const missing = ['docker', 'go'].find((program) => !hasProgram(process.env, program));
 const whyNot = missing === undefined ? whyNoPrivateEngine() : `no ${missing}`;

@@ -9,7 +9,7 @@ import type { CapacityRow } from '../../capacity/rows.ts';
 import { ROOT } from '../../clusters/common/context.testkit.ts';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
-import { OVERLOADED } from '../../model/overload.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
 
 const skipReason = !hasProgram(process.env, 'redis-server')
   ? 'apt-get install redis-server'

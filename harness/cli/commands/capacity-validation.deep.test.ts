@@ -11,7 +11,7 @@ import { TOLERANCES } from '../../capacity/growth.ts';
 import { requestOf } from '../../capacity/options.ts';
 import { simulateCapacity } from '../../capacity/simulated-runs.ts';
 import { type Aspect, type Comparison, MODELS } from '../../capacity/validation-data.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
 import { median } from '../../slo/compare.ts';
 import { callCli } from '../call-cli.testkit.ts';

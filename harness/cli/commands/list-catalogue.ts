@@ -8,7 +8,7 @@ import { DECLARATIONS } from '../../app/declaration-points.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
-import { VIOLATION_FORMS } from '../../model/violation-forms.ts';
+import { VIOLATION_FORMS } from '../../model/results/violation-forms.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
 

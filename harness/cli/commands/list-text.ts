@@ -3,8 +3,8 @@
 import { type Terminal, widthOf, wrap } from '../../../reports/terminal/layout.ts';
 import type { MetricSpec } from '../../facts/metrics/declaration.ts';
 import { metricFields } from '../../facts/metrics/describe-metric.ts';
-import { DEFAULT_CLAIM_SOURCE } from '../../model/channel-claims.ts';
-import { STATISTICS } from '../../model/measurements.ts';
+import { DEFAULT_CLAIM_SOURCE } from '../../model/claims/channel-claims.ts';
+import { STATISTICS } from '../../model/results/measurements.ts';
 import { type Catalogue, KINDS, type Kind, type ProtocolEntry } from './list-catalogue.ts';
 
 // The metrics in `hearsay list`.

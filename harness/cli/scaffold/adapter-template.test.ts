@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
-import { conditionsOf } from '../../model/conditions.ts';
+import { conditionsOf } from '../../model/claims/conditions.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { completeAdapter } from '../../subjects/adapter/custom-adapter.ts';
 import { requestOf } from '../../test/e2e/scenario.testkit.ts';

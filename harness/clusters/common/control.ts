@@ -6,10 +6,10 @@ import { createHmac } from 'node:crypto';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { ProcessReport } from '../../model/cluster.ts';
-import type { EffectCounts } from '../../model/effects.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import type { BaseLink, PlannedChannel } from '../../model/plan.ts';
-import type { Discovery } from '../../model/seeds.ts';
+import type { Discovery } from '../../model/plans/seeds.ts';
+import type { EffectCounts } from '../../model/recorded/effects.ts';
 
 /** The first command: the member's identity and initial configuration. The member responds with `ready`. */
 export interface InitCommand {

@@ -4,11 +4,11 @@
  */
 import type { StartOptions } from '../../model/cluster.ts';
 import { InvariantError, UnavailableError } from '../../model/errors.ts';
-import { foreignNamesOf } from '../../model/foreign-members.ts';
-import { directoryOf, needsKeys, privateKeyOf } from '../../model/keys.ts';
-import { neighboursOf } from '../../model/overlay.ts';
-import { type Discovery, seedsOf } from '../../model/seeds.ts';
-import { channelAt, firstVersionOf } from '../../model/upgrade.ts';
+import { foreignNamesOf } from '../../model/plans/foreign-members.ts';
+import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts';
+import { neighboursOf } from '../../model/plans/overlay.ts';
+import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
+import { channelAt, firstVersionOf } from '../../model/plans/upgrade.ts';
 import { type ControllerCommand, type InitCommand, type PeerAddress, pairKey } from './control.ts';
 import type { Address, EndDetails } from './deployment.ts';
 import type { FaultChanges } from './fault-changes.ts';

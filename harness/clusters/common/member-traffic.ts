@@ -4,7 +4,7 @@
  */
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
 import type { MessageCount } from '../../model/history.ts';
-import { HEADER_BYTES } from '../../model/packet-headers.ts';
+import { HEADER_BYTES } from '../../model/recorded/packet-headers.ts';
 
 const TABLE = 'ip hearsay_traffic';
 const SET = 'type ipv4_addr . inet_proto; size 65536; flags dynamic;';

@@ -1,8 +1,8 @@
 /** The state that all parts of a real cluster share during one run, and the ways in which the run ends. */
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { ClusterEvents, ClusterOptions } from '../../model/cluster.ts';
-import { Effects } from '../../model/effects.ts';
 import type { Plan } from '../../model/plan.ts';
+import { Effects } from '../../model/recorded/effects.ts';
 import { SeenBatches } from './batch-dedup.ts';
 import type { Deployment } from './deployment.ts';
 import type { GuardianClient } from './guardian-client.ts';

@@ -2,8 +2,8 @@
 import { createReadStream, statSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import type { DiskUsage } from '../../../nemesis/linux/disk-usage.ts';
-import { Effects } from '../../model/effects.ts';
 import { UnavailableError } from '../../model/errors.ts';
+import { Effects } from '../../model/recorded/effects.ts';
 import { diskErrorsIn } from './disk-errors.ts';
 import type { Disk } from './member-limits.ts';
 

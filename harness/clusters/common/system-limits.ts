@@ -1,7 +1,7 @@
 /** CPU quotas and full disks for a real system. Unlike hearsay's own members it does not count their effects, so they are sampled here. */
 import { cpuQuotaOf, fillsDisk, fullDisksOf, type PlannedFault } from '../../../nemesis/registry.ts';
-import { type EffectCounts, Effects } from '../../model/effects.ts';
 import { targetsOf } from '../../model/fault.ts';
+import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';
 import type { FaultInjector } from './deployment.ts';
 import { type LimitedMember, MemberLimits } from './member-limits.ts';
 import { type InspectedDisk, SystemDisk } from './system-disk.ts';

@@ -1,7 +1,7 @@
 /** Counts, from outside, the periods in which a CPU quota throttled a member, and the CPU that the member used under it. */
 import type { CpuUsage } from '../../../nemesis/linux/cpu.ts';
 import type { cpuQuotaOf } from '../../../nemesis/registry.ts';
-import { Effects } from '../../model/effects.ts';
+import { Effects } from '../../model/recorded/effects.ts';
 
 type Quota = ReturnType<typeof cpuQuotaOf>;
 

@@ -8,7 +8,7 @@ import { createRegistry } from '../../app/registry.ts';
 import { serf } from '../../app/subjects/builtin-systems.testkit.ts';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import { installationOf } from '../../model/system-capabilities.ts';
+import { installationOf } from '../../model/systems/system-capabilities.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { makePlan } from '../../plan/make-plan.ts';
 import { until } from '../common/context.testkit.ts';

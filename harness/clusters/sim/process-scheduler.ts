@@ -1,7 +1,7 @@
 /** Decides when a simulated member's process runs. While it is paused or out of CPU quota, its actions wait, in order. */
 import type { cpuQuotaOf } from '../../../nemesis/registry.ts';
 import type { Cluster } from '../../model/cluster.ts';
-import type { Effects } from '../../model/effects.ts';
+import type { Effects } from '../../model/recorded/effects.ts';
 import { CpuBudget } from '../../shaping/cpu-budget.ts';
 
 /** Datagrams buffered for a stopped process: about what a default 208 KiB socket buffer holds. */

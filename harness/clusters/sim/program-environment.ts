@@ -6,12 +6,12 @@
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Cluster, Termination } from '../../model/cluster.ts';
-import type { Effects } from '../../model/effects.ts';
-import type { Inspection } from '../../model/idle.ts';
 import type { Plan } from '../../model/plan.ts';
-import type { Discovery } from '../../model/seeds.ts';
+import type { Inspection } from '../../model/plans/idle.ts';
+import type { Discovery } from '../../model/plans/seeds.ts';
+import type { Upgradable } from '../../model/plans/upgrade.ts';
+import type { Effects } from '../../model/recorded/effects.ts';
 import type { GoSource } from '../../model/system.ts';
-import type { Upgradable } from '../../model/upgrade.ts';
 import type { KernelPacket } from './opaque-message.ts';
 import type { SimAddresses } from './sim-addresses.ts';
 

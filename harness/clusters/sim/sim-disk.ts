@@ -5,7 +5,7 @@
 
 import type { RecordsByChannel } from '../../../impl/member/member.ts';
 import type { Data } from '../../../impl/protocol.ts';
-import type { Effects } from '../../model/effects.ts';
+import type { Effects } from '../../model/recorded/effects.ts';
 import { durableCopy } from './durable.ts';
 import type { HostCounts } from './host-counts.ts';
 

@@ -1,6 +1,6 @@
 /** Whether the goroutines, descriptors and heap of each Go process have returned to their idle level, and its locks were released. */
 import type { ResourcesLine } from '../../model/history.ts';
-import { type Counts, goroutinesOf, type ResourceUsage, totalOf } from '../../model/idle.ts';
+import { type Counts, goroutinesOf, type ResourceUsage, totalOf } from '../../model/plans/idle.ts';
 import { formatDuration, formatNumber, listed, plural } from '../../util/format.ts';
 import type { CheckContext } from '../checker.ts';
 import { type Assessment, baselineOf, type Excess, overdueAt, peerGrowth, unchecked } from './assessment.ts';

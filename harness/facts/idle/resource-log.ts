@@ -2,7 +2,7 @@
 
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { HistoryLine, ResourcesLine } from '../../model/history.ts';
-import type { ResourceUsage } from '../../model/idle.ts';
+import type { ResourceUsage } from '../../model/plans/idle.ts';
 import { isMutation } from '../../model/workload.ts';
 
 export class ResourceLog {

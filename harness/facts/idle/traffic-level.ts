@@ -3,8 +3,8 @@
  * does not count. The level is in messages: their size grows with the data that members store.
  */
 import { changesAddress, isPermanent } from '../../../nemesis/registry.ts';
-import type { CheckedChannel } from '../../model/channel-claims.ts';
-import { segmentsOf } from '../../model/packet-headers.ts';
+import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
+import { segmentsOf } from '../../model/recorded/packet-headers.ts';
 import { formatNumber, seconds } from '../../util/format.ts';
 import type { CheckContext } from '../checker.ts';
 import { ghostsAt } from '../membership/ghosts.ts';

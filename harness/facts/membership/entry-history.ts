@@ -1,5 +1,5 @@
 /** The entries of one membership protocol's views, from whichever kind of observation it reports them by. */
-import type { CheckedChannel } from '../../model/channel-claims.ts';
+import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import type { ObserveLine } from '../../model/history.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
 import type { Timeline } from '../timeline.ts';

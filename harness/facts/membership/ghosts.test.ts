@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { CheckedChannel } from '../../model/channel-claims.ts';
+import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
 import { claim, type TestChannel, TestHistory, type TestOptions } from '../history.testkit.ts';
 import { ghostsAt, isGhostPending, quietSince, tracksGhosts } from './ghosts.ts';
 

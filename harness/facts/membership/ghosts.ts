@@ -2,7 +2,7 @@
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
-import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/channel-claims.ts';
+import { type CheckedChannel, MAX_RETENTION_MS } from '../../model/claims/channel-claims.ts';
 import type { CheckContext } from '../checker.ts';
 import { endOf, upAtEnd, uptimeAt } from '../timeline/uptimes.ts';
 import type { Ghost } from './entries.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { notDueReason, readMetric } from '../../model/measurements.ts';
+import { notDueReason, readMetric } from '../../model/results/measurements.ts';
 import { Facts } from '../facts.ts';
 import { MEMBERS, TestHistory } from '../history.testkit.ts';
 import { measureConvergence } from './convergence.ts';

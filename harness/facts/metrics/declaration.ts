@@ -1,5 +1,5 @@
 /** What a metric declares about itself. The terminal, reports, SLOs, comparisons, the library and the reference all read this. */
-import type { Statistic } from '../../model/measurements.ts';
+import type { Statistic } from '../../model/results/measurements.ts';
 
 /**
  * What a metric can be broken down by. `workload`: `register/operation_ms`. `channel`: a protocol, `swim/bytes_per_member_second`. `kind`:

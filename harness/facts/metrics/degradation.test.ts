@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { TestHistory } from '../history.testkit.ts';
 import { measureDegradation } from './degradation.ts';
 import { measuredFrom, testPlan } from './metrics.testkit.ts';

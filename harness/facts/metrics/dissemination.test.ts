@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { Metrics } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
+import type { Metrics } from '../../model/results/measurements.ts';
 import type { CheckContext } from '../checker.ts';
 import { Facts } from '../facts.ts';
 import { TestHistory } from '../history.testkit.ts';

@@ -10,7 +10,7 @@ import {
   type Reading,
   STATISTICS,
   type Statistic,
-} from '../../model/measurements.ts';
+} from '../../model/results/measurements.ts';
 import { Samples, type SamplesData } from './samples.ts';
 
 const QUANTILES = { min: 0, p50: 0.5, p90: 0.9, p95: 0.95, p99: 0.99, p999: 0.999, max: 1 } as const;

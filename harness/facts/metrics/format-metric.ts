@@ -1,5 +1,5 @@
 /** Formats the values of metrics, with the units that they declare. */
-import { type Reading, splitStatistic } from '../../model/measurements.ts';
+import { type Reading, splitStatistic } from '../../model/results/measurements.ts';
 import { formatDuration, formatNumber, percent } from '../../util/format.ts';
 import { metricSpec } from './catalogue.ts';
 import { type MetricSpec, NEVER_SHARE } from './declaration.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { type Measurements, notDueReason, readMetric } from '../../model/measurements.ts';
+import { type Measurements, notDueReason, readMetric } from '../../model/results/measurements.ts';
 import type { CheckContext } from '../checker.ts';
 import { TestHistory } from '../history.testkit.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Data, MemberStatus, Observation } from '../../../impl/protocol.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import type { Metric, Metrics } from '../../model/measurements.ts';
+import type { Metric, Metrics } from '../../model/results/measurements.ts';
 import { metricSpec } from './catalogue.ts';
 import { Distribution } from './distribution.ts';
 import { testMetrics, testPlan } from './metrics.testkit.ts';

@@ -1,11 +1,11 @@
 /** Test support: a small plan, and metrics computed from hand-written history lines. */
 import { faultFreeConditions } from '../../../impl/protocol.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { CheckedChannel } from '../../model/channel-claims.ts';
-import { plannedKinds } from '../../model/conditions.ts';
+import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
+import { plannedKinds } from '../../model/claims/conditions.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import type { Measurements, Metrics } from '../../model/measurements.ts';
 import type { Plan, PlannedOperation } from '../../model/plan.ts';
+import type { Measurements, Metrics } from '../../model/results/measurements.ts';
 import { Facts } from '../facts.ts';
 import { MetricRecorder } from './recorder.ts';
 

@@ -1,6 +1,6 @@
 /** Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line. */
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { Amount, Bounds, Measurements, Metric } from '../../model/measurements.ts';
+import type { Amount, Bounds, Measurements, Metric } from '../../model/results/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';
 import type { CheckContext, CountedAmount } from '../checker.ts';
 import { measureBandwidth } from './bandwidth.ts';

@@ -1,6 +1,6 @@
 /** Generates docs/metrics.md from the declarations. After changing one, run `npm test -- reference -u`. */
 import { expect, test } from 'vitest';
-import { STATISTICS } from '../../model/measurements.ts';
+import { STATISTICS } from '../../model/results/measurements.ts';
 import { METRICS } from './catalogue.ts';
 import type { MetricSpec } from './declaration.ts';
 import { AMOUNT_METRICS } from './declarations/amounts.ts';

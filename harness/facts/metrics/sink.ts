@@ -1,5 +1,5 @@
 /** What measuring code reports its results to. */
-import type { Bounds } from '../../model/measurements.ts';
+import type { Bounds } from '../../model/results/measurements.ts';
 
 /**
  * A list of scopes is used as a key by identity, so callers that record many samples reuse the same array. A sample counts for the overall

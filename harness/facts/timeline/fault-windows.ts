@@ -13,8 +13,8 @@ import {
 } from '../../../nemesis/registry.ts';
 import { linksOf, targetsOf } from '../../model/fault.ts';
 import type { FaultLine } from '../../model/history.ts';
-import { isolatedBy } from '../../model/liveness-core.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
+import { isolatedBy } from '../../model/plans/liveness-core.ts';
 
 /** When a fault was actually active, in ns. `until` is Infinity until it ends. */
 export interface FaultWindow {

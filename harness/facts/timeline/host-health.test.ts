@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { OVERLOADED } from '../../model/overload.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
 import type { TestHistory } from '../history.testkit.ts';
 import { fold, history, LOSS, MS, type Scenario, SLOW, TimelineFixture } from './timeline.testkit.ts';
 

@@ -1,7 +1,7 @@
 /** The health of the host: overload and stalls. A delay that an injected fault explains does not count against it. */
 
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
-import { Overload } from '../../model/overload.ts';
+import { Overload } from '../../model/recorded/overload.ts';
 import type { FaultWindows } from './fault-windows.ts';
 import type { UptimesByMember } from './uptimes.ts';
 

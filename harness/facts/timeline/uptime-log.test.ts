@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { formatExitReason } from '../../model/exit-reason.ts';
+import { formatExitReason } from '../../model/recorded/exit-reason.ts';
 import type { TestHistory } from '../history.testkit.ts';
 import {
   fold,

@@ -1,9 +1,9 @@
 /** Builds members' uptime intervals from their events, and from the faults that kill or permanently isolate them. */
 
-import { parseExitReason } from '../../model/exit-reason.ts';
 import type { MemberLine } from '../../model/history.ts';
-import { nonCoreMembers } from '../../model/liveness-core.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
+import { nonCoreMembers } from '../../model/plans/liveness-core.ts';
+import { parseExitReason } from '../../model/recorded/exit-reason.ts';
 import type { FaultImpact } from './fault-windows.ts';
 import type { UptimeInterval } from './uptimes.ts';
 

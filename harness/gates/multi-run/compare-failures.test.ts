@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Amounts } from '../../model/measurements.ts';
+import type { Amounts } from '../../model/results/measurements.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';

@@ -6,7 +6,7 @@ import { comparedBuildLines } from '../../../reports/summary/build.ts';
 import { alignRows, type Terminal, wrap } from '../../../reports/terminal/layout.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
-import { isSameBuild } from '../../model/build.ts';
+import { isSameBuild } from '../../model/recorded/build.ts';
 import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { difference } from '../../slo/rank-tests.ts';

@@ -1,8 +1,8 @@
 /** Compares two sets of runs, and states the result: its exit code and its conclusion. */
 
 import { formatMetric, formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
-import { missingEvidence } from '../../model/evidence.ts';
-import { exitCodeFor } from '../../model/exit-code.ts';
+import { missingEvidence } from '../../model/results/evidence.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { isDataRow } from '../../slo/amounts.ts';
 import { newViolations } from '../../slo/anomalies.ts';
 import {

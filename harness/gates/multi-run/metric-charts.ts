@@ -4,7 +4,7 @@ import { PERCENTILE_LEGEND, percentileChart } from '../../../reports/charts/perc
 import { breakable, html, htmlTable, type Markup } from '../../../reports/html.ts';
 import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
 import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
-import { splitStatistic } from '../../model/measurements.ts';
+import { splitStatistic } from '../../model/results/measurements.ts';
 import type { ComparedMetric, MetricChange } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { type RunSample, sampleOf } from '../../slo/run-values.ts';

@@ -8,7 +8,7 @@ import { withHighestPeaks } from '../../../reports/summary/runs.ts';
 import { readText } from '../../app/execution/files.ts';
 import { removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
-import type { Measurements } from '../../model/measurements.ts';
+import type { Measurements } from '../../model/results/measurements.ts';
 import { FILES, MARKERS, writeAllAtomically } from '../../run/store/store.ts';
 import { writeRunsPage } from './output-files.ts';
 import {

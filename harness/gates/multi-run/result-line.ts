@@ -4,7 +4,7 @@ import { harmOfMetric } from '../../../reports/summary/findings.ts';
 import type { Finding, Result } from '../../../reports/summary/model.ts';
 import { type Detail, fitResult, inBrackets, wordOf } from '../../../reports/summary/result.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
-import { exitCodeFor } from '../../model/exit-code.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
 import { type ComparedRuns, conclusion, describeChange, exitCodeOf, medianText } from './comparison.ts';

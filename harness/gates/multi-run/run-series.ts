@@ -1,9 +1,9 @@
 /** Judges several runs as one. Live runs and stored runs both pass through here, so that they get the same result. */
 
 import { type SummaryInput, summaryOf } from '../../app/execution/run-summary.ts';
-import { type Expectation, type ExpectationResult, sumExpectationResults } from '../../model/expectation.ts';
-import type { Measurements } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
+import { type Expectation, type ExpectationResult, sumExpectationResults } from '../../model/results/expectation.ts';
+import type { Measurements } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { expectationResults, verdictExpecting } from '../../slo/expectations.ts';
 import { MultiRunEvaluator } from '../../slo/over-runs.ts';

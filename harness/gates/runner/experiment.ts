@@ -7,7 +7,7 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
-import { OVERLOADED } from '../../model/overload.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { plural } from '../../util/format.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
 import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';

@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
 import { Tinypool } from 'tinypool';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { isProgramProtocol } from '../../clusters/sim/program-environment.ts';
-import type { Upgradable } from '../../model/upgrade.ts';
+import type { Upgradable } from '../../model/plans/upgrade.ts';
 
 /** Size of V8's young generation. V8 uses a third of it at a time. */
 export const YOUNG_GENERATION_MB = 96;

@@ -6,7 +6,7 @@ import { generateSeed } from '../../app/options/parse-options.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
-import { exitCodeOfSuite } from '../../model/exit-code.ts';
+import { exitCodeOfSuite } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
 import { Host } from '../runner/host.ts';

@@ -1,6 +1,6 @@
 /** A project's scenarios, as hearsay.yaml describes them, and their results. */
 import type { RunOptions } from '../../library/types.ts';
-import type { Expectation } from '../../model/expectation.ts';
+import type { Expectation } from '../../model/results/expectation.ts';
 import type { Slo } from '../../slo/slo-file.ts';
 import type { SeriesSummary } from '../multi-run/series-summary.ts';
 

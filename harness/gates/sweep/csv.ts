@@ -1,7 +1,7 @@
 /** Formats a sweep as CSV, with a row per run: the setting's value, the seed, the verdict and all metrics. */
 
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
-import { isConfigCaveat } from '../../model/omitted-keys.ts';
+import { isConfigCaveat } from '../../model/systems/omitted-keys.ts';
 import { readValue } from '../../slo/run-values.ts';
 import type { SummarizedRun } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';

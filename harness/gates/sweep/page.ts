@@ -7,7 +7,7 @@ import { html, type Markup } from '../../../reports/html.ts';
 import { seriesColour } from '../../../reports/palette.ts';
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { specOfName } from '../../facts/metrics/format-metric.ts';
-import { worstExit } from '../../model/exit-code.ts';
+import { worstExit } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { listed, plural } from '../../util/format.ts';
 import { numberOrText, type ValueRuns } from './csv.ts';

@@ -1,9 +1,9 @@
 /** The state of each member. Its life lasts until it loses its state, and a boot is one process within a life. */
 import { addedBy } from '../../../nemesis/registry.ts';
 import { invariant } from '../../model/errors.ts';
-import { nonCoreMembers } from '../../model/liveness-core.ts';
 import type { ProcessEnd, Version } from '../../model/nemesis.ts';
 import type { PlannedMember, PlanWithoutOps } from '../../model/plan.ts';
+import { nonCoreMembers } from '../../model/plans/liveness-core.ts';
 
 export type LifecycleState = 'down' | 'starting' | 'up' | 'stopping';
 

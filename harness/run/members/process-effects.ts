@@ -3,8 +3,8 @@
  * added. Faults appear in the history in the order in which they are first counted.
  */
 import { isMaintenance, losesState, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
-import { Effects } from '../../model/effects.ts';
 import type { ProcessFault } from '../../model/nemesis.ts';
+import { Effects } from '../../model/recorded/effects.ts';
 import type { LifecycleContext } from './context.ts';
 import type { Member } from './member.ts';
 

@@ -2,7 +2,7 @@ import { inflateSync } from 'node:zlib';
 import { build, type Histogram, HistogramLogReader } from 'hdr-histogram-js';
 import { expect, it } from 'vitest';
 import { Distribution } from '../../facts/metrics/distribution.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { PooledMetrics } from '../../slo/pooled.ts';
 import { histogramLog } from './histogram-log.ts';
 

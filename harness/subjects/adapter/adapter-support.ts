@@ -9,9 +9,9 @@ import { DISSEMINATION_METRICS } from '../../facts/metrics/declarations/dissemin
 import { MEMBERSHIP_METRICS } from '../../facts/metrics/declarations/membership.ts';
 import { OUTAGES_METRICS } from '../../facts/metrics/declarations/outages.ts';
 import { VIEW_SIZE_METRICS } from '../../facts/metrics/declarations/view-size.ts';
-import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/broadcast-claims.ts';
-import type { FallbackClaim } from '../../model/channel-claims.ts';
-import type { SystemWith } from '../../model/system-capabilities.ts';
+import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
+import type { FallbackClaim } from '../../model/claims/channel-claims.ts';
+import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { listed } from '../../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 

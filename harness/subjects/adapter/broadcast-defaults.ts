@@ -1,6 +1,6 @@
 /** The defaults of a custom adapter that reports deliveries. */
-import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/broadcast-claims.ts';
-import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../../model/channel-claims.ts';
+import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
+import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../../model/claims/channel-claims.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 

@@ -1,6 +1,6 @@
 /** Finds out which optional methods an adapter's clients have, without a cluster. */
 import { settingsOf } from '../../../impl/protocol.ts';
-import type { SystemWith } from '../../model/system-capabilities.ts';
+import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 
 const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave'] as const;
 

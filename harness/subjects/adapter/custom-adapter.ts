@@ -1,11 +1,11 @@
 /** Validates the default export of a custom adapter module, and fills in defaults for missing optional fields. */
 
 import type { Claim, Conditions } from '../../../impl/protocol.ts';
-import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/channel-claims.ts';
+import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/claims/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
-import { PROTOCOL_PATTERN } from '../../model/plan-limits.ts';
+import { PROTOCOL_PATTERN } from '../../model/plans/plan-limits.ts';
 import type { Adapter, AnySystem } from '../../model/system.ts';
-import { isDataWorkload } from '../../model/system-data.ts';
+import { isDataWorkload } from '../../model/systems/system-data.ts';
 import { AdapterSupport } from './adapter-support.ts';
 import { withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';

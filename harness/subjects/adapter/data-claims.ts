@@ -1,10 +1,10 @@
 /** What hearsay expects of every store, unless its adapter opts out. */
 import type { Claim } from '../../../impl/protocol.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
-import { DEFAULT_CLAIM_SOURCE } from '../../model/channel-claims.ts';
+import { DEFAULT_CLAIM_SOURCE } from '../../model/claims/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
-import { dataModelOf, type SystemWith } from '../../model/system-capabilities.ts';
-import { isDataWorkload } from '../../model/system-data.ts';
+import { dataModelOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
+import { isDataWorkload } from '../../model/systems/system-data.ts';
 
 export const phantomClaimOf = (adapter: Partial<SystemWith<'data'>>): Claim<unknown> => ({
   property: 'phantom-values',

@@ -8,7 +8,7 @@ import type { CapacityRow } from '../../capacity/rows.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { ensureImage } from '../../clusters/docker/image/image.ts';
-import { OVERLOADED } from '../../model/overload.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { fixture, hearsay } from './adoption.testkit.ts';
 
 const SUBNET = '198.18.94';

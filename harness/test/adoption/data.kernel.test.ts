@@ -1,7 +1,7 @@
 /** Flaws in a store's data, seen through an adapter that declares nothing about it. */
 import { describe, expect, it } from 'vitest';
 import { netnsSkipReason } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 import { fixture, useNemesis } from './adoption.testkit.ts';
 

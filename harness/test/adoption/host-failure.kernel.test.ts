@@ -6,7 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { fixture, hearsay, useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

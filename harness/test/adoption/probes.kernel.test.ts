@@ -1,6 +1,6 @@
 import { describe, it } from 'vitest';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { useNemesis } from './adoption.testkit.ts';
 
 const nemesis = useNemesis();

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { metricSpec } from '../../facts/metrics/catalogue.ts';
-import { notDueReason, readMetric, splitStatistic } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
+import { notDueReason, readMetric, splitStatistic } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { flagsOf } from './calibration.testkit.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-convergence-'));

@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { lastLine } from '../../cli/wording.testkit.ts';
 import { formatMetric, formatReading } from '../../facts/metrics/format-metric.ts';
-import { type Metric, type Reading, readMetric } from '../../model/measurements.ts';
+import { type Metric, type Reading, readMetric } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'hearsay-display-'));

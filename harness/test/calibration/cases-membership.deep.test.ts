@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
-import { readMetric } from '../../model/measurements.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { planOf } from '../e2e/scenario.testkit.ts';
 import { flagsOf } from './calibration.testkit.ts';

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { callCliWithEnv } from '../../cli/call-cli.testkit.ts';
-import { readMetric } from '../../model/measurements.ts';
 import type { Plan } from '../../model/plan.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
 import { flagsOf, protocolFile } from './calibration.testkit.ts';
 

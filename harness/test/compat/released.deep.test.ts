@@ -13,7 +13,7 @@ import * as z from 'zod';
 import { flagAliasesOf } from '../../app/options/aliases.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { createVerdictSchema } from '../../model/verdict-schema.ts';
+import { createVerdictSchema } from '../../model/results/verdict-schema.ts';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 const releases = readdirSync(here, { withFileTypes: true }).filter((entry) => entry.isDirectory());

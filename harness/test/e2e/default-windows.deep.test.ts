@@ -6,12 +6,12 @@ import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { PLAN_CATALOG } from '../../app/registry.testkit.ts';
 import { chooseSubject } from '../../app/subjects/choose-subject.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
-import { executedPlan } from '../../model/executed-plan.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import { type Plan, planText } from '../../model/plan.ts';
+import { executedPlan } from '../../model/plans/executed-plan.ts';
+import { excusedViolations } from '../../model/results/verdict-display.ts';
 import { parseDuration } from '../../model/units.ts';
 import { combineVerdicts } from '../../model/verdict.ts';
-import { excusedViolations } from '../../model/verdict-display.ts';
 import { parsePlan } from '../../plan/read-plan.ts';
 import { mutantProtocol } from './mutant-protocol.testkit.ts';
 import {

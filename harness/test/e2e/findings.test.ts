@@ -14,8 +14,8 @@ import { outcomeOf, seriesMarkdown, summarizeSeries } from '../../gates/multi-ru
 import { suiteMarkdown } from '../../gates/suite/output/suite-files.ts';
 import { suitePage } from '../../gates/suite/output/suite-page.ts';
 import { summarizeSuite, WARNING_LEGEND } from '../../gates/suite/output/suite-summary.ts';
-import { explainingViolation } from '../../model/harm.ts';
-import type { Bounds } from '../../model/measurements.ts';
+import { explainingViolation } from '../../model/results/harm.ts';
+import type { Bounds } from '../../model/results/measurements.ts';
 import type { PropertyResult, RunVerdict, SloResult } from '../../model/verdict.ts';
 import { sloKey } from '../../slo/run-totals.ts';
 import { SUMMARY_FORMAT, SUMMARY_VERSION, type Summary, summarize } from '../../slo/summary.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkers } from '../../../workloads/registry.ts';
-import { describeViolation } from '../../model/verdict-display.ts';
+import { describeViolation } from '../../model/results/verdict-display.ts';
 
 test('every property has its own description of a violation', () => {
   const names = checkers.flatMap(({ properties }) => properties.map(({ name }) => name));

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { parse } from 'yaml';
 import { writeFiles } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import { OVERLOADED } from '../../model/overload.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { Account } from './account.testkit.ts';
 import { addNodeImages, ENGINES, type Engine, leftoversOn } from './engines.testkit.ts';
 import type { Row } from './rows.testkit.ts';

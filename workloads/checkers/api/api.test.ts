@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { API_WORKLOAD, CALL_API } from '../../../harness/model/api.ts';
+import { API_WORKLOAD, CALL_API } from '../../../harness/model/systems/api.ts';
 import type { ApiObservation } from '../../../impl/api-observation.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import { loss, outcomeOf, pause, Scenario } from '../scenario.testkit.ts';
+import { loss, outcomeOf, pause, Scenario } from '../common/scenario.testkit.ts';
 import { createApiChecker, watchApi } from './api.ts';
 import { Health, processEndOf } from './health.ts';
 

@@ -1,8 +1,8 @@
 /** What one of the API's checkers has counted. */
 import type { ApiLine } from '../../../harness/facts/api-log.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
+import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-import type { Form } from '../../../harness/model/violation-forms.ts';
 import { formatTimestamp, names } from '../../../harness/util/format.ts';
 
 export class ApiFindings {

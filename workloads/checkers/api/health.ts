@@ -4,7 +4,7 @@ import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/
 import { endOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
 import type { ViewHistory } from '../../../harness/facts/views.ts';
-import { type Impairment, impairments, timingMarginMs } from '../fault-free-intervals.ts';
+import { type Impairment, impairments, timingMarginMs } from '../common/fault-free-intervals.ts';
 
 /** What is in flight after a change has arrived by then. */
 const SETTLE_NS = 2e9;

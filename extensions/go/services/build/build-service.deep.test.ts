@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { programPath } from '../../../../harness/host/program-path.ts';
-import type { GoSource } from '../../../../harness/model/go-source.ts';
+import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
 import { cacheDirectory, trimCache } from '../../../sandbox/build-cache.ts';
 import { buildService, inBuildDirectory } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting, stateOf } from './go-modules.testkit.ts';

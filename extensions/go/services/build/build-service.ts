@@ -5,8 +5,8 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join, resolve } from 'node:path';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import { removeFile } from '../../../../harness/host/directories.ts';
-import { type CodeCoverage, coverageOfBlocks } from '../../../../harness/model/code-coverage.ts';
-import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
+import { type CodeCoverage, coverageOfBlocks } from '../../../../harness/model/systems/code-coverage.ts';
+import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
 import { cacheDirectory, markUsed, trimCache } from '../../../sandbox/build-cache.ts';
 import { readBuilt, runGo } from '../../../sandbox/go-command.ts';
 import { loadProgram } from '../../../sandbox/load-program.ts';

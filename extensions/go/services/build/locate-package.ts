@@ -3,7 +3,7 @@ import { existsSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { withScratch } from '../../../../harness/host/scratch.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
-import { isPublished } from '../../../../harness/model/go-source.ts';
+import { isPublished } from '../../../../harness/model/systems/go-source.ts';
 import { markUsed } from '../../../sandbox/build-cache.ts';
 import { type GoResult, runGo } from '../../../sandbox/go-command.ts';
 import { copyModule, copyPath, type ModuleVersion } from './module-copies.ts';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'n
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import { portablePath } from '../../../../harness/app/execution/self-command.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
-import { type GoSource, isPublished } from '../../../../harness/model/go-source.ts';
+import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
 import { locatePackage } from './locate-package.ts';
 
 const VERSION = /^@?v?(\d+\.\d+\.\d[\w.+-]*)$/;

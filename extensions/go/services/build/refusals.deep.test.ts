@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { UserError } from '../../../../harness/model/errors.ts';
-import type { GoSource } from '../../../../harness/model/go-source.ts';
+import type { GoSource } from '../../../../harness/model/systems/go-source.ts';
 import { INSTALL_GO } from '../../../sandbox/go-command.ts';
 import { buildService } from './build-service.ts';
 import { type Files, GoSandbox, goMod, hasGo, library, mainPrinting } from './go-modules.testkit.ts';

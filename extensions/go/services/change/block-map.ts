@@ -1,5 +1,5 @@
 /** Relates the lines of a Go program to its coverage blocks, which are numbered through all its files, and the blocks to each other. */
-import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
+import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { type CodeLine, type Declaration, isIdentifier, type Token } from './go-syntax.ts';
 

@@ -1,6 +1,6 @@
 /** What differs between two builds of a Go program, in terms of the new one's coverage blocks. */
 import { diffArrays } from 'diff';
-import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
+import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
 import { addTo, entryOf } from '../../../../impl/primitives/entries.ts';
 import type { ProgramInputs, SourceFile } from '../build/program-inputs.ts';
 import { BlockMap } from './block-map.ts';

@@ -1,10 +1,10 @@
 /** Tests the declaration only: dskit is too large to build in CI. */
 import { expect, it } from 'vitest';
 import { MEMBERS, TestHistory } from '../../../../harness/facts/history.testkit.ts';
-import { conditionsOf } from '../../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
 import { type FaultFlags, planOf } from '../../../../harness/test/e2e/scenario.testkit.ts';
 import { type Claim, settingsOf } from '../../../../impl/protocol.ts';
-import { createConvergenceChecker } from '../../../../workloads/checkers/convergence.ts';
+import { createConvergenceChecker } from '../../../../workloads/checkers/convergence/convergence.ts';
 import { dskitBounds, dskitClaims } from './claims.ts';
 import { type DskitSettings, dskitFlags, dskitSettings } from './settings.ts';
 

@@ -1,6 +1,6 @@
 /** When dskit's members lose contact. memberlist stops contacting those that it has declared dead, so only a rejoin merges a split cluster. */
 
-import { MAX_TOLERATED_LOSS } from '../../../../harness/model/conditions.ts';
+import { MAX_TOLERATED_LOSS } from '../../../../harness/model/claims/conditions.ts';
 import { combinedLossRate, maySilenceFor } from '../../../../impl/primitives/effects.ts';
 import type { Conditions, Exemption, PlannedEffect, RunEvidence } from '../../../../impl/protocol.ts';
 import type { DskitSettings } from './settings.ts';

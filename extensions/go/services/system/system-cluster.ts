@@ -14,15 +14,15 @@ import type {
   StartOptions,
   Termination,
 } from '../../../../harness/model/cluster.ts';
-import type { EffectCounts } from '../../../../harness/model/effects.ts';
-import { describeExitReason } from '../../../../harness/model/exit-reason.ts';
 import type { TrafficLine } from '../../../../harness/model/history.ts';
-import type { Inspection } from '../../../../harness/model/idle.ts';
-import type { Discovery } from '../../../../harness/model/seeds.ts';
-import { hasStoredKeys, plannedStoredKeys } from '../../../../harness/model/stored-keys.ts';
+import type { Inspection } from '../../../../harness/model/plans/idle.ts';
+import type { Discovery } from '../../../../harness/model/plans/seeds.ts';
+import { hasStoredKeys, plannedStoredKeys } from '../../../../harness/model/plans/stored-keys.ts';
+import { firstVersionOf } from '../../../../harness/model/plans/upgrade.ts';
+import type { EffectCounts } from '../../../../harness/model/recorded/effects.ts';
+import { describeExitReason } from '../../../../harness/model/recorded/exit-reason.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
-import { type SystemWith, startupOf } from '../../../../harness/model/system-capabilities.ts';
-import { firstVersionOf } from '../../../../harness/model/upgrade.ts';
+import { type SystemWith, startupOf } from '../../../../harness/model/systems/system-capabilities.ts';
 import type { Data, Probe } from '../../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../../nemesis/discovery.ts';
 import { addedBy, type PlannedFault } from '../../../../nemesis/registry.ts';

@@ -9,7 +9,7 @@ import type {
 import { invariant } from '../../../../harness/model/errors.ts';
 import type { Version } from '../../../../harness/model/nemesis.ts';
 import type { MemberCommand } from '../../../../harness/model/system.ts';
-import { gracefulStopOf, type SystemWith, startupOf } from '../../../../harness/model/system-capabilities.ts';
+import { gracefulStopOf, type SystemWith, startupOf } from '../../../../harness/model/systems/system-capabilities.ts';
 import type { AnyDeclaration, AnyProtocol, Context, ProtocolEvent } from '../../../../impl/protocol.ts';
 import { drive } from '../../../maelstrom/drive.ts';
 import type { StartProgram } from '../../../sandbox/program.ts';

@@ -1,7 +1,7 @@
 /** The verdict panel. Anomalies that no guarantee covers are listed first, so that they cannot hide behind "valid". */
 
+import { unclaimedAnomalies, whyPartlyChecked } from '../../../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../../../harness/model/verdict.ts';
-import { unclaimedAnomalies, whyPartlyChecked } from '../../../../harness/model/verdict-display.ts';
 import { sentence } from '../../../../harness/util/format.ts';
 import { runDisplay } from '../../../../reports/summary/guarantees.ts';
 import { reasonOf } from '../../../../reports/summary/properties.ts';

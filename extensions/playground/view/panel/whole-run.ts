@@ -1,6 +1,6 @@
 /** Panels about the whole run: its faults and its metrics. */
 import { describeReading, specOfName } from '../../../../harness/facts/metrics/format-metric.ts';
-import { readMetric, splitStatistic } from '../../../../harness/model/measurements.ts';
+import { readMetric, splitStatistic } from '../../../../harness/model/results/measurements.ts';
 import { capitalize, formatDuration, formatNumber } from '../../../../harness/util/format.ts';
 import { at } from '../../../../reports/circle/at.ts';
 import { faultTitle, runSuffix, seconds } from '../fault-labels.ts';

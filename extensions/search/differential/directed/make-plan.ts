@@ -1,6 +1,7 @@
 /** Makes the plan that a recipe describes. Each has a seed of its own, so that its result is independent of those before. */
-import type { Api } from '../../../../harness/model/api.ts';
+
 import type { Plan } from '../../../../harness/model/plan.ts';
+import type { Api } from '../../../../harness/model/systems/api.ts';
 import { checkPlan, type PlanCatalog } from '../../../../harness/plan/check-plan.ts';
 import { sampledKindOf } from '../../../../harness/slo/fault-kinds.ts';
 import { split } from '../../../../harness/util/rng.ts';

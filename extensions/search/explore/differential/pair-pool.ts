@@ -2,9 +2,9 @@
 
 import { startThreads } from '../../../../harness/gates/runner/threads.ts';
 import { programPath } from '../../../../harness/host/program-path.ts';
-import type { Api } from '../../../../harness/model/api.ts';
-import type { CoveredFile } from '../../../../harness/model/code-coverage.ts';
 import { rethrowFromWorker } from '../../../../harness/model/errors.ts';
+import type { Api } from '../../../../harness/model/systems/api.ts';
+import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 import type { PairTask } from '../../differential/pair.ts';
 import type { TalliedPair } from '../../differential/run-pair.ts';

@@ -2,9 +2,9 @@
 
 import { preloadSubjects } from '../../../../harness/app/protocol-registry.ts';
 import { EXTENSIONS } from '../../../../harness/builtins.ts';
-import { type Api, commonApi } from '../../../../harness/model/api.ts';
 import { rethrowToParent, UserError } from '../../../../harness/model/errors.ts';
 import { installExtensions } from '../../../../harness/model/extension-point.ts';
+import { type Api, commonApi } from '../../../../harness/model/systems/api.ts';
 import { sendConsoleToStderr } from '../../../../harness/subjects/protocols/console-to-stderr.ts';
 import { latestBuild } from '../../../go/services/build/build-service.ts';
 import { withUnbuiltFiles } from '../../../go/services/build/program-inputs.ts';

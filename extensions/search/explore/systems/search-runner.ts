@@ -9,8 +9,8 @@ import { runIntoDirectory } from '../../../../harness/app/execution/run-once.ts'
 import type { SystemSubject } from '../../../../harness/app/subjects/subject.ts';
 import { ReusableCluster } from '../../../../harness/clusters/netns/reusable-cluster.ts';
 import { isStartFailure } from '../../../../harness/model/errors.ts';
-import type { ScopedExpectation } from '../../../../harness/model/expectation.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
+import type { ScopedExpectation } from '../../../../harness/model/results/expectation.ts';
 import { withExpectedFailures } from '../../../../harness/slo/expected-failures.ts';
 import { kindOf, type PlannedFault } from '../../../../nemesis/registry.ts';
 import { outcomeOf, type SystemRun, violatedIn } from '../../systems/outcome.ts';

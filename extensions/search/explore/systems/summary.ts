@@ -10,9 +10,9 @@ import {
   timeLeft,
   wrapped,
 } from '../../../../harness/app/text/terminal-text.ts';
-import { missingEvidence } from '../../../../harness/model/evidence.ts';
-import { exitCodeFor } from '../../../../harness/model/exit-code.ts';
-import { noViolationText } from '../../../../harness/model/expectation.ts';
+import { missingEvidence } from '../../../../harness/model/results/evidence.ts';
+import { exitCodeFor } from '../../../../harness/model/results/exit-code.ts';
+import { noViolationText } from '../../../../harness/model/results/expectation.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
 import { formatDuration, plural } from '../../../../harness/util/format.ts';
 import { operator } from '../../../../nemesis/operator.ts';

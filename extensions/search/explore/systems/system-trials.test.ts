@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { supportedBy } from '../../../../harness/app/support/sampled-faults.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
-import { startsNewVersion } from '../../../../harness/model/upgrade.ts';
+import { startsNewVersion } from '../../../../harness/model/plans/upgrade.ts';
 import { checkPlan } from '../../../../harness/plan/check-plan.ts';
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import { resolveSystem } from '../../../systems/subject/real-system.ts';

@@ -1,6 +1,6 @@
 /** Plans for the claims of a membership protocol that other plans rarely test. */
 
-import { conditionsOf, MAX_TOLERATED_LOSS } from '../../../../harness/model/conditions.ts';
+import { conditionsOf, MAX_TOLERATED_LOSS } from '../../../../harness/model/claims/conditions.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../../harness/plan/plan-request.ts';

@@ -3,11 +3,11 @@
  * were correct, but the crash is never detected or no failover happens.
  */
 
-import { conditionsOf } from '../../../../harness/model/conditions.ts';
-import { isSystem, rolesOf } from '../../../../harness/model/declarations.ts';
+import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
+import { isSystem, rolesOf } from '../../../../harness/model/claims/declarations.ts';
 import { targetsOf } from '../../../../harness/model/fault.ts';
-import { startsForeignMember } from '../../../../harness/model/foreign-members.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
+import { startsForeignMember } from '../../../../harness/model/plans/foreign-members.ts';
 import type { PlanCatalog } from '../../../../harness/plan/check-plan.ts';
 import { deadlineOf, makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { PlanRequest } from '../../../../harness/plan/plan-request.ts';

@@ -2,7 +2,7 @@
 
 import { targetsOf } from '../../../../harness/model/fault.ts';
 import type { Nemesis, TimeWindow } from '../../../../harness/model/nemesis.ts';
-import { subjectSupport } from '../../../../harness/model/subject-support.ts';
+import { subjectSupport } from '../../../../harness/model/support/subject-support.ts';
 import { MAX_STALL_MS, preempt, preemptionOf } from '../../../../nemesis/preempt.ts';
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import { isService } from '../finish-plan.ts';

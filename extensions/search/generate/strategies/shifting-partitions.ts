@@ -3,10 +3,10 @@
  * different voters, and several ballots stay incomplete. In other plans a ballot finishes before the next fault begins.
  */
 
-import { isSystem } from '../../../../harness/model/declarations.ts';
+import { isSystem } from '../../../../harness/model/claims/declarations.ts';
 import type { LinkBlock } from '../../../../harness/model/fault.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
-import { PLAN_LIMITS } from '../../../../harness/model/plan-limits.ts';
+import { PLAN_LIMITS } from '../../../../harness/model/plans/plan-limits.ts';
 import type { PlanCatalog } from '../../../../harness/plan/check-plan.ts';
 import { makePlan, withDeadline } from '../../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../../harness/plan/plan-request.ts';

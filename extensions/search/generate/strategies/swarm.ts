@@ -1,8 +1,8 @@
 /** Swarm testing: a random subset of the nemeses, with random windows, load and settings, and at times a restart storm or liveness mode. */
 
-import { hasAddresses } from '../../../../harness/model/declarations.ts';
+import { hasAddresses } from '../../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
-import { subjectSupport } from '../../../../harness/model/subject-support.ts';
+import { subjectSupport } from '../../../../harness/model/support/subject-support.ts';
 import { withExtendedSteps } from '../../../../harness/plan/check-windows.ts';
 import { deploymentTimeMs } from '../../../../harness/plan/deployment-time.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';

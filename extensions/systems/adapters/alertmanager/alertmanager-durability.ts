@@ -1,6 +1,6 @@
 /** The changes of silences that Alertmanager may lose by design (silence/silence.go, cluster/cluster.go). */
 
-import { SEEDS } from '../../../../harness/model/conditions.ts';
+import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import { formatDuration } from '../../../../harness/util/format.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { combinedDelayMs } from '../../../../impl/primitives/effects.ts';

@@ -3,8 +3,8 @@
  * workload maps each key to a silence: a write creates or updates it, a delete expires it.
  */
 
-import { MAX_RETENTION_MS } from '../../../../harness/model/channel-claims.ts';
-import { SEEDS } from '../../../../harness/model/conditions.ts';
+import { MAX_RETENTION_MS } from '../../../../harness/model/claims/channel-claims.ts';
+import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import type { Member, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
 import { formatDuration } from '../../../../harness/util/format.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { SEEDS } from '../../../../harness/model/conditions.ts';
+import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import type {
   ListedEntry,
   Member,

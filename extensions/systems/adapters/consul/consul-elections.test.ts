@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../../nemesis/registry.ts';
-import { createFinalValuesChecker } from '../../../../workloads/checkers/final-values.ts';
-import { createLinearizabilityChecker } from '../../../../workloads/checkers/linearizability.ts';
+import { createFinalValuesChecker } from '../../../../workloads/checkers/data/final-values.ts';
+import { createLinearizabilityChecker } from '../../../../workloads/checkers/data/linearizability.ts';
 import { isolate, kill, ScriptedRun } from '../shared/scripted-run.testkit.ts';
 import { consul } from './consul.ts';
 

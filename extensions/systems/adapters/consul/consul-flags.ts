@@ -7,7 +7,7 @@ import {
   type ServerFiles,
   type ServerStart,
   strayArguments,
-} from '../../../../harness/model/command-line.ts';
+} from '../../../../harness/model/systems/command-line.ts';
 import { entryPointInputs, type FlagTable, jsonFileOf, parseGoFlags, readPaths } from '../shared/agent-flags.ts';
 
 const FLAGS: FlagTable = {

@@ -1,6 +1,6 @@
 /** Pekko Cluster's guarantees, their time bounds, and the settings that both depend on. */
 
-import { concurrentAbsences, SEEDS } from '../../../../harness/model/conditions.ts';
+import { concurrentAbsences, SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import { akkaSettings, longestSilenceMs } from '../../../../impl/akka/settings.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import {

@@ -1,6 +1,7 @@
 /** Reads the settings of a running Redis member. Where CONFIG is disabled or forbidden, INFO and CLUSTER NODES still show some. */
+
+import { directiveName } from '../../../../harness/model/claims/unread-settings.ts';
 import type { Directive } from '../../../../harness/model/system.ts';
-import { directiveName } from '../../../../harness/model/unread-settings.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { isSelf, type RedisClient } from './redis-client.ts';
 

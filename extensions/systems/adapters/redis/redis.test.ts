@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { claim, TestHistory } from '../../../../harness/facts/history.testkit.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';
-import { createFailoverChecker } from '../../../../workloads/checkers/failover.ts';
+import { createFailoverChecker } from '../../../../workloads/checkers/availability/failover.ts';
 import { effect } from '../shared/scripted-run.testkit.ts';
 import { redis } from './redis.ts';
 import { masterCount, redisBounds } from './redis-claims.ts';

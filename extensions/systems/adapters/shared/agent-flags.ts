@@ -7,7 +7,7 @@ import {
   type ServerFiles,
   type ServerStart,
   strayArguments,
-} from '../../../../harness/model/command-line.ts';
+} from '../../../../harness/model/systems/command-line.ts';
 import { exactNumber, stringifyExact } from '../../../../harness/util/exact-json.ts';
 
 type Kind = 'text' | 'number' | 'boolean' | 'list' | 'map';

@@ -3,7 +3,7 @@
 import type { System } from '../../../../harness/model/system.ts';
 import type { Data } from '../../../../impl/protocol.ts';
 
-export { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../../../../harness/model/omitted-keys.ts';
+export { NO_EFFECT, REPLACED, SET_BY_HEARSAY } from '../../../../harness/model/systems/omitted-keys.ts';
 
 /** A reason for excluding a key of the file that raises a caveat. */
 export const SECRET = 'ignored as secrets';

@@ -1,9 +1,9 @@
 /** How the claims and commands of real systems treat graceful stops and added members. */
 import { describe, expect, it } from 'vitest';
-import { addedMembers } from '../../../../harness/model/added-members.ts';
-import { conditionsOf } from '../../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
 import type { RequestedNemesis } from '../../../../harness/model/nemesis.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
+import { addedMembers } from '../../../../harness/model/plans/added-members.ts';
 import type { AnySystem, Member } from '../../../../harness/model/system.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import { settingsOf } from '../../../../impl/protocol.ts';

@@ -2,7 +2,7 @@
 
 import type { CheckContext, CreateChecker } from '../../../../harness/facts/checker.ts';
 import { TestHistory } from '../../../../harness/facts/history.testkit.ts';
-import { conditionsOf } from '../../../../harness/model/conditions.ts';
+import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../../harness/model/fault.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
 import {
@@ -13,7 +13,7 @@ import {
   settingsOf,
 } from '../../../../impl/protocol.ts';
 import { type PlannedFault, processEndOf } from '../../../../nemesis/registry.ts';
-import { claimOf } from '../../../../workloads/checkers/claims.ts';
+import { claimOf } from '../../../../workloads/checkers/common/claims.ts';
 
 export const effect = (fields: Partial<PlannedEffect>): PlannedEffect => ({
   fault: 'f',

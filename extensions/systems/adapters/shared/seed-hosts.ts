@@ -1,6 +1,6 @@
 /** The seeds in the forms that the built-in adapters need. */
 
-import { MAX_TOLERATED_LOSS, SEEDS } from '../../../../harness/model/conditions.ts';
+import { MAX_TOLERATED_LOSS, SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import type { Member } from '../../../../harness/model/system.ts';
 import type { Conditions, Exemption } from '../../../../impl/protocol.ts';
 

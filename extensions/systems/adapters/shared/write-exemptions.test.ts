@@ -1,7 +1,7 @@
 /** A real system may lose only the writes that an event of the run put at risk. */
 
 import { describe, expect, it } from 'vitest';
-import { createFinalValuesChecker } from '../../../../workloads/checkers/final-values.ts';
+import { createFinalValuesChecker } from '../../../../workloads/checkers/data/final-values.ts';
 import { alertmanager } from '../alertmanager/alertmanager.ts';
 import { cassandra } from '../cassandra/cassandra.ts';
 import { pekko } from '../pekko/pekko.ts';

@@ -1,6 +1,6 @@
 /** Reads the containers of a Compose file, and of YAML with similar keys, such as an Ansible task or a part of a manifest. */
 import { posix } from 'node:path';
-import { NOT_FOUND, type ServerFiles } from '../../../../harness/model/command-line.ts';
+import { NOT_FOUND, type ServerFiles } from '../../../../harness/model/systems/command-line.ts';
 import { mountVolume } from './docker.ts';
 import { expandReferences } from './kubernetes.ts';
 import { type Container, HOOK, loadEnvironment, newState, noteLimit, noteStopSignal } from './process-state.ts';

@@ -1,5 +1,5 @@
 /** Reads the container of `docker run`. */
-import { isUnresolved, type ServerFiles, strayArguments } from '../../../../harness/model/command-line.ts';
+import { isUnresolved, type ServerFiles, strayArguments } from '../../../../harness/model/systems/command-line.ts';
 import {
   type Container,
   filesOf,

@@ -1,5 +1,5 @@
 /** Reads the container of a Dockerfile, by the rules of BuildKit's parser. */
-import type { ServerFiles } from '../../../../harness/model/command-line.ts';
+import type { ServerFiles } from '../../../../harness/model/systems/command-line.ts';
 import { followFileCommand } from './file-commands.ts';
 import { type Container, forkState, newState, noteStopSignal, pathIn } from './process-state.ts';
 import { filesOfImage, NO_FILES, withCopy } from './server-files.ts';

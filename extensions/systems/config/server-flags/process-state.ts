@@ -1,7 +1,7 @@
 /** What is known about a process on the way to the server's start. */
 import { posix } from 'node:path';
 import type { Node } from 'unbash';
-import { NOT_FOUND, type ServerFiles } from '../../../../harness/model/command-line.ts';
+import { NOT_FOUND, type ServerFiles } from '../../../../harness/model/systems/command-line.ts';
 import { type EnvironmentDialect, parseEnvironmentFile, type Variables } from './variables.ts';
 
 export type Words = readonly string[];

@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
 import { readText } from '../../../../harness/app/execution/files.ts';
-import type { ServerFiles } from '../../../../harness/model/command-line.ts';
+import type { ServerFiles } from '../../../../harness/model/systems/command-line.ts';
 
 export const MAX_FILE_BYTES = 1_000_000;
 

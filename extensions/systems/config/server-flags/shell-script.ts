@@ -1,6 +1,6 @@
 /** Follows a shell script without running it: its variables, the files that it writes, and the conditions that it decides by itself. */
 import { type Command, type Node, parse } from 'unbash';
-import { isUnresolved, unresolved } from '../../../../harness/model/command-line.ts';
+import { isUnresolved, unresolved } from '../../../../harness/model/systems/command-line.ts';
 import { followFileCommand, followOutput } from './file-commands.ts';
 import { filesOf, forkState, type ProcessState, pathIn, type Words } from './process-state.ts';
 import { arrayOf, expandFields, expandValue, isArray, setArguments, type Variables } from './variables.ts';

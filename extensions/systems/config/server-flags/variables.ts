@@ -1,5 +1,5 @@
 /** Expands variables as the shell and Compose do. What is unknown or secret becomes a placeholder. */
-import { isUnresolved, unresolved } from '../../../../harness/model/command-line.ts';
+import { isUnresolved, unresolved } from '../../../../harness/model/systems/command-line.ts';
 import { isSecretName } from '../../adapters/shared/config-rules.ts';
 
 export type Variables = Map<string, string>;

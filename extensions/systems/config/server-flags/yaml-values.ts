@@ -1,6 +1,6 @@
 /** Reads YAML whose shape is not known in advance. */
 import { type Document, parseDocument, visit } from 'yaml';
-import { unresolved } from '../../../../harness/model/command-line.ts';
+import { unresolved } from '../../../../harness/model/systems/command-line.ts';
 import { splitWords } from './variables.ts';
 
 /** Charts repeat labels, and kubectl accepts that. The parser's warnings are hidden, because they can quote a password. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, it } from 'vitest';
 import { whySystemCannotRun } from '../../../../harness/clusters/netns/requirements.testkit.ts';
 import { metricSpec } from '../../../../harness/facts/metrics/catalogue.ts';
-import { type Reading, readMetric } from '../../../../harness/model/measurements.ts';
+import { type Reading, readMetric } from '../../../../harness/model/results/measurements.ts';
 import { metricOf } from '../../../../harness/test/calibration/calibration.testkit.ts';
 import {
   PROTOCOL_ONLY,

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { Revision } from '../../../model/build.ts';
+import type { Revision } from '../../../model/recorded/build.ts';
 import { isDirectory } from '../../execution/files.ts';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions/git.ts';
 import { treesAround } from '../../revisions/trees.ts';

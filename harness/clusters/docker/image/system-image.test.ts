@@ -7,7 +7,7 @@ import { settingsOf } from '../../../../impl/protocol.ts';
 import { serf } from '../../../app/subjects/builtin-systems.testkit.ts';
 import { rejectionOf } from '../../../cli/wording.testkit.ts';
 import type { Plan } from '../../../model/plan.ts';
-import { installationOf } from '../../../model/system-capabilities.ts';
+import { installationOf } from '../../../model/systems/system-capabilities.ts';
 import { ensureSystemImage } from './system-image.ts';
 
 test.skipIf(process.platform !== 'linux')(

@@ -4,8 +4,8 @@ import { relative, resolve } from 'node:path';
 import { shellQuote } from '../../../app/execution/self-command.ts';
 import { copyPart, filesWrittenSince, installedFiles, markOutdated } from '../../../app/revisions/keep-build.ts';
 import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
-import { isIdentified } from '../../../model/build.ts';
 import { UserError } from '../../../model/errors.ts';
+import { isIdentified } from '../../../model/recorded/build.ts';
 import type { Scenario } from '../suite.ts';
 import { type LocatedSide, locateSide } from './locate-side.ts';
 

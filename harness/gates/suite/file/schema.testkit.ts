@@ -7,7 +7,7 @@ import { CLUSTERS } from '../../../app/cluster-registry.ts';
 import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases.ts';
 import { createProgram } from '../../../cli/program.testkit.ts';
 import { UserError } from '../../../model/errors.ts';
-import { VIOLATION_FORMS } from '../../../model/violation-forms.ts';
+import { VIOLATION_FORMS } from '../../../model/results/violation-forms.ts';
 import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
 import {
   EXTENSION_KEY,

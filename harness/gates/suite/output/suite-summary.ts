@@ -7,8 +7,8 @@ import { type Detail, fitResult, inBrackets, withWarning, wordOf } from '../../.
 import { sloDetail } from '../../../../reports/summary/slos.ts';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
-import { expectedPhrase } from '../../../model/expectation.ts';
-import { configPhrase } from '../../../model/omitted-keys.ts';
+import { expectedPhrase } from '../../../model/results/expectation.ts';
+import { configPhrase } from '../../../model/systems/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';

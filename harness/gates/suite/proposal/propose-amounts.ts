@@ -1,6 +1,6 @@
 /** Derives thresholds for the counts of failures. */
 import { AMOUNT_SPECS } from '../../../facts/metrics/declarations/amounts.ts';
-import type { Measurements } from '../../../model/measurements.ts';
+import type { Measurements } from '../../../model/results/measurements.ts';
 import { median } from '../../../slo/rank-tests.ts';
 import { formatNumber, plural } from '../../../util/format.ts';
 import type { OmittedSlo, ProposedSlo } from './propose-slos.ts';

@@ -1,7 +1,7 @@
 /** Derives thresholds from measured runs, such that the same build meets them and one that is three times slower does not. */
 import { formatMetric, formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
-import { type Measurements, type Reading, readMetric } from '../../../model/measurements.ts';
 import type { Plan } from '../../../model/plan.ts';
+import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
 import { median } from '../../../slo/rank-tests.ts';
 import { plural } from '../../../util/format.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';

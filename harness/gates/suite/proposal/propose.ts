@@ -1,7 +1,8 @@
 /** What the measured runs of a scenario suggest for its entry in hearsay.yaml. Pure. */
-import { type Expectation, expectationLabel } from '../../../model/expectation.ts';
-import { causesFirst, evidenceOf } from '../../../model/harm.ts';
+
 import type { Plan } from '../../../model/plan.ts';
+import { type Expectation, expectationLabel } from '../../../model/results/expectation.ts';
+import { causesFirst, evidenceOf } from '../../../model/results/harm.ts';
 import { hasViolation, type RunVerdict } from '../../../model/verdict.ts';
 import { prepareSlos } from '../../../slo/evaluate.ts';
 import { verdictExpecting, violationsOf } from '../../../slo/expectations.ts';

@@ -1,0 +1,50 @@
+/** The fault-free latency that the plan adds to a link (`network.links`). Used for time bounds, and as the baseline for measured delays. */
+
+import type { BaseLink, Plan } from '../plan.ts';
+
+export interface BaseDelay {
+  /** One-way. */
+  readonly meanMs: number;
+  readonly maxMs: number;
+}
+
+/** Returns a function that finds the indexes of the blocks (sets of senders and receivers) that contain a directed link. */
+export function blocksByLink(blocks: readonly BaseLink[]): (from: string, to: string) => readonly number[] {
+  const sides = blocks.map(({ from, to }, index) => ({ index, from: new Set(from), to: new Set(to) }));
+  return (from, to) =>
+    from === to ? [] : sides.flatMap((side) => (side.from.has(from) && side.to.has(to) ? [side.index] : []));
+}
+
+export function baseDelayOf(plan: Pick<Plan, 'network'>, from: string, to: string): BaseDelay {
+  const blocks = plan.network.links ?? [];
+  return sumOf(blocks, blocksByLink(blocks)(from, to));
+}
+
+function sumOf(blocks: readonly BaseLink[], indexes: readonly number[]): BaseDelay {
+  let meanMs = 0;
+  let maxMs = 0;
+  for (const index of indexes) {
+    const { latencyMs = 0, jitterMs = 0 } = blocks[index] ?? {};
+    meanMs += latencyMs + jitterMs / 2;
+    maxMs += latencyMs + jitterMs;
+  }
+  return { meanMs, maxMs };
+}
+
+/** Returns the highest fault-free latency that the plan adds to any link, in ms. */
+export function maxBaseLatencyMs({ network, members }: Pick<Plan, 'network' | 'members'>): number {
+  const blocks = network.links ?? [];
+  const blocksOf = blocksByLink(blocks);
+  // Members in the same blocks have identical links, so two of each such group are enough.
+  const groups = new Map<string, string[]>();
+  const sides = blocks.flatMap(({ from, to }) => [new Set(from), new Set(to)]);
+  for (const { name } of members) {
+    const key = sides.map((side) => (side.has(name) ? '1' : '0')).join('');
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [name]);
+    else if (group.length === 1) group.push(name);
+  }
+  const names = [...groups.values()].flat();
+  const delays = names.flatMap((from) => names.map((to) => sumOf(blocks, blocksOf(from, to)).maxMs));
+  return Math.max(0, ...delays);
+}

@@ -1,0 +1,64 @@
+/** The two sides of an upgrade: what members run as the `old` and as the `new` version. */
+import { type AnyDeclaration, type Data, settingsOf } from '../../../impl/protocol.ts';
+import { type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { targetsOf } from '../fault.ts';
+import type { Version } from '../nemesis.ts';
+import type { Plan, PlannedChannel } from '../plan.ts';
+
+/** Returns the version that a fault gives its targets, or undefined if they keep theirs. */
+export function versionSetBy(fault: PlannedFault): Version | undefined {
+  const effect = processOf(fault);
+  return effect?.action === 'pause' ? undefined : effect?.version;
+}
+
+export const startsNewVersion = ({ faults, members }: Pick<Plan, 'faults' | 'members'>): boolean =>
+  members.some(({ version }) => version === 'new') || faults.some((fault) => versionSetBy(fault) === 'new');
+
+/** Returns the version of a member's first process. */
+export function firstVersionOf({ faults, members }: Pick<Plan, 'faults' | 'members'>, member: string): Version {
+  const addition = faults.find((fault) => processOf(fault)?.action === 'add' && targetsOf(fault).includes(member));
+  return (addition && versionSetBy(addition)) ?? members.find(({ name }) => name === member)?.version ?? 'old';
+}
+
+/** Returns the channel as members of this version run it. */
+export function channelAt({ upgrade, ...channel }: PlannedChannel, version: Version): PlannedChannel {
+  if (version === 'old' || upgrade === undefined) return channel;
+  const config = upgrade.config ?? channel.config;
+  return { ...channel, settings: { ...channel.settings, ...upgrade.settings }, ...(config && { config }) };
+}
+
+/** A protocol, with the module that `--upgrade-to` named as its new version. */
+export type Upgradable<Known> = Known & { readonly newVersion?: Known | undefined };
+
+/** The settings that only a protocol's new version has are not in the plan, and get their defaults. */
+export const withDefaults = ({ settings: spec }: AnyDeclaration, settings: PlannedChannel['settings']) => ({
+  ...settingsOf<Record<string, Data>>(spec, 'default'),
+  ...settings,
+});
+
+export interface Side<Known> {
+  readonly protocol: Known;
+  readonly settings: PlannedChannel['settings'];
+}
+
+/** Returns what the new version of a channel runs, or undefined if the upgrade does not touch the channel. */
+export function newSideOf<Known extends AnyDeclaration>(
+  channel: PlannedChannel,
+  protocol: Upgradable<Known>,
+): Side<Known> | undefined {
+  const { newVersion } = protocol;
+  const { settings } = channelAt(channel, 'new');
+  if (newVersion !== undefined) return { protocol: newVersion, settings: withDefaults(newVersion, settings) };
+  return channel.upgrade === undefined ? undefined : { protocol, settings };
+}
+
+/** Describes the part of an upgrade that is in the plan, as in `nodeTimeoutMs 15000 → 5000`. Undefined if there is none. */
+export function describeUpgrade({ channels }: Pick<Plan, 'channels'>): string | undefined {
+  const changes = channels.flatMap(({ name, settings, upgrade }) => [
+    ...Object.entries(upgrade?.settings ?? {}).map(
+      ([key, value]) => `${name}.${key} ${settings[key] ?? 'default'} → ${value}`,
+    ),
+    ...(upgrade?.config === undefined ? [] : [`configuration from ${upgrade.config.file}`]),
+  ]);
+  return changes.length === 0 ? undefined : `upgrade: ${changes.join(', ')}`;
+}

@@ -1,0 +1,183 @@
+/** The zod schema of the verdict in `--json` and report.json. Used to generate the JSON schema, and in tests. */
+import type * as Zod from 'zod';
+import { VERDICT_FORMAT, VERDICT_VERSION } from '../verdict.ts';
+
+/** Creates the verdict schema, which rejects unknown keys. The keys are released and are explained in verdict.ts. */
+export function createVerdictSchema(z: typeof Zod) {
+  const data = z.unknown();
+  const count = z.int().min(0);
+
+  const witness = z.strictObject({ summary: z.string(), lines: z.array(data).max(10) });
+  const property = z.strictObject({
+    name: z.string(),
+    channel: z.string().optional(),
+    verdict: z.enum(['valid', 'invalid', 'unknown', 'not-applicable']),
+    reason: z.string(),
+    judged: count,
+    violations: count,
+    isLate: z.literal(true).optional(),
+    isOpen: z.literal(true).optional(),
+    beyondClaims: z.string().optional(),
+    isPromised: z.literal(true).optional(),
+    judgedShare: z.number().min(0).max(1).optional(),
+    witness: witness.optional(),
+    forms: z.array(z.strictObject({ form: z.string(), count, witness })).optional(),
+    missing: z.string().optional(),
+    details: z.record(z.string(), data).optional(),
+  });
+
+  const slo = z.strictObject({
+    metric: z.string(),
+    threshold: z.string(),
+    measured: z.number().nullable(),
+    met: z.boolean(),
+    status: z.enum(['met', 'missed', 'unknown']).optional(),
+    reason: z.string().optional(),
+    bounds: z.tuple([z.number(), z.number().nullable()]).optional(),
+    count: count.optional(),
+    never: count.optional(),
+    scope: z.string().optional(),
+  });
+
+  const distribution = z.strictObject({
+    unit: z.string(),
+    count,
+    mean: z.number(),
+    min: z.number(),
+    p50: z.number(),
+    p90: z.number(),
+    p95: z.number(),
+    p99: z.number(),
+    p999: z.number(),
+    max: z.number(),
+    never: count.optional(),
+  });
+
+  const outage = z.strictObject({
+    outageMs: z.number().min(0),
+    boundsMs: z.tuple([z.number(), z.number().nullable()]).readonly().optional(),
+    untilMs: z.number().optional(),
+    lasts: z.literal(true).optional(),
+  });
+  const impact = outage.extend({
+    what: z.string(),
+    workload: z.string(),
+    isRead: z.literal(true).optional(),
+    operations: count,
+    failed: count,
+  });
+  const failures = z.strictObject({
+    operations: count,
+    failed: count,
+    fromMs: z.number().optional(),
+    untilMs: z.number().optional(),
+    sentUntilMs: z.number().optional(),
+    errors: z.array(z.strictObject({ text: z.string(), count })),
+    asked: z.array(impact).optional(),
+    reads: outage.optional(),
+    writes: outage.optional(),
+  });
+  const faultImpact = failures.extend({
+    fault: z.string(),
+    kind: z.string(),
+    together: z.array(z.string()).optional(),
+    event: z.string(),
+    atMs: z.number(),
+  });
+
+  const unserved = z.strictObject({
+    part: z.string(),
+    forMs: z.number(),
+    totalMs: z.number().optional(),
+    parts: count.optional(),
+  });
+  const unavailableInterval = z.strictObject({ members: z.array(z.string()), fromMs: z.number(), untilMs: z.number() });
+  const serving = z.strictObject({
+    system: z.string(),
+    answers: count,
+    members: count,
+    refusals: count,
+    refused: z.array(unavailableInterval),
+    silent: z.array(z.strictObject({ member: z.string(), forMs: z.number() })),
+    unserved: unserved.extend({ others: unserved.optional() }).optional(),
+    notAgain: z.strictObject({ fromMs: z.number(), forMs: z.number() }).optional(),
+  });
+
+  const falsePositive = z.strictObject({
+    channel: z.string(),
+    subject: z.string(),
+    observer: z.string(),
+    forMs: z.number(),
+    lasts: z.literal(true).optional(),
+  });
+  const undetectedCrash = z.strictObject({
+    channel: z.string(),
+    member: z.string(),
+    forMs: z.number(),
+    downMs: z.number().optional(),
+    observers: count,
+    missed: count,
+    suspecting: count,
+    others: count.optional(),
+  });
+  const members = z.strictObject({
+    wronglyDead: falsePositive.optional(),
+    undeclared: undetectedCrash.optional(),
+    falseDeaths: count.optional(),
+    falsePositives: count.optional(),
+    connectedDeaths: count.optional(),
+    separatedDeaths: count.optional(),
+    returnedDeaths: count.optional(),
+    apartDeaths: count.optional(),
+    pausedDeaths: count.optional(),
+    pausedMembers: z.array(z.string()).optional(),
+    stopped: count.optional(),
+    of: count.optional(),
+  });
+
+  const clients = failures.extend({
+    onDownMembers: count,
+    withoutEffect: count,
+    membershipReads: count.optional(),
+    onByzantineMembers: count.optional(),
+    probes: z.strictObject({ members: count, of: count, addsTraffic: z.boolean() }).optional(),
+    faults: z.array(faultImpact),
+  });
+  return z.strictObject({
+    format: z.literal(VERDICT_FORMAT),
+    version: z.literal(VERDICT_VERSION),
+    hearsay: z.string().optional(),
+    verdict: z.enum(['valid', 'invalid', 'unknown']),
+    exitCode: z.int().min(0).max(255),
+    seed: z.string(),
+    cluster: z.string(),
+    runDir: z.string().nullable(),
+    historyHash: z.string(),
+    overrun: z.string().optional(),
+    isOverloaded: z.literal(true).optional(),
+    cpuWait: z.object({ fraction: z.number().min(0), maxMs: z.number().min(0) }).optional(),
+    stalledMs: z.number().min(0).optional(),
+    properties: z.array(property),
+    slos: z.array(slo),
+    slosLeftOut: z.array(z.strictObject({ metric: z.string(), threshold: z.string(), reason: z.string() })).optional(),
+    metrics: z.record(z.string(), z.union([z.number(), distribution])),
+    amounts: z.record(z.string(), z.tuple([count, count])).optional(),
+    metricBounds: z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional(),
+    notDue: z.record(z.string(), z.string()).optional(),
+    clients: clients.optional(),
+    serving: serving.optional(),
+    members: members.optional(),
+    unpromised: z.array(z.string()).optional(),
+    caveats: z.array(z.string()).optional(),
+    configReadBack: z
+      .object({ members: z.int(), equal: z.int(), unreported: z.array(z.string()), differences: z.array(z.string()) })
+      .optional(),
+    product: z.string().optional(),
+  });
+}
+
+/** Returns the JSON schema of the `--json` object. */
+export function verdictJsonSchema(z: typeof Zod): object {
+  const title = { title: 'hearsay verdict', description: 'What `hearsay nemesis --json` prints.' };
+  return { ...z.toJSONSchema(createVerdictSchema(z)), ...title };
+}

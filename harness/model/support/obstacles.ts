@@ -1,0 +1,40 @@
+/** Compares what a plan needs with what is supported. */
+import { flagOf, needsOf, nemesisOf, type PlannedFault } from '../../../nemesis/registry.ts';
+import type { Plan } from '../plan.ts';
+import type { Capability, Support } from './capabilities.ts';
+import type { Obstacle } from './refusal.ts';
+
+/** Returns an obstacle for each fault and each other part of the plan that is not supported. */
+export function obstaclesOf({ faults, channels, network, preload }: Plan, support: Support): Obstacle[] {
+  const check = (isNeeded: boolean, need: Capability, given: string, fix?: string): Obstacle[] => {
+    const missing = isNeeded ? support(need) : undefined;
+    return missing === undefined ? [] : [{ reason: missing.reason, given, fix }];
+  };
+  const hasNewBuild = channels.some(({ upgrade }) => upgrade?.needsBuild === true);
+  const moving = channels.find(({ settings }) => settings.newAddressAtReturn === true);
+  return [
+    ...faults.flatMap((fault) => obstacleOf(fault, support) ?? []),
+    ...check(hasNewBuild, 'new-build', '--upgrade-to'),
+    ...check(
+      moving !== undefined,
+      'new-address',
+      'newAddressAtReturn=true',
+      `write --set ${moving?.name}.newAddressAtReturn=false`,
+    ),
+    ...check(network.links !== undefined, 'link-latency', 'network.links'),
+    ...check(preload !== undefined, 'preload', '--preload'),
+  ];
+}
+
+function obstacleOf(fault: PlannedFault, support: Support): Obstacle | undefined {
+  for (const need of needsOf(fault)) {
+    const missing = support(need);
+    if (missing === undefined) continue;
+    const obstacle = { reason: missing.reason, given: flagOf(fault), fault: fault.id };
+    const fallback = nemesisOf(fault)?.fallbacks?.[need];
+    return fallback === undefined
+      ? { ...missing, ...obstacle }
+      : { ...obstacle, fix: `write ${obstacle.given} ${fallback}` };
+  }
+  return undefined;
+}

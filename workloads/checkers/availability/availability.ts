@@ -1,0 +1,49 @@
+/** Finds operations that a running member did not execute, for workloads in which it needs no other member to do so. */
+
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import { clientImpact } from '../../../harness/facts/clients.ts';
+import type { Violations } from '../../../harness/facts/violations.ts';
+import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
+import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
+import { formatTimestamp, names } from '../../../harness/util/format.ts';
+import { formByTime } from '../common/forms.ts';
+import { type ClientOperation, linesOf } from '../maelstrom/client-operation.ts';
+
+const MS = 1e6;
+/** Time allowed for a node to drain its backlog after a fault, ms. */
+const RECOVERY_MS = 5000;
+
+/** Adds a violation for each such operation, and returns how many operations were checked. `noun` names one, such as `a transaction`. */
+export function findUnexecuted(
+  { facts, timeline, plan }: CheckContext,
+  operations: readonly ClientOperation[],
+  noun: string,
+  failures: Violations,
+): number {
+  // A node that is starved of CPU, or was just paused, may respond late.
+  const nodeFaults = plan.faults.filter((fault) => linksOf(fault) === undefined);
+  const isAffected = ({ invoked, ended }: ClientOperation): boolean =>
+    nodeFaults.some(
+      (fault) =>
+        targetsOf(fault).includes(invoked.member) &&
+        fault.atMs * MS <= (ended?.time ?? 0) &&
+        invoked.time <= (fault.untilMs + RECOVERY_MS) * MS,
+    );
+  const operationById = new Map(operations.map((operation) => [operation.invoked.op, operation]));
+  let checked = 0;
+  for (const { op, impact } of clientImpact(facts.operations, timeline)) {
+    const operation = operationById.get(op);
+    if (operation === undefined || (impact !== 'ok' && (impact !== 'failed' || isAffected(operation)))) continue;
+    checked++;
+    if (impact === 'ok') continue;
+    const faults = facts.operations.faultsDuring(op);
+    const during = faults.length === 0 ? '' : `, during ${names(faults)}`;
+    failures.add(
+      formByTime({ timeline }, operation.invoked.time),
+      () =>
+        `${operation.invoked.member} did not execute ${noun} at ${formatTimestamp(operation.invoked.time)}${during}: ${formatClientError(facts.operations.errorOf(op))}.`,
+      () => linesOf(operation),
+    );
+  }
+  return checked;
+}

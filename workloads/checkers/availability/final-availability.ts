@@ -1,0 +1,167 @@
+/**
+ * Checks `final-availability`: the cluster serves clients at the end of the run. No claim exempts it. An outage that outlasts the recovery
+ * bound is a violation; it is `unknown` if the run ended sooner, or if the plan permanently removed what the system needs to recover.
+ */
+
+import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
+import { FinalReads } from '../../../harness/facts/stored-keys.ts';
+import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { HistoryLine } from '../../../harness/model/history.ts';
+import type { Form } from '../../../harness/model/results/violation-forms.ts';
+import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
+import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from '../common/claims.ts';
+import { recoveryMs } from '../common/exempt-intervals.ts';
+import { NO_EXEMPTIONS } from '../common/exemptions.ts';
+import { lastErrors } from '../common/forms.ts';
+import { FaultEpisodes } from '../common/time-bounds.ts';
+
+const PROPERTY = 'final-availability';
+const MS = 1e6;
+/** A shorter outage at the end may be a single failed request, so it is not a violation. */
+const MIN_OUTAGE_NS = 1e9;
+
+/** One sign that the cluster does not serve clients at the end. */
+interface Outage {
+  readonly form: Form;
+  readonly text: string;
+  /** When it began, ns. Undefined if it was observed only once. */
+  readonly since?: number;
+}
+
+export function createFinalAvailabilityChecker(context: CheckContext): Checker {
+  // Only members that expose their data through the membership view are read back key by key.
+  const channels = context.channels.filter(({ role }) => role === 'membership');
+  const reads = new FinalReads();
+  return {
+    lineKinds: channels.length === 0 ? [] : ['invoke', 'ok', 'fail', 'info', 'view'],
+    line(line: HistoryLine) {
+      if (!('channel' in line) || channels.some(({ name }) => name === line.channel)) reads.line(line);
+    },
+    end: () => channels.flatMap((channel) => checkChannel(context, channel, reads) ?? []),
+  };
+}
+
+function checkChannel(context: CheckContext, channel: CheckedChannel, reads: FinalReads): MaybeResult {
+  const claimed = claimOf(context, channel, PROPERTY);
+  // The verdict below covers a plan outside the fault model, which must not make the property inapplicable.
+  const binding: ResolvedClaim = {
+    property: PROPERTY,
+    channel: channel.name,
+    strength: 'guaranteed',
+    rate: 0,
+    exemptions: NO_EXEMPTIONS,
+  };
+  const { timeline, facts } = context;
+  const { finalAt = 0 } = timeline;
+  const running = [...upAtEnd(timeline).keys()];
+  const reporting = running.filter((member) => facts.serving.hasReported(member));
+  const incomplete = whyIncomplete(context);
+  const { boundMs, quietMs } = recoveryTimes(context, channel);
+  const isOverdue = quietMs > boundMs;
+  // The run does not wait for probes to succeed, so they are evidence only after the bound.
+  const probes = isOverdue && reporting.length > 0 ? failingProbes(context, channel, running) : undefined;
+  const outages =
+    incomplete === undefined
+      ? [refusals(context, reporting) ?? probes, unreadableKeys(channel, reads)].filter((one) => one !== undefined)
+      : [];
+  const findings = { checked: reporting.length, violations: 0, validReason: '', invalidReason: '' };
+  if (outages.length === 0) {
+    if (claimed === undefined) return undefined;
+    const validReason = `${plural(reporting.length, 'member')} reported at the end that they could serve clients`;
+    const inapplicable =
+      incomplete === undefined && reporting.length === 0 ? 'no running member reports its availability' : undefined;
+    return conclude(binding, { ...findings, validReason, inapplicable, missing: incomplete });
+  }
+  const found = `${formatDuration(quietMs)} after the last fault, ${listed(outages.map(({ text }) => text))}`;
+  const bound = `bound: ${formatDuration(boundMs)}`;
+  const whyLost = whyOutageIsAllowed(context, channel);
+  const failed = { ...findings, checked: Math.max(1, reporting.length) };
+  if (whyLost !== undefined)
+    return conclude(binding, { ...failed, missing: `${found}; the plan may rule out a recovery: ${whyLost}` });
+  const hasLasted = outages.some(({ since }) => since === undefined || finalAt - since >= MIN_OUTAGE_NS);
+  if (!isOverdue || !hasLasted)
+    return conclude(binding, { ...failed, missing: `${found}, but the run ended too soon to tell; ${bound}` });
+  const since = Math.min(...outages.map((outage) => outage.since ?? finalAt));
+  const summary = `The outage began by ${formatTimestamp(since)} and lasted until the final reads at ${formatTimestamp(finalAt)}.`;
+  const lines = [{ type: 'phase', time: finalAt, phase: 'final' }, ...lastErrors(context, 'operate', running)];
+  return conclude(binding, {
+    ...failed,
+    violations: 1,
+    isLate: true,
+    invalidReason: `${found}; ${bound}`,
+    witness: { summary, lines },
+    forms: outages.map(({ form, text }) => ({
+      form,
+      count: 1,
+      witness: { summary: `At ${formatTimestamp(finalAt)}, ${text}.`, lines },
+    })),
+  });
+}
+
+/** Returns how long the system may take to recover, and how long it had before the final reads. */
+export function recoveryTimes(context: CheckContext, channel: CheckedChannel): { boundMs: number; quietMs: number } {
+  const { finalAt = 0 } = context.timeline;
+  const lastEpisode = new FaultEpisodes(context, channel).boundsAt(finalAt);
+  return {
+    boundMs: Math.max(recoveryMs(channel), recoveryMs({ ...channel, bounds: lastEpisode })),
+    quietMs: Math.max(0, finalAt - faultFreeSince(context)) / MS,
+  };
+}
+
+/** Returns why the run's faults may rule out a recovery before the final reads, if they do. */
+export function whyOutageIsAllowed(context: CheckContext, channel: CheckedChannel): string | undefined {
+  const { exemptions } = claimOf(context, channel, PROPERTY) ?? {};
+  if (exemptions === undefined) return whyMembersAreLost(context);
+  const { finalAt = 0 } = context.timeline;
+  const { boundMs } = recoveryTimes(context, channel);
+  return exemptions.ofAny.some(([, until]) => until + boundMs * MS > finalAt) ? exemptions.describe() : undefined;
+}
+
+/** The fault model of a system that declares none: it must recover if all members are back with their state. */
+function whyMembersAreLost({ conditions: { livesLost } }: CheckContext): string | undefined {
+  return livesLost.length === 0 ? undefined : `${names(livesLost)} stayed down or restarted without state`;
+}
+
+const formOf = (affected: readonly string[], members: readonly string[]): Form =>
+  affected.length < members.length ? 'partial-outage' : 'full-outage';
+
+function refusals({ facts, timeline }: CheckContext, members: readonly string[]): Outage | undefined {
+  const sinceOf = (member: string): number => facts.serving.unavailableSince(member) ?? Number.POSITIVE_INFINITY;
+  // Members may refuse clients while the cluster shuts down.
+  const refusing = members.filter((member) => sinceOf(member) <= (timeline.finalAt ?? 0));
+  if (refusing.length === 0) return undefined;
+  return {
+    form: formOf(refusing, members),
+    text: `${names(refusing)} could not serve clients`,
+    since: Math.min(...refusing.map(sinceOf)),
+  };
+}
+
+function failingProbes(
+  { facts, timeline }: CheckContext,
+  channel: CheckedChannel,
+  members: readonly string[],
+): Outage | undefined {
+  const { finalAt = 0 } = timeline;
+  const last = new Map(facts.probes.map((line) => [`${line.channel} ${line.member} ${line.f} ${line.key}`, line]));
+  const failing = [...last.values()].filter(
+    (line) =>
+      line.channel === channel.name && !line.served && line.from <= finalAt - MIN_OUTAGE_NS && line.until >= finalAt,
+  );
+  const affected = members.filter((member) => failing.some((line) => line.member === member));
+  if (affected.length === 0) return undefined;
+  return {
+    form: formOf(affected, members),
+    text: `probes through ${names(affected)} failed`,
+    since: Math.min(...failing.map(({ from }) => from)),
+  };
+}
+
+function unreadableKeys({ words }: CheckedChannel, { unreadable: keys }: FinalReads): Outage | undefined {
+  if (keys.length === 0) return undefined;
+  return {
+    form: 'unreadable',
+    text: `${plural(keys.length, words?.data?.item ?? 'key')} could not be read (${names(keys)})`,
+  };
+}

@@ -1,0 +1,102 @@
+/**
+ * Decides when a time bound expires. Subjects state their bounds for a cluster without faults. A severe fault or an exemption restarts the
+ * bound when it ends. A mild fault (mild-faults.ts) widens the part of the bound that it overlaps.
+ */
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { Bounds, Conditions, FaultEffect } from '../../../impl/protocol.ts';
+import type { Exemptions } from './exemptions.ts';
+import { type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
+import { isMild, spansOf } from './mild-faults.ts';
+
+const MS = 1e6;
+/** The messages of an indirect probe, all of which must arrive. */
+const PROBE_MESSAGES = 4;
+/** The consecutive messages that are allowed for where a bound does not depend on latency. */
+const MIN_HOPS = 10;
+
+/** Returns the factor by which faults widen a bound: Infinity if they are severe. */
+export type Widening = (effects: readonly FaultEffect[]) => number;
+
+/** Returns how faults widen a protocol's bound for a property. */
+export function wideningOf(
+  conditions: Conditions,
+  channel: CheckedChannel,
+  property: string,
+  bound: keyof Bounds,
+): Widening {
+  const boundMs = channel.bounds[bound] ?? 0;
+  const claim = channel.claims.find((one) => one.property === property);
+  const isInModel = (under: Conditions): boolean => claim?.beyond?.(channel.plan.settings, under) === undefined;
+  const delayFactors = new Map<number, number>([[0, 1]]);
+  const delayFactor = (delayMs: number): number => {
+    const delayed = { ...conditions, linkLatencyMs: conditions.linkLatencyMs + delayMs };
+    if (isInModel(conditions) && !isInModel(delayed)) return Number.POSITIVE_INFINITY;
+    return Math.max(channel.boundsUnder?.(delayed)[bound] ?? 0, boundMs + MIN_HOPS * delayMs) / boundMs;
+  };
+  return (effects) => {
+    if (!isMild(effects, boundMs)) return Number.POSITIVE_INFINITY;
+    // A crashed member is silent under any loss, which only slows the exchanges about it. Any other bound may rest on one message.
+    const lossFactor =
+      bound === 'detectionMs' || bound === 'failoverMs'
+        ? (1 - combinedLossRate(effects)) ** -PROBE_MESSAGES
+        : attemptsNeeded(effects);
+    const timerSpeed = effects.reduce((speed, { timerDrift = 0 }) => speed * (1 - timerDrift), 1);
+    const delayMs = combinedDelayMs(effects);
+    return (lossFactor * entryOf(delayFactors, delayMs, () => delayFactor(delayMs))) / timerSpeed;
+  };
+}
+
+/** When a bound last began, and when it expires, in ns. Both are Infinity if a severe fault never ends. */
+export interface BoundWindow {
+  readonly start: number;
+  readonly deadline: number;
+}
+
+export class BoundClock {
+  readonly #restarts: Intervals;
+  readonly #widened: readonly { readonly from: number; readonly until: number; readonly factor: number }[];
+
+  /** The bound also restarts after each interval (ns) of `restarts`. */
+  constructor(impairments: readonly Impairment[], widening: Widening, restarts: Intervals = []) {
+    const spans = spansOf(impairments).map(({ from, until, effects }) => ({ from, until, factor: widening(effects) }));
+    const severe = spans.filter(({ factor }) => factor === Infinity).map(({ from, until }) => [from, until] as const);
+    this.#restarts = mergeIntervals([...severe, ...restarts]);
+    this.#widened = spans.filter(({ factor }) => factor > 1 && factor < Infinity);
+  }
+
+  /** Returns the first window from `from` (ns) on in which the whole bound passes. */
+  windowFrom(from: number, boundMs: number): BoundWindow {
+    let start = from;
+    for (const { 0: restartFrom, 1: restartUntil } of this.#restarts) {
+      if (restartUntil <= start) continue;
+      if (start + boundMs * MS <= restartFrom && this.#expiry(start, boundMs) <= restartFrom) break;
+      start = restartUntil;
+    }
+    return { start, deadline: this.#expiry(start, boundMs) };
+  }
+
+  #expiry(start: number, boundMs: number): number {
+    let deadline = start + boundMs * MS;
+    for (const { from, until, factor } of this.#widened) {
+      if (until <= start) continue;
+      if (from >= deadline) break;
+      const entered = Math.max(from, start);
+      const spentNs = Math.min(until - entered, (deadline - entered) * factor);
+      deadline += Math.ceil(spentNs * (1 - 1 / factor));
+    }
+    return deadline;
+  }
+}
+
+export type ClockOf = (...members: readonly string[]) => BoundClock;
+
+/** Returns the clock of a bound that involves some members. It restarts after each of their exemptions. */
+export function clocksOf(impairments: readonly Impairment[], widening: Widening, exemptions: Exemptions): ClockOf {
+  const clocks = new Map<Intervals, BoundClock>();
+  return (...members) => {
+    const restarts = exemptions.of(...members);
+    return clocks.get(restarts) ?? entryOf(clocks, restarts, () => new BoundClock(impairments, widening, restarts));
+  };
+}

@@ -1,0 +1,327 @@
+/** Turns a checker's findings into a verdict, by rules that all properties share. */
+
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import { groupByForm, type LocatedViolation } from '../../../harness/facts/violations.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { targetsOf } from '../../../harness/model/fault.ts';
+import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
+import { missingEvidence } from '../../../harness/model/results/evidence.ts';
+import {
+  isExempt,
+  NOT_GUARANTEED,
+  outOfModelText,
+  TOLERANCE_EXCEEDED,
+} from '../../../harness/model/results/verdict-display.ts';
+import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
+import { formatDuration, names } from '../../../harness/util/format.ts';
+import type { Claim, Data, Exemption } from '../../../impl/protocol.ts';
+import { addedBy, byzantineBehaviourOf, drainMs, isPermanent } from '../../../nemesis/registry.ts';
+import { failedJoinExemptions, strandedExemptions, topologyExemptions } from './disconnected-members.ts';
+import { exemptIntervals, whyNotGuaranteed } from './exempt-intervals.ts';
+import { Exemptions, isWholeRun, NO_EXEMPTIONS, wholeRun } from './exemptions.ts';
+import { coveredLength } from './fault-free-intervals.ts';
+import { observedExemptions } from './run-evidence.ts';
+import { usesMembership, whyToleranceExceeded } from './tolerance.ts';
+
+export interface ResolvedClaim {
+  readonly property: string;
+  readonly channel: string;
+  readonly strength: 'guaranteed' | 'probable';
+  /** Expected violation rate of a probabilistic claim, in [0, 1]; 0 for a guaranteed claim. */
+  readonly rate: number;
+  readonly exemptions: Exemptions;
+}
+
+/** Returns the claim by which a protocol guarantees a property, if it has one. */
+export function declaredClaim({ claims }: CheckedChannel, property: string): Claim | undefined {
+  const claim = claims.find((candidate) => candidate.property === property);
+  return claim?.strength === 'none' ? undefined : claim;
+}
+
+/** Returns a protocol's claim about a property, evaluated after the last line of the history. Undefined if it makes no such claim. */
+export function claimOf(context: CheckContext, channel: CheckedChannel, property: string): ResolvedClaim | undefined {
+  const claim = declaredClaim(channel, property);
+  if (claim === undefined || claim.strength === 'none') return undefined;
+  const rate = claim.strength === 'probable' ? (claim.rate?.(channel.plan.settings, context.conditions) ?? 0) : 0;
+  const all = [...exemptionsOf(context, channel, claim), ...silenceExemptions(context, property)];
+  return { property, channel: channel.name, strength: claim.strength, rate, exemptions: new Exemptions(all) };
+}
+
+/** Returns where the plan or the history leaves the claim's fault model. */
+export function exemptionsOf(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+  const planned = plannedExemptions(context, channel, claim);
+  return planned.some(isWholeRun) ? planned : [...exemptionsByEvidence(context, channel, claim), ...planned];
+}
+
+const ABOUT_VIEWS = ['convergence', 'detection', 'accuracy', 'refutation', 'reinstatement', 'ghosts'];
+
+/**
+ * Peers may list a process that does not respond to hearsay as alive or as dead, and its own view is unknown. It violates `responsiveness`
+ * instead. One that never responded is not up, so only its entries need an exemption.
+ */
+function silenceExemptions({ timeline }: CheckContext, property: string): Exemption[] {
+  return [...timeline.silences]
+    .filter(([, { wasUp }]) => (wasUp ? ABOUT_VIEWS.includes(property) : property === 'ghosts'))
+    .map(([member, { since }]) => ({ why: `${member} did not respond`, members: [member], fromMs: since / 1e6 }));
+}
+
+/** Whether the property is guaranteed at the end of the run, as far as the plan tells. */
+export function isGuaranteedAtEnd(context: CheckContext, channel: CheckedChannel, property: string): boolean {
+  const claim = declaredClaim(channel, property);
+  return claim !== undefined && new Exemptions(plannedExemptions(context, channel, claim)).endFor([]) < Infinity;
+}
+
+/** Properties that require members to find each other. Detection does not: a member must still detect the crash of any peer it knew. */
+const NEEDS_CONNECTIVITY = ['convergence', 'refutation', 'reinstatement', 'lost-writes', 'coverage', 'estimate'];
+
+/** Returns the exemptions that follow from the plan's faults and settings. */
+function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+  const tolerance = whyToleranceExceeded(context, channel, claim.property);
+  if (tolerance !== undefined) return [wholeRun(`${TOLERANCE_EXCEEDED} (${tolerance})`)];
+  const unpromised = whyNotGuaranteed(context, channel, claim);
+  if (unpromised !== undefined) return [wholeRun(`${NOT_GUARANTEED} (${unpromised})`)];
+  const own = exemptIntervals(context, channel, claim);
+  if (!NEEDS_CONNECTIVITY.includes(claim.property)) return own;
+  return [...inherited(context, channel, exemptIntervals), ...topologyExemptions(context, channel), ...own];
+}
+
+/** Returns the exemptions that only the history reveals. */
+function exemptionsByEvidence(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
+  const own = observedExemptions(context, channel, claim);
+  if (claim.property === 'final-availability') return [...failedJoinExemptions(context), ...own];
+  if (!NEEDS_CONNECTIVITY.includes(claim.property)) return own;
+  const membership = channel.role === 'membership' ? channel : membershipOf(context, channel);
+  return [
+    ...failedJoinExemptions(context),
+    ...(membership === undefined ? [] : strandedExemptions(context, membership)),
+    ...inherited(context, channel, observedExemptions),
+    ...own,
+  ];
+}
+
+/** Returns the membership protocol that supplies this protocol's peers, if any. */
+function membershipOf({ channels }: CheckContext, channel: CheckedChannel): CheckedChannel | undefined {
+  return usesMembership(channel) ? channels.find(({ role }) => role === 'membership') : undefined;
+}
+
+/** Returns the exemptions from convergence of the membership protocol that supplies this protocol's peers. */
+function inherited(context: CheckContext, channel: CheckedChannel, find: typeof observedExemptions): Exemption[] {
+  const membership = membershipOf(context, channel);
+  const claim = membership && declaredClaim(membership, 'convergence');
+  if (membership === undefined || claim === undefined) return [];
+  return find(context, membership, claim).map((one) => ({
+    ...one,
+    why: `${channel.name} samples its peers from ${membership.name}: ${one.why}`,
+  }));
+}
+
+export interface Findings {
+  readonly checked: number;
+  readonly violations: number;
+  /** All violations are missed time bounds; none violates safety. */
+  readonly isLate?: boolean | undefined;
+  readonly witness?: Witness | undefined;
+  /** All violations by form. One that has no form can never be an expected failure. */
+  readonly forms?: readonly FormResult[] | undefined;
+  /** The violations whose members and time are known. */
+  readonly located?: readonly LocatedViolation[] | undefined;
+  /** Why the property cannot be checked in any run of this plan, e.g. the plan has no relevant operation. */
+  readonly inapplicable?: string | undefined;
+  /** With `inapplicable`: the plan does have relevant operations or faults, so the report must state that they were not checked. */
+  readonly hasUncheckedCases?: boolean | undefined;
+  /** The evidence that a `valid` verdict still needs. Violations count regardless, and are not themselves a lack of evidence. */
+  readonly missing?: string | undefined;
+  /** One-sentence reasons for a `valid` and an `invalid` verdict. */
+  readonly validReason: string;
+  readonly invalidReason: string;
+  readonly details?: { readonly [key: string]: Data } | undefined;
+}
+
+export const NOTHING_CHECKED: Findings = { checked: 0, violations: 0, validReason: '', invalidReason: '' };
+
+/**
+ * Turns a checker's findings into a property result. Every verdict is decided here.
+ * With exemptions, nothing passes, and only a located violation outside them fails.
+ */
+export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyResult {
+  const { checked, violations, witness, details, located = [] } = findings;
+  const outOfModelReason = claimed.exemptions.describe();
+  const inModel = located.filter(({ members, time }) => !claimed.exemptions.covers(members, time));
+  if (outOfModelReason !== undefined && inModel.length > 0) {
+    const invalidReason = `${findings.invalidReason}; ${inModel.length} of ${violations} not covered by the exemption (${outOfModelReason})`;
+    const forms = groupByForm(
+      inModel,
+      (each) => each.form,
+      (first) => first.witness,
+    );
+    const found = { ...findings, forms, violations: inModel.length, witness: inModel[0]?.witness, invalidReason };
+    return conclude({ ...claimed, exemptions: NO_EXEMPTIONS }, found);
+  }
+  const result = (verdict: PropertyResult['verdict'], reason: string): PropertyResult => ({
+    name: claimed.property,
+    channel: claimed.channel,
+    verdict,
+    reason,
+    judged: checked,
+    violations,
+    ...(verdict === 'invalid' && findings.isLate === true ? { isLate: true as const } : {}),
+    ...(outOfModelReason === undefined ? {} : { beyondClaims: outOfModelReason }),
+    ...(witness === undefined ? {} : { witness }),
+    ...(details === undefined ? {} : { details }),
+  });
+  if (findings.inapplicable !== undefined && violations === 0) {
+    const skipped = result('not-applicable', findings.inapplicable);
+    // A longer run would not decide what is not guaranteed.
+    const isGuaranteed = outOfModelReason === undefined || isExempt(skipped);
+    return findings.hasUncheckedCases === true && isGuaranteed ? { ...skipped, isOpen: true } : skipped;
+  }
+  if (outOfModelReason !== undefined) {
+    const found = violations > 0 ? findings.invalidReason : (findings.missing ?? findings.validReason);
+    return result('not-applicable', `${outOfModelText(outOfModelReason)}: ${found}`);
+  }
+  if (violations > 0) {
+    const { forms, missing } = findings;
+    return { ...result('invalid', findings.invalidReason), ...(forms && { forms }), ...(missing && { missing }) };
+  }
+  const missing = missingEvidence('holds', { checked, missing: findings.missing });
+  return missing === undefined ? result('valid', findings.validReason) : result('unknown', missing);
+}
+
+/**
+ * Checks a claim for the members and intervals that are inside its fault model. `find` returns the findings outside the given exemptions.
+ * Violations that are all exempt are reported as a second result.
+ */
+export function concludeInModel(
+  { plan, timeline: { lastTime: end } }: CheckContext,
+  claimed: ResolvedClaim,
+  find: (exemptions: Exemptions) => Findings,
+): readonly PropertyResult[] {
+  const { exemptions } = claimed;
+  const all = find(NO_EXEMPTIONS);
+  const exemptNs = plan.members.reduce((sum, { name }) => sum + coveredLength(exemptions.of(name), end), 0);
+  const fraction = 1 - exemptNs / (plan.members.length * end);
+  const found = exemptions.list.length > 0 && fraction > 0 ? find(exemptions) : undefined;
+  if (found === undefined || found.checked + found.violations === 0) return [conclude(claimed, all)];
+  const extent = exemptions.list.some(({ members }) => members !== undefined)
+    ? 'in part'
+    : `for ${formatDuration((fraction * end) / 1e6)} of ${formatDuration(end / 1e6)}`;
+  const scope = `checked ${extent}; the rest is outside the fault model (${exemptions.describe()})`;
+  const reasons = { validReason: `${found.validReason}; ${scope}`, invalidReason: `${found.invalidReason}; ${scope}` };
+  const inModel = {
+    ...conclude({ ...claimed, exemptions: NO_EXEMPTIONS }, { ...found, ...reasons }),
+    judgedShare: fraction,
+  };
+  return found.violations > 0 || all.violations === 0 ? [inModel] : [inModel, conclude(claimed, all)];
+}
+
+/** Returns the operation types (`f`) that the plan has for a protocol. */
+export function operationsPlanned(context: CheckContext, channel: string): ReadonlySet<string> {
+  return context.planned.get(channel) ?? new Set();
+}
+
+const OPERATIONS = { writes: ['write', 'delete'], reads: ['read'], broadcasts: ['broadcast'], proposals: ['propose'] };
+type OperationGroup = keyof typeof OPERATIONS;
+
+/** Returns the `inapplicable` reason if the plan has no such operations for the protocol. */
+export function whyNotPlanned(what: OperationGroup, context: CheckContext, channel: string): string | undefined {
+  const planned = operationsPlanned(context, channel);
+  return OPERATIONS[what].some((f) => planned.has(f)) ? undefined : `the plan has no ${what} for this protocol`;
+}
+
+/** Returns why the history is incomplete, or undefined if the run reached its final reads. */
+export function whyIncomplete(context: CheckContext): string | undefined {
+  const { timeline } = context;
+  if (timeline.end === 'interrupted') return 'the run was interrupted';
+  if (timeline.end === undefined) return 'the history is truncated';
+  if (timeline.healedAt === undefined) return 'the run ended before the faults were healed';
+  return timeline.finalAt === undefined ? 'the run ended before its final reads' : undefined;
+}
+
+/**
+ * Returns the members that crashed unexpectedly or never started: neither the plan nor a deliberate shutdown by the system under test
+ * accounts for the loss.
+ */
+export function unplannedLosses(context: CheckContext): readonly string[] {
+  const planned = new Set(context.conditions.livesLost);
+  const optional = mayNeverStart(context.plan);
+  const lost: string[] = [];
+  for (const { name } of context.plan.members) {
+    const uptimes = context.timeline.uptimes.get(name) ?? [];
+    const ended = uptimes.some(
+      (uptime) => uptime.isDeliberate !== true && context.timeline.lifeEndedAt(name, uptime.life) !== undefined,
+    );
+    if (context.timeline.silences.has(name)) continue;
+    if (!planned.has(name) && (ended || (uptimes.length === 0 && !optional.has(name)))) lost.push(name);
+  }
+  return lost;
+}
+
+/**
+ * Returns when the run became fault-free, ns: the last time at which a fault was active, a message that it delayed was in flight, or a
+ * member started or stopped. This may be long before the heal. Infinity if there was no heal or a fault never ended. A fault that the plan
+ * deliberately never heals counts only at its start.
+ */
+export function faultFreeSince(context: CheckContext): number {
+  const { plan, timeline, conditions } = context;
+  if (timeline.healedAt === undefined) return Number.POSITIVE_INFINITY;
+  let since = 0;
+  const planned = new Map(plan.faults.map((fault) => [fault.id, fault]));
+  for (const window of timeline.faults) {
+    const fault = planned.get(window.id);
+    // A member that stops being Byzantine may reveal updates that it had kept to itself.
+    if (fault !== undefined && byzantineBehaviourOf(fault) !== undefined && window.until > timeline.healedAt) continue;
+    if (fault !== undefined && outlastsHeal(plan, fault)) {
+      // Once permanent faults have isolated all other members, they no longer affect the members that heal.
+      since = Math.max(since, window.from + conditions.schedulingMs * 1e6);
+      continue;
+    }
+    const afterMs = conditions.schedulingMs + (fault === undefined ? 0 : drainMs(fault));
+    since = Math.max(since, window.until + afterMs * 1e6);
+  }
+  for (const uptimes of timeline.uptimes.values()) {
+    for (const uptime of uptimes) {
+      // A member that left but kept running is stopped only after the final reads; that stop does not count.
+      const hasExited =
+        (uptime.endedBy === 'crash' || uptime.endedBy === 'stop') && uptime.until <= (timeline.finalAt ?? Infinity);
+      since = Math.max(since, uptime.from, hasExited ? uptime.until : 0);
+    }
+  }
+  return since;
+}
+
+/**
+ * Returns when the convergence clock starts for a protocol, ns: the last fault, member start or stop, or client update that could make its
+ * views diverge.
+ */
+export function settledSince(context: CheckContext, channel: string): number {
+  return Math.max(faultFreeSince(context), context.facts.operations.lastChangeAt.get(channel) ?? 0);
+}
+
+/** Returns the added members that may have been removed while they started, and those whose addition was skipped. */
+function mayNeverStart({ faults, skipped = [] }: CheckContext['plan']): ReadonlySet<string> {
+  const added = addedBy(faults);
+  const removed = faults.filter(isPermanent).flatMap(targetsOf);
+  return new Set([...removed.filter((name) => added.has(name)), ...addedBy(skipped).keys()]);
+}
+
+/** Returns a message naming the planned members that never started, or undefined if all did. */
+export function whyNeverStarted({ plan, timeline }: CheckContext): string | undefined {
+  const optional = mayNeverStart(plan);
+  const roster = plan.members.map(({ name }) => name).filter((name) => !optional.has(name));
+  const missing = roster.filter((name) => (timeline.uptimes.get(name) ?? []).length === 0);
+  return missing.length === 0 ? undefined : `${names(missing)} never started`;
+}
+
+/**
+ * Returns a protocol's convergence bound in ms, or undefined if it has none. A protocol that gets its peers from membership can converge
+ * only after membership has, so the two bounds are added.
+ */
+export function convergenceBoundMs(context: CheckContext, channel: CheckedChannel): number | undefined {
+  let bound = channel.bounds.convergenceMs;
+  if (channel.role !== 'map' && channel.role !== 'dissemination') return bound;
+  for (const other of context.channels) {
+    if (other.role !== 'membership' || bound === undefined) continue;
+    bound = other.bounds.convergenceMs === undefined ? undefined : bound + other.bounds.convergenceMs;
+  }
+  return bound;
+}

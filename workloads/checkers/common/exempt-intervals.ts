@@ -1,0 +1,136 @@
+/**
+ * Finds the intervals in which a run is outside a claim's fault model. Only those intervals are exempt: the claim is still checked before
+ * and after them, and time bounds restart when they end.
+ */
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import type { RoleChanges } from '../../../harness/facts/role-changes.ts';
+import type { Timeline } from '../../../harness/facts/timeline.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
+import { targetsOf } from '../../../harness/model/fault.ts';
+import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
+import { observedEffect } from '../../../harness/model/recorded/effects.ts';
+import type { Absence, Claim, Conditions, Exemption } from '../../../impl/protocol.ts';
+import { drainMs, endsProcesses, isPermanent, losesState, type PlannedFault } from '../../../nemesis/registry.ts';
+import { timingMarginMs } from './fault-free-intervals.ts';
+
+const MS = 1e6;
+
+/** When a fault was active, ms. */
+export interface ActiveWindow {
+  readonly fault: PlannedFault;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Properties that hold again once the run is back inside the fault model. For all others, the members' state may stay damaged. */
+const RECOVERING = ['detection', 'accuracy', 'failover', 'service', 'linearizability', 'log'];
+/** These recover too where keys have no versions, because only later writes are then checked. */
+const RECOVERING_UNVERSIONED = ['lost-writes', 'stale-reads'];
+
+/** Returns the conditions without the effects of limits that the run never reached. */
+export function withObservedEffects(conditions: Conditions, { facts }: CheckContext): Conditions {
+  return { ...conditions, effects: conditions.effects.map((effect) => observedEffect(effect, facts.effects)) };
+}
+
+/** Returns why a claim does not apply to this configuration even without faults, if so. */
+export function whyNotGuaranteed(
+  context: CheckContext,
+  channel: CheckedChannel,
+  { beyond }: Claim,
+): string | undefined {
+  const { plan, conditions } = context;
+  if (beyond?.(channel.plan.settings, conditions) === undefined) return undefined;
+  const faultFree = conditionsWithin(conditions, {
+    ...plan,
+    faults: [],
+    closing: { ...plan.closing, core: undefined },
+  });
+  return beyond(channel.plan.settings, { ...faultFree, added: undefined, seedless: undefined, newRoles: [] });
+}
+
+/** Returns the intervals in which the claim's `beyond` gives a reason. Faults that have not begun use their planned times. */
+export function exemptIntervals(context: CheckContext, channel: CheckedChannel, claim: Claim): Exemption[] {
+  const whyOutside = (under: Conditions) => claim.beyond?.(channel.plan.settings, withObservedEffects(under, context));
+  const why = whyOutside(context.conditions);
+  if (why === undefined) return [];
+  const recovers =
+    RECOVERING.includes(claim.property) ||
+    (channel.role === 'membership' && RECOVERING_UNVERSIONED.includes(claim.property));
+  const roleChanges = context.facts.roleChanges.get(channel.name);
+  const { plan, conditions } = context;
+  const windows = activeWindows(context);
+  const times = [...new Set([Number.NEGATIVE_INFINITY, ...windows.flatMap(({ from, until }) => [from, until])])]
+    .filter((time) => time < Number.POSITIVE_INFINITY)
+    .sort((a, b) => a - b);
+  const exempt: Exemption[] = [];
+  for (const [index, from] of times.entries()) {
+    const started = windows.filter((window) => window.from <= from);
+    const conditionsUnder = (subset: readonly ActiveWindow[]): Conditions => {
+      const faults = subset.map((window) => ({ ...window.fault, atMs: window.from, untilMs: window.until }));
+      const within = conditionsWithin(conditions, { ...plan, faults });
+      return roleChanges === undefined
+        ? within
+        : { ...within, absences: withRoles(within.absences ?? [], plan, roleChanges) };
+    };
+    // State loss persists after the fault has ended.
+    const { livesLost: lostState, stayDown } = conditionsUnder(started.filter(({ fault }) => losesState(fault)));
+    const active = started.filter((window) => from < window.until);
+    const until = times[index + 1] ?? Number.POSITIVE_INFINITY;
+    const current: Conditions = {
+      ...conditionsUnder(active),
+      livesLost: lostState,
+      stayDown,
+      ...(active.length < started.length ? { isLater: true } : {}),
+      newRoles: roleChanges?.within(from * MS, (until + recoveryMs(channel)) * MS),
+    };
+    const whyNow = whyOutside(current) ?? (recovers ? undefined : whyOutside(conditionsUnder(started)));
+    if (whyNow === undefined) continue;
+    if (!recovers || claim.staysBeyond === true) return [{ why: whyNow, fromMs: from }];
+    exempt.push({ why: whyNow, fromMs: from, untilMs: until });
+  }
+  return recovers ? exempt : [{ why, fromMs: times[1] ?? Number.NEGATIVE_INFINITY }];
+}
+
+/** Adds each member's self-reported role at the time it went down, unless the fault already targeted a role. `places` are member indexes. */
+function withRoles(absences: readonly Absence[], { members }: PlanWithoutOps, roleChanges: RoleChanges): Absence[] {
+  return absences.flatMap((absence) => {
+    if (absence.role !== undefined) return [absence];
+    return absence.places.map((index) => {
+      const role = roleChanges.roleOf(members[index]?.name ?? '', absence.atMs * MS);
+      return { ...absence, places: [index], ...(role === undefined ? {} : { role }) };
+    });
+  });
+}
+
+/** Returns when each of the plan's faults was active. Faults that have not begun use their planned times. */
+export function activeWindows({ plan, timeline, cluster }: CheckContext): readonly ActiveWindow[] {
+  const marginMs = timingMarginMs({ plan, cluster });
+  return plan.faults.map((fault) => activeWindowOf(fault, timeline, marginMs));
+}
+
+function activeWindowOf(fault: PlannedFault, timeline: Timeline, marginMs: number): ActiveWindow {
+  const window = timeline.faults.find(({ id }) => id === fault.id);
+  const from = window === undefined ? fault.atMs : window.from / MS;
+  if (isPermanent(fault)) return { fault, from: from - marginMs, until: Number.POSITIVE_INFINITY };
+  const end = window === undefined ? fault.untilMs : window.until / MS;
+  // A kill lasts until its members are up again, which can be long after the fault's end.
+  const restartMs = endsProcesses(fault) && window !== undefined ? restartedAt(timeline, fault, window.from) / MS : end;
+  return { fault, from: from - marginMs, until: Math.max(end, restartMs) + drainMs(fault) + marginMs };
+}
+
+/** Returns when all members that the fault killed were up again (ns), or Infinity if one never restarted. */
+function restartedAt(timeline: Timeline, fault: PlannedFault, since: number): number {
+  const restarts = targetsOf(fault).map((name) => {
+    const uptimes = timeline.actualUptimes.get(name) ?? [];
+    const killedIndex = uptimes.findLastIndex((uptime) => uptime.from <= since);
+    return uptimes[killedIndex + 1]?.from ?? (uptimes[killedIndex]?.endedBy === 'crash' ? Infinity : since);
+  });
+  return Math.max(...restarts);
+}
+
+/** Returns the longest time that a protocol may need to recover from a fault. */
+export function recoveryMs({ bounds }: CheckedChannel): number {
+  const { convergenceMs = 0, serviceMs = 0, backInServiceMs = 0, failoverMs = 0 } = bounds;
+  return Math.max(convergenceMs, serviceMs, backInServiceMs, failoverMs);
+}

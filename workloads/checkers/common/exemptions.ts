@@ -1,0 +1,79 @@
+/** The members and intervals of a run to which a claim does not apply. */
+import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { names, seconds } from '../../../harness/util/format.ts';
+import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
+import type { Exemption } from '../../../impl/protocol.ts';
+
+const MS = 1e6;
+/** How many reasons a result cites, and how many intervals for each. */
+const MAX_CITED = 3;
+
+const intervalsOf = (list: readonly Exemption[]): Intervals =>
+  mergeIntervals(list.map(({ fromMs, untilMs = Infinity }) => [Math.round(fromMs * MS), Math.round(untilMs * MS)]));
+
+export class Exemptions {
+  readonly list: readonly Exemption[];
+  /** When any member is exempt, ns. This is for data that all members share. */
+  readonly ofAny: Intervals;
+  readonly #named: ReadonlySet<string>;
+  readonly #intervals = new Map<string, Intervals>();
+
+  constructor(list: readonly Exemption[] = []) {
+    this.list = list.filter(({ members, fromMs, untilMs = Infinity }) => members?.length !== 0 && fromMs < untilMs);
+    this.ofAny = intervalsOf(this.list);
+    this.#named = new Set(this.list.flatMap(({ members = [] }) => members));
+  }
+
+  /** Returns when one of these members is exempt (ns), or without members, when all are. Equal calls return the same object. */
+  of(...members: readonly string[]): Intervals {
+    if (this.#named.size === 0) return this.ofAny;
+    const named = members.filter((member) => this.#named.has(member));
+    return entryOf(this.#intervals, named.join(' '), () =>
+      intervalsOf(this.list.filter((one) => one.members?.some((member) => named.includes(member)) ?? true)),
+    );
+  }
+
+  /** Whether one of the members is exempt at some time in [from, until], ns. */
+  covers(members: readonly string[], from: number, until = from): boolean {
+    if (this.list.length === 0) return false;
+    return this.of(...members).some(([start, end]) => start <= until && from < end);
+  }
+
+  /** Returns when the last exemption of these members ended, ns; 0 if they have none. */
+  endFor(members: Iterable<string>): number {
+    return this.of(...members).at(-1)?.[1] ?? 0;
+  }
+
+  /** Cites the reasons, each with its members and intervals. Undefined if nothing is exempt. */
+  describe(): string | undefined {
+    const byReason = new Map<string, Exemption[]>();
+    for (const one of this.list) addTo(byReason, one.why, one);
+    const cited = [...byReason].map(([why, list]) =>
+      list.some(isWholeRun) ? why : `${why}; exempt: ${firstFew(describeScopes(list), ' and ')}`,
+    );
+    return cited.length === 0 ? undefined : firstFew(cited, '; ');
+  }
+}
+
+export const NO_EXEMPTIONS = new Exemptions();
+
+export const wholeRun = (why: string): Exemption => ({ why, fromMs: Number.NEGATIVE_INFINITY });
+
+export const isWholeRun = ({ members, fromMs, untilMs = Infinity }: Exemption): boolean =>
+  members === undefined && fromMs === -Infinity && untilMs === Infinity;
+
+/** Returns one phrase for each interval in which some members are exempt. */
+function describeScopes(list: readonly Exemption[]): string[] {
+  return intervalsOf(list).map(([from, until]) => {
+    const within = list.filter(({ fromMs, untilMs = Infinity }) => fromMs * MS < until && untilMs * MS > from);
+    const who = within.some(({ members }) => members === undefined)
+      ? 'all members'
+      : names([...new Set(within.flatMap(({ members = [] }) => members))]);
+    return `${who} from ${seconds(Math.max(0, from))} ${until === Infinity ? 'on' : `to ${seconds(until)}`}`;
+  });
+}
+
+function firstFew(items: readonly string[], separator: string): string {
+  const more = items.length > MAX_CITED ? [`${items.length - MAX_CITED} more`] : [];
+  return [...items.slice(0, MAX_CITED), ...more].join(separator);
+}

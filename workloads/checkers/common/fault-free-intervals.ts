@@ -1,0 +1,150 @@
+/**
+ * Finds when faults were active, and the fault-free intervals between them. Kills and leaves do not
+ * count as disturbances: nothing is required of a member that is down, and the others stay connected.
+ */
+
+import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
+import { endOf } from '../../../harness/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../harness/facts/timeline.ts';
+import { hasExactTimes, plannedAbsences } from '../../../harness/model/claims/conditions.ts';
+import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
+import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
+import { coreIsolatedSince, outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
+import type { PlannedEffect } from '../../../impl/protocol.ts';
+import { isFounding } from '../../../nemesis/discovery.ts';
+import {
+  byzantineBehaviourOf,
+  drainMs,
+  effectOf,
+  endsProcesses,
+  type PlannedFault,
+} from '../../../nemesis/registry.ts';
+
+export { type Intervals, mergeIntervals };
+
+const MS = 1e6;
+
+/** Returns the uncertainty of a fault's start and end times. On real clusters, faults are switched by messages to the processes. */
+export function timingMarginMs(context: Parameters<typeof hasExactTimes>[0]): number {
+  if (hasExactTimes(context)) return 0;
+  // A search of a simulated system reads views less often, and sees each change that much later.
+  return 200 + (context.cluster === 'sim' ? (context.plan.viewEveryMs ?? 0) : 0);
+}
+
+function affectsOnly(fault: PlannedFault, member: string): boolean {
+  const links = linksOf(fault);
+  if (links === undefined) return targetsOf(fault).every((target) => target === member);
+  if (links === 'all') return false;
+  return links.every((block) =>
+    block.from.every((from) => from === member || block.to.every((to) => to === member || to === from)),
+  );
+}
+
+function disturbs(fault: PlannedFault, except: string | undefined): boolean {
+  if (endsProcesses(fault) || isFounding(fault) || byzantineBehaviourOf(fault) !== undefined) return false;
+  if (effectOf(fault).isPassive) return false;
+  return except === undefined || !affectsOnly(fault, except);
+}
+
+/** The interval (ns) in which a fault affects running members, with its margins. */
+export interface Impairment {
+  readonly from: number;
+  readonly until: number;
+  readonly effect: PlannedEffect;
+}
+
+const intervalsOf = (all: readonly Impairment[]): Intervals =>
+  mergeIntervals(all.map(({ from, until }) => [from, until]));
+
+/** Returns the intervals (ns) of all impairments, however mild. */
+export const disturbances = (...args: Parameters<typeof impairments>): Intervals => intervalsOf(impairments(...args));
+export const plannedDisturbances = (...args: Parameters<typeof plannedImpairments>): Intervals =>
+  intervalsOf(plannedImpairments(...args));
+
+/** Returns when faults affected members other than `except`, widened by `marginMs` on both sides. */
+export function impairments(plan: PlanWithoutOps, timeline: Timeline, marginMs: number, except?: string): Impairment[] {
+  const planned = new Map(plan.faults.map((fault) => [fault.id, fault]));
+  const startOf = ({ id }: PlannedFault) => timeline.faults.find((window) => window.id === id)?.from ?? Infinity;
+  const coreIsolatedAt = coreIsolatedSince(plan, startOf);
+  const found: Impairment[] = [];
+  for (const window of timeline.faults) {
+    const fault = planned.get(window.id);
+    if (fault === undefined || !disturbs(fault, except)) continue;
+    // A fault that never heals disturbs the members that do heal (the liveness core) until no other member can reach them.
+    const until = outlastsHeal(plan, fault) ? Math.min(coreIsolatedAt, window.until) : window.until;
+    if (until <= window.from) continue;
+    found.push({
+      from: window.from - marginMs * MS,
+      until: until + (marginMs + drainMs(fault)) * MS,
+      effect: effectOf(fault),
+    });
+  }
+  return found;
+}
+
+/** Like `impairments`, but from the planned times instead of the recorded ones. */
+export function plannedImpairments(plan: PlanWithoutOps, marginMs: number, except?: string): Impairment[] {
+  const found: Impairment[] = [];
+  const coreIsolatedMs = coreIsolatedSince(plan, ({ atMs }) => atMs);
+  for (const fault of plan.faults) {
+    if (!disturbs(fault, except)) continue;
+    const untilMs = Math.min(fault.untilMs, outlastsHeal(plan, fault) ? coreIsolatedMs : plan.closing.healAtMs);
+    if (untilMs <= fault.atMs) continue;
+    found.push({
+      from: (fault.atMs - marginMs) * MS,
+      until: (untilMs + marginMs + drainMs(fault)) * MS,
+      effect: effectOf(fault),
+    });
+  }
+  return found;
+}
+
+/** Returns the intervals (ns) in which any of the members was down or leaving, including the time before its first boot. */
+export function downtimes(timeline: Timeline, members: ReadonlySet<string>): Intervals {
+  const intervals: [from: number, until: number][] = [];
+  for (const [member, uptimes] of timeline.uptimes) {
+    if (!members.has(member)) continue;
+    let downFrom = Number.NEGATIVE_INFINITY;
+    for (const uptime of uptimes) {
+      if (uptime.from > downFrom) intervals.push([downFrom, uptime.from]);
+      downFrom = Math.min(endOf(uptime), uptime.leftAt ?? Number.POSITIVE_INFINITY);
+    }
+    if (downFrom < Number.POSITIVE_INFINITY) intervals.push([downFrom, Number.POSITIVE_INFINITY]);
+  }
+  return mergeIntervals(intervals);
+}
+
+/**
+ * Returns the intervals in which members were down together although the plan kills them one at a time, because one was slow to restart.
+ * Fault tolerance depends on how many are down, so claims evaluated for the plan do not cover these intervals.
+ */
+export function unplannedDowntimes(plan: PlanWithoutOps, timeline: Timeline): Intervals {
+  const planned = plannedAbsences(plan).map((indexes) => new Set(indexes.map((index) => plan.members[index]?.name)));
+  const down = plan.members.map(({ name }) => [name, downtimes(timeline, new Set([name]))] as const);
+  const times = [...new Set(down.flatMap(([, intervals]) => intervals.flat()))].sort((a, b) => a - b);
+  return mergeIntervals(
+    times.flatMap((from, i) => {
+      const until = times[i + 1];
+      if (until === undefined) return [];
+      const downNow = down.filter(([, intervals]) => intervals.some(([start, end]) => start <= from && from < end));
+      const isPlanned = downNow.length < 2 || planned.some((set) => downNow.every(([name]) => set.has(name)));
+      return isPlanned ? [] : [[from, until] as const];
+    }),
+  );
+}
+
+/** Returns the total length of the intervals within [0, end]. */
+export function coveredLength(intervals: Intervals, end: number): number {
+  return intervals.reduce((sum, [from, until]) => sum + Math.max(0, Math.min(until, end) - Math.max(from, 0)), 0);
+}
+
+/** Returns the start of the earliest gap of `length` ns between the intervals, within [from, until]. Undefined if there is none. */
+export function firstGapStart(intervals: Intervals, from: number, until: number, length: number): number | undefined {
+  let start = from;
+  for (const { 0: gapEnd, 1: nextStart } of intervals) {
+    if (nextStart <= start) continue;
+    if (start + length <= gapEnd) break;
+    start = nextStart;
+  }
+  return start + length <= until ? start : undefined;
+}

@@ -1,0 +1,58 @@
+/**
+ * Computes time bounds per fault episode, from the faults that are active or were active last. One severe episode therefore does not
+ * lengthen the bounds for the rest of the run.
+ */
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
+import type { Bounds } from '../../../impl/protocol.ts';
+import { kindOf } from '../../../nemesis/registry.ts';
+import { activeWindows } from './exempt-intervals.ts';
+import { mergeIntervals } from './fault-free-intervals.ts';
+
+const MS = 1e6;
+
+/** An interval (ns) of overlapping faults, and the time bounds that apply under them. */
+interface FaultEpisode {
+  readonly from: number;
+  readonly until: number;
+  readonly bounds: Bounds;
+}
+
+export class FaultEpisodes {
+  readonly #planBounds: Bounds;
+  readonly #episodes: readonly FaultEpisode[];
+
+  constructor(context: CheckContext, { bounds, boundsUnder }: CheckedChannel) {
+    this.#planBounds = bounds;
+    const { plan, conditions } = context;
+    const windows = activeWindows(context);
+    // Wall-clock faults and permanent crashes may last to the end of the run, so they do not delimit episodes.
+    const transient = windows.filter(
+      ({ fault, until }) => until < Infinity && kindOf(fault).clock?.wallErrorMs === undefined,
+    );
+    const spans = boundsUnder === undefined ? [] : mergeIntervals(transient.map(({ from, until }) => [from, until]));
+    this.#episodes = spans.map(([from, until], index) => {
+      const active = windows.filter((window) => window.from < until && window.until > from);
+      const faults = active.map((window) => ({ ...window.fault, atMs: window.from, untilMs: window.until }));
+      const episodeConditions = {
+        ...conditionsWithin(conditions, { ...plan, faults }),
+        ...(index > 0 ? { isLater: true as const } : {}),
+      };
+      return { from: from * MS, until: until * MS, bounds: boundsUnder?.(episodeConditions) ?? bounds };
+    });
+  }
+
+  /** Returns the bounds of the latest episode that began by `time` (ns), or the whole plan's bounds if there is none. */
+  boundsAt(time: number): Bounds {
+    return this.#episodes.findLast(({ from }) => from <= time)?.bounds ?? this.#planBounds;
+  }
+
+  /** Returns the earliest time (ns) of a possible cause of an event at `time`. `boundMsOf` selects the maximum delay from cause to effect. */
+  earliestCause(time: number, boundMsOf: (bounds: Bounds) => number): number {
+    const open = this.#episodes.filter(
+      ({ from, until, bounds }) => from <= time && until + boundMsOf(bounds) * MS > time,
+    );
+    return Math.min(time - boundMsOf(this.boundsAt(time)) * MS, ...open.map(({ from }) => from));
+  }
+}

@@ -1,0 +1,31 @@
+/** Describes the wrong wall clocks that may explain a missed time bound, for witnesses. */
+import type { Crash } from '../../../harness/facts/timeline/uptimes.ts';
+import { targetsOf } from '../../../harness/model/fault.ts';
+import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
+import { formatDuration, names } from '../../../harness/util/format.ts';
+import { effectOf, kindOf } from '../../../nemesis/registry.ts';
+
+const MS = 1e6;
+
+/** Returns a sentence to append to a witness, naming the members with wrong wall clocks in [from, until] (ns). Empty if none. */
+export function describeWallClockErrors({ faults, members }: PlanWithoutOps, from: number, until: number): string {
+  const wrong = faults.filter(
+    (fault) => kindOf(fault).clock?.wallErrorMs !== undefined && fault.atMs * MS < until && fault.untilMs * MS > from,
+  );
+  if (wrong.length === 0) return '';
+  const maxMs = Math.max(...wrong.map((fault) => effectOf(fault).wallErrorMs ?? 0));
+  const targets = [...new Set(wrong.flatMap((fault) => targetsOf(fault)))].sort();
+  const whose = targets.length === members.length ? 'all members' : names(targets);
+  return ` The wall clocks of ${whose} were skewed by up to ${formatDuration(maxMs)}; the guarantee covers that.`;
+}
+
+/** Returns a clause if the member's wall clock was set back before its crash, and had not reached its earlier reading again. */
+export function describeClockSetBack({ faults }: PlanWithoutOps, { member, at }: Crash): string {
+  const stepsMs = faults.flatMap((fault) => {
+    const aheadMs = kindOf(fault).clock?.wallErrorMs?.(fault, (fault.untilMs - fault.atMs) * MS) ?? 0;
+    const sinceMs = at / MS - fault.untilMs;
+    return targetsOf(fault).includes(member) && sinceMs >= 0 && sinceMs < aheadMs ? [aheadMs] : [];
+  });
+  if (stepsMs.length === 0) return '';
+  return `, after its wall clock had been ${formatDuration(Math.max(...stepsMs))} ahead and was corrected`;
+}

@@ -1,0 +1,54 @@
+/** Decides which operations on unversioned keys a claim's exemptions cover. All times are in ns. */
+
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { addTo } from '../../../impl/primitives/entries.ts';
+import type { ResolvedClaim } from '../common/claims.ts';
+import { recoveryMs } from '../common/exempt-intervals.ts';
+import { Exemptions } from '../common/exemptions.ts';
+
+const MS = 1e6;
+
+/** Extends each exemption by the channel's recovery bound, unless it names its writes. Results then cite all that was not checked. */
+export function withRecovery(claimed: ResolvedClaim, channel: CheckedChannel): ResolvedClaim {
+  const extended = claimed.exemptions.list.map((one) =>
+    one.writes !== undefined || one.untilMs === undefined
+      ? one
+      : { ...one, untilMs: one.untilMs + recoveryMs(channel) },
+  );
+  return { ...claimed, exemptions: new Exemptions(extended) };
+}
+
+/** Writes from `since` to `until` may be lost, from `from` on. */
+interface LossWindow {
+  readonly since: number;
+  readonly from: number;
+  readonly until: number;
+}
+
+export class DataExemptions {
+  /** Those for all keys are under undefined. */
+  readonly #byKey = new Map<string | undefined, LossWindow[]>();
+
+  constructor({ list }: Exemptions) {
+    for (const { fromMs, untilMs = Infinity, writes } of list) {
+      addTo(this.#byKey, writes?.key, {
+        since: Math.round((writes?.sinceMs ?? -Infinity) * MS),
+        from: Math.round(fromMs * MS),
+        until: Math.round(untilMs * MS),
+      });
+    }
+  }
+
+  coversRead(key: string, start: number, end: number): boolean {
+    return this.#some(key, ({ from, until }) => start < until && from < end);
+  }
+
+  /** Whether a write may have been lost by `time`. */
+  coversWrite(key: string, start: number, end: number, time: number): boolean {
+    return this.#some(key, ({ since, from, until }) => start < until && since <= end && from < time);
+  }
+
+  #some(key: string, covers: (window: LossWindow) => boolean): boolean {
+    return [undefined, key].some((name) => this.#byKey.get(name)?.some(covers));
+  }
+}

@@ -1,0 +1,332 @@
+/**
+ * Checks the register workload on systems with unversioned keys. Values are unique, so a key's final value identifies its write. If that
+ * write ended before an acknowledged write or delete of the same key began, the later one was lost. Likewise, a read is stale if its
+ * value's write ended before another began that was acknowledged before the read. A failed operation never took effect; an indeterminate
+ * one may take effect at any later time.
+ */
+
+import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
+import type { DataFields } from '../../../harness/facts/data-fields.ts';
+import { Violations } from '../../../harness/facts/violations.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { CompletionLine, HistoryLine, InvokeLine, ViewLine } from '../../../harness/model/history.ts';
+import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import {
+  describeKeyChange,
+  formatNumber,
+  formatTimestamp,
+  names,
+  plural,
+  truncate,
+} from '../../../harness/util/format.ts';
+import { addTo } from '../../../impl/primitives/entries.ts';
+import type { Data, Words } from '../../../impl/protocol.ts';
+import type { Findings } from '../common/claims.ts';
+import {
+  claimOf,
+  conclude,
+  concludeInModel,
+  operationsPlanned,
+  whyIncomplete,
+  whyNotPlanned,
+} from '../common/claims.ts';
+import { type Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
+import { formByTime } from '../common/forms.ts';
+import { DataExemptions, withRecovery } from './data-exemptions.ts';
+import { type KeyUpdate, KeyUpdates } from './key-updates.ts';
+
+interface ObservedValue {
+  readonly key: string;
+  readonly value: Data;
+  readonly source: CompletionLine | ViewLine;
+}
+
+interface RegisterRead extends ObservedValue {
+  readonly invoked: InvokeLine;
+}
+
+/** What the final reads show of one key. */
+interface FinalKey {
+  readonly key: string;
+  /** The update that it must reflect. Undefined for a key that was stored before the run. */
+  readonly last: KeyUpdate | undefined;
+  /** How many members could read it, and the values that are older than that update. */
+  readonly readers: number;
+  readonly older: readonly ObservedValue[];
+  readonly differs: boolean;
+}
+
+const hasSeveralValues = (reads: readonly { readonly value: Data }[]): boolean =>
+  new Set(reads.map(({ value }) => JSON.stringify(value))).size > 1;
+
+export function createFinalValuesChecker(context: CheckContext): Checker {
+  const checkers = new Map(
+    context.channels
+      .filter(({ name, role }) => role === 'membership' && hasFinalKeys(context, name))
+      .map((channel) => [channel.name, new FinalValuesChecker(channel)]),
+  );
+  return {
+    lineKinds: checkers.size === 0 ? [] : ['invoke', 'ok', 'fail', 'info', 'view'],
+    line(line: HistoryLine) {
+      if (line.type === 'invoke') checkers.get(line.channel)?.invoke(line);
+      else if (line.type === 'view') checkers.get(line.channel)?.view(line);
+      else if (line.type === 'ok' || line.type === 'fail' || line.type === 'info') {
+        for (const checker of checkers.values()) checker.complete(line);
+      }
+    },
+    end: () => [...checkers.values()].flatMap((checker) => checker.check(context)),
+    amounts: () => [...checkers.values()].flatMap((checker) => checker.amounts(context)),
+  };
+}
+
+/** Sets of numbers are checked in nodes.ts. Beside a set, only a plan with `systemData` reads the keys at the end. */
+function hasFinalKeys(context: CheckContext, channel: string): boolean {
+  const planned = operationsPlanned(context, channel);
+  return !planned.has('add') || (planned.has('write') && context.plan.systemData !== undefined);
+}
+
+class FinalValuesChecker {
+  readonly #channel: CheckedChannel;
+  readonly #updates = new Map<number, KeyUpdate>();
+  /** Open reads, by operation id. */
+  readonly #openReads = new Map<number, InvokeLine>();
+  readonly #reads: RegisterRead[] = [];
+  /** Values in the latest round of full views. */
+  #finalValues: ObservedValue[] = [];
+  #finalRound = -1;
+
+  constructor(channel: CheckedChannel) {
+    this.#channel = channel;
+  }
+
+  invoke(line: InvokeLine): void {
+    // A compare-and-set that succeeds writes `to`.
+    const { key, to = null, value = to } = (line.value ?? {}) as DataFields;
+    if (typeof key !== 'string') return;
+    if (line.f === 'read') this.#openReads.set(line.op, line);
+    else this.#updates.set(line.op, { key, value, invoked: line });
+  }
+
+  complete(line: CompletionLine): void {
+    const update = this.#updates.get(line.op);
+    if (update !== undefined) update.ended = line;
+    const invoked = this.#openReads.get(line.op);
+    if (invoked === undefined) return;
+    this.#openReads.delete(line.op);
+    const { key } = invoked.value as { readonly key: string };
+    if (line.type === 'ok')
+      this.#reads.push({ key, value: (line.value as DataFields | undefined)?.value ?? null, source: line, invoked });
+  }
+
+  view(line: ViewLine): void {
+    const values = (line.view as DataFields | undefined)?.values;
+    if (typeof values !== 'object' || values === null || Array.isArray(values)) return;
+    if (line.round > this.#finalRound) this.#finalValues = [];
+    this.#finalRound = line.round;
+    for (const [key, value = null] of Object.entries(values as DataFields))
+      this.#finalValues.push({ key, value, source: line });
+  }
+
+  check(context: CheckContext): PropertyResult[] {
+    return [...this.#checkLostWrites(context), ...this.#checkPhantoms(context), ...this.#checkStaleReads(context)];
+  }
+
+  amounts(context: CheckContext): CountedAmount[] {
+    const amounts: CountedAmount[] = [];
+    // A Maelstrom program's keys are not read at the end.
+    const hasFinalReads = this.#channel.isSystem === true || this.#finalValues.length > 0;
+    if (hasFinalReads && whyNotPlanned('writes', context, this.#channel.name) === undefined) {
+      const keys = whyIncomplete(context) === undefined ? this.#finalKeys(context, NO_EXEMPTIONS) : [];
+      const read = keys.filter(({ readers }) => readers > 0);
+      const compared = read.filter(({ readers }) => readers > 1);
+      amounts.push(
+        ['lost_keys', read.filter(({ older, readers }) => older.length === readers).length, read.length],
+        ['unreadable_keys', keys.length - read.length, keys.length],
+      );
+      // If each key has one reader, nothing can differ.
+      if (compared.length > 0 || read.length === 0)
+        amounts.push(['diverged_keys', compared.filter(({ differs }) => differs).length, compared.length]);
+    }
+    if (whyNotPlanned('reads', context, this.#channel.name) === undefined) {
+      const { violations, checked } = this.#findStale(context, NO_EXEMPTIONS);
+      amounts.push(['stale_reads', violations, checked]);
+    }
+    return amounts;
+  }
+
+  /** Returns the updates that did not definitely fail. */
+  #notFailed(): KeyUpdate[] {
+    return [...this.#updates.values()].filter(({ ended }) => ended?.type !== 'fail');
+  }
+
+  #notFailedByKey(): ReadonlyMap<string, KeyUpdates> {
+    return new Map([...groupByKey(this.#notFailed())].map(([key, updates]) => [key, new KeyUpdates(updates)]));
+  }
+
+  #checkLostWrites(context: CheckContext): readonly PropertyResult[] {
+    const claimed = claimOf(context, this.#channel, 'lost-writes');
+    if (claimed === undefined) return [];
+    return concludeInModel(context, withRecovery(claimed, this.#channel), (exemptions) =>
+      this.#findLost(context, exemptions),
+    );
+  }
+
+  /** Returns the keys with an acknowledged update, apart from those that could be read and whose updates are all exempt. */
+  #finalKeys({ facts }: CheckContext, exemptions: Exemptions): FinalKey[] {
+    const exempt = new DataExemptions(exemptions);
+    const read = groupByKey(this.#finalValues);
+    const ofClients = [...this.#notFailedByKey()].flatMap(([key, updates]): FinalKey | [] => {
+      const [finals, last] = [read.get(key) ?? [], updates.lastRequired(exempt)];
+      // An exemption allows an older value, but an unreadable key is no evidence of one.
+      if (updates.lastAcknowledged() === undefined || (finals.length > 0 && last === undefined)) return [];
+      const older = finals.filter(({ value }) => last !== undefined && updates.isOlder(value, last));
+      return { key, last, readers: finals.length, older, differs: hasSeveralValues(finals) };
+    });
+    const stored = facts.storedKeys.keys.flatMap(({ key, readers, wrong }): FinalKey | [] => {
+      if (readers > 0 && exempt.coversWrite(key, 0, 0, Infinity)) return [];
+      const differs = (wrong.length > 0 && wrong.length < readers) || hasSeveralValues(wrong);
+      return { key, last: undefined, readers, older: wrong.map((one) => ({ ...one, key })), differs };
+    });
+    return [...ofClients, ...stored];
+  }
+
+  /** Finds the keys whose final value is older than their last write that is not exempt. */
+  #findLost(context: CheckContext, exemptions: Exemptions): Findings {
+    const keys = this.#finalKeys(context, exemptions);
+    const unread = keys.filter(({ readers }) => readers === 0).map(({ key }) => key);
+    const checked = keys.length - unread.length;
+    const lost = new Violations();
+    for (const { last, readers, older } of keys) {
+      const [wrong] = older;
+      if (wrong === undefined) continue;
+      const updates = last === undefined ? [] : [last.invoked, last.ended ?? last.invoked];
+      lost.add(
+        older.length < readers ? 'unreplicated' : formByTime(context, ...updates.map(({ time }) => time)),
+        () => (last === undefined ? describeLostKey(wrong) : describeLostWrite(last, wrong, this.#channel.words?.data)),
+        () => [...(updates as unknown as Data[]), lineOf(wrong)],
+      );
+    }
+    const stored = keys.filter(({ last, readers }) => last === undefined && readers > 0);
+    const storedLost = stored.filter(({ older }) => older.length > 0).length;
+    const ofStored =
+      storedLost === 0
+        ? ''
+        : `, including ${formatNumber(storedLost)} of the ${formatNumber(stored.length)} stored before the faults`;
+    const required = exemptions.list.some(({ writes }) => writes) ? ' that is not exempt' : '';
+    const terms = this.#channel.words?.data;
+    const [keyNoun, change] = terms === undefined ? ['key', 'write'] : [terms.item, 'change'];
+    return {
+      checked,
+      ...lost.findings,
+      inapplicable: whyNotPlanned('writes', context, this.#channel.name),
+      missing:
+        whyIncomplete(context) ??
+        (unread.length > 0
+          ? `${plural(unread.length, keyNoun)} could not be read at the end: ${names(unread)}`
+          : undefined) ??
+        (checked === 0 ? 'no write was acknowledged' : undefined),
+      validReason: `${plural(checked, keyNoun)} had the last acknowledged ${change}${required}, or a later one, at the end`,
+      invalidReason: `${formatNumber(lost.count)} of ${plural(checked, keyNoun)} lost the last acknowledged ${change}${required}${ofStored}`,
+    };
+  }
+
+  #checkStaleReads(context: CheckContext): readonly PropertyResult[] {
+    const claimed = claimOf(context, this.#channel, 'stale-reads');
+    if (claimed === undefined) return [];
+    return concludeInModel(context, withRecovery(claimed, this.#channel), (exemptions) =>
+      this.#findStale(context, exemptions),
+    );
+  }
+
+  /** Finds stale reads, ignoring exempt reads and writes. */
+  #findStale(context: CheckContext, exemptions: Exemptions): Findings {
+    const exempt = new DataExemptions(exemptions);
+    const reads = this.#reads.filter(({ key, invoked, source }) => !exempt.coversRead(key, invoked.time, source.time));
+    const updatesByKey = this.#notFailedByKey();
+    const stale = new Violations();
+    for (const read of reads) {
+      const updates = updatesByKey.get(read.key);
+      const last = updates?.lastRequired(exempt, read.invoked.time);
+      if (last === undefined || updates?.isOlder(read.value, last, read.source.time) !== true) continue;
+      stale.add(
+        formByTime(context, last.invoked.time, read.invoked.time),
+        () => describeStaleRead(read, last),
+        () => [last.invoked as unknown as Data, last.ended as unknown as Data, lineOf(read)],
+      );
+    }
+    const checked = reads.length;
+    return {
+      checked,
+      ...stale.findings,
+      inapplicable: whyNotPlanned('reads', context, this.#channel.name),
+      missing: checked === 0 ? 'no read completed' : undefined,
+      validReason: `no stale value in ${plural(checked, 'read')}`,
+      invalidReason: `${stale.count} of ${plural(checked, 'read')} returned a value older than the last acknowledged write`,
+    };
+  }
+
+  #checkPhantoms(context: CheckContext): readonly PropertyResult[] {
+    const claimed = claimOf(context, this.#channel, 'phantom-values');
+    if (claimed === undefined) return [];
+    const written = new Set(this.#notFailed().map(({ key, value }) => `${key} ${value}`));
+    const sent = new Set([...this.#updates.values()].map(({ key, value }) => `${key} ${value}`));
+    const phantoms = new Violations();
+    const observed = [...this.#reads, ...this.#finalValues];
+    for (const observation of observed) {
+      if (observation.value === null || written.has(`${observation.key} ${observation.value}`)) continue;
+      phantoms.add(
+        sent.has(`${observation.key} ${observation.value}`) ? 'failed-write' : 'unwritten',
+        () =>
+          `${observation.key} contained ${truncate(String(observation.value))} at ${formatTimestamp(observation.source.time)}, but no client wrote it.`,
+        () => [lineOf(observation)],
+      );
+    }
+    const result = conclude(claimed, {
+      checked: observed.length,
+      ...phantoms.findings,
+      inapplicable: whyNotPlanned('writes', context, this.#channel.name),
+      missing: observed.length === 0 ? 'no key was read' : undefined,
+      validReason: `every value in ${plural(observed.length, 'read')} was written`,
+      invalidReason: `${plural(phantoms.count, 'value')} read that no client wrote`,
+    });
+    return [result];
+  }
+}
+
+/** Describes a lost update, in the system's own vocabulary if it has one. `wrong` is the key's final value. */
+function describeLostWrite(update: KeyUpdate, wrong: ObservedValue, terms: Words['data']): string {
+  const { key, value, invoked, ended } = update;
+  const at = formatTimestamp(ended?.time ?? 0);
+  const found = wrong.value === null ? 'nothing' : `${truncate(String(wrong.value))}, which is older`;
+  if (terms === undefined) {
+    const what = describeKeyChange(key, value === null ? null : String(value));
+    return `Lost: ${what}, acknowledged at ${at}; at the end the key contains ${found}.`;
+  }
+  const afterWrite = wrong.value === null ? `is not ${terms.there}` : `is as before: ${found}`;
+  const state = value === null ? `is still ${terms.there}` : afterWrite;
+  const verb = terms.done[value === null ? 'delete' : 'write'];
+  return `The ${terms.item} ${key}, ${verb} at ${invoked.member} with ${terms.answer} at ${at}, ${state} at the end.`;
+}
+
+function describeLostKey({ key, value, source }: ObservedValue): string {
+  const found = value === null ? 'nothing' : truncate(String(value));
+  return `Lost: ${key}, written once before the faults; at the end ${source.member} returns ${found} for it.`;
+}
+
+function describeStaleRead({ key, value, invoked }: RegisterRead, last: KeyUpdate): string {
+  const [found, newer] = [value, last.value].map((item) => (item === null ? 'nothing' : truncate(String(item))));
+  return (
+    `A read of ${key} on ${invoked.member} began at ${formatTimestamp(invoked.time)} and returned ${found}; the key had contained ${newer} since ` +
+    `${formatTimestamp(last.ended?.time ?? 0)} at the latest.`
+  );
+}
+
+function groupByKey<T extends { readonly key: string }>(items: readonly T[]): Map<string, T[]> {
+  const groups = new Map<string, T[]>();
+  for (const item of items) addTo(groups, item.key, item);
+  return groups;
+}
+
+function lineOf({ key, value, source }: ObservedValue): Data {
+  return { type: source.type, time: source.time, member: source.member, key, value };
+}

@@ -1,0 +1,54 @@
+/** Finds acknowledged messages of the `kafka` workload that no poll returned, not even those of the final read. */
+import type { CheckContext } from '../../../harness/facts/checker.ts';
+import { Violations } from '../../../harness/facts/violations.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { Data } from '../../../impl/protocol.ts';
+import { type Findings, faultFreeSince } from '../common/claims.ts';
+import { type ClientOperation, linesOf } from './client-operation.ts';
+import { pollOf } from './log-polls.ts';
+
+/** Adds them to findings that have no other violation. They are violations if the final read lasted for the convergence bound. */
+export function withUnseenMessages(
+  findings: Findings,
+  context: CheckContext,
+  channel: CheckedChannel,
+  operations: readonly ClientOperation[],
+): Findings {
+  const { plan, conditions, timeline } = context;
+  // A member that never returns may have had the only copy.
+  const losesMembers = (conditions.stayDown ?? []).length > 0 || plan.closing.core !== undefined;
+  const hasFinalRead = plan.workloads.some((workload) => workload.hasFinalRead === true);
+  if (findings.missing !== undefined || losesMembers || !hasFinalRead) return findings;
+
+  const succeeded = operations.filter(({ ended }) => ended?.type === 'ok');
+  const polled = new Set(
+    succeeded
+      .filter(({ invoked }) => invoked.f === 'poll')
+      .flatMap((operation) => pollOf(operation).batches)
+      .flatMap(({ key, messages }) => messages.map(([, msg]) => JSON.stringify([key, msg]))),
+  );
+  const sends = succeeded.filter(({ invoked }) => invoked.f === 'send');
+  const unseen = new Violations();
+  for (const send of sends) {
+    const { key, msg } = send.invoked.value as { readonly key: string; readonly msg: Data };
+    if (polled.has(JSON.stringify([key, msg]))) continue;
+    unseen.add(
+      'unseen',
+      () =>
+        `No poll returned message ${msg} of log ${key}, which ${send.invoked.member} acknowledged at ${formatTimestamp(send.ended?.time ?? 0)}.`,
+      () => linesOf(send),
+    );
+  }
+  if (unseen.count === 0) return findings;
+
+  const { convergenceMs = 0 } = channel.bounds;
+  const reason = `no poll returned ${unseen.count} of ${plural(sends.length, 'acknowledged message')}`;
+  const bound = `${formatDuration(convergenceMs)} after the heal`;
+  const faultFreeAt = faultFreeSince(context) - conditions.schedulingMs * 1e6;
+  const isEarly = (timeline.finalAt ?? 0) - Math.max(timeline.healedAt ?? 0, faultFreeAt) < convergenceMs * 1e6;
+  if (findings.violations > 0 && !isEarly) return { ...findings, forms: [...(findings.forms ?? []), ...unseen.forms] };
+  return isEarly
+    ? { ...findings, inapplicable: undefined, missing: `${reason}, but the run ended before the bound (${bound})` }
+    : { ...findings, ...unseen.findings, isLate: true, invalidReason: `${reason} by ${bound}` };
+}

@@ -1,0 +1,116 @@
+/**
+ * Checks Chandra and Toueg's strong accuracy: no running, connected member is declared dead, even under mild faults such as 10% packet loss. Any
+ * other fault, and a crash or start of the observer or the subject, is exempt while it lasts and for the refutation bound afterwards. A
+ * member that left is not exempt after its return: no suspicion of its old process remains.
+ */
+
+import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
+import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';
+import type { Timeline } from '../../../harness/facts/timeline.ts';
+import { statusLineOf, type ViewEntry, type ViewHistory } from '../../../harness/facts/views.ts';
+import { Violations } from '../../../harness/facts/violations.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import { byzantineOn } from '../../../nemesis/registry.ts';
+import { claimOf, concludeInModel, type Findings, whyIncomplete } from '../common/claims.ts';
+import type { Exemptions } from '../common/exemptions.ts';
+import { coveredLength, downtimes, type Intervals, mergeIntervals } from '../common/fault-free-intervals.ts';
+import { formByMember } from '../common/forms.ts';
+import { falsePositiveScaleMs, isMild, observedImpairments, severeIntervals } from '../common/mild-faults.ts';
+
+const MS = 1e6;
+
+export function createAccuracyChecker(context: CheckContext): Checker {
+  return {
+    end: () =>
+      context.channels.flatMap((channel) => {
+        const views = context.facts.views.get(channel.name);
+        const claimed = views === undefined ? undefined : claimOf(context, channel, 'accuracy');
+        if (views === undefined || claimed === undefined) return [];
+        return concludeInModel(context, claimed, (exemptions) => checkAccuracy(context, channel, views, exemptions));
+      }),
+  };
+}
+
+/** Finds false positives outside the exemptions. */
+function checkAccuracy(
+  context: CheckContext,
+  channel: CheckedChannel,
+  views: ViewHistory,
+  exemptions: Exemptions,
+): Findings {
+  const { plan, timeline } = context;
+  const { refutationMs } = channel.bounds;
+  if (refutationMs === undefined) {
+    const missing = `${channel.plan.protocol} claims accuracy, but declares no refutation bound`;
+    return { checked: 0, violations: 0, missing, validReason: '', invalidReason: '' };
+  }
+  const graceNs = refutationMs * MS;
+  const scaleMs = falsePositiveScaleMs(channel, refutationMs);
+  const faults = observedImpairments(context);
+  const faultIntervals = severeIntervals(faults, scaleMs);
+  const disturbed = extendBy(mergeIntervals([...faultIntervals, ...exemptions.of()]), graceNs);
+  const byzantineMembers = byzantineOn(plan.faults, channel.name);
+  const violations = new Violations();
+  const deadMarks = views.suspicionPeriods().flatMap(({ log, dead }) => (dead === undefined ? [] : [{ ...log, dead }]));
+  for (const { observer: member, subject, entries, dead } of deadMarks) {
+    const { time } = dead;
+    if (byzantineMembers.has(member) || byzantineMembers.has(subject)) continue;
+    if (exemptions.covers([member, subject], time - graceNs, time)) continue;
+    // The cluster had evicted the subject, and its process was about to exit. survival.ts checks that case.
+    const uptime = uptimeAt(timeline, subject, time);
+    if (uptime?.isDeliberate === true && time >= uptime.until - graceNs) continue;
+    const exempt = hasReturnedFromLeave(timeline, subject, entries, dead) ? [member] : [member, subject];
+    const downtime = extendBy(downtimes(timeline, new Set(exempt)), graceNs);
+    if ([...disturbed, ...downtime].some(([from, until]) => from <= time && time < until)) continue;
+    violations.add(
+      formByMember(context, subject, time),
+      () => `${member} marked ${subject} dead at ${formatTimestamp(time)}, but both were up and connected.`,
+      () => [statusLineOf(member, subject, dead)],
+    );
+  }
+  const until = timeline.finalAt ?? timeline.lastTime;
+  const faultFreeMs = (until - coveredLength(disturbed, until)) / MS;
+  // A false positive needs a full suspicion timeout, so a shorter fault-free period proves nothing.
+  const isLongEnough = faultFreeMs >= refutationMs;
+  const incomplete = whyIncomplete(context);
+  return {
+    checked: isLongEnough ? plan.members.length * (plan.members.length - 1) : 0,
+    ...violations.findings,
+    isLate: true,
+    inapplicable:
+      plan.members.length < 2
+        ? 'the plan has one member, so there is no peer to mark dead'
+        : isLongEnough || incomplete !== undefined
+          ? undefined
+          : `too little time free of severe faults and their aftermath: ${formatDuration(faultFreeMs)}, and a suspicion can last ${formatDuration(refutationMs)}`,
+    hasUncheckedCases: faults.some(({ effect }) => isMild([effect], scaleMs)),
+    missing: incomplete,
+    validReason: `no false positives in ${formatDuration(faultFreeMs)} without severe faults`,
+    invalidReason: `${plural(violations.count, 'false positive')}: a running, connected member was marked dead`,
+    details: { deaths: deadMarks.length, calmMs: faultFreeMs },
+  };
+}
+
+/** Whether the observer saw the subject's previous process leave, and then listed as alive the running one that it now marks dead. */
+function hasReturnedFromLeave(
+  timeline: Timeline,
+  subject: string,
+  entries: readonly ViewEntry[],
+  dead: ViewEntry,
+): boolean {
+  const uptimes = timeline.uptimes.get(subject) ?? [];
+  const index = uptimes.findLastIndex(({ from }) => from <= dead.time);
+  const [leftAt, current] = [uptimes[index - 1]?.leftAt, uptimes[index]];
+  if (leftAt === undefined || current?.life !== dead.life) return false;
+  const back = entries.findIndex(({ time, status }) => time >= current.from && status === 'alive');
+  const before = entries[back - 1];
+  const sawBoth = before?.status === 'left' && before.time >= leftAt && back < entries.indexOf(dead);
+  // A permanent isolation ends the uptime, although the process runs on.
+  return sawBoth && dead.time < current.until && timeline.ranThroughout(subject, current.from, dead.time);
+}
+
+/** Extends each interval by `graceNs`, except the one before a member's first start, when no other member knew of it. */
+function extendBy(intervals: Intervals, graceNs: number): Intervals {
+  return mergeIntervals(intervals.map(([from, until]) => [from, from === -Infinity ? until : until + graceNs]));
+}

@@ -1,0 +1,100 @@
+import { describe, expect, it } from 'vitest';
+import type { ViewEntry, ViewLog } from '../../../harness/facts/views.ts';
+import { BoundClock } from '../common/bound-clock.ts';
+import { Scenario } from '../common/scenario.testkit.ts';
+import { type Correction, correctionOf, describeLateCorrection, finalUptime, pairsAtEnd } from './corrections.ts';
+
+const MS = 1e6;
+const LOG: ViewLog = {
+  observer: 'n1',
+  subject: 'n2',
+  uptimeIndex: 0,
+  before: undefined,
+  entries: [],
+  recalled: undefined,
+};
+const dead = (atMs: number): ViewEntry => ({ time: atMs * MS, life: 1, status: 'dead', incarnation: 0 });
+const cluster = () => new Scenario({ channels: [] });
+
+describe('if n1 marks n2 dead, with a bound of 2 s', () => {
+  const clock = new BoundClock([], () => 1);
+  const late = (startMs: number): Correction => ({
+    type: 'late',
+    start: startMs * MS,
+    deadline: (startMs + 2000) * MS,
+  });
+  const pending = (atEnd: boolean): Correction => ({ type: 'pending', atEnd });
+  const [accurate, corrected] = [{ type: 'accurate' }, { type: 'corrected' }] as const;
+  const restarted = (life: number) => cluster().member('n2', 1000, 'crash').up('n2', 5000, life);
+
+  // The heal is at 10 s, and the run ends at 11 s.
+  it.each<readonly [name: string, atMs: number, retractedMs: number | undefined, Correction, build: () => Scenario]>([
+    ['a retraction at the deadline is in time', 3000, 5000, corrected, cluster],
+    ['a later one is late', 3000, 5001, late(3000), cluster],
+    ['an immediate one is in time', 3000, 3000, corrected, cluster],
+    ['the bound may expire as the run ends', 9000, undefined, late(9000), cluster],
+    ['a mark at the heal is pending at the end', 10_000, undefined, pending(true), cluster],
+    ['a mark after the heal is only pending', 10_001, undefined, pending(false), cluster],
+    ['a retraction counts before the bound expires', 10_000, 10_500, corrected, cluster],
+    ['a crash at that time makes it accurate', 3000, undefined, accurate, () => cluster().member('n2', 3000, 'crash')],
+    ['a leave makes it accurate', 3000, undefined, accurate, () => cluster().member('n2', 2000, 'leave')],
+    ['a new life leaves it accurate', 3000, undefined, accurate, () => restarted(2)],
+    ['a restart with state starts the bound', 3000, undefined, late(5000), () => restarted(1)],
+    ['a retraction before the restart leaves it accurate', 3000, 4999, accurate, () => restarted(1)],
+    [
+      'a crash of n2 within the bound leaves it pending',
+      3000,
+      undefined,
+      pending(false),
+      () => cluster().member('n2', 4999, 'crash'),
+    ],
+    [
+      'a crash of n2 at the deadline does not',
+      3000,
+      undefined,
+      late(3000),
+      () => cluster().member('n2', 5000, 'crash'),
+    ],
+    [
+      'a restart of n1 within the bound leaves it pending',
+      3000,
+      undefined,
+      pending(false),
+      () => cluster().member('n1', 4999, 'crash').up('n1', 6000),
+    ],
+  ])('%s', (_, atMs, retractedMs, expected, build) => {
+    const { timeline } = build().finish(11_000).replay();
+    expect(correctionOf(timeline, LOG, dead(atMs), retractedMs && retractedMs * MS, clock, 2000)).toEqual(expected);
+  });
+
+  it('a mark from before its first boot is ignored', () => {
+    const { timeline } = cluster().finish().replay();
+    expect(correctionOf(timeline, { ...LOG, uptimeIndex: -1 }, dead(3000), undefined, clock, 2000)).toEqual(accurate);
+  });
+});
+
+it('describes a late correction, and says if its bound started later', () => {
+  expect(describeLateCorrection(LOG, dead(3000), 9e9, { start: 4e9, deadline: 6e9 })).toBe(
+    'n1 marked n2 dead at 3.000 s, but n2 was up; by 6.000 s n1 had to correct this, and did so only at 9.000 s. The bound started at 4.000 s, after the faults had ended.',
+  );
+});
+
+it('a member is up at the end unless it crashed or was told to leave, also while the run goes on', () => {
+  const run = () => cluster().member('n2', 1000, 'crash').member('n3', 1000, 'leave');
+  for (const { timeline } of [run().replay(), run().finish().replay()])
+    expect(['n1', 'n2', 'n3', 'n4'].map((member) => finalUptime(timeline, member)?.life)).toEqual([
+      1,
+      undefined,
+      undefined,
+      undefined,
+    ]);
+});
+
+it("pairs the running members that are not excluded, with the observer's last boot", () => {
+  const run = new Scenario({ channels: [], members: ['n1', 'n2', 'n3', 'n4'] }).member('n4', 1000, 'crash');
+  const { timeline } = run.member('n2', 1000, 'crash').up('n2', 2000, 2).finish().replay();
+  expect([...pairsAtEnd(timeline, new Set(['n3']))]).toMatchObject([
+    { observer: 'n1', index: 0, uptime: { life: 1 }, subject: 'n2', subjectUptime: { life: 2 } },
+    { observer: 'n2', index: 1, uptime: { life: 2 }, subject: 'n1', subjectUptime: { life: 1 } },
+  ]);
+});
