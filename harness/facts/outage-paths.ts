@@ -6,7 +6,7 @@ import { isKeyValueWorkload } from '../model/workload.ts';
 import type { CheckContext } from './checker.ts';
 import { OK } from './operations.ts';
 import { type Attribution, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
-import { PATIENCE_NS, type Streak, StreakEncoder } from './streaks.ts';
+import { RESPONSE_TIMEOUT_NS, type Streak, StreakEncoder } from './streaks.ts';
 import { mergeIntervals } from './timeline/intervals.ts';
 
 const MS = 1e6;
@@ -47,7 +47,7 @@ export function outagesOf<Cause>(
     if (hasProbes && coversAll && start === 0) continue;
     const failedProbes = probes.filter(({ served }) => !served);
     // The controller stalled, or the probes were inconclusive.
-    const silences = probed.filter(([gap]) => gap.longest === undefined && gap.until - gap.from > PATIENCE_NS);
+    const silences = probed.filter(([gap]) => gap.longest === undefined && gap.until - gap.from > RESPONSE_TIMEOUT_NS);
     for (const [gap, member] of operationGaps(context, each, hasProbes ? failedProbes : [])) {
       if (!hasProbes) {
         // A rarely used key has long gaps that say nothing, so they count only around a failure.
@@ -73,13 +73,13 @@ export function conclusiveStreaks({ timeline }: CheckContext): (streak: Streak) 
     stalls.some(([from, until]) => contains({ from, until }, streak)) ||
     timeline.longWaits.some(
       ({ since, time, waitMs }) =>
-        since < streak.until && streak.from < time && streak.until - streak.from <= waitMs * MS + PATIENCE_NS,
+        since < streak.until && streak.from < time && streak.until - streak.from <= waitMs * MS + RESPONSE_TIMEOUT_NS,
     );
   return (streak) => streak.served || streak.until - streak.from > MAX_STALLED_NS || !isExplained(streak);
 }
 
 function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak): boolean {
-  return outer.from - PATIENCE_NS <= from && until <= outer.until + PATIENCE_NS;
+  return outer.from - RESPONSE_TIMEOUT_NS <= from && until <= outer.until + RESPONSE_TIMEOUT_NS;
 }
 
 type PathGap = readonly [gap: Gap, member: string];
@@ -115,7 +115,7 @@ function* probeGaps(
       .map(([from, until]) => [Math.max(from, start), until] as const);
     for (const gap of gapsOf(streaks.filter(isConclusive), watched, end)) {
       // The final reads are a load of hearsay's own, and the shutdown cuts probes off. An outage that was under way goes on.
-      const isUnderWay = gap.failures.some(({ from }) => from + PATIENCE_NS < finalAt);
+      const isUnderWay = gap.failures.some(({ from }) => from + RESPONSE_TIMEOUT_NS < finalAt);
       if (gap.until <= finalAt || isUnderWay) yield [gap, member];
       else if (gap.from < finalAt) yield [{ ...gap, until: finalAt, failures: [] }, member];
     }
@@ -133,12 +133,12 @@ function* operationGaps(
   const paths = new Map<string | number, { readonly streaks: Streak[]; readonly encoder: StreakEncoder }>();
   const createPath = () => {
     const streaks: Streak[] = [];
-    return { streaks, encoder: new StreakEncoder((streak) => streaks.push(streak), PATIENCE_NS) };
+    return { streaks, encoder: new StreakEncoder((streak) => streaks.push(streak), RESPONSE_TIMEOUT_NS) };
   };
-  const outages = failedProbes.filter(({ from, until }) => until - from > PATIENCE_NS);
+  const outages = failedProbes.filter(({ from, until }) => until - from > RESPONSE_TIMEOUT_NS);
   // A request that was lost in an outage times out long after it.
   const failedAt = (due: number, at: number): number => {
-    const around = outages.filter(({ from, until }) => from - PATIENCE_NS <= due && due <= until);
+    const around = outages.filter(({ from, until }) => from - RESPONSE_TIMEOUT_NS <= due && due <= until);
     return around.length === 0
       ? at
       : Math.min(

@@ -2,7 +2,7 @@
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Outage } from '../model/verdict.ts';
-import { PATIENCE_NS, type Streak } from './streaks.ts';
+import { RESPONSE_TIMEOUT_NS, type Streak } from './streaks.ts';
 import type { Intervals } from './timeline/intervals.ts';
 import type { Timeline } from './timeline.ts';
 
@@ -70,7 +70,7 @@ class LongestOutage {
       if (failure.until < from || failure.from >= until) continue;
       const [first, last] = [Math.max(from, failure.from), Math.min(until, failure.until)];
       const isOpen = gap.endedBy === 'end' && until === gap.until;
-      const isClose = until - last <= PATIENCE_NS;
+      const isClose = until - last <= RESPONSE_TIMEOUT_NS;
       if (isOpen) this.#high = Number.POSITIVE_INFINITY;
       this.#low = Math.max(this.#low, last - first);
       // The first failure is late by half an interval on average, and so is the next success.

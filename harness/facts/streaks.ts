@@ -1,7 +1,7 @@
 /** Run-length encodes the answers on one path (a member or a key, and a type of request) as streaks of successes and of failures. */
 
 /** A request counts as failed if its path has no success for this long after it was due. Longer gaps also separate streaks. */
-export const PATIENCE_NS = 250e6;
+export const RESPONSE_TIMEOUT_NS = 250e6;
 
 /** Times are in ns. */
 export interface Streak {
@@ -34,7 +34,7 @@ export class StreakEncoder {
     const open = this.#open;
     const time = Math.max(at, this.#lastSuccess);
     this.#lastSuccess = time;
-    if (open?.served === true && time - open.until <= PATIENCE_NS) {
+    if (open?.served === true && time - open.until <= RESPONSE_TIMEOUT_NS) {
       open.gap = Math.max(open.gap, time - open.until);
       open.until = time;
       return;
@@ -45,7 +45,7 @@ export class StreakEncoder {
 
   /** Adds a request that had no answer until `until`. */
   waited(due: number, until: number): void {
-    if (until - Math.max(due, this.#lastSuccess) > PATIENCE_NS) this.failed(due, until);
+    if (until - Math.max(due, this.#lastSuccess) > RESPONSE_TIMEOUT_NS) this.failed(due, until);
   }
 
   failed(due: number, at: number): void {

@@ -3,7 +3,7 @@
  * checker and no other metric sees them.
  */
 import type { Outcome, Probe } from '../../impl/protocol.ts';
-import { PATIENCE_NS, StreakEncoder } from '../facts/streaks.ts';
+import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import { type Plan, type PlannedProbes, probesStartMs } from '../model/plan.ts';
@@ -123,7 +123,7 @@ export class Prober {
     if (density === undefined) return duePaths(paths, round, now, this.#timeoutNs);
     // Each group has its own slots, so that no other path holds up a dense one. A silent path holds a slot until it counts as failing.
     const [dense, due] = density.select(paths, now);
-    const inFlight = paths.filter((path) => isWaiting(path) && now - (path.last?.sentAt ?? 0) < PATIENCE_NS);
+    const inFlight = paths.filter((path) => isWaiting(path) && now - (path.last?.sentAt ?? 0) < RESPONSE_TIMEOUT_NS);
     const sparse = [...new Set([...due, ...inFlight])].filter((path) => !dense.includes(path));
     return [
       ...duePaths(dense, round, now, this.#timeoutNs),
@@ -168,7 +168,7 @@ export class Prober {
       if (other >= path.streaks.lastSuccess) waitingSince = Math.min(waitingSince, other);
     path.latency = time - sentAt;
     // The outage may have ended in a long wait between two probes.
-    const knownUntil = Math.max(...[...path.pending.values()].filter((other) => other < sentAt)) + PATIENCE_NS;
+    const knownUntil = Math.max(...[...path.pending.values()].filter((other) => other < sentAt)) + RESPONSE_TIMEOUT_NS;
     if (path.target.isPaced && knownUntil < sentAt) {
       path.streaks.waited(waitingSince, knownUntil);
       path.streaks.succeeded(sentAt, time);
@@ -193,12 +193,12 @@ export class Prober {
   #expire(path: Path, now: number): void {
     const { density } = path.target;
     const silentSince = density && [...path.pending.values()].find((sentAt) => sentAt >= path.streaks.lastSuccess);
-    if (silentSince !== undefined && now - silentSince > PATIENCE_NS) density?.failed(path, silentSince);
+    if (silentSince !== undefined && now - silentSince > RESPONSE_TIMEOUT_NS) density?.failed(path, silentSince);
     for (const [id, sentAt] of path.pending) {
       if (now - sentAt < this.#timeoutNs) return;
       this.#forget(path, id);
       const lastSentAt = path.last?.sentAt ?? sentAt;
-      const knownUntil = path.target.isPaced && lastSentAt > sentAt ? lastSentAt + PATIENCE_NS : now;
+      const knownUntil = path.target.isPaced && lastSentAt > sentAt ? lastSentAt + RESPONSE_TIMEOUT_NS : now;
       path.streaks.waited(sentAt, Math.min(knownUntil, sentAt + this.#timeoutNs));
     }
   }

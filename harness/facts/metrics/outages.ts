@@ -6,7 +6,7 @@ import type { CheckContext } from '../checker.ts';
 import { VIEW_OPERATION } from '../clients.ts';
 import { conclusiveStreaks } from '../outage-paths.ts';
 import { runningIntervals } from '../outages.ts';
-import { PATIENCE_NS } from '../streaks.ts';
+import { RESPONSE_TIMEOUT_NS } from '../streaks.ts';
 import type { Intervals } from '../timeline/intervals.ts';
 import { OUTAGES_METRICS } from './declarations/outages.ts';
 import type { MetricSink } from './sink.ts';
@@ -57,7 +57,7 @@ function measureShare(sink: MetricSink, context: CheckContext): void {
     const paths = new Map(lines.map(({ member, key }) => [`${member} ${key}`, member]));
     const watchedAt = coverageOf([...paths.values()].flatMap((member) => running.get(member) ?? []));
     const failures = lines
-      .filter(({ served, from, until }) => !served && until - from > PATIENCE_NS)
+      .filter(({ served, from, until }) => !served && until - from > RESPONSE_TIMEOUT_NS)
       .filter(counts)
       .flatMap(({ member, from, until }) =>
         (running.get(member) ?? []).map(([start, stop]) => [Math.max(from, start), Math.min(until, stop)] as const),

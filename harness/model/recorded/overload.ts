@@ -17,7 +17,7 @@ export const MAX_PROGRAM_CPU_WAIT = 0.25;
 /** An interval (about a second) with a higher CPU wait fraction is a stall, in which client latency is not checked either. */
 const STALL_FRACTION = 0.5;
 
-/** A wait this long in one interval can by itself make a request miss its 250 ms (PATIENCE_NS). */
+/** A wait this long in one interval can by itself make a request miss its 250 ms (RESPONSE_TIMEOUT_NS). */
 const LONG_WAIT_MS = 200;
 
 /** Prefix of the reason of a verdict that is `unknown` because of overload. */
