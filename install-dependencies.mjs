@@ -1,4 +1,5 @@
-// First step of `prepare`. `npm install PATH` links a checkout and runs its `prepare`, but does not install the checkout's dependencies.
+// First step of `prepare`. `npm install PATH` links a checkout and runs its `prepare`, but does not install the
+// checkout's dependencies.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -15,7 +16,8 @@ const { dependencies, devDependencies } = require('./package.json');
 const needed = Object.keys({ ...dependencies, ...devDependencies });
 
 if (!needed.every(isInstalled)) {
-  // The outer npm passes its flags on as environment variables. Its registry and cache apply here too; its target and omissions do not.
+  // The outer npm passes its flags on as environment variables. Its registry and cache apply here too; its target and
+  // omissions do not.
   const overrides = ['--prefix', root, '--global=false', '--location=project', '--include=dev', '--include=optional'];
   const { npm_execpath: npmCli = '' } = process.env;
   const [program, ...args] = npmCli.endsWith('npm-cli.js') ? [process.execPath, npmCli] : ['npm'];

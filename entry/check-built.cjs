@@ -1,5 +1,5 @@
-// The package's entry points are checked in, so that a checkout without dist/ fails with advice and not with a missing module.
-// That happens when npm skips `prepare`: npm 12 does by default, and every version with --ignore-scripts.
+// The package's entry points are checked in, so that a checkout without dist/ fails with advice and not with a missing
+// module. That happens when npm skips `prepare`: npm 12 does by default, and every version with --ignore-scripts.
 // biome-ignore lint/style/noRestrictedImports: the rule cannot see which names a require takes.
 const { existsSync } = require('node:fs');
 const { dirname, join } = require('node:path');

@@ -1,4 +1,7 @@
-/** The only list of extensions. Each may import the core, and the extensions above it. Only entry points import this file. */
+/**
+ * The only list of extensions. Each may import the core, and the extensions above it. Only entry points import this
+ * file.
+ */
 import type { Extension } from './model/extension-point.ts';
 
 export const EXTENSIONS: readonly Extension[] = [

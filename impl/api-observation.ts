@@ -1,4 +1,7 @@
-/** What glue and adapters report about calls of a subject's API. Part of observation.ts. `call` is the id of the plan's operation. */
+/**
+ * What glue and adapters report about calls of a subject's API. Part of observation.ts. `call` is the id of the plan's
+ * operation.
+ */
 export type ApiObservation =
   | {
       readonly kind: 'call';

@@ -1,4 +1,6 @@
-/** What claims and bounds know about a plan, and what exemptions know about a run. Part of the contract in protocol.ts. */
+/**
+ * What claims and bounds know about a plan, and what exemptions know about a run. Part of the contract in protocol.ts.
+ */
 import type { MemberStatus } from './observation.ts';
 
 /** What a fault does, in the worst case. A field is undefined if the fault has no such effect. */
@@ -25,7 +27,10 @@ export interface FaultEffect {
   readonly operatorStep?: string | undefined;
   /** The targets deviate from the protocol. */
   readonly isByzantine?: true | undefined;
-  /** System calls fail: only on `sockets`, or also on `files`. Its loss or stall occurs only if members make these calls. */
+  /**
+   * System calls fail: only on `sockets`, or also on `files`. Its loss or stall occurs only if members make these
+   * calls.
+   */
   readonly failsCalls?: 'sockets' | 'files' | undefined;
   /** It changes only how members notice other faults, and impairs nobody. */
   readonly isPassive?: true | undefined;
@@ -98,7 +103,9 @@ export interface Conditions {
   readonly livesLost: readonly string[];
   /** The subset of `livesLost` that may stay down until the end. Defaults to all of them. */
   readonly stayDown?: readonly string[] | undefined;
-  /** Roster indexes of members that are down or paused simultaneously: one list for each moment at which members stop. */
+  /**
+   * Roster indexes of members that are down or paused simultaneously: one list for each moment at which members stop.
+   */
   readonly away?: readonly (readonly number[])[] | undefined;
   /** The intervals in which members are down or paused. */
   readonly absences?: readonly Absence[] | undefined;
@@ -108,7 +115,10 @@ export interface Conditions {
   readonly effects: readonly PlannedEffect[];
   /** The types of the plan's faults, sorted. Prefer `effects`: a type says nothing about a fault's size. */
   readonly kinds: readonly string[];
-  /** These conditions describe an interval that follows other faults, whose effects may persist, such as which member has which role. */
+  /**
+   * These conditions describe an interval that follows other faults, whose effects may persist, such as which member
+   * has which role.
+   */
   readonly isLater?: true | undefined;
   /** Roles that a member took over during this interval or soon after. Undefined if unknown. */
   readonly newRoles?: readonly string[] | undefined;
@@ -126,7 +136,10 @@ export interface Conditions {
   readonly nameBytes: number;
   /** For each kind of operation (`f`) in the plan, the load on the busiest protocol. */
   readonly load: ReadonlyMap<string, PlannedLoad>;
-  /** The neighbours that each member, in plan order, may sample; undefined for a full mesh. Only `sparse` protocols run on an overlay. */
+  /**
+   * The neighbours that each member, in plan order, may sample; undefined for a full mesh. Only `sparse` protocols run
+   * on an overlay.
+   */
   readonly overlay?: Overlay | undefined;
   /** For a real system: the lines that it gets from the user's configuration file. Undefined without one. */
   readonly config?: readonly string[] | undefined;
@@ -204,8 +217,8 @@ export interface RunEvidence {
   /** Returns the members' processes, in the order in which they started. */
   processes(): readonly ObservedProcess[];
   /**
-   * Returns the faults that began, in order and with their actual times. A kill lasts until its members are up again. A limit that was
-   * never reached has no loss or stall.
+   * Returns the faults that began, in order and with their actual times. A kill lasts until its members are up again. A
+   * limit that was never reached has no loss or stall.
    */
   faults(): readonly PlannedEffect[];
   /** Returns the protocol's writes, in the order in which they began. */
@@ -214,20 +227,23 @@ export interface RunEvidence {
   owners(): readonly ObservedOwner[];
   /** Returns the roles that a real system's members reported, in the order in which they began. */
   roles(): readonly ObservedRole[];
-  /** Returns the members that run at the end, in groups whose processes never got to know each other. The largest comes first. */
+  /**
+   * Returns the members that run at the end, in groups whose processes never got to know each other. The largest comes
+   * first.
+   */
   groups(): readonly (readonly string[])[];
   /** Returns the members of which a view still has a departed process at the end, with any status. */
   ghosts(): readonly string[];
 }
 
 /**
- * Members and an interval to which a claim does not apply, because of something that occurred in the run. What is still checked depends on
- * the property:
- * - Other members and other times: convergence, detection, accuracy, refutation, reinstatement, ghosts, graceful-leave, failover, service,
- *   and a map's lost-writes.
+ * Members and an interval to which a claim does not apply, because of something that occurred in the run. What is still
+ * checked depends on the property:
+ * - Other members and other times: convergence, detection, accuracy, refutation, reinstatement, ghosts, graceful-leave,
+ *   failover, service, and a map's lost-writes.
  * - The times at which no member is exempt: linearizability, log, estimate, and a system's lost-writes and stale-reads.
- * - Violations outside the exemption, although the property cannot pass: survival, needless-failover, join-before-serving,
- *   membership-legality, broadcast-safety, and a map's version-order and stale-reads.
+ * - Violations outside the exemption, although the property cannot pass: survival, needless-failover,
+ *   join-before-serving, membership-legality, broadcast-safety, and a map's version-order and stale-reads.
  * - Nothing: all others.
  */
 export interface Exemption {
@@ -239,8 +255,8 @@ export interface Exemption {
   /** Time bounds restart then. If it is undefined, the exemption never ends. */
   readonly untilMs?: number | undefined;
   /**
-   * For a system's lost-writes and stale-reads: only the writes from `sinceMs` until its end may be lost, and with `key` only those of that
-   * key. By default all writes may be lost that began before the cluster had recovered.
+   * For a system's lost-writes and stale-reads: only the writes from `sinceMs` until its end may be lost, and with
+   * `key` only those of that key. By default all writes may be lost that began before the cluster had recovered.
    */
   readonly writes?: { readonly sinceMs: number; readonly key?: string } | undefined;
 }

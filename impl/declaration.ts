@@ -1,6 +1,6 @@
 /**
- * What a subject declares about itself: its settings, its claims and their conditions. Protocols, Go services and real systems all have a
- * declaration. Part of the contract in protocol.ts.
+ * What a subject declares about itself: its settings, its claims and their conditions. Protocols, Go services and real
+ * systems all have a declaration. Part of the contract in protocol.ts.
  */
 import type { Conditions, Exemption, RunEvidence } from './conditions.ts';
 import type { MemberStatus } from './observation.ts';
@@ -9,8 +9,8 @@ import type { MemberStatus } from './observation.ts';
 export interface Setting<T> {
   readonly default: T;
   /**
-   * The value in the quick profile (shortened timings). The default plan uses it, so that 30 s suffice to detect crashes and merge
-   * partitions.
+   * The value in the quick profile (shortened timings). The default plan uses it, so that 30 s suffice to detect
+   * crashes and merge partitions.
    */
   readonly quick?: T;
   /** `ms`, `members`, `messages`, `rounds`, `probability`, `entries`, ... */
@@ -21,7 +21,9 @@ export interface Setting<T> {
   /** For numbers: the sensible range. */
   readonly min?: number;
   readonly max?: number;
-  /** The system itself raises a lower positive value to `min`. Such a value is accepted, and results say what it became. */
+  /**
+   * The system itself raises a lower positive value to `min`. Such a value is accepted, and results say what it became.
+   */
   readonly isRaisedToMin?: true;
   readonly integer?: boolean;
   /** For enumerations: every allowed value. */
@@ -32,7 +34,10 @@ export interface Setting<T> {
   readonly isFixed?: true;
   /** Values for a search to try, for numbers that default to 0 and so cannot be scaled. */
   readonly alternatives?: readonly T[];
-  /** For a retention time or a cleanup interval: its maximum in trials that wait for the return to idle, which outlast the sum of these. */
+  /**
+   * For a retention time or a cleanup interval: its maximum in trials that wait for the return to idle, which outlast
+   * the sum of these.
+   */
   readonly shortRetention?: number;
   /** Which trials of a search may vary it. By default all. */
   readonly variedIn?: 'none' | 'deployments';
@@ -52,15 +57,17 @@ export interface SettingContext {
 export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
 
 /**
- * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9 per run. They are
- * derived from settings and theory, never tuned.
+ * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9
+ * per run. They are derived from settings and theory, never tuned.
  */
 export interface Bounds {
   /** From the heal until all correct members have equal views. */
   readonly convergenceMs?: number;
   /** From a crash until every correct, connected member has declared the member dead. */
   readonly detectionMs?: number;
-  /** From when a live, reachable member is marked suspect or dead until the member that marked it sees the refutation. */
+  /**
+   * From when a live, reachable member is marked suspect or dead until the member that marked it sees the refutation.
+   */
   readonly refutationMs?: number;
   /** From the broadcast, or from the heal if later, until delivery at every correct member. */
   readonly deliveryMs?: number;
@@ -68,7 +75,9 @@ export interface Bounds {
   readonly failoverMs?: number;
   /** From a crash until clients can write through every member that is up. */
   readonly serviceMs?: number;
-  /** From the end of any other fault, or a member's return, until clients can write everywhere. Defaults to `serviceMs`. */
+  /**
+   * From the end of any other fault, or a member's return, until clients can write everywhere. Defaults to `serviceMs`.
+   */
   readonly backInServiceMs?: number;
 }
 
@@ -77,7 +86,10 @@ export interface DepartedEntry {
   readonly status: MemberStatus;
   /** The last operator step that was applied to the member while it was down, such as `forget`. */
   readonly step?: string | undefined;
-  /** The member left gracefully, and a process that still runs marked it `left`. The entry may have another status, if it is stale. */
+  /**
+   * The member left gracefully, and a process that still runs marked it `left`. The entry may have another status, if
+   * it is stale.
+   */
   readonly hasLeft?: boolean | undefined;
 }
 
@@ -92,24 +104,27 @@ export interface Claim<Settings = unknown> {
   readonly statement: string;
   readonly source: string;
   /**
-   * Returns why a plan is outside the claim's fault model, or undefined if it is inside. If it is outside, this is called again for each
-   * interval of the run with the faults active then, and the claim is checked in the intervals that are inside. Properties of the
-   * members' state, such as convergence, are checked only before the first that is outside. A reason that holds without any fault means
-   * that the configuration lacks the guarantee.
+   * Returns why a plan is outside the claim's fault model, or undefined if it is inside. If it is outside, this is
+   * called again for each interval of the run with the faults active then, and the claim is checked in the intervals
+   * that are inside. Properties of the members' state, such as convergence, are checked only before the first that is
+   * outside. A reason that holds without any fault means that the configuration lacks the guarantee.
    */
   readonly beyond?: (settings: Settings, conditions: Conditions) => string | undefined;
-  /** For `broadcast-safety`: whether a plan that is `beyond` can only keep broadcasts from being delivered, so that the rest is checked. */
+  /**
+   * For `broadcast-safety`: whether a plan that is `beyond` can only keep broadcasts from being delivered, so that the
+   * rest is checked.
+   */
   readonly staysSafe?: (conditions: Conditions) => boolean;
   /** Leaving the fault model has lasting effects, so the claim is not checked afterwards either. */
   readonly staysBeyond?: true;
   /**
-   * Returns where the run left the fault model, judging by what occurred in it. Prefer this to `beyond` if a plan only makes the
-   * condition possible.
+   * Returns where the run left the fault model, judging by what occurred in it. Prefer this to `beyond` if a plan only
+   * makes the condition possible.
    */
   readonly exemptions?: (settings: Settings, conditions: Conditions, run: RunEvidence) => readonly Exemption[];
   /**
-   * An exemption that only the run reveals: the claim does not apply to a member whose exit reason, as the cluster reports it, matches the
-   * pattern `said`. `why` is the explanation shown to users.
+   * An exemption that only the run reveals: the claim does not apply to a member whose exit reason, as the cluster
+   * reports it, matches the pattern `said`. `why` is the explanation shown to users.
    */
   readonly except?: { readonly said: RegExp; readonly why: string };
 }
@@ -118,7 +133,10 @@ export interface Claim<Settings = unknown> {
 export interface Tolerance<Settings = unknown> {
   /** Keys of `byzantineBehaviours`, or `all` for arbitrary behaviour. */
   readonly behaviours: 'all' | readonly string[];
-  /** Returns how many of n members may show these behaviours in this protocol simultaneously; 0 if the settings tolerate none. */
+  /**
+   * Returns how many of n members may show these behaviours in this protocol simultaneously; 0 if the settings tolerate
+   * none.
+   */
   readonly byzantineMembers: (settings: Settings, n: number) => number;
   /** Claimed properties that still hold for the correct members. */
   readonly properties: readonly string[];
@@ -162,30 +180,38 @@ export interface Declaration<Settings> {
   readonly settings: SettingsSpec<Settings>;
   /** True if the views of correct members are claimed to become equal after the heal. */
   readonly converges: boolean;
-  /** Claims and bounds account for `Conditions.overlay`, so the protocol may run where members know only a few peers. */
+  /**
+   * Claims and bounds account for `Conditions.overlay`, so the protocol may run where members know only a few peers.
+   */
   readonly sparse?: true;
   /**
-   * Members can start in an already formed cluster (`Context.hasFormed`), which allows plans with thousands of them. They then track their
-   * own peers, and `Context.peers` is empty.
+   * Members can start in an already formed cluster (`Context.hasFormed`), which allows plans with thousands of them.
+   * They then track their own peers, and `Context.peers` is empty.
    */
   readonly startsFormed?: true;
   /** The workload's last operations go to each member in turn, so that an unresponsive member is detected. */
   readonly endsWithAll?: true;
   /**
-   * The settings that matter most to users, with the candidates that `hearsay tune` tries: a number multiplies the current value, anything
-   * else replaces it. Defaults to halving and doubling every setting in ms.
+   * The settings that matter most to users, with the candidates that `hearsay tune` tries: a number multiplies the
+   * current value, anything else replaces it. Defaults to halving and doubling every setting in ms.
    */
   readonly tuning?: { readonly [K in keyof Settings]?: readonly (number | string | boolean)[] };
   /**
-   * Its periodic timers, each the name of a setting or a fixed period, in ms. Repeated runs shift their faults over the longest. Defaults
-   * to every setting in ms of up to 5 minutes.
+   * Its periodic timers, each the name of a setting or a fixed period, in ms. Repeated runs shift their faults over the
+   * longest. Defaults to every setting in ms of up to 5 minutes.
    */
   readonly timers?: readonly (string | number)[];
-  /** The factor by which it lengthens the interval of its full-state sync at a cluster size, for `capacity`. Defaults to 1. */
+  /**
+   * The factor by which it lengthens the interval of its full-state sync at a cluster size, for `capacity`. Defaults to
+   * 1.
+   */
   readonly syncIntervalScale?: (n: number) => number;
   /** Returns a one-line error, with a fix, if settings contradict each other. */
   readonly checkSettings?: (settings: Settings, n: number) => string | undefined;
-  /** Returns the settings that have no effect with these values and workloads, each with the reason. `--set` refuses them. */
+  /**
+   * Returns the settings that have no effect with these values and workloads, each with the reason. `--set` refuses
+   * them.
+   */
   readonly ignoredSettings?: (
     settings: Settings,
     workloads: readonly string[],
@@ -194,56 +220,81 @@ export interface Declaration<Settings> {
   readonly claims: readonly Claim<Settings>[];
   bounds(settings: Settings, conditions: Conditions): Bounds;
   /**
-   * How long views keep the entry of a departed member or an old incarnation once it is known to be gone; Infinity if forever. Declaring it
-   * claims the property `ghosts`. A run waits for up to 10 minutes of it. A protocol reports each removal, as `forget` or `entry`.
+   * How long views keep the entry of a departed member or an old incarnation once it is known to be gone; Infinity if
+   * forever. Declaring it claims the property `ghosts`. A run waits for up to 10 minutes of it. A protocol reports each
+   * removal, as `forget` or `entry`.
    */
   readonly retentionMs?: number | ((settings: Settings, entry: DepartedEntry, conditions: Conditions) => number);
   /** Byzantine behaviours, by name. */
   readonly byzantineBehaviours?: Readonly<Record<string, unknown>>;
-  /** A plan is outside a claim's fault model if no entry covers both its Byzantine behaviour and the claim's property. */
+  /**
+   * A plan is outside a claim's fault model if no entry covers both its Byzantine behaviour and the claim's property.
+   */
   readonly tolerates?: readonly Tolerance<Settings>[];
   readonly words?: Words;
   /**
-   * The roles that members can have, each briefly described: `{ leader: 'takes all writes' }`. Faults can target them, as in `--kill
-   * leader`. Members report their roles with the `roles` observation; an adapter returns them as `roles` from its reader.
+   * The roles that members can have, each briefly described: `{ leader: 'takes all writes' }`. Faults can target them,
+   * as in `--kill leader`. Members report their roles with the `roles` observation; an adapter returns them as `roles`
+   * from its reader.
    */
   readonly memberRoles?: { readonly [role: string]: string };
   /**
-   * Operator actions on a running cluster, by name, such as `promote`. A protocol receives one as an operation: `f` is the step's name,
-   * and `value` is `{ member }`, its target. It replies `ok` once the step has taken effect, and `fail` to refuse it.
+   * Operator actions on a running cluster, by name, such as `promote`. A protocol receives one as an operation: `f` is
+   * the step's name, and `value` is `{ member }`, its target. It replies `ok` once the step has taken effect, and
+   * `fail` to refuse it.
    */
   readonly operatorSteps?: { readonly [step: string]: OperatorStep };
   /**
-   * How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a rollout, and how
-   * long a restarted Go program is watched for a crash (default: 12 s).
+   * How long a member may take to stop gracefully, restart and become ready. It sets the default length of a run with a
+   * rollout, and how long a restarted Go program is watched for a crash (default: 12 s).
    */
   readonly restartMs?: number | undefined;
   /**
-   * The members share state that `--preload` can fill, with up to `maxBytes` of values. Each member of a protocol receives the operation
-   * `preload` with `{ keys, valueBytes }`, stores the same keys without reporting them, and replies with their number. A real system with
-   * the workload `register` is filled by writes, and needs this only for the limit.
+   * The members share state that `--preload` can fill, with up to `maxBytes` of values. Each member of a protocol
+   * receives the operation `preload` with `{ keys, valueBytes }`, stores the same keys without reporting them, and
+   * replies with their number. A real system with the workload `register` is filled by writes, and needs this only for
+   * the limit.
    */
   readonly sharedState?: { readonly maxBytes?: number };
   /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
   readonly hasAddresses?: true;
-  /** By design, peers reject a known name at another address. Deployments in a search then keep addresses, or use new names. */
+  /**
+   * By design, peers reject a known name at another address. Deployments in a search then keep addresses, or use new
+   * names.
+   */
   readonly bindsNameToAddress?: true;
-  /** Its members are a fixed set that must keep their state, as in Raft without reconfiguration. A search in the simulator respects that. */
+  /**
+   * Its members are a fixed set that must keep their state, as in Raft without reconfiguration. A search in the
+   * simulator respects that.
+   */
   readonly hasFixedMembers?: true;
-  /** Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not credit it with that. */
+  /**
+   * Returns what a wrapper or adapter does for it under these conditions, such as rejoining, so that results do not
+   * credit it with that.
+   */
   readonly assistance?: (settings: Settings, conditions: Conditions) => string | undefined;
-  /** What limits the meaning of all its results, such as a dependency that had to be replaced. Shown with each of them. */
+  /**
+   * What limits the meaning of all its results, such as a dependency that had to be replaced. Shown with each of them.
+   */
   readonly caveat?: string;
   /** The protocol has no graceful leave. */
   readonly cannotLeave?: true;
-  /** How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with a few keys. */
+  /**
+   * How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with
+   * a few keys.
+   */
   readonly probing?: Probing<Settings> | false;
 }
 
 export interface Probing<Settings> {
-  /** Returns the number of shards. Each is probed with one key: k0, k1, ... of a protocol; see `ownerOf` for a real system. */
+  /**
+   * Returns the number of shards. Each is probed with one key: k0, k1, ... of a protocol; see `ownerOf` for a real
+   * system.
+   */
   readonly shards?: (settings: Settings, n: number) => number;
-  /** A protocol answers every operation in the step that receives it, so a probe only tests that the member responds. */
+  /**
+   * A protocol answers every operation in the step that receives it, so a probe only tests that the member responds.
+   */
   readonly answersLocally?: true;
   /** Probes of a real system cause no traffic between its members. Otherwise only runs with faults are probed. */
   readonly addsNoTraffic?: true;
@@ -259,11 +310,15 @@ export interface OperatorStep {
   /** Set to keep the step out of generated plans, for example because it needs a certain setting. */
   readonly isGenerated?: false;
   /**
-   * Real systems only. `when-up`: the step waits until its target responds. `at-start`: it is part of each start of its target while the
-   * fault is active, so `command` gets `member.step`, and `run` is called at the first such start. By default it runs immediately.
+   * Real systems only. `when-up`: the step waits until its target responds. `at-start`: it is part of each start of its
+   * target while the fault is active, so `command` gets `member.step`, and `run` is called at the first such start. By
+   * default it runs immediately.
    */
   readonly timing?: 'when-up' | 'at-start';
-  /** Protocols only: who receives the step. `peer` is the first other running member, `peers` each of them in turn. Defaults to the target. */
+  /**
+   * Protocols only: who receives the step. `peer` is the first other running member, `peers` each of them in turn.
+   * Defaults to the target.
+   */
   readonly sentTo?: 'peer' | 'peers';
   /** Protocols only: the step counts only if its receiver also reports this status for the target. */
   readonly marks?: MemberStatus;
@@ -273,7 +328,10 @@ export interface OperatorStep {
 // biome-ignore lint/suspicious/noExplicitAny: the type of its settings stays inside each declaration
 export type AnyDeclaration = Declaration<any>;
 
-/** Returns the default of every setting. In the quick profile (shortened timings), a setting's `quick` value takes precedence. */
+/**
+ * Returns the default of every setting. In the quick profile (shortened timings), a setting's `quick` value takes
+ * precedence.
+ */
 export function settingsOf<S>(spec: SettingsSpec<S>, profile: 'default' | 'quick'): S {
   const out: Record<string, unknown> = {};
   for (const [key, setting] of Object.entries<Setting<unknown>>(spec as Record<string, Setting<unknown>>)) {

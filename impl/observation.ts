@@ -16,8 +16,8 @@ export type Observation =
   /** What the member declares, as `Api` in harness/model/systems/api.ts. */
   | { readonly kind: 'api'; readonly actions: Data; readonly options: Data }
   /**
-   * The observer's view of `subject` changed. `by` is the member that suspected it or declared it dead, if known. Lives start at 1; a
-   * `subjectLife` of 0 means that the observer reports neither lives nor incarnations.
+   * The observer's view of `subject` changed. `by` is the member that suspected it or declared it dead, if known. Lives
+   * start at 1; a `subjectLife` of 0 means that the observer reports neither lives nor incarnations.
    */
   | {
       readonly kind: 'status';
@@ -27,7 +27,10 @@ export type Observation =
       readonly incarnation: number;
       readonly by?: string | undefined;
     }
-  /** A view entry restored unchanged from the life's records, after a restart with state. Shows in the history that the new boot has it. */
+  /**
+   * A view entry restored unchanged from the life's records, after a restart with state. Shows in the history that the
+   * new boot has it.
+   */
   | {
       readonly kind: 'recall';
       readonly subject: string;
@@ -35,13 +38,17 @@ export type Observation =
       readonly status: MemberStatus;
       readonly incarnation: number;
     }
-  /** The observer removed its entry of `subject`, as it must after `retentionMs`. A later `status` lists the member again. */
+  /**
+   * The observer removed its entry of `subject`, as it must after `retentionMs`. A later `status` lists the member
+   * again.
+   */
   | { readonly kind: 'forget'; readonly subject: string }
   /**
-   * An entry of the observer's view appeared, changed or was removed. For views that have addresses, or several entries for one member;
-   * report all entries, including the observer's own, and no `forget`. `id` is what the view is keyed by, such as a name with a generation.
-   * `subject` is the member that the entry is or was about, if any. `address` is where the observer would contact it; in its own entry,
-   * the address that it advertises. `host`: in its own entry, the address at which hearsay runs it.
+   * An entry of the observer's view appeared, changed or was removed. For views that have addresses, or several entries
+   * for one member; report all entries, including the observer's own, and no `forget`. `id` is what the view is keyed
+   * by, such as a name with a generation. `subject` is the member that the entry is or was about, if any. `address` is
+   * where the observer would contact it; in its own entry, the address that it advertises. `host`: in its own entry,
+   * the address at which hearsay runs it.
    */
   | {
       readonly kind: 'entry';
@@ -52,8 +59,9 @@ export type Observation =
       readonly host?: string | undefined;
     }
   /**
-   * The lifecycle status of `subject` changed in the observer's view. `made`: the observer made the change itself; otherwise it learned it
-   * by gossip, possibly as several changes in one. `converged`: it made the change as the leader, on convergence.
+   * The lifecycle status of `subject` changed in the observer's view. `made`: the observer made the change itself;
+   * otherwise it learned it by gossip, possibly as several changes in one. `converged`: it made the change as the
+   * leader, on convergence.
    */
   | {
       readonly kind: 'lifecycle';
@@ -78,8 +86,8 @@ export type Observation =
       readonly operation?: number | undefined;
     }
   /**
-   * Whether a read at a member of a real system `found` the write of `operation`, or a newer one. It arrived `after` that time (ns), if an
-   * earlier read missed it. Written on each change; the last such line counts.
+   * Whether a read at a member of a real system `found` the write of `operation`, or a newer one. It arrived `after`
+   * that time (ns), if an earlier read missed it. Written on each change; the last such line counts.
    */
   | {
       readonly kind: 'read-back';
@@ -92,13 +100,15 @@ export type Observation =
   /** From now on the observer has these of its protocol's `memberRoles`, and no others. */
   | { readonly kind: 'roles'; readonly roles: readonly string[] }
   /**
-   * Whether the member can serve clients, as the system itself reports. Written on each change, and about once a second otherwise.
-   * `answers`: the number of polls since the previous such observation, including this one. All but the last had the previous result.
+   * Whether the member can serve clients, as the system itself reports. Written on each change, and about once a second
+   * otherwise. `answers`: the number of polls since the previous such observation, including this one. All but the last
+   * had the previous result.
    */
   | { readonly kind: 'serves'; readonly serves: boolean; readonly answers: number }
   /**
-   * An operator action was performed on `subject`, for the planned fault with the id `fault`. `refused`: why it did not take effect.
-   * `response`: how the system responded to such an action, if it did. `aborted`: it was stopped after the planned number of commands.
+   * An operator action was performed on `subject`, for the planned fault with the id `fault`. `refused`: why it did not
+   * take effect. `response`: how the system responded to such an action, if it did. `aborted`: it was stopped after the
+   * planned number of commands.
    */
   | {
       readonly kind: 'operator';
@@ -110,7 +120,9 @@ export type Observation =
     }
   /** A real system or its adapter rejected the member's planned leave, or its join after a start without state. */
   | { readonly kind: 'refusal'; readonly action: 'leave' | 'join'; readonly error: string }
-  /** A real system's effective configuration, compared with the imported one by key. `error`: why it could not be read. */
+  /**
+   * A real system's effective configuration, compared with the imported one by key. `error`: why it could not be read.
+   */
   | {
       readonly kind: 'config';
       readonly equal: readonly string[];
@@ -132,7 +144,9 @@ export type Observation =
       /** Set if a poll found the delivery, which then occurred up to this long before. */
       readonly withinMs?: number | undefined;
     }
-  /** In the final read of the workload `kafka`, a poll of the log `key` from the offset `from` returned these messages. */
+  /**
+   * In the final read of the workload `kafka`, a poll of the log `key` from the offset `from` returned these messages.
+   */
   | {
       readonly kind: 'poll';
       readonly key: string;
@@ -142,11 +156,13 @@ export type Observation =
     }
   /** Consensus: a client's proposal was accepted for this instance, durably. */
   | { readonly kind: 'propose'; readonly operation: number; readonly instance: number }
-  /** Consensus: the member irrevocably decided an instance. This happens once per life, restarts with state included. */
+  /**
+   * Consensus: the member irrevocably decided an instance. This happens once per life, restarts with state included.
+   */
   | { readonly kind: 'decide'; readonly instance: number; readonly value: Data }
   /**
-   * Adaptive push-pull: the member changed how much it gossips. Has the probabilities of a push and of a pull per round, the fanout, and
-   * the usefulness of its recent exchanges, which caused the change.
+   * Adaptive push-pull: the member changed how much it gossips. Has the probabilities of a push and of a pull per
+   * round, the fanout, and the usefulness of its recent exchanges, which caused the change.
    */
   | {
       readonly kind: 'adapt';
@@ -155,11 +171,14 @@ export type Observation =
       readonly fanout: number;
       readonly usefulness: number;
     }
-  /** Aggregation: the member joined an epoch with this input. `part`: its counting mass, from which the cluster size is estimated. */
+  /**
+   * Aggregation: the member joined an epoch with this input. `part`: its counting mass, from which the cluster size is
+   * estimated.
+   */
   | { readonly kind: 'epoch'; readonly epoch: number; readonly input: number; readonly part: number }
   /**
-   * Aggregation: the member applied its side of an exchange and added this much to its mass: value, weight and counting mass (`part`,
-   * summed over its instances). The two sides of an exchange add opposite amounts.
+   * Aggregation: the member applied its side of an exchange and added this much to its mass: value, weight and counting
+   * mass (`part`, summed over its instances). The two sides of an exchange add opposite amounts.
    */
   | {
       readonly kind: 'transfer';
@@ -173,8 +192,8 @@ export type Observation =
       readonly part: number;
     }
   /**
-   * Aggregation: the member ended an epoch with this mass (`part` is the counting mass) and these estimates. `cycles`: how many it took
-   * part in. `pending`: exchanges that it started and whose outcome is unknown.
+   * Aggregation: the member ended an epoch with this mass (`part` is the counting mass) and these estimates. `cycles`:
+   * how many it took part in. `pending`: exchanges that it started and whose outcome is unknown.
    */
   | {
       readonly kind: 'estimate';

@@ -1,6 +1,7 @@
 /**
- * The contract between a protocol and its host. A protocol is a pure state machine: it receives events, and all its effects go through a
- * context. It has no clock, socket or randomness of its own, so the same code runs in virtual time, as a process and in a container.
+ * The contract between a protocol and its host. A protocol is a pure state machine: it receives events, and all its
+ * effects go through a context. It has no clock, socket or randomness of its own, so the same code runs in virtual
+ * time, as a process and in a container.
  */
 import type { Declaration } from './declaration.ts';
 import type { Data, Observation } from './observation.ts';
@@ -31,8 +32,8 @@ export type Outcome =
 /** The inputs of a protocol's state machine. */
 export type ProtocolEvent<Message> =
   /**
-   * The first event of each boot. `restored` has this life's records in write order, and is undefined for a new life. `seeds` are the
-   * members to join through; it may be empty, and never includes this member.
+   * The first event of each boot. `restored` has this life's records in write order, and is undefined for a new life.
+   * `seeds` are the members to join through; it may be empty, and never includes this member.
    */
   | { readonly type: 'start'; readonly restored: readonly Data[] | undefined; readonly seeds: readonly string[] }
   /** `from` and `fromLife` are the sender's, as its frame states them (authentic where `authenticated` is set). */
@@ -46,7 +47,10 @@ export type ProtocolEvent<Message> =
   /** The member is about to leave permanently and should notify the others. The process ends shortly afterwards. */
   | { readonly type: 'leave' };
 
-/** The peers that a protocol may contact: supplied by the membership protocol if one runs, otherwise the rest of the roster. */
+/**
+ * The peers that a protocol may contact: supplied by the membership protocol if one runs, otherwise the rest of the
+ * roster.
+ */
 export interface Peers {
   /** Number of peers, excluding self. */
   readonly count: number;
@@ -55,7 +59,10 @@ export interface Peers {
   has(name: string): boolean;
 }
 
-/** The result of a lookup of seeds, which may be empty or outdated. `pending`: there is no response yet, so ask again later. */
+/**
+ * The result of a lookup of seeds, which may be empty or outdated. `pending`: there is no response yet, so ask again
+ * later.
+ */
 export type SeedAnswer = readonly string[] | 'failed' | 'pending';
 
 /** A protocol's interface to its host. All effects of one event are applied together, in call order. */
@@ -65,7 +72,10 @@ export interface Context<Message, Settings = unknown> {
   /** All members of the plan, including self, in plan order. It is static: use it for quorums, never for liveness. */
   readonly roster: readonly string[];
   readonly settings: Settings;
-  /** All members already know each other at the start, each in its first life. Set only for protocols with `startsFormed`. */
+  /**
+   * All members already know each other at the start, each in its first life. Set only for protocols with
+   * `startsFormed`.
+   */
   readonly hasFormed?: true | undefined;
   readonly random: Random;
   readonly peers: Peers;
@@ -75,24 +85,33 @@ export interface Context<Message, Settings = unknown> {
   monotonic(): number;
   /** Sends one datagram, which is delivered at most once. The message must not be mutated afterwards. */
   send(to: string, message: Message): void;
-  /** Sends over a reliable, ordered stream, for messages too large for a datagram. Lost if the peer is partitioned or down. */
+  /**
+   * Sends over a reliable, ordered stream, for messages too large for a datagram. Lost if the peer is partitioned or
+   * down.
+   */
   stream(to: string, message: Message): void;
   /** Fires a `timer` event with this data after `delayMs` of the member's monotonic time. */
   setTimer(delayMs: number, timer: Data): void;
   /** Present if the plan has a key directory, as it does for protocols with the `signed` setting. */
   readonly signer?: Signer | undefined;
   /**
-   * Makes a record durable before any datagram of this step is sent; a restart with state gets it back. While the disk is full, the replies
-   * and observations of this and later steps are delayed, and their messages are lost.
+   * Makes a record durable before any datagram of this step is sent; a restart with state gets it back. While the disk
+   * is full, the replies and observations of this and later steps are delayed, and their messages are lost.
    */
   persist(record: Data): void;
   reply(operation: number, outcome: Outcome): void;
   emit(observation: Observation): void;
   /** Membership protocols only: notifies this member's other protocols whether `member` may be contacted. */
   announce(member: string, life: number, up: boolean): void;
-  /** Looks up the seeds again, without blocking. The answer can differ from the start event's. Every cluster provides this. */
+  /**
+   * Looks up the seeds again, without blocking. The answer can differ from the start event's. Every cluster provides
+   * this.
+   */
   lookUpSeeds?(): SeedAnswer;
-  /** Reports that one of the protocol's `sometimes` conditions was reached. Only searches count this; it is not in the history. */
+  /**
+   * Reports that one of the protocol's `sometimes` conditions was reached. Only searches count this; it is not in the
+   * history.
+   */
   reach(condition: string): void;
 }
 
@@ -120,8 +139,8 @@ export interface BehaviourContext<Settings = unknown> {
 }
 
 /**
- * A running Byzantine behaviour, which intercepts the messages of an unmodified protocol. Everything it sends must pass `decode`, because
- * other messages would have no effect.
+ * A running Byzantine behaviour, which intercepts the messages of an unmodified protocol. Everything it sends must pass
+ * `decode`, because other messages would have no effect.
  */
 export interface ActiveBehaviour<Message> {
   /** Send hook: returns the messages to send in place of one that the protocol sends. */
@@ -145,7 +164,10 @@ export interface Signer {
   verify(member: string, text: string, signature: string): boolean;
 }
 
-/** A read or write that only tests availability. `id` is negative, unlike that of a client operation. `key` numbers the probed keys. */
+/**
+ * A read or write that only tests availability. `id` is negative, unlike that of a client operation. `key` numbers the
+ * probed keys.
+ */
 export interface Probe {
   readonly id: number;
   readonly f: 'read' | 'write';
@@ -159,8 +181,8 @@ export interface Protocol<State, Message, View extends Data, Settings> extends D
   /** May mutate `state`. Must not throw on a message that `decode` accepted. */
   handle(state: State, event: ProtocolEvent<Message>, ctx: Context<Message, Settings>): void;
   /**
-   * Returns a canonical projection of the state that is equal at members that agree: sorted, and without local counters. A frozen view must
-   * be deeply immutable, because the same object is not compared again.
+   * Returns a canonical projection of the state that is equal at members that agree: sorted, and without local
+   * counters. A frozen view must be deeply immutable, because the same object is not compared again.
    */
   view(state: State): View;
   /** Validates an incoming message's shape and ranges; returns undefined if it is not one of the protocol's. */

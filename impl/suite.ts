@@ -1,4 +1,7 @@
-/** The protocols that `--protocol suite` runs together in each member, in this order. A run of them loads no other protocol. */
+/**
+ * The protocols that `--protocol suite` runs together in each member, in this order. A run of them loads no other
+ * protocol.
+ */
 import { aggregation } from './aggregation/aggregation.ts';
 import { antiEntropy } from './anti-entropy/anti-entropy.ts';
 import { bracha } from './bracha/bracha.ts';

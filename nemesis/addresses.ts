@@ -2,7 +2,10 @@
 import type { FieldSchemas } from '../harness/model/nemesis.ts';
 
 export interface TakesAddresses {
-  /** By target: the member whose last given-up address it gets. If that is not free, it gets an unused one, and the fault has no effect. */
+  /**
+   * By target: the member whose last given-up address it gets. If that is not free, it gets an unused one, and the
+   * fault has no effect.
+   */
   readonly addressOf?: { readonly [target: string]: string } | undefined;
 }
 

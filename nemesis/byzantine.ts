@@ -1,6 +1,7 @@
 /**
- * Makes members Byzantine: their outgoing messages deviate from the protocol. Each protocol exports the behaviours that it supports. Every
- * Byzantine member gets a random one for each protocol that it attacks, planned like any other fault.
+ * Makes members Byzantine: their outgoing messages deviate from the protocol. Each protocol exports the behaviours that
+ * it supports. Every Byzantine member gets a random one for each protocol that it attacks, planned like any other
+ * fault.
  */
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
@@ -16,7 +17,10 @@ export interface ByzantineFault extends MemberFault {
 
 interface ByzantineArgument {
   readonly targets: TargetSpec;
-  /** Each Byzantine member gets one of these per protocol, at random. `default`: the attacks that its defences must withstand. */
+  /**
+   * Each Byzantine member gets one of these per protocol, at random. `default`: the attacks that its defences must
+   * withstand.
+   */
   readonly behaviours: readonly string[] | 'default' | 'any';
   /** For generated plans: use only behaviours that all, or some, of the claims tolerate. Undefined allows any. */
   readonly within?: 'all' | 'some' | undefined;
@@ -63,7 +67,8 @@ export const byzantine: FaultDefinition<ByzantineFault, ByzantineArgument> = {
   effect: () => ({ isByzantine: true }),
   byzantineBehaviour: ({ channel, behaviour }) => ({ channel, behaviour }),
   parse(text) {
-    // A missing value is an error, as for other flags. Commas separate both targets and behaviours, so do not split on them here.
+    // A missing value is an error, as for other flags. Commas separate both targets and behaviours, so do not split on
+    // them here.
     const value = text === true ? singleArgument(text, '--byzantine', USAGE) : text;
     const [targets = '', list, ...rest] = value.split(':').map((part) => part.trim());
     const behaviours = list?.split(',').map((part) => part.trim());
@@ -131,8 +136,8 @@ function planChannel(
   const { within } = argument;
   const toleratedBy = (claims: 'all' | 'some'): readonly string[] =>
     requested.filter((behaviour) => context.tolerated(channel, behaviour)[claims] >= byzantineMembers.length);
-  // If a protocol runs alone, some guarantees are enough, or its strongest attacks would be rare. Among several, its failure could break
-  // the others' guarantees.
+  // If a protocol runs alone, some guarantees are enough, or its strongest attacks would be rare. Among several, its
+  // failure could break the others' guarantees.
   const eligible = within === undefined ? requested : toleratedBy(channelsOf(context).length === 1 ? 'some' : within);
   // If no guarantee tolerates a Byzantine member, all members stay correct in this protocol.
   if (eligible.length === 0) return [];

@@ -1,4 +1,7 @@
-/** Decides what members get when they look up their seeds, at their start or later. Seeds are usually one DNS name of a headless Service. */
+/**
+ * Decides what members get when they look up their seeds, at their start or later. Seeds are usually one DNS name of a
+ * headless Service.
+ */
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultKind, NemesisContext, RequestedNemesis, TimeWindow } from '../harness/model/nemesis.ts';

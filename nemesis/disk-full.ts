@@ -1,6 +1,7 @@
 /**
- * Fills members' state disks until the window ends. A member neither acknowledges a write that it cannot store nor reports anything that
- * depends on it. Messages that it would have sent meanwhile are lost (impl/protocol.ts, `persist`).
+ * Fills members' state disks until the window ends. A member neither acknowledges a write that it cannot store nor
+ * reports anything that depends on it. Messages that it would have sent meanwhile are lost (impl/protocol.ts,
+ * `persist`).
  */
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';

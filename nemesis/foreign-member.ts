@@ -1,6 +1,6 @@
 /**
- * A member of a second cluster gets the address that a member gave up, as when a pod's IP goes to a pod of another StatefulSet. It is
- * planned as a `replace` or `remove` with the field `foreignMember`.
+ * A member of a second cluster gets the address that a member gave up, as when a pod's IP goes to a pod of another
+ * StatefulSet. It is planned as a `replace` or `remove` with the field `foreignMember`.
  */
 import { UserError } from '../harness/model/errors.ts';
 import type { RequestedNemesis } from '../harness/model/nemesis.ts';

@@ -19,7 +19,8 @@ export const crashOf = <Type extends string>(
   type,
   flag: `--${type} [targets]`,
   family: 'process',
-  // With 30 s of load and the `quick` settings profile, this is long enough for the crashes to be detected before the restart.
+  // With 30 s of load and the `quick` settings profile, this is long enough for the crashes to be detected before the
+  // restart.
   defaultWindow: [0.2, 0.8],
   heal: 'the members are restarted',
   counts: 'members',

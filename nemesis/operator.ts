@@ -1,6 +1,7 @@
 /**
- * An operator action on a running cluster, such as promoting a replica. Adapters and protocols define the steps (`operatorSteps`). A step
- * runs once, at `atMs`; members have until `untilMs` to adjust to it. workloads/checkers/injection/step-effect.ts defines when it took effect.
+ * An operator action on a running cluster, such as promoting a replica. Adapters and protocols define the steps
+ * (`operatorSteps`). A step runs once, at `atMs`; members have until `untilMs` to adjust to it.
+ * workloads/checkers/injection/step-effect.ts defines when it took effect.
  */
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
@@ -17,8 +18,8 @@ export interface OperatorFault extends MemberFault {
   /** The operator's tool dies after this many of the step's commands. */
   readonly abortAfter?: number | undefined;
   /**
-   * Faults of one group are attempts at one goal. They race if they start together; otherwise each waits for the earlier ones. A role is
-   * resolved once for the group.
+   * Faults of one group are attempts at one goal. They race if they start together; otherwise each waits for the
+   * earlier ones. A role is resolved once for the group.
    */
   readonly group?: string | undefined;
   /** For a step at a member's start: the member whose place the target takes. Defaults to the target itself. */
@@ -96,7 +97,10 @@ function definitionOf(step: string, { operatorSteps }: NemesisContext): Operator
   throw unknownName('--operator names an unknown step', step, known, `write one of ${known.join(', ')}`);
 }
 
-/** Divides a window evenly among the stages. Steps without `at` share the targets of the next one with it, or else of the previous one. */
+/**
+ * Divides a window evenly among the stages. Steps without `at` share the targets of the next one with it, or else of
+ * the previous one.
+ */
 function planWindow(
   stages: StepSequence,
   context: NemesisContext,

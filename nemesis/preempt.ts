@@ -1,4 +1,6 @@
-/** Preempts the goroutines of simulated Go services. extensions/go/services/preemption/ decides where and for how long. */
+/**
+ * Preempts the goroutines of simulated Go services. extensions/go/services/preemption/ decides where and for how long.
+ */
 import { UserError } from '../harness/model/errors.ts';
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';

@@ -1,4 +1,7 @@
-/** Registry of all fault kinds and of the flags that plan them. To add a fault, add a file in this directory and list it here. */
+/**
+ * Registry of all fault kinds and of the flags that plan them. To add a fault, add a file in this directory and list it
+ * here.
+ */
 
 import { type FaultBase, originOf, targetsOf } from '../harness/model/fault.ts';
 import type { FaultKind, Nemesis, ProcessEnd, ProcessFault, RequestedNemesis } from '../harness/model/nemesis.ts';
@@ -45,7 +48,10 @@ export const DEPLOYMENT_KINDS = [restart, add, remove, discovery] as const;
 /** Fault kinds of the kernel on which Go services run in the simulator. */
 export const SYSTEM_CALL_KINDS = [syscallError, rejectRoutes] as const;
 
-/** All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define steps. */
+/**
+ * All fault kinds that a plan can contain. `replace` applies only to real systems, `operator` to subjects that define
+ * steps.
+ */
 export const FAULT_KINDS = [
   ...PROTOCOL_FAULT_KINDS,
   ...DEPLOYMENT_KINDS,
@@ -117,7 +123,10 @@ export function effectOf(fault: FaultBase): PlannedEffect {
   return { fault: id, atMs, untilMs, targets: targetsOf(fault), ...kindOf(fault).effect(fault) };
 }
 
-/** Returns the fraction of messages that the fault drops whatever members send: 0 for a limit, which they may never reach. */
+/**
+ * Returns the fraction of messages that the fault drops whatever members send: 0 for a limit, which they may never
+ * reach.
+ */
 export function lossRateOf(fault: FaultBase): number {
   const { lossRate = 0, limit } = kindOf(fault).effect(fault);
   return limit === undefined ? lossRate : 0;
@@ -170,7 +179,9 @@ export function endsProcesses(fault: FaultBase): boolean {
   return processEndOf(fault) !== undefined;
 }
 
-/** Returns whether the fault is a plain crash of its targets' processes or hosts, as opposed to a step of a deployment. */
+/**
+ * Returns whether the fault is a plain crash of its targets' processes or hosts, as opposed to a step of a deployment.
+ */
 export function isCrash<Fault extends Pick<FaultBase, 'type'>>(
   fault: Fault,
 ): fault is Extract<Fault, { type: 'kill' | 'host-failure' }> {
@@ -182,7 +193,9 @@ export function isPermanent(fault: FaultBase): boolean {
   return processEndOf(fault)?.back === 'never';
 }
 
-/** Returns whether the fault's targets lose their state: they restart without it, or never (`back` is the restart mode). */
+/**
+ * Returns whether the fault's targets lose their state: they restart without it, or never (`back` is the restart mode).
+ */
 export function losesState(fault: FaultBase): boolean {
   return (processEndOf(fault)?.back ?? 'with-state') !== 'with-state';
 }
@@ -245,7 +258,9 @@ export function byzantineBehaviourOf(fault: FaultBase): { channel: string; behav
   return kindOf(fault).byzantineBehaviour?.(fault);
 }
 
-/** Returns a member's Byzantine behaviour in a protocol and the id of its fault, or undefined if the member is correct. */
+/**
+ * Returns a member's Byzantine behaviour in a protocol and the id of its fault, or undefined if the member is correct.
+ */
 export function byzantineBehaviourOn(
   active: readonly PlannedFault[],
   member: string,

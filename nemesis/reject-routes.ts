@@ -1,6 +1,7 @@
 /**
- * Gives the targets a route of type `unreachable` (ip-route(8)) to each member that is down or cut off, as a routed container network may.
- * It is a configuration, not an outage: it loses nothing that would have arrived, and once it has begun, it lasts beyond the heal.
+ * Gives the targets a route of type `unreachable` (ip-route(8)) to each member that is down or cut off, as a routed
+ * container network may. It is a configuration, not an outage: it loses nothing that would have arrived, and once it
+ * has begun, it lasts beyond the heal.
  */
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';

@@ -1,4 +1,7 @@
-/** A rolling restart or upgrade. It is planned as a chain of `restart` faults or, with new names, of `remove` and `add` faults. */
+/**
+ * A rolling restart or upgrade. It is planned as a chain of `restart` faults or, with new names, of `remove` and `add`
+ * faults.
+ */
 
 import { UserError, unknownName } from '../harness/model/errors.ts';
 import type { FaultWithoutId, NemesisContext, RequestedNemesis, Version } from '../harness/model/nemesis.ts';

@@ -1,6 +1,6 @@
 /**
- * Slows members as the Lifeguard experiments do (Dadgar, Phillips, Currey, arXiv 1707.00788, section V): they block just before
- * each send and just after each receive for a time D, then run freely for a time I, and so on.
+ * Slows members as the Lifeguard experiments do (Dadgar, Phillips, Currey, arXiv 1707.00788, section V): they block
+ * just before each send and just after each receive for a time D, then run freely for a time I, and so on.
  */
 import type { MemberFault } from '../harness/model/fault.ts';
 import type { FaultDefinition } from '../harness/model/nemesis.ts';
@@ -16,8 +16,8 @@ export interface SlowFault extends MemberFault {
 }
 
 /**
- * The blocked time: D in the Lifeguard paper's range (128 ms to 32.8 s). Above the probe timeouts of the `quick` settings profile, so that
- * it is detected.
+ * The blocked time: D in the Lifeguard paper's range (128 ms to 32.8 s). Above the probe timeouts of the `quick`
+ * settings profile, so that it is detected.
  */
 const BLOCK_MS = 1024;
 /** The unblocked time: I in the Lifeguard paper's range (1 ms to 16.4 s). */

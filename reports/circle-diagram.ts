@@ -1,4 +1,7 @@
-/** Draws a cluster snapshot as SVG, like `hearsay play`: a disc shows a member's real state, arcs around it the others' views. */
+/**
+ * Draws a cluster snapshot as SVG, like `hearsay play`: a disc shows a member's real state, arcs around it the others'
+ * views.
+ */
 
 import { at } from './circle/at.ts';
 import { endsOf, type PartitionLine, type Position, positionsOf } from './circle/circle.ts';
@@ -6,8 +9,8 @@ import { ALIVE, DEAD, DOWN, LEFT, PAUSED, STATES, SUSPECT } from './circle/state
 import { html, type Markup } from './html.ts';
 
 /**
- * The cluster at one moment; `truth` is each member's real state. Members are indexes into `names`; state codes are those of
- * extensions/playground/view/recording.ts.
+ * The cluster at one moment; `truth` is each member's real state. Members are indexes into `names`; state codes are
+ * those of extensions/playground/view/recording.ts.
  */
 export interface ClusterSnapshot {
   readonly names: readonly string[];
@@ -96,7 +99,10 @@ function nameSvg({ names }: ClusterSnapshot, member: number, position: Position,
   return html`<text x="${x}" y="${round(y + 4)}" text-anchor="${anchor}">${short}</text>`;
 }
 
-/** Draws a large cluster, one mark per member. Ring: down. Square: marked dead by anyone. Triangle: suspected. Disc: neither. */
+/**
+ * Draws a large cluster, one mark per member. Ring: down. Square: marked dead by anyone. Triangle: suspected. Disc:
+ * neither.
+ */
 function largeClusterSvg(snapshot: ClusterSnapshot): Markup[] {
   const n = snapshot.names.length;
   const size = Math.min(6, 280 / n, 2.2 + 60 / n);

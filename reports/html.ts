@@ -1,6 +1,6 @@
 /**
- * All text from a plan or a history is untrusted. It reaches a page only through `html`, which escapes everything that is not `Markup`, and
- * a chart only through `sanitize`, after which the renderer escapes it.
+ * All text from a plan or a history is untrusted. It reaches a page only through `html`, which escapes everything that
+ * is not `Markup`, and a chart only through `sanitize`, after which the renderer escapes it.
  */
 import type { Column, Table } from './table.ts';
 
@@ -78,7 +78,9 @@ export function breakable(name: string): Markup {
   return new Markup(escapeText(name).replace(/[_/.:](?=\w)/g, '$&<wbr>'));
 }
 
-/** Attributes for a box that scrolls sideways on narrow screens, making it focusable and labelled for screen readers. */
+/**
+ * Attributes for a box that scrolls sideways on narrow screens, making it focusable and labelled for screen readers.
+ */
 export const SCROLL_ATTRS = trusted('tabindex="0" role="group" aria-label="Table, may be scrolled sideways"');
 
 /** A table around `body`, for rows that need markup of their own. */

@@ -1,7 +1,8 @@
 /**
- * Writes results in the OpenMetrics text format, which Prometheus' text parser also reads. All are gauges, in seconds and bytes.
- * A value that never completed is +Inf. One that is not exact also has its bounds, in `..._lower_bound` and `..._upper_bound`.
- * The label `run` keeps apart the files of one command, because a collector refuses a sample that it has read in another file.
+ * Writes results in the OpenMetrics text format, which Prometheus' text parser also reads. All are gauges, in seconds
+ * and bytes. A value that never completed is +Inf. One that is not exact also has its bounds, in `..._lower_bound` and
+ * `..._upper_bound`. The label `run` keeps apart the files of one command, because a collector refuses a sample that it
+ * has read in another file.
  */
 import type { MetricSpec } from '../harness/facts/metrics/declaration.ts';
 import { specOfName } from '../harness/facts/metrics/format-metric.ts';

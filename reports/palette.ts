@@ -1,6 +1,9 @@
 import { kindOf } from '../nemesis/registry.ts';
 
-/** The Okabe-Ito palette, which is safe for common kinds of colour blindness. Charts repeat the meaning in shape or height. */
+/**
+ * The Okabe-Ito palette, which is safe for common kinds of colour blindness. Charts repeat the meaning in shape or
+ * height.
+ */
 export const PALETTE = {
   ok: '#009e73',
   fail: '#d55e00',

@@ -12,8 +12,8 @@ export const protocolColour = (name: string, protocols: readonly string[]): stri
   seriesColour(protocols.indexOf(name));
 
 /**
- * Returns the style for each of a chart's keys, such as `swim/merge_ms` or `swim.ping`. Keys of no protocol, and all if there are no
- * protocols to tell apart, get colours from the palette's end.
+ * Returns the style for each of a chart's keys, such as `swim/merge_ms` or `swim.ping`. Keys of no protocol, and all if
+ * there are no protocols to tell apart, get colours from the palette's end.
  */
 export function seriesStyles(keys: readonly string[], protocols: readonly string[]): (key: string) => SeriesStyle {
   const ownerOf = (key: string): string | undefined =>

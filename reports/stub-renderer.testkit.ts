@@ -1,4 +1,6 @@
-/** Stub chart renderer for tests that only read a page's text. Rendering real charts dominates the time of a short run. */
+/**
+ * Stub chart renderer for tests that only read a page's text. Rendering real charts dominates the time of a short run.
+ */
 import type { ChartRenderer } from './chart.ts';
 import { escapeText } from './html.ts';
 

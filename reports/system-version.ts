@@ -11,7 +11,10 @@ export function versionOf(description = ''): string | undefined {
   return image ?? /^.*?\d+(\.\d+)+(-\w+)?/.exec(description.replace(/^[a-z]+ (?=[A-Z])/, ''))?.[0];
 }
 
-/** Returns the name of what really ran: `valkey` for `redis Valkey server v=9.1.0` and `redis, from the image valkey/valkey:9`. */
+/**
+ * Returns the name of what really ran: `valkey` for `redis Valkey server v=9.1.0` and
+ * `redis, from the image valkey/valkey:9`.
+ */
 export function actualSystemName(system: string, description = ''): string {
   const image = /, from the image (?:\S*\/)?([^\s:@]+)/.exec(description)?.[1];
   const reportedName =
@@ -21,5 +24,7 @@ export function actualSystemName(system: string, description = ''): string {
   return name === undefined || name.includes(system) ? system : name;
 }
 
-/** Appends the image that a system ran from to its description, as the functions above parse it from stored histories. */
+/**
+ * Appends the image that a system ran from to its description, as the functions above parse it from stored histories.
+ */
 export const withImage = (description: string, image: string): string => `${description}, from the image ${image}`;

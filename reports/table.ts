@@ -9,7 +9,10 @@ export interface Table<Content = string> {
   readonly rows: readonly TableRow<Content>[];
 }
 
-/** The heading of a column of numbers, or of a column of text, which HTML and Markdown align left. `className` styles its cells. */
+/**
+ * The heading of a column of numbers, or of a column of text, which HTML and Markdown align left. `className` styles
+ * its cells.
+ */
 export type Column = string | { readonly text: string; readonly className?: string };
 
 export interface TableRow<Content = string> {

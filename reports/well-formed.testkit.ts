@@ -1,4 +1,7 @@
-/** Test helper: returns the first well-formedness error in an XML text, or undefined. Covers only the XML subset that we write. */
+/**
+ * Test helper: returns the first well-formedness error in an XML text, or undefined. Covers only the XML subset that we
+ * write.
+ */
 export function xmlError(text: string): string | undefined {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these may not stand in XML at all
   const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]|\p{Surrogate}/u.exec(text);

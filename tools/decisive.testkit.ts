@@ -1,6 +1,7 @@
 /**
- * `npm run -s tool -- decisive` runs random `nemesis` commands on correct subjects, and counts those that exit with 0 and have checked what their
- * faults are for. It also follows each `--time` that a warning suggests. `--cli FILE` measures another version of hearsay.
+ * `npm run -s tool -- decisive` runs random `nemesis` commands on correct subjects, and counts those that exit with 0
+ * and have checked what their faults are for. It also follows each `--time` that a warning suggests. `--cli FILE`
+ * measures another version of hearsay.
  */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

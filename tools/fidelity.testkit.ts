@@ -1,7 +1,8 @@
 /**
- * `npm run tool -- fidelity --binary ALERTMANAGER --out DIR [--seed S] [--only sim|netns]`: runs Alertmanager under the same 20 plans in the
- * simulator and as real processes, and compares verdicts, detection time and bandwidth. The binary must have the version of the adapter's
- * `go`. Plans and runs that DIR already has are kept. Exits with 1 if a verdict differs, or a pooled metric by more than 15%.
+ * `npm run tool -- fidelity --binary ALERTMANAGER --out DIR [--seed S] [--only sim|netns]`: runs Alertmanager under the
+ * same 20 plans in the simulator and as real processes, and compares verdicts, detection time and bandwidth. The binary
+ * must have the version of the adapter's `go`. Plans and runs that DIR already has are kept. Exits with 1 if a verdict
+ * differs, or a pooled metric by more than 15%.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * `npm run -s tool -- gate-rates` prints the gate's error rates for docs/releases.md. It prints the rates so far after every 10 comparisons.
- * Further arguments select subjects by their membership protocol.
+ * `npm run -s tool -- gate-rates` prints the gate's error rates for docs/releases.md. It prints the rates so far after
+ * every 10 comparisons. Further arguments select subjects by their membership protocol.
  */
 import { parseArgs } from 'node:util';
 import { GATE_SUBJECTS, type GateRate, gateRates, sizeOf } from '../extensions/search/test/gate-rates.testkit.ts';

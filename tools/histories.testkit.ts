@@ -1,7 +1,7 @@
 /**
- * `npm run -s tool -- histories 200` runs that many random plans in the simulator and prints hashes of each plan, its analysis and its history,
- * to compare two versions of hearsay or two processes. Optional arguments: the order (`up` or `down`), and `leak` to make the protocols
- * read the wall clock.
+ * `npm run -s tool -- histories 200` runs that many random plans in the simulator and prints hashes of each plan, its
+ * analysis and its history, to compare two versions of hearsay or two processes. Optional arguments: the order (`up` or
+ * `down`), and `leak` to make the protocols read the wall clock.
  */
 import { createHash } from 'node:crypto';
 import { generateTrial } from '../extensions/search/generate/generate-trial.ts';

@@ -1,6 +1,7 @@
 /**
- * `npm run -s tool -- hunt 10` prints the CPU time that a random search needs to find each mutant, averaged over that many searches. Run it in
- * two versions of hearsay to compare them. Further arguments select mutants or protocols by name.
+ * `npm run -s tool -- hunt 10` prints the CPU time that a random search needs to find each mutant, averaged over that
+ * many searches. Run it in two versions of hearsay to compare them. Further arguments select mutants or protocols by
+ * name.
  */
 import { findBug } from '../extensions/search/test/find-bug.testkit.ts';
 import { MUTANTS } from '../harness/test/e2e/mutants.testkit.ts';

@@ -1,4 +1,7 @@
-/** `npm run -s tool -- masking [SEED]` counts the seeded bugs that stay invalid when a mild fault is added, and shows each run that does not. */
+/**
+ * `npm run -s tool -- masking [SEED]` counts the seeded bugs that stay invalid when a mild fault is added, and shows
+ * each run that does not.
+ */
 
 import { LATE_MUTANTS } from '../harness/test/e2e/late-mutants.testkit.ts';
 import { MILD_FAULTS, maskingOf } from '../harness/test/e2e/masking.testkit.ts';

@@ -1,6 +1,7 @@
 /**
- * Measures how often `nemesis --against` is wrong on real processes. Gates share no runs, and every second one runs beside a CPU load.
- * Needs Go, redis-server, and root or user namespaces. Gates that are already in `--out` are not repeated.
+ * Measures how often `nemesis --against` is wrong on real processes. Gates share no runs, and every second one runs
+ * beside a CPU load. Needs Go, redis-server, and root or user namespaces. Gates that are already in `--out` are not
+ * repeated.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -25,7 +26,9 @@ const { values: options } = parseArgs({
 const out = resolve(options.out);
 const resultsFile = join(out, `${options.seed}.jsonl`);
 
-/** Every 2 to 20 s, switches to between zero and four busy processes. Each has its own session, as another job's would. */
+/**
+ * Every 2 to 20 s, switches to between zero and four busy processes. Each has its own session, as another job's would.
+ */
 async function loadCpus(signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     const ms = 2000 + 18_000 * Math.random();

@@ -1,4 +1,7 @@
-/** Workload for application state that is gossiped with membership, such as a rack: each member repeatedly sets a few keys. */
+/**
+ * Workload for application state that is gossiped with membership, such as a rack: each member repeatedly sets a few
+ * keys.
+ */
 import type { Workload } from '../harness/model/workload.ts';
 import { arrivals, sampleMember, serialOf } from './open-loop.ts';
 

@@ -1,8 +1,14 @@
-/** Maelstrom's `kafka` workload, for `--program`: messages are appended to logs, and consumers poll from their last offset. */
+/**
+ * Maelstrom's `kafka` workload, for `--program`: messages are appended to logs, and consumers poll from their last
+ * offset.
+ */
 import type { Workload, WorkloadContext, WorkloadOperation } from '../harness/model/workload.ts';
 import { arrivals, sampleMember, serialOf, startedBy } from './open-loop.ts';
 
-/** Few logs, so that each gets many messages. Their names are numeric, as in Maelstrom, because some programs rely on that. */
+/**
+ * Few logs, so that each gets many messages. Their names are numeric, as in Maelstrom, because some programs rely on
+ * that.
+ */
 const MAX_KEYS = 4;
 const OPERATIONS_PER_KEY = 20;
 /** The workload ends with this many polls, so that sent messages are read. */

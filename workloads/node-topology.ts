@@ -2,7 +2,10 @@
 
 export type Topology = { readonly [member: string]: readonly string[] };
 
-/** Children per node for each tree shape. Maelstrom's `tree` has two; here it has four, so that existing plans keep their topology. */
+/**
+ * Children per node for each tree shape. Maelstrom's `tree` has two; here it has four, so that existing plans keep
+ * their topology.
+ */
 const TREE_FANOUT: Readonly<Record<string, number>> = { tree: 4, tree2: 2, tree3: 3, tree4: 4 };
 
 /** Returns each node's neighbours in the given shape. A grid is as square as possible. */
@@ -18,7 +21,10 @@ export function topologyOf(shape: string, members: readonly string[]): Topology 
   return Object.fromEntries(members.map((name, a) => [name, members.filter((_, b) => a !== b && isLinked(a, b))]));
 }
 
-/** Returns a surviving member that is disconnected once the `removed` members are gone, or undefined if the rest stay connected. */
+/**
+ * Returns a surviving member that is disconnected once the `removed` members are gone, or undefined if the rest stay
+ * connected.
+ */
 export function findDisconnected(topology: Topology, removed: ReadonlySet<string>): string | undefined {
   const survivors = Object.keys(topology).filter((name) => !removed.has(name));
   const reached = new Set(survivors.slice(0, 1));

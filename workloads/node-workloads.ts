@@ -101,8 +101,8 @@ export const nodeWorkloads: readonly Workload[] = [
 ];
 
 /**
- * Returns the number that an operation adds to a node's set, or undefined if the workload has no set. Maelstrom programs broadcast numbers,
- * but hearsay's broadcast values are strings, so the operation id is used there.
+ * Returns the number that an operation adds to a node's set, or undefined if the workload has no set. Maelstrom
+ * programs broadcast numbers, but hearsay's broadcast values are strings, so the operation id is used there.
  */
 export function elementOf(workload: string, operation: number, value: Data): number | undefined {
   if (workload === 'broadcast') return operation;

@@ -9,8 +9,8 @@ export interface ArrivalOptions {
 }
 
 /**
- * Returns ascending arrival times in ms, rounded to µs: one at a uniformly random point in each slot of 1/rate seconds. This keeps the rate
- * exact and avoids a logarithm, whose last bit differs between machines.
+ * Returns ascending arrival times in ms, rounded to µs: one at a uniformly random point in each slot of 1/rate seconds.
+ * This keeps the rate exact and avoids a logarithm, whose last bit differs between machines.
  */
 export function arrivals(context: WorkloadContext, options: ArrivalOptions = {}): number[] {
   const { timeMs, ratePerSecond, random } = context;

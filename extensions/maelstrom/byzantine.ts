@@ -1,4 +1,7 @@
-/** Byzantine behaviours for a Maelstrom node. The program is unmodified; its messages to other nodes are altered in transit. */
+/**
+ * Byzantine behaviours for a Maelstrom node. The program is unmodified; its messages to other nodes are altered in
+ * transit.
+ */
 import type { ByzantineBehaviour } from '../../impl/protocol.ts';
 import { type MaelstromMessage, withShiftedNumbers } from './messages.ts';
 
@@ -10,7 +13,10 @@ type Tamper = (message: MaelstromMessage) => readonly MaelstromMessage[];
 
 const falsify = (sent: MaelstromMessage): MaelstromMessage => ({ ...sent, body: withShiftedNumbers(sent.body) });
 
-/** Returns a behaviour that tampers only with messages to a random half of the nodes. `tell` intercepts each outgoing message. */
+/**
+ * Returns a behaviour that tampers only with messages to a random half of the nodes. `tell` intercepts each outgoing
+ * message.
+ */
 function toHalf(tamper: Tamper): Behaviour {
   return ({ random, roster }) => {
     const deceived = new Set(random.sample(roster, Math.ceil(roster.length / 2)));

@@ -1,6 +1,6 @@
 /**
- * Clients of Maelstrom nodes. As in Maelstrom, each has a unique name, sends one request at a time, and is replaced after a timeout. A
- * response is routed by its `dest`, whichever node sent it.
+ * Clients of Maelstrom nodes. As in Maelstrom, each has a unique name, sends one request at a time, and is replaced
+ * after a timeout. A response is routed by its `dest`, whichever node sent it.
  */
 import type { Clock } from './clock.ts';
 import type { Directory } from './directory.ts';

@@ -11,7 +11,9 @@ export class RealClock implements Clock {
   readonly #timers = new TimerQueue(() => this.#sinceOpened());
   #startNs = 0;
 
-  /** Sets time 0 to `originNs`, a value of process.hrtime.bigint(). Callbacks already scheduled keep their real time. */
+  /**
+   * Sets time 0 to `originNs`, a value of process.hrtime.bigint(). Callbacks already scheduled keep their real time.
+   */
   start(originNs: bigint): void {
     this.#startNs = Number(originNs - this.#openedNs);
   }

@@ -1,4 +1,6 @@
-/** Address book of a Maelstrom run: the names of nodes, clients and services, and the receiver of each name's messages. */
+/**
+ * Address book of a Maelstrom run: the names of nodes, clients and services, and the receiver of each name's messages.
+ */
 import type { MaelstromMessage } from './messages.ts';
 import { SERVICES } from './services.ts';
 

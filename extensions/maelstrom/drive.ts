@@ -19,7 +19,10 @@ export interface DrivenRun {
   running: string | undefined;
 }
 
-/** Calls `next` until it returns false, killing any member stuck in an infinite loop. Throws StalledError; see `rerunIfStalled`. */
+/**
+ * Calls `next` until it returns false, killing any member stuck in an infinite loop. Throws StalledError; see
+ * `rerunIfStalled`.
+ */
 export function drive(run: DrivenRun, next: () => boolean): void {
   runWithWatchdog(next, () => {
     const { running } = run;

@@ -1,6 +1,7 @@
 /**
- * The final read of the `kafka` workload. After the heal, a new consumer polls each log from its start, until it has reached the last
- * acknowledged message. Without it, a message that no poll returned could be either lost or just not requested yet.
+ * The final read of the `kafka` workload. After the heal, a new consumer polls each log from its start, until it has
+ * reached the last acknowledged message. Without it, a message that no poll returned could be either lost or just not
+ * requested yet.
  */
 
 import { storedOffset } from '../../harness/model/recorded/log-offsets.ts';

@@ -36,7 +36,10 @@ function request(_: number | undefined, value: Data, { f, positions }: NodeReque
   }
 }
 
-/** Advances the consumer. Returns the requested offsets (`asked`) for the history, so that the checker knows which messages to expect. */
+/**
+ * Advances the consumer. Returns the requested offsets (`asked`) for the history, so that the checker knows which
+ * messages to expect.
+ */
 function onResponse({ type, offsets }: Request, { msgs }: MaelstromBody, positions: Positions): MaelstromBody {
   if (offsets === undefined) return {};
   if (type === 'poll') {

@@ -1,6 +1,7 @@
 /**
- * Maelstrom's wire format: one JSON object per line, `{"src": "n1", "dest": "n2", "body": {"type": ...}}`. Messages sent to a program also
- * carry a numeric `id`. Bodies between nodes may have any shape, and their numbers arrive as they were written.
+ * Maelstrom's wire format: one JSON object per line, `{"src": "n1", "dest": "n2", "body": {"type": ...}}`. Messages
+ * sent to a program also carry a numeric `id`. Bodies between nodes may have any shape, and their numbers arrive as
+ * they were written.
  */
 
 import { excerpt } from '../../harness/model/errors.ts';
@@ -40,14 +41,19 @@ export function readMessage(line: string): MaelstromMessage | string {
 
 export const writeMessage = (id: number, message: MaelstromMessage): string => stringifyExact({ id, ...message });
 
-/** Responses with ids and offsets, which the program chooses. A large number in any other is one that no client wrote. */
+/**
+ * Responses with ids and offsets, which the program chooses. A large number in any other is one that no client wrote.
+ */
 const WITH_OWN_NUMBERS = ['generate_ok', 'send_ok', 'poll_ok', 'list_committed_offsets_ok'];
 
 /** Returns a response as clients record it. Ids and offsets beyond 53 bits become strings of digits. */
 export const forClient = (body: MaelstromBody): MaelstromBody =>
   withPlainNumbers(body, WITH_OWN_NUMBERS.includes(body.type ?? '') ? String : Number);
 
-/** Returns a message's kind, for counters and charts. Programs choose the names, so malformed ones are grouped as `other`. */
+/**
+ * Returns a message's kind, for counters and charts. Programs choose the names, so malformed ones are grouped as
+ * `other`.
+ */
 export function kindOfMessage({ type }: MaelstromBody): string {
   return typeof type === 'string' && /^[\w-]{1,40}$/.test(type) ? type : 'other';
 }

@@ -164,7 +164,8 @@ export class NodeMember implements MemberHandle, Receiver {
     this.#events.report({ type: 'view', time, round, channel: nodes.name, digest, ...(full ? { view } : {}) });
   }
 
-  // --- traffic --------------------------------------------------------------------------------------------------------
+  // --- traffic
+  // --------------------------------------------------------------------------------------------------------
 
   #scheduleTick(): void {
     const { clock } = this.#shared;

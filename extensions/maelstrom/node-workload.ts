@@ -3,7 +3,9 @@ import type { Data } from '../../impl/protocol.ts';
 import type { Request } from './clients.ts';
 import type { MaelstromBody } from './messages.ts';
 
-/** The result of a read, normalized so that nodes that agree have equal results. `twice` lists the duplicated values. */
+/**
+ * The result of a read, normalized so that nodes that agree have equal results. `twice` lists the duplicated values.
+ */
 export type NodeRead =
   | { readonly values: readonly number[]; readonly twice?: readonly number[] }
   | { readonly value: number };

@@ -11,7 +11,10 @@ import { NodeMember } from './node-member.ts';
 import { type MessageRecording, Router } from './router.ts';
 import { createSharedContext } from './shared-context.ts';
 
-/** `command` is each node's shell command, or a source path to build first. `onMessages` gets the recorded messages on close. */
+/**
+ * `command` is each node's shell command, or a source path to build first. `onMessages` gets the recorded messages on
+ * close.
+ */
 export function createOpenNodes(
   command: string,
   onMessages?: (routed: MessageRecording) => void,

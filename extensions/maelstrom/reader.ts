@@ -1,6 +1,6 @@
 /**
- * Reads a node continuously, to observe when each value arrives and to detect a hung node. A single read without a response proves nothing,
- * because it may depend on a lost message, so reads are retried until one succeeds.
+ * Reads a node continuously, to observe when each value arrives and to detect a hung node. A single read without a
+ * response proves nothing, because it may depend on a lost message, so reads are retried until one succeeds.
  */
 import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
 import type { ResponseHandler } from './clients.ts';
@@ -84,7 +84,8 @@ export class NodeReader {
       silentMs = isFaultActive() ? 0 : silentMs + RETRY_MS;
       if (silentMs < HANG_TIMEOUT_MS) {
         this.#after(RETRY_MS, retry);
-        // The retry no longer counts as a polling read, so seq-kv may serve it a newer state, which the node may be waiting for.
+        // The retry no longer counts as a polling read, so seq-kv may serve it a newer state, which the node may be
+        // waiting for.
         this.isReading = false;
         send();
         return;

@@ -1,4 +1,7 @@
-/** The network between Maelstrom programs. It applies the same link rules as the simulator, and tampers with the messages of Byzantine nodes. */
+/**
+ * The network between Maelstrom programs. It applies the same link rules as the simulator, and tampers with the
+ * messages of Byzantine nodes.
+ */
 
 import type { FaultInjector } from '../../harness/clusters/common/deployment.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
@@ -117,7 +120,10 @@ export class Router implements FaultInjector {
     return this.#recorded.length >= MAX_RECORDED || this.#recordedBytes > MAX_RECORDED_BYTES;
   }
 
-  /** Routes a node's message to another node, to a service (which responds), or to a client. Faults never affect messages to clients. */
+  /**
+   * Routes a node's message to another node, to a service (which responds), or to a client. Faults never affect
+   * messages to clients.
+   */
   route(message: MaelstromMessage, bytes: number, sender: Sender): void {
     if (this.#directory.isClient(message.dest)) {
       this.#directory.receiverOf(message.dest)?.receive(message, bytes);
@@ -129,7 +135,9 @@ export class Router implements FaultInjector {
     }
   }
 
-  /** Applies the sender's Byzantine behaviour, if any, and returns the messages that its send hook (`tell`) substitutes. */
+  /**
+   * Applies the sender's Byzantine behaviour, if any, and returns the messages that its send hook (`tell`) substitutes.
+   */
   #applyBehaviour(message: MaelstromMessage, sender: Sender): readonly MaelstromMessage[] {
     const byzantineMember = this.#byzantineMembers.get(sender.name);
     if (byzantineMember === undefined || !this.#directory.isNode(message.dest)) return [message];

@@ -1,6 +1,7 @@
 /**
- * Maelstrom's services for nodes: key-value stores and a timestamp oracle. They are as weak as the originals, so a program that assumes
- * stronger consistency fails here too: `seq-kv` may respond from a stale state, and `lww-kv` from either of two replicas.
+ * Maelstrom's services for nodes: key-value stores and a timestamp oracle. They are as weak as the originals, so a
+ * program that assumes stronger consistency fails here too: `seq-kv` may respond from a stale state, and `lww-kv` from
+ * either of two replicas.
  */
 
 import { canonicalJson } from '../../harness/model/canonical-json.ts';
@@ -23,8 +24,9 @@ export interface ServiceRequest {
   /** The requesting node. */
   readonly client: string;
   /**
-   * The node is serving one of hearsay's polling reads. Maelstrom reads a node once at the end, hearsay ten times a second. If each poll
-   * advanced the node to newer states, stale values would never be seen, so only a retried read does.
+   * The node is serving one of hearsay's polling reads. Maelstrom reads a node once at the end, hearsay ten times a
+   * second. If each poll advanced the node to newer states, stale values would never be seen, so only a retried read
+   * does.
    */
   readonly isReading: boolean;
 }
@@ -96,7 +98,10 @@ class Linearizable implements Service {
   }
 }
 
-/** `seq-kv`: nodes see updates in one order, possibly late. A node's reads are monotonic; its write brings it to the latest state. */
+/**
+ * `seq-kv`: nodes see updates in one order, possibly late. A node's reads are monotonic; its write brings it to the
+ * latest state.
+ */
 class Sequential implements Service {
   readonly #random: Random;
   readonly #states = [empty()];
@@ -138,7 +143,9 @@ class LwwReplica {
     return response;
   }
 
-  /** Merges the other replica's updates: last write wins, and ties go to the larger value so that both replicas agree. */
+  /**
+   * Merges the other replica's updates: last write wins, and ties go to the larger value so that both replicas agree.
+   */
   mergeFrom(other: LwwReplica): void {
     const { entries } = this.#state;
     for (const key of other.#dirtyKeys) {

@@ -1,4 +1,6 @@
-/** hearsay's session with one node: sends Maelstrom's init, topology and client requests, and interprets the responses. */
+/**
+ * hearsay's session with one node: sends Maelstrom's init, topology and client requests, and interprets the responses.
+ */
 
 import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
 import { higher, isOffset } from '../../harness/model/recorded/log-offsets.ts';

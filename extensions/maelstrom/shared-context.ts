@@ -59,7 +59,10 @@ export function createSharedContext(plan: Plan): SharedNodeContext {
   };
 }
 
-/** Translates each workload to Maelstrom messages. Returns a parser for responses that list a set of numbers in the field `name`. */
+/**
+ * Translates each workload to Maelstrom messages. Returns a parser for responses that list a set of numbers in the
+ * field `name`.
+ */
 function readSet(name: string): (response: MaelstromBody) => NodeRead | undefined {
   return (response) => {
     // Go encodes a nil slice as null.

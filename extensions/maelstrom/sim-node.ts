@@ -1,6 +1,6 @@
 /**
- * Runs Maelstrom programs as simulated members, by turning the `nodes` declaration into a protocol. The programs, hearsay's clients and the
- * services all run in this thread, in virtual time.
+ * Runs Maelstrom programs as simulated members, by turning the `nodes` declaration into a protocol. The programs,
+ * hearsay's clients and the services all run in this thread, in virtual time.
  */
 
 import { StringDecoder } from 'node:string_decoder';
@@ -87,7 +87,8 @@ class SimNode {
         newClient: () => shared.directory.newClient(),
         connect: (name, receiver) => {
           if (receiver === undefined) return shared.directory.connect(name, undefined);
-          // Defer a response that arrives while this node is not executing: another node may send it, even after this one was killed.
+          // Defer a response that arrives while this node is not executing: another node may send it, even after this
+          // one was killed.
           const receive = (message: MaelstromMessage, bytes: number): void =>
             this.#isRunning ? receiver.receive(message, bytes) : this.#after(0, () => receiver.receive(message, bytes));
           shared.directory.connect(name, { receive });

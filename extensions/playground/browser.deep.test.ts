@@ -1,4 +1,7 @@
-/** Tests the playground in a real browser with mouse, touch and keyboard. HEARSAY_SEEDS sets the number of random playground URLs. */
+/**
+ * Tests the playground in a real browser with mouse, touch and keyboard. HEARSAY_SEEDS sets the number of random
+ * playground URLs.
+ */
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -19,7 +19,10 @@ export class PlaybackRecorder {
     this.#filter.add(line);
   }
 
-  /** Renders the page. Undefined if the run has no view changes or too many lines, or is a passing run in a batch, which is rarely opened. */
+  /**
+   * Renders the page. Undefined if the run has no view changes or too many lines, or is a passing run in a batch, which
+   * is rarely opened.
+   */
   page(plan: Plan, verdict: RunVerdict, { views }: Facts): string | undefined {
     if (this.#filter.isTruncated || [...views.values()].every(({ logs }) => logs.length === 0)) return undefined;
     const [header] = this.#filter.lines;

@@ -11,7 +11,9 @@ import { MAX_LINES } from './dropped-files.ts';
 import { MAX_MEMBERS } from './view/link.ts';
 import { namesIn, PlaybackLineFilter, type StoredPlayback } from './view/stored-run.ts';
 
-/** Throws a UserError if `dir` is not a run, or its history is corrupt or too large. A truncated history is accepted. */
+/**
+ * Throws a UserError if `dir` is not a run, or its history is corrupt or too large. A truncated history is accepted.
+ */
 export function readRun(dir: string): StoredPlayback {
   checkRunDirectory(dir);
   const filter = new PlaybackLineFilter(MAX_LINES);

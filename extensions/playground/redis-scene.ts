@@ -1,6 +1,6 @@
 /**
- * The playground's demo that replays real Redis: a failing run beside its control. tools/redis-scene.testkit.ts generates its data from two
- * runs.
+ * The playground's demo that replays real Redis: a failing run beside its control. tools/redis-scene.testkit.ts
+ * generates its data from two runs.
  */
 
 import runs from './redis-scene.json' with { type: 'json' };

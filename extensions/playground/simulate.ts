@@ -61,8 +61,8 @@ function faultsOf({ nodes, timeMs, lossPercent, actions }: ScenarioSpec, members
 }
 
 /**
- * Converts a user action to a fault (`cut` is a partition, `lie` a false accusation). Its ID seeds the fault's random choices, so it must
- * not change when other actions are added or removed.
+ * Converts a user action to a fault (`cut` is a partition, `lie` a false accusation). Its ID seeds the fault's random
+ * choices, so it must not change when other actions are added or removed.
  */
 function faultOf(
   action: UserAction,

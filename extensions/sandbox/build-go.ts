@@ -39,8 +39,8 @@ function buildNative(program: string): string {
 const WAIT_FOR_SIGNALS = /^func loop\(\) \{$/m;
 
 /**
- * Returns build flags for an overlay that disables the standard library's signal loop. WebAssembly has no signals, and Go would busy-wait
- * for them and starve everything else.
+ * Returns build flags for an overlay that disables the standard library's signal loop. WebAssembly has no signals, and
+ * Go would busy-wait for them and starve everything else.
  */
 function withoutSignals(program: string, tempDir: string): readonly string[] {
   const { stdout } = runGo(['env', 'GOROOT', 'GOMODCACHE'], { given: program, cwd: process.cwd() });

@@ -36,7 +36,8 @@ const directoryOf = (program: string): string => (statSync(program).isDirectory(
 
 function runCargo(program: string, args: readonly string[], path = process.env.PATH): SpawnSyncReturns<string> {
   const cwd = directoryOf(program);
-  // In a target directory that two checkouts share, the second build would replace the first, or be taken for up to date.
+  // In a target directory that two checkouts share, the second build would replace the first, or be taken for up to
+  // date.
   const target = isInScratch(realpathSync(cwd)) && { CARGO_TARGET_DIR: resolve(cwd, 'target') };
   const result = withScratch(({ marker }) => {
     const environment = environmentFor('cargo', { ...marker, ...target, PATH: path });

@@ -34,7 +34,8 @@ export interface GoResult {
 /** Throws only if Go is missing or the disk is full. */
 export function runGo(args: readonly string[], { given, cwd, env, go = 'go', progress }: GoCall): GoResult {
   const result = withScratch(({ path, marker }) => {
-    // With PWD, Go does not resolve symbolic links in the working directory. It leaves its temporary files behind if it is killed.
+    // With PWD, Go does not resolve symbolic links in the working directory. It leaves its temporary files behind if it
+    // is killed.
     const added = { ...marker, PWD: cwd, GOTMPDIR: process.env.GOTMPDIR || path, ...env };
     const run = (stderr: 'pipe' | number) =>
       spawnSync(go, args, {

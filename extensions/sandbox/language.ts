@@ -4,9 +4,14 @@ export interface Language {
   isProgram(path: string): boolean;
   /** Returns a WebAssembly module. Throws a UserError with the compiler's message. */
   buildForSimulator(program: string): Uint8Array;
-  /** Returns the path of a native executable, valid until this process exits. Throws a UserError with the compiler's message. */
+  /**
+   * Returns the path of a native executable, valid until this process exits. Throws a UserError with the compiler's
+   * message.
+   */
   buildNative(program: string): string;
-  /** `sources` matches the names of source files; `root` is the manifest file that marks the project's root directory. */
+  /**
+   * `sources` matches the names of source files; `root` is the manifest file that marks the project's root directory.
+   */
   readonly sources: RegExp;
   readonly root: string;
 }

@@ -26,7 +26,10 @@ export function readProgram(path: string): Uint8Array {
   throw new UserError('the simulator cannot run this program', path, hint);
 }
 
-/** Returns a function that starts instances of the program. `path` names it in error messages. `watch` gets those of WebAssembly. */
+/**
+ * Returns a function that starts instances of the program. `path` names it in error messages. `watch` gets those of
+ * WebAssembly.
+ */
 export function loadProgram(bytes: Uint8Array, path: string, watch?: GuestWatcher): StartProgram {
   if (extname(path) !== '.wasm' && !isWasm(bytes)) {
     const source = sourceOf(Buffer.from(bytes).toString(), path);

@@ -1,7 +1,9 @@
 /** The in-memory file system of a simulated node. It survives a kill of the node. */
 import type { PageCache } from './page-cache.ts';
 
-/** Limit on what a node's files store. Space that a file only reserves at its end, as a write-ahead log does, is free. */
+/**
+ * Limit on what a node's files store. Space that a file only reserves at its end, as a write-ahead log does, is free.
+ */
 const MAX_MIB = 64;
 const [SECTOR_BYTES, BLOCK_BYTES] = [512, 4096];
 /** See path_resolution(7). */
@@ -79,7 +81,10 @@ type Entry = DiskFile | DiskDirectory;
 type Place = readonly [dir: DiskDirectory, name: string];
 
 export class MemoryDisk {
-  /** Without a host, changes are durable at once and never fail, files have no times, and missing directories are created. */
+  /**
+   * Without a host, changes are durable at once and never fail, files have no times, and missing directories are
+   * created.
+   */
   host: DiskHost | undefined;
   readonly #root: DiskDirectory = { id: 0, links: 1, modifiedNs: 0, entries: new Map() };
   #lastId = 0;
@@ -89,7 +94,10 @@ export class MemoryDisk {
     this.makeDirectory('/tmp');
   }
 
-  /** Looks up a path relative to the root. Undefined if it does not exist. `follows` applies to a symbolic link at its end. */
+  /**
+   * Looks up a path relative to the root. Undefined if it does not exist. `follows` applies to a symbolic link at its
+   * end.
+   */
   find(path: string, follows = true): Entry | undefined {
     return this.#resolve(path, follows).entry;
   }

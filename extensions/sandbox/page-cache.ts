@@ -1,6 +1,7 @@
 /**
- * The changes to a disk that a power loss can still undo. As on ext4 and XFS, changes to directories reach the disk in order, through a
- * journal, and each file's data follows independently of them: a file that was renamed without an fsync may come back empty.
+ * The changes to a disk that a power loss can still undo. As on ext4 and XFS, changes to directories reach the disk in
+ * order, through a journal, and each file's data follows independently of them: a file that was renamed without an
+ * fsync may come back empty.
  */
 import type { Random } from '../../impl/protocol.ts';
 

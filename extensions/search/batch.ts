@@ -1,4 +1,6 @@
-/** A batch of trials that run sequentially. The same task yields the same tally, whichever thread runs it and whenever. */
+/**
+ * A batch of trials that run sequentially. The same task yields the same tally, whichever thread runs it and whenever.
+ */
 import type { Nemesis } from '../../harness/model/nemesis.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PlanCatalog } from '../../harness/plan/check-plan.ts';

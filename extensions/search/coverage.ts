@@ -1,6 +1,6 @@
 /**
- * Search coverage: fault kinds, pairs of kinds that overlapped in time, and the protocols' `sometimes` conditions (states that some run
- * should reach).
+ * Search coverage: fault kinds, pairs of kinds that overlapped in time, and the protocols' `sometimes` conditions
+ * (states that some run should reach).
  */
 
 import { isGoService } from '../../harness/model/claims/declarations.ts';
@@ -52,8 +52,8 @@ function pairOf(a: string, b: string): string {
 }
 
 /**
- * Records which `sometimes` conditions (states that some run should reach) a run reached. One with `during` counts only while a fault of
- * such a kind is active.
+ * Records which `sometimes` conditions (states that some run should reach) a run reached. One with `during` counts only
+ * while a fault of such a kind is active.
  */
 export class SometimesTracker {
   readonly #protocols: ReadonlyMap<string, AnyProtocol>;

@@ -1,7 +1,8 @@
 /**
- * Runs a trial until its properties can be judged. Short plans with a light load find bugs fastest, but may end before a checker has its
- * evidence: every read went to a member that was down, or a crashed member was back before anyone had to detect it. Such a plan runs again
- * for longer, with the same faults and operations. The longer plan is the one that is stored and replayed.
+ * Runs a trial until its properties can be judged. Short plans with a light load find bugs fastest, but may end before
+ * a checker has its evidence: every read went to a member that was down, or a crashed member was back before anyone had
+ * to detect it. Such a plan runs again for longer, with the same faults and operations. The longer plan is the one that
+ * is stored and replayed.
  */
 
 import type { Plan } from '../../harness/model/plan.ts';
@@ -28,7 +29,10 @@ interface DecideOptions {
   readonly measures?: boolean | undefined;
 }
 
-/** Returns the protocols whose further load may decide a property. None helps against a failure of the run or of a checker. */
+/**
+ * Returns the protocols whose further load may decide a property. None helps against a failure of the run or of a
+ * checker.
+ */
 function channelsToLoad(plan: Plan, { name, channel }: PropertyResult): string[] {
   if (channel !== undefined) return [channel];
   return name === 'answered' ? plan.workloads.map((workload) => workload.channel) : [];

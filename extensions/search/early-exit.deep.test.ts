@@ -1,4 +1,7 @@
-/** A trial that exits early after restarts must have the same verdicts as a full run. HEARSAY_SEEDS sets the number of plans. */
+/**
+ * A trial that exits early after restarts must have the same verdicts as a full run. HEARSAY_SEEDS sets the number of
+ * plans.
+ */
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';
 import type { Plan } from '../../harness/model/plan.ts';
@@ -11,7 +14,9 @@ import { runTrial, withSwaps } from './trial.ts';
 
 const PLANS = seedCount(3, 8);
 
-/** Generates plans in which some members restart and others stay down: only there does a restart affect the early exit. */
+/**
+ * Generates plans in which some members restart and others stay down: only there does a restart affect the early exit.
+ */
 function plansFor(protocol: string): Plan[] {
   const space = { ...DEFAULT_SPACE, protocols: [protocol], nodes: [4, 5], timeMs: [5000, 10_000] } as const;
   const plans: Plan[] = [];

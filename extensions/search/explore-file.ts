@@ -26,7 +26,10 @@ export interface ExploreFile {
   /** The revision of the plan generator. Undefined in older files. */
   readonly generator?: number | undefined;
   readonly seed: string;
-  /** The number of trials of the search over all its shards. With `budgetMs`, the number that the shards of this file ran. */
+  /**
+   * The number of trials of the search over all its shards. With `budgetMs`, the number that the shards of this file
+   * ran.
+   */
   readonly seeds: number;
   /** The time budget of each shard, if the search had no number of trials. */
   readonly budgetMs?: number | undefined;
@@ -37,7 +40,10 @@ export interface ExploreFile {
   readonly complete: boolean;
   /** Elapsed time, summed over all machines. */
   readonly elapsedMs: number;
-  /** Names of the per-trial metrics, whose values are in `tally.figures`. Undefined in older files, which have no metrics. */
+  /**
+   * Names of the per-trial metrics, whose values are in `tally.figures`. Undefined in older files, which have no
+   * metrics.
+   */
   readonly measured?: readonly string[] | undefined;
   /** The revision of the definitions that these metrics follow. Undefined in older files. */
   readonly definitions?: number | undefined;
@@ -52,7 +58,9 @@ export function exploreFile(fields: Omit<ExploreFile, 'format' | 'version'>): Ex
   return { format: EXPLORE_FORMAT, version: EXPLORE_VERSION, generator: GENERATOR_REVISION, ...fields };
 }
 
-/** Parses an explore.json; SearchTally documents the keys of `tally`. Throws a UserError if the text is not a valid one. */
+/**
+ * Parses an explore.json; SearchTally documents the keys of `tally`. Throws a UserError if the text is not a valid one.
+ */
 export async function parseExploreFile(text: string, path: string): Promise<ExploreFile> {
   const hint = 'pass an explore.json written by hearsay explore';
   let raw: unknown;
@@ -197,7 +205,10 @@ export function mergeExploreFiles(
 
 type LabelledFields = readonly (readonly [string, (file: ExploreFile) => unknown])[];
 
-/** If two searches agree on these fields, trials with the same number have the same plan, unless their generators differ (`haveSamePlan`). */
+/**
+ * If two searches agree on these fields, trials with the same number have the same plan, unless their generators differ
+ * (`haveSamePlan`).
+ */
 const SAME_PLANS: LabelledFields = [
   ['--seed', ({ seed }) => seed],
   [
@@ -241,7 +252,10 @@ export function searchDifference(a: ExploreFile, b: ExploreFile): string | undef
   return firstDifference(a, b, a.generator === b.generator ? [...SAME_PLANS, ...SAME_OMITTED] : SAME_PLANS);
 }
 
-/** Whether a trial has the same plan in two searches without a `searchDifference`. Stored searches may have no deployments. */
+/**
+ * Whether a trial has the same plan in two searches without a `searchDifference`. Stored searches may have no
+ * deployments.
+ */
 export function haveSamePlan(a: ExploreFile, b: ExploreFile, trial: number): boolean {
   if (a.generator !== b.generator || JSON.stringify(a.space.api) !== JSON.stringify(b.space.api)) return false;
   return a.space.deploys === b.space.deploys || !isDeploymentTrial(trialSeed(a.seed, trial));

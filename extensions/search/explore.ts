@@ -12,7 +12,10 @@ export interface Shard {
 export interface ExploreOptions {
   readonly space: TrialSpace;
   readonly seed: string;
-  /** Number of trials over all shards. Trials are numbered from 0. If undefined, the search runs until `budgetMs` is over. */
+  /**
+   * Number of trials over all shards. Trials are numbered from 0. If undefined, the search runs until `budgetMs` is
+   * over.
+   */
   readonly seeds: number | undefined;
   /** No batch starts after this time, except the first. */
   readonly budgetMs?: number | undefined;
@@ -39,11 +42,13 @@ export interface Exploration {
   readonly complete: boolean;
 }
 
-/** Small enough for frequent progress updates and a prompt stop, large enough to amortize the cost of starting a batch. */
+/**
+ * Small enough for frequent progress updates and a prompt stop, large enough to amortize the cost of starting a batch.
+ */
 const TRIALS_PER_BATCH = 10;
 /**
- * The remaining trials are split into at least this many batches per thread, to avoid stragglers: one trial can take 100 times as long as
- * another, and at the end all threads would wait for a batch with several slow ones.
+ * The remaining trials are split into at least this many batches per thread, to avoid stragglers: one trial can take
+ * 100 times as long as another, and at the end all threads would wait for a batch with several slow ones.
  */
 const BATCHES_PER_THREAD = 4;
 

@@ -4,11 +4,12 @@ import type { PropertyResult } from '../../harness/model/verdict.ts';
 const MAX_SIGNATURE_LENGTH = 240;
 
 /**
- * Replaces member names, numbers and quoted values with placeholders, and collapses repeated placeholders. The fields of a log line, such as
- * `err="..."`, stay: they tell crashes apart.
+ * Replaces member names, numbers and quoted values with placeholders, and collapses repeated placeholders. The fields
+ * of a log line, such as `err="..."`, stay: they tell crashes apart.
  */
 export function failureSignature({ witness, reason }: Pick<PropertyResult, 'witness' | 'reason'>): string {
-  // Uses only the first sentence; the rest is detail. A full stop after a time (`n1 crashed at 4.0 s.`) does not end the sentence.
+  // Uses only the first sentence; the rest is detail. A full stop after a time (`n1 crashed at 4.0 s.`) does not end
+  // the sentence.
   const [sentence = ''] = (witness?.summary ?? reason).split(/(?<=[a-z)])(?<!\d m?s)\.\s/);
   return sentence
     .replace(/(=?)"[^"]*"/g, (quoted, equals) => (equals === '' ? 'VALUE' : quoted))

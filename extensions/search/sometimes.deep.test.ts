@@ -1,7 +1,7 @@
 /**
- * Checks that a search covers what it claims to. Every fault kind and Byzantine behaviour is generated, and every declared `sometimes`
- * condition is reachable: most within a few random trials, the rest with handwritten plans for cases that the generator does not produce,
- * such as large data or a limit that is off by default.
+ * Checks that a search covers what it claims to. Every fault kind and Byzantine behaviour is generated, and every
+ * declared `sometimes` condition is reachable: most within a few random trials, the rest with handwritten plans for
+ * cases that the generator does not produce, such as large data or a limit that is off by default.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -18,7 +18,10 @@ import type { TrialSpace } from './generate/trial-space.ts';
 import { runTrial, withSwaps } from './trial.ts';
 
 const REAL = [...protocols.values()].filter(({ name }) => !name.startsWith('textbook/'));
-/** Every Byzantine behaviour must appear within this many plans. Most are outside the fault model, and so are sampled rarely. */
+/**
+ * Every Byzantine behaviour must appear within this many plans. Most are outside the fault model, and so are sampled
+ * rarely.
+ */
 const MAX_PLANS = 3000;
 /** All conditions must be reached within this many trials. Most protocols need fewer than ten. */
 const MAX_TRIALS = 60;

@@ -39,7 +39,10 @@ type Counts = Readonly<Record<string, number>>;
 export interface SearchTally {
   /** Trials that were checked. */
   tried: number;
-  /** Those of them in which a fault had an effect, and a property of the subject got a verdict. Undefined in older files. */
+  /**
+   * Those of them in which a fault had an effect, and a property of the subject got a verdict. Undefined in older
+   * files.
+   */
   counted?: number | undefined;
   /** How many of the checked trials tested each claim. Undefined in older files. */
   claims?: ClaimCounts | undefined;
@@ -47,7 +50,10 @@ export interface SearchTally {
   impossible: number;
   /** Otherwise passing trials in which no fault had an effect. Not counted in `tried`. */
   idle: number;
-  /** Trials without a verdict whose plans left fewer than two members. Not counted in `tried`. Undefined if there are none. */
+  /**
+   * Trials without a verdict whose plans left fewer than two members. Not counted in `tried`. Undefined if there are
+   * none.
+   */
   undecidable?: number | undefined;
   valid: number;
   invalid: number;
@@ -108,8 +114,8 @@ const leavesTwoMembers = (plan: Plan): boolean =>
   plan.members.length - (conditionsOf(plan, 'sim').stayDown?.length ?? 0) >= 2;
 
 /**
- * Adds the result of one trial to the tally. `brokenBeyond` counts violations outside the fault model, `figures` holds metrics, and
- * `unclear` the reasons for unknown verdicts.
+ * Adds the result of one trial to the tally. `brokenBeyond` counts violations outside the fault model, `figures` holds
+ * metrics, and `unclear` the reasons for unknown verdicts.
  */
 export function addTrial(
   tally: SearchTally,
@@ -213,8 +219,8 @@ function addGroup(tally: SearchTally, group: FailureGroup): void {
 }
 
 /**
- * Sorts failure groups, metrics (`figures`) and reasons for unknown verdicts (`unclear`) by trial number, so that the order in which
- * threads finished does not matter.
+ * Sorts failure groups, metrics (`figures`) and reasons for unknown verdicts (`unclear`) by trial number, so that the
+ * order in which threads finished does not matter.
  */
 function sortTally(tally: SearchTally): void {
   tally.groups.sort((a, b) => a.trial - b.trial || (a.property < b.property ? -1 : a.property > b.property ? 1 : 0));

@@ -88,7 +88,10 @@ function attemptTrial(plan: Plan, deps: AnyTrialDependencies, options: TrialOpti
   return withExpectedFailures({ properties, metrics, metricBounds, coverage }, plan, deps.expect);
 }
 
-/** Whether members run a system or a library. Its timers may crash it at any time, so a trial must last as long as `nemesis` would. */
+/**
+ * Whether members run a system or a library. Its timers may crash it at any time, so a trial must last as long as
+ * `nemesis` would.
+ */
 export function runsService({ channels }: Plan, deps: AnyTrialDependencies): boolean {
   if ('open' in deps) return true;
   return channels.some(({ protocol: name }) => {
@@ -97,7 +100,10 @@ export function runsService({ channels }: Plan, deps: AnyTrialDependencies): boo
   });
 }
 
-/** Like `runTrial`, but members that do not form a cluster, or an adapter that fails, give an unknown verdict and not a UserError. */
+/**
+ * Like `runTrial`, but members that do not form a cluster, or an adapter that fails, give an unknown verdict and not a
+ * UserError.
+ */
 export function runTrialOrUnknown(plan: Plan, deps: AnyTrialDependencies, options: TrialOptions): TrialResult {
   return rerunIfStalled(() => attemptTrialOrUnknown(plan, deps, options));
 }
@@ -113,7 +119,10 @@ export function attemptTrialOrUnknown(plan: Plan, deps: AnyTrialDependencies, op
   }
 }
 
-/** Whether the fault had an observed effect (`hit` counts what it affected). If not, the run would have been the same without it. */
+/**
+ * Whether the fault had an observed effect (`hit` counts what it affected). If not, the run would have been the same
+ * without it.
+ */
 export function tookEffect(fault: string, properties: readonly PropertyResult[]): boolean {
   const rows = properties.find(({ name }) => name === 'fault-effect')?.details?.effects ?? [];
   return (rows as readonly { readonly fault: string; readonly hit: number }[]).some(

@@ -1,4 +1,7 @@
-/** Gets a member's start command from its adapter. Adapters may be user code, so the result is validated before anything starts. */
+/**
+ * Gets a member's start command from its adapter. Adapters may be user code, so the result is validated before anything
+ * starts.
+ */
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, normalize } from 'node:path';
 import { isUint8Array } from 'node:util/types';
@@ -7,7 +10,10 @@ import type { AnySystem, Member, MemberCommand } from '../../harness/model/syste
 import { checkKeys } from '../../harness/subjects/unknown-keys.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
-/** Calls the `command` of an adapter, or of a protocol that is a Go service. Throws a UserError if it fails or returns something invalid. */
+/**
+ * Calls the `command` of an adapter, or of a protocol that is a Go service. Throws a UserError if it fails or returns
+ * something invalid.
+ */
 export function commandOf(
   system: Pick<AnySystem, 'name' | 'command'>,
   member: Member,

@@ -16,7 +16,9 @@ import type { PodFlags, SystemFlags } from './subjects/subject-flags.ts';
 
 const PRELOADED = { isPreloaded: true };
 
-/** Real systems behind an adapter. `name` is the value of `--system`; each method throws or rejects with a UserError. */
+/**
+ * Real systems behind an adapter. `name` is the value of `--system`; each method throws or rejects with a UserError.
+ */
 export interface Systems {
   /** Accepts a built-in system's name, and anything that has the form of a path. */
   checkName(name: string): void;

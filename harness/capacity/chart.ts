@@ -85,7 +85,10 @@ export interface GrowthChart extends Omit<CapacityChart, 'series'> {
   readonly isLogarithmic: boolean;
 }
 
-/** Draws each series with its interval as a band: solid with points at the sizes that were run, dashed where it is extrapolated. */
+/**
+ * Draws each series with its interval as a band: solid with points at the sizes that were run, dashed where it is
+ * extrapolated.
+ */
 export function growthChart({ id, label, yTitle, series, isLogarithmic }: GrowthChart): Chart {
   const all = series.flatMap(({ points }) => points);
   const [min, max] = [Math.min(...all.map(({ members }) => members)), Math.max(...all.map(({ members }) => members))];

@@ -1,4 +1,7 @@
-/** The crash of a capacity run. It is a host failure, because a closed connection would hide the failure detector's timeouts. */
+/**
+ * The crash of a capacity run. It is a host failure, because a closed connection would hide the failure detector's
+ * timeouts.
+ */
 import type { Plan } from '../model/plan.ts';
 
 /** Returns the plan with a crash of its last member, which restarts with its state at `untilMs`. */

@@ -1,4 +1,7 @@
-/** The value of each metric at any cluster size: from the runs of that size, or extrapolated where the fit passed its test. */
+/**
+ * The value of each metric at any cluster size: from the runs of that size, or extrapolated where the fit passed its
+ * test.
+ */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
@@ -39,8 +42,9 @@ const floorsOf = (figure: string): string[] => [payloadOf(figure), meanOf(figure
 /** A real system is not extrapolated beyond this multiple of its largest measured size. */
 const MAX_REACH = 25;
 /**
- * Beyond this multiple of the largest size, a peak has only an interval. Real systems' fits held over one doubling. In the simulator, fits
- * that passed their test were 1.7 times too low at 2.2 times the size (`akka`), and 4 times too high at 3 times (`aggregation`).
+ * Beyond this multiple of the largest size, a peak has only an interval. Real systems' fits held over one doubling. In
+ * the simulator, fits that passed their test were 1.7 times too low at 2.2 times the size (`akka`), and 4 times too
+ * high at 3 times (`aggregation`).
  */
 const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
 
@@ -57,7 +61,10 @@ export interface CapacityEstimate extends EstimateKey {
   readonly value: number;
   /** The value is only a lower bound, because the event never completed. */
   readonly isCensored?: true;
-  /** The range of the runs or, if extrapolated, the prediction interval. Its end is Infinity if some event never completed. */
+  /**
+   * The range of the runs or, if extrapolated, the prediction interval. Its end is Infinity if some event never
+   * completed.
+   */
   readonly between: Interval;
   /** How it was extrapolated. */
   readonly law?: Growth['law'];
@@ -168,8 +175,9 @@ export class Estimates {
   }
 
   /**
-   * Widens the prediction interval to the growth that small clusters cannot rule out. A peak may level off, unless it consists of full-state
-   * syncs. Linear growth may turn quadratic: each transfer grows with the size, and so may the number of members that contact a restarted one.
+   * Widens the prediction interval to the growth that small clusters cannot rule out. A peak may level off, unless it
+   * consists of full-state syncs. Linear growth may turn quadratic: each transfer grows with the size, and so may the
+   * number of members that contact a restarted one.
    */
   #peakInterval({ members, figure, scope }: EstimateKey, growth: Growth): Interval {
     const { value, low, high } = growth.at(members);
@@ -178,7 +186,8 @@ export class Estimates {
     const level = hasSyncs ? low : growth.at(this.largestRun).low;
     const near = growth.at(this.#peakReach);
     const quadratic = near.value > 0 ? near.high * (value / near.value) ** 2 : 0;
-    // The peak lies between those of the smaller and larger clusters that were simulated, and above that of its payload.
+    // The peak lies between those of the smaller and larger clusters that were simulated, and above that of its
+    // payload.
     const simulated = this.#preformedRows(figure, scope);
     const caps = simulated.flatMap((row) => (row.members > members ? row.max : []));
     const floors = simulated.flatMap((row) => (row.members < members ? [[row.min, row.max] as const] : []));
@@ -231,8 +240,8 @@ export class Estimates {
 }
 
 /**
- * Tests the fit of a mean against simulations of larger clusters: those of this command that started formed, or else stored ones. Returns a
- * protocol's simulated mean relative to its fit, at the next simulated size or else the largest.
+ * Tests the fit of a mean against simulations of larger clusters: those of this command that started formed, or else
+ * stored ones. Returns a protocol's simulated mean relative to its fit, at the next simulated size or else the largest.
  */
 function correctionOf({ preformedRows }: Capacity, protocol: string, fit: Growth, figure: string, members: number) {
   const rows = rowsOf({ rows: preformedRows }, figure, protocol);
@@ -245,7 +254,10 @@ function correctionOf({ preformedRows }: Capacity, protocol: string, fit: Growth
   return stored && { reference: `${stored.reference} with default settings`, factor: stored.actual / stored.hearsay };
 }
 
-/** Says how a mean's fit is known to be off, if it is. In the mean of all protocols, each error counts by its protocol's part. */
+/**
+ * Says how a mean's fit is known to be off, if it is. In the mean of all protocols, each error counts by its protocol's
+ * part.
+ */
 function knownErrorOf(
   capacity: Capacity,
   { members, figure, scope }: { readonly members: number; readonly figure: string; readonly scope: string },

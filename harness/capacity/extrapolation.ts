@@ -1,4 +1,6 @@
-/** Turns a fit into a prediction with an interval, and tests it on the largest size, which the fit has then not seen. */
+/**
+ * Turns a fit into a prediction with an interval, and tests it on the largest size, which the fit has then not seen.
+ */
 
 import { studentT } from '../slo/student-t.ts';
 import type { ScalingModel } from './scaling-model.ts';
@@ -39,7 +41,10 @@ export interface HoldOut extends Prediction {
 export interface ExtrapolationLimits {
   /** The least and the greatest ratio of prediction to actual value that passes the test. */
   readonly tolerance: readonly [min: number, max: number];
-  /** The relative error that the fitted shape is assumed to gain with each doubling of the size, even if the test shows less. */
+  /**
+   * The relative error that the fitted shape is assumed to gain with each doubling of the size, even if the test shows
+   * less.
+   */
   readonly minDrift: readonly [down: number, up: number];
 }
 
@@ -71,9 +76,9 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 const unchanged = (): number => 1;
 
 /**
- * On a logarithmic scale, the interval has three parts: the scatter of the runs around the fit; the uncertainty of the growth, from rival
- * shapes and from fits to data that is tilted by as much as that scatter allows; and the error of the shape, which adds up with each
- * doubling beyond the samples.
+ * On a logarithmic scale, the interval has three parts: the scatter of the runs around the fit; the uncertainty of the
+ * growth, from rival shapes and from fits to data that is tilted by as much as that scatter allows; and the error of
+ * the shape, which adds up with each doubling beyond the samples.
  */
 function predictorOf(
   samples: readonly SizeSample[],

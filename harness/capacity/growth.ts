@@ -13,7 +13,10 @@ type MetricKind = keyof typeof TOLERANCES;
 
 /** A real system has more that small clusters do not show. */
 const MIN_DRIFT = { simulated: 0.03, measured: 0.05 } as const;
-/** In a larger cluster more transfers fall into one second: a restart in the consul model has 5 syncs at 50 members, and 13 at 500. */
+/**
+ * In a larger cluster more transfers fall into one second: a restart in the consul model has 5 syncs at 50 members, and
+ * 13 at 500.
+ */
 const MIN_PEAK_DRIFT_UP = 0.2;
 const MEANS = BYTE_COUNTS.map(meanKey);
 const LATENCIES = ['detection_ms', 'delivery_ms', 'broadcast_all_ms', 'write_all_ms'];
@@ -55,7 +58,10 @@ function combined(curves: readonly Curve[], combine: (values: readonly number[])
   };
 }
 
-/** Each kind of message has its own shape. What is received is what is sent, less the fraction that was lost at the largest size. */
+/**
+ * Each kind of message has its own shape. What is received is what is sent, less the fraction that was lost at the
+ * largest size.
+ */
 function meanFitter(capacity: Capacity, figure: string, scope: string, scales: SyncScales): Fitter {
   const kinds = [...(figure.includes('wire') ? capacity.sentOnWire : capacity.sent)].filter(
     ([kind]) => scope === '' || scope === kind || scope === channelOf(kind),
@@ -80,7 +86,9 @@ export function eventPeaks(capacity: Capacity, figure: string, ...fitted: Parame
   });
 }
 
-/** Returns undefined if the metric is never extrapolated, or has too few sizes. `scope` is a protocol, or empty for all. */
+/**
+ * Returns undefined if the metric is never extrapolated, or has too few sizes. `scope` is a protocol, or empty for all.
+ */
 export function growthOf(capacity: Capacity, figure: string, scope: string, scales: SyncScales): Growth | undefined {
   const kind = kindOfMetric(figure);
   const rows = rowsOf(capacity, figure, scope);

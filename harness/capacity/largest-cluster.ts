@@ -63,7 +63,10 @@ function judge(slo: Slo, estimates: Estimates, members: number): SloAtSize {
   return { status: meets === 2 ? 'met' : 'unknown', detail };
 }
 
-/** Returns the first unbroken stretch of sizes that meet all `slos`, and the size after it. A mean can fall with the size, and rise again. */
+/**
+ * Returns the first unbroken stretch of sizes that meet all `slos`, and the size after it. A mean can fall with the
+ * size, and rise again.
+ */
 function stretchOf(slos: readonly Slo[], estimates: Estimates) {
   const { largestRun, reach, capacity } = estimates;
   const beyond = Array.from({ length: Math.max(0, reach - largestRun) }, (_, index) => largestRun + index + 1);

@@ -77,7 +77,10 @@ function tableOf({ title, rows, columns, caveats }: CapacityTable): Markup {
   return html`<div><h2>${title}</h2><div class="scroll" ${SCROLL_ATTRS}><table><thead><tr><th scope="col">${rows[0]?.note ? 'members' : 'metric'}</th>${heads}</tr></thead><tbody>${lines}</tbody></table></div>${below}</div>`;
 }
 
-/** Returns charts from the smallest size to the largest in the tables. A metric that is declined has no line beyond the sizes that were run. */
+/**
+ * Returns charts from the smallest size to the largest in the tables. A metric that is declined has no line beyond the
+ * sizes that were run.
+ */
 function growthCharts(estimates: Estimates, sizes: readonly number[], registry: ChartRegistry): Markup[] {
   const { largestRun } = estimates;
   const ratio = (sizes.at(-1) ?? 0) / largestRun;

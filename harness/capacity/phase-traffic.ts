@@ -45,7 +45,10 @@ export class PhaseTraffic {
     };
   };
 
-  /** Returns the phases that have traffic lines. A backend that cannot count packets writes empty lines, which do not count. */
+  /**
+   * Returns the phases that have traffic lines. A backend that cannot count packets writes empty lines, which do not
+   * count.
+   */
   phases(): ByPhase<PhaseRates> {
     if (this.#context?.cluster !== 'sim' && this.#context?.facts.traffic.kinds.size === 0) return {};
     return Object.fromEntries(

@@ -57,8 +57,9 @@ export interface CapacityRequest {
 const MIN_TIME_MS = { quick: 30_000, default: 60_000 } as const;
 
 /**
- * Returns the load duration; without --time it depends on the size. Steady-state traffic is measured in the second half, which must include
- * one full state exchange per member: every 30 s with default settings, less often in large clusters.
+ * Returns the load duration; without --time it depends on the size. Steady-state traffic is measured in the second
+ * half, which must include one full state exchange per member: every 30 s with default settings, less often in large
+ * clusters.
  */
 export function loadMs({ timeMs, profile }: Pick<CapacityRequest, 'timeMs' | 'profile'>, nodes: number): number {
   return timeMs ?? MIN_TIME_MS[profile] * (profile === 'default' ? pushPullScale(nodes) : 1);
@@ -110,7 +111,10 @@ export function describeCapacity(request: CapacityRequest): string {
   ].join(' · ');
 }
 
-/** Returns how many members' worth of traffic crosses regions. A member sends nothing to itself, which matters in a small cluster. */
+/**
+ * Returns how many members' worth of traffic crosses regions. A member sends nothing to itself, which matters in a
+ * small cluster.
+ */
 export function crossRegionMembers(regions: readonly Region[], members: number): number {
   return members * Math.min(1, (crossRegionFraction(regions) * members) / (members - 1));
 }

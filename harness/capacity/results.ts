@@ -54,8 +54,8 @@ export async function storeCapacity(results: CapacityResults) {
 }
 
 /**
- * The output of `capacity --json`. `answers` has the metrics of the whole cluster at the requested sizes and at the answer to the SLOs;
- * `answersByScope` has their parts.
+ * The output of `capacity --json`. `answers` has the metrics of the whole cluster at the requested sizes and at the
+ * answer to the SLOs; `answersByScope` has their parts.
  */
 export function capacityJson(request: CapacityRequest, estimates: Estimates, slo: SloAnswer | undefined) {
   const { capacity } = estimates;

@@ -21,7 +21,10 @@ export interface CapacityRun extends Measurements {
   readonly verdict: 'valid' | 'invalid' | 'unknown';
   readonly expectations?: readonly ExpectationResult[] | undefined;
   readonly caveats?: readonly string[] | undefined;
-  /** Further runs of this seed with one crash each. If present, each is a sample of failure detection in place of this run. */
+  /**
+   * Further runs of this seed with one crash each. If present, each is a sample of failure detection in place of this
+   * run.
+   */
   readonly crashes?: readonly Measurements[] | undefined;
   /** Further runs of this seed in larger clusters that start formed. Each measures either peaks or means. */
   readonly preformed?: readonly (Measurements & { readonly members: number })[] | undefined;
@@ -75,7 +78,10 @@ export interface CapacityRow extends MetricAtSize {
   readonly min: number;
   readonly max: number;
   readonly mean: number;
-  /** The statistics that are only lower bounds, because the event never completed in some runs. Undefined if there are none. */
+  /**
+   * The statistics that are only lower bounds, because the event never completed in some runs. Undefined if there are
+   * none.
+   */
   readonly censored?: readonly RowStatistic[];
   /** The theoretical value, or null if there is no closed form. */
   readonly expected: number | null;
@@ -105,7 +111,9 @@ export interface Capacity {
   readonly rows: readonly CapacityRow[];
   /** Peaks and means beyond `sizes`, from short runs of clusters that start formed. No fit uses them. */
   readonly preformedRows: readonly CapacityRow[];
-  /** Bytes per member per second at each size, by message type such as `swim.ping`. Each type has its own scaling model. */
+  /**
+   * Bytes per member per second at each size, by message type such as `swim.ping`. Each type has its own scaling model.
+   */
   readonly sent: ReadonlyMap<string, readonly SentAtSize[]>;
   /** The same, with headers. */
   readonly sentOnWire: ReadonlyMap<string, readonly SentAtSize[]>;
@@ -155,8 +163,8 @@ export const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
 ];
 
 /**
- * Aggregates runs given in any order. A metric has no row for a size at which no run measured it. `wanted` names further statistics of the
- * same metrics, such as `detection_ms.p99`.
+ * Aggregates runs given in any order. A metric has no row for a size at which no run measured it. `wanted` names
+ * further statistics of the same metrics, such as `detection_ms.p99`.
  */
 export function aggregateCapacity(
   runs: readonly CapacityRun[],

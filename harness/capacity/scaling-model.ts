@@ -70,8 +70,8 @@ export const SHAPES = {
 } as const satisfies Record<string, readonly Shape[]>;
 
 /**
- * Returns the candidates for the mean of one kind of message. Traffic among a fixed number of servers falls as 1/n per member. A full-state
- * sync grows with n, and `intervalScale` is the factor by which it becomes less frequent.
+ * Returns the candidates for the mean of one kind of message. Traffic among a fixed number of servers falls as 1/n per
+ * member. A full-state sync grows with n, and `intervalScale` is the factor by which it becomes less frequent.
  */
 export function meanShapes(intervalScale?: Term): readonly Shape[] {
   const state: Term = (members) => members / (intervalScale?.(members) ?? 1);
@@ -87,7 +87,10 @@ export function meanShapes(intervalScale?: Term): readonly Shape[] {
   return [{ name: 'whole states', maxErrorRatio: 1, terms: [syncs, state] }, ...withServers(0.6), ...without];
 }
 
-/** Fits each shape by least squares. The first that fits wins, unless another has a much smaller leave-one-size-out error. */
+/**
+ * Fits each shape by least squares. The first that fits wins, unless another has a much smaller leave-one-size-out
+ * error.
+ */
 export function fitScalingModel(points: readonly ScalingPoint[], shapes: readonly Shape[]): ScalingModel {
   const sizes = new Set(points.map(({ members }) => members));
   const largest = Math.max(...sizes);
@@ -124,7 +127,9 @@ function curveOf({ terms }: Shape, coefficients: readonly number[]): ScalingMode
     );
 }
 
-/** Weights each point by its size: a larger cluster averages over more members, and is nearer to the sizes to predict. */
+/**
+ * Weights each point by its size: a larger cluster averages over more members, and is nearer to the sizes to predict.
+ */
 function leastSquares(points: readonly ScalingPoint[], { terms }: Shape): number[] {
   const sumOf = (of: (point: ScalingPoint) => number): number =>
     points.reduce((sum, point) => sum + point.members * of(point), 0);
@@ -135,7 +140,9 @@ function leastSquares(points: readonly ScalingPoint[], { terms }: Shape): number
   return solve(normalEquations);
 }
 
-/** Solves a positive semi-definite system, given as its augmented matrix. An unknown that it does not determine is 0. */
+/**
+ * Solves a positive semi-definite system, given as its augmented matrix. An unknown that it does not determine is 0.
+ */
 function solve([first, ...rest]: readonly (readonly number[])[]): number[] {
   if (first === undefined) return [];
   const [pivot = 0, ...pivotRow] = first;

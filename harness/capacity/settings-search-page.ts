@@ -1,4 +1,7 @@
-/** The HTML page of a settings search: bandwidth against detection time for each interval scale, with the goal on the same chart. */
+/**
+ * The HTML page of a settings search: bandwidth against detection time for each interval scale, with the goal on the
+ * same chart.
+ */
 import type { Chart, ChartRenderer, Layers } from '../../reports/chart.ts';
 import { ChartRegistry } from '../../reports/chart-registry.ts';
 import { documentOf } from '../../reports/document.ts';

@@ -1,4 +1,7 @@
-/** `capacity --max-detection 10s --max-bandwidth 1kB/s`: searches for the settings that meet both thresholds, or come closest. */
+/**
+ * `capacity --max-detection 10s --max-bandwidth 1kB/s`: searches for the settings that meet both thresholds, or come
+ * closest.
+ */
 import { type AnyDeclaration, settingsOf } from '../../impl/protocol.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
@@ -29,7 +32,9 @@ export function parseUpperThreshold(text: string, flag: string, unit: MetricSpec
   return parsed;
 }
 
-/** The range of the factor applied to probe and gossip intervals: larger is slower and cheaper. The search starts at 1. */
+/**
+ * The range of the factor applied to probe and gossip intervals: larger is slower and cheaper. The search starts at 1.
+ */
 const FACTORS = { min: 1 / 16, max: 16 } as const;
 /** The bisection stops once the passing and failing factors are within this ratio. */
 const BISECTION_TOLERANCE = 1.1;
@@ -94,7 +99,8 @@ export async function findSettings(
     log(trialText(trial));
     return trial;
   };
-  // Slower is cheaper, so find the slowest factor that meets the detection goal or, with only a budget, the fastest within it.
+  // Slower is cheaper, so find the slowest factor that meets the detection goal or, with only a budget, the fastest
+  // within it.
   if (detect === undefined) await bracket(async (factor) => (await attempt(factor)).meetsBudget, 0.5);
   else await bracket(async (factor) => (await attempt(factor)).meetsDetection, 2);
   const passing = tried.filter(meetsGoal);

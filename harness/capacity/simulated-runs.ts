@@ -1,4 +1,7 @@
-/** The simulations of `capacity`. Each seed has a run without a crash, one with a crash and a restart, and runs for failure detection. */
+/**
+ * The simulations of `capacity`. Each seed has a run without a crash, one with a crash and a restart, and runs for
+ * failure detection.
+ */
 
 import { setImmediate } from 'node:timers/promises';
 import type { AnyProtocol } from '../../impl/protocol.ts';
@@ -43,7 +46,9 @@ export function lossFaults(loss: number): RequestedFault[] {
   return nemeses.map((nemesis) => ({ nemesis, argument: nemesis.parse(String(loss)) }));
 }
 
-/** Builds one plan. Plans are built on demand because all of them together may not fit in memory. Throws a UserError. */
+/**
+ * Builds one plan. Plans are built on demand because all of them together may not fit in memory. Throws a UserError.
+ */
 export function simulatedPlan(request: SimulatedRequest, nodes: number, seed: string, protocols: ProtocolSet): Plan {
   const regions = request.regions && scaledTo(request.regions, nodes);
   const [faults, timeMs] = [lossFaults(request.loss), loadMs(request, nodes)];
@@ -80,7 +85,10 @@ function detectionRuns(
   });
 }
 
-/** Returns the traffic around a crash at `atMs`. All protocols take part, since a restarted member catches up on their data. */
+/**
+ * Returns the traffic around a crash at `atMs`. All protocols take part, since a restarted member catches up on their
+ * data.
+ */
 function restartTraffic(request: SimulatedRequest, nodes: number, seed: string, atMs: number, protocols: ProtocolSet) {
   const downMs = CRASH_AT_MS[request.profile] / 2;
   const [backMs, timeMs] = [atMs + downMs, atMs + 1.5 * downMs];
@@ -214,7 +222,8 @@ export async function simulateCapacity(
   return aggregateCapacity(runs, expectations, options.wanted);
 }
 
-// Short runs of a cluster that starts formed. Without the bootstrap, they are cheap at sizes that are otherwise extrapolated.
+// Short runs of a cluster that starts formed. Without the bootstrap, they are cheap at sizes that are otherwise
+// extrapolated.
 
 /** One run takes about two seconds of CPU per 1,000 members. */
 const MAX_PREFORMED_SIZE = 2000;
@@ -228,8 +237,8 @@ function restartSizes({ asked, members, protocols }: CapacityRequest, { byName }
 }
 
 /**
- * Returns the sizes at which the steady state is simulated, to test the fit of the mean. Under packet loss, every member gossips the false
- * suspicions of all others, which small clusters hardly show.
+ * Returns the sizes at which the steady state is simulated, to test the fit of the mean. Under packet loss, every
+ * member gossips the false suspicions of all others, which small clusters hardly show.
  */
 function steadySizes({ asked, members, loss }: CapacityRequest): number[] {
   const wanted = asked.length > 0 ? asked.map((size) => Math.min(size, MAX_PREFORMED_SIZE)) : SEARCH_SIZES;
@@ -237,8 +246,9 @@ function steadySizes({ asked, members, loss }: CapacityRequest): number[] {
 }
 
 /**
- * Returns the protocols with the plan's last member joining through its seeds. A member that starts formed would skip the join at its
- * restart too, and with it several full-state syncs: more than half of the peak at 150 members of `consul`.
+ * Returns the protocols with the plan's last member joining through its seeds. A member that starts formed would skip
+ * the join at its restart too, and with it several full-state syncs: more than half of the peak at 150 members of
+ * `consul`.
  */
 function withLastJoining(protocols: ProtocolSet, { members }: Plan): ProtocolSet {
   const last = members.at(-1)?.name;

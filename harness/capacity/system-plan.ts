@@ -10,7 +10,10 @@ import { GOLDEN_RATIO } from '../plan/fault-shift.ts';
 import { withDeadline } from '../plan/make-plan.ts';
 import { withCrash } from './crash.ts';
 
-/** Polling a large cluster more often would load the host. It is the same at all sizes, so that its delay does not look like growth. */
+/**
+ * Polling a large cluster more often would load the host. It is the same at all sizes, so that its delay does not look
+ * like growth.
+ */
 export const VIEW_EVERY_MS = 500;
 /** Assumed for an adapter that declares no timer of over a second. */
 const FALLBACK_TIMER_MS = 30_000;
@@ -35,7 +38,10 @@ export interface SystemPhases {
   readonly timerMs: number;
 }
 
-/** A periodic timer first fires after a random part of its period plus one period, and the steady state spans whole periods. */
+/**
+ * A periodic timer first fires after a random part of its period plus one period, and the steady state spans whole
+ * periods.
+ */
 export function phasesOf({ subject, config, options }: SystemSetup, members: number): SystemPhases {
   const set = [...(config?.overrides ?? []), ...(options.set ?? [])];
   const windowMs = sharedWindowMs(subject, { ...options, members }, [set]);
@@ -50,7 +56,10 @@ export function phasesOf({ subject, config, options }: SystemSetup, members: num
   };
 }
 
-/** `run` counts from 1. A plan does not depend on the number of runs, so that more can be added later. Throws a UserError. */
+/**
+ * `run` counts from 1. A plan does not depend on the number of runs, so that more can be added later. Throws a
+ * UserError.
+ */
 export function systemPlan(setup: SystemSetup, members: number, seed: string, run: number): Plan {
   const { subject, config, options } = setup;
   const { timerMs, warmUpMs, steadyMs, downMs, restartMs } = phasesOf(setup, members);

@@ -58,7 +58,10 @@ export interface SystemExecution {
   log(line: string): void;
 }
 
-/** Executes the missing runs. Rejects with a UserError if a stored run has another plan or build, since one fit must not mix them. */
+/**
+ * Executes the missing runs. Rejects with a UserError if a stored run has another plan or build, since one fit must not
+ * mix them.
+ */
 export async function executeMissing({
   setup: { subject, expect },
   runs,

@@ -1,4 +1,7 @@
-/** Every comparison of a model with a real system, and of a fit with a larger cluster. docs/capacity.md has the commands. */
+/**
+ * Every comparison of a model with a real system, and of a fit with a larger cluster. docs/capacity.md has the
+ * commands.
+ */
 
 export type Aspect =
   | 'mean bandwidth'

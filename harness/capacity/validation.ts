@@ -88,7 +88,10 @@ function describe(what: string, rows: readonly ValidationRow[]): string[] {
   return [worst.hasFailed ? `${what} FAILED validation: ${error}` : `${what} validated: at worst ${error}`];
 }
 
-/** Says whether the models were compared with a real system in this aspect, and the fit with a larger cluster. Undefined if neither applies. */
+/**
+ * Says whether the models were compared with a real system in this aspect, and the fit with a larger cluster. Undefined
+ * if neither applies.
+ */
 export function verdictOf(subject: Subject, aspect: Aspect | undefined, isExtrapolated = false): Verdict | undefined {
   const rows = validationRows(subject).filter(
     (row) => row.aspect === aspect && row.isPublished !== true && (isExtrapolated || row.of === 'model'),

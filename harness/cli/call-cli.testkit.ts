@@ -1,4 +1,7 @@
-/** Runs the CLI in-process and captures its output. Charts are stubbed out: rendering them dominates a short run, and few tests inspect them. */
+/**
+ * Runs the CLI in-process and captures its output. Charts are stubbed out: rendering them dominates a short run, and
+ * few tests inspect them.
+ */
 import { chartLoader, loadVega } from '../../reports/chart.ts';
 import { stubRenderer } from '../../reports/stub-renderer.testkit.ts';
 import { runCli } from './program.ts';

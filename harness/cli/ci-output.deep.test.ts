@@ -56,7 +56,10 @@ test.each([
   expect(await once(child, 'exit')).toEqual([code, null]);
 });
 
-/** Runs its arguments on a terminal that hangs up after the first output, and prints the exit code. Node cannot open one. */
+/**
+ * Runs its arguments on a terminal that hangs up after the first output, and prints the exit code. Node cannot open
+ * one.
+ */
 const HANG_UP = `
 import os, subprocess, sys
 master, terminal = os.openpty()

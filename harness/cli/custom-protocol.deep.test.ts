@@ -1,4 +1,7 @@
-/** Custom protocols: scaffolded, run in the simulator and as processes, searched, and rejected with a one-line error if invalid. */
+/**
+ * Custom protocols: scaffolded, run in the simulator and as processes, searched, and rejected with a one-line error if
+ * invalid.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Runs commands on a small tmpfs, in a private mount namespace. The disk is full from the start or fills up during the command. */
+/**
+ * Runs commands on a small tmpfs, in a private mount namespace. The disk is full from the start or fills up during the
+ * command.
+ */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +24,10 @@ hearsay() { "$NODE" "$CLI" "$@"; }
 fill() { cat /dev/zero >disk/filler 2>/dev/null; }
 await() { for _ in $(seq 2400); do eval "$1" 2>/dev/null && return; sleep 0.05; done; echo "timeout: $1" >&2; }`;
 
-/** Runs a shell script with a tmpfs mounted at `./disk`. The returned `left` is the path of a copy of its final contents. */
+/**
+ * Runs a shell script with a tmpfs mounted at `./disk`. The returned `left` is the path of a copy of its final
+ * contents.
+ */
 async function onDisk(size: string, script: string) {
   const cwd = mkdtempSync(join(root, 'case-'));
   mkdirSync(join(cwd, 'disk'));

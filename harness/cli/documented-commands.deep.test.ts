@@ -27,7 +27,10 @@ function splitArgs(text: string): string[] {
   return args.map((arg) => arg.replace(/'([^']*)'|"([^"]*)"/g, '$1$2'));
 }
 
-/** Returns the parser's error, if any. `isPart`: the text is a fragment such as `shrink` or `--loss`, so arguments may be missing. */
+/**
+ * Returns the parser's error, if any. `isPart`: the text is a fragment such as `shrink` or `--loss`, so arguments may
+ * be missing.
+ */
 async function parse(argv: readonly string[], isPart: boolean): Promise<string | undefined> {
   const program = createSilent();
   for (const command of program.commands.flatMap((parent) =>
@@ -53,7 +56,10 @@ const EXTERNAL_ARG = /^(--(attach|binary|config|node|program|plan)|\.?\.?\/.*|NA
 /** Flags that do not affect the plan. */
 const NON_PLAN_FLAGS = ['--baseline', '--out', '--runs', '--slo'];
 
-/** Builds the plan and returns any usage error. Names of protocols, systems, settings and workloads are only resolved at this stage. */
+/**
+ * Builds the plan and returns any usage error. Names of protocols, systems, settings and workloads are only resolved at
+ * this stage.
+ */
 async function plan(argv: readonly string[]): Promise<string | undefined> {
   if (argv[0] !== 'nemesis' || argv.some((arg) => EXTERNAL_ARG.test(arg))) return undefined;
   const planned = argv.filter((arg, at) => ![arg, argv[at - 1] ?? ''].some((each) => NON_PLAN_FLAGS.includes(each)));

@@ -1,12 +1,15 @@
 /**
- * Test support: prepares output for snapshots. Tests assert exit codes, names and numbers, and leave the wording to a snapshot, so that a
- * reworded message needs only `vitest -u` and a review.
+ * Test support: prepares output for snapshots. Tests assert exit codes, names and numbers, and leave the wording to a
+ * snapshot, so that a reworded message needs only `vitest -u` and a review.
  */
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
 import { ROOT } from '../clusters/common/context.testkit.ts';
 
-/** Masks the checkout and temporary directories. A path that an error quotes is masked whole, because long ones are truncated. */
+/**
+ * Masks the checkout and temporary directories. A path that an error quotes is masked whole, because long ones are
+ * truncated.
+ */
 export function maskPaths(text: string): string {
   return text
     .replaceAll(resolve(ROOT), '<checkout>')

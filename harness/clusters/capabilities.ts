@@ -1,7 +1,10 @@
 /** What each backend can do to each kind of subject. A backend does not run a kind that it has no entry for. */
 import { CAPABILITIES, type Capability, type Support } from '../model/support/capabilities.ts';
 
-/** What members run: protocols, a Maelstrom program, or a real system that is installed (`system`), in an image, or already running. */
+/**
+ * What members run: protocols, a Maelstrom program, or a real system that is installed (`system`), in an image, or
+ * already running.
+ */
 export type SubjectKind = 'protocols' | 'program' | 'system' | 'image' | 'attached';
 
 interface BackendCapabilities extends Partial<Record<SubjectKind, readonly Capability[]>> {

@@ -1,6 +1,6 @@
 /**
- * Each member's traffic in each scope of the bandwidth metrics, and the traffic of bootstrap. Peaks come from single traffic lines, so they
- * do not depend on the length of the run. Memory is a few numbers per member and scope.
+ * Each member's traffic in each scope of the bandwidth metrics, and the traffic of bootstrap. Peaks come from single
+ * traffic lines, so they do not depend on the length of the run. Memory is a few numbers per member and scope.
  */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { InvokeLine, MessageCount, StreamCount, TrafficLine } from '../model/history.ts';
@@ -136,7 +136,10 @@ export class BandwidthLog {
   readonly #findBootstrapEnd: () => number | undefined;
   /** When the load of an extended run ended, before its heal. */
   readonly #loadEnd: number;
-  /** Polls after the heal read all keys. If members forward those reads, a line that spans the heal has a burst that is no load. */
+  /**
+   * Polls after the heal read all keys. If members forward those reads, a line that spans the heal has a burst that is
+   * no load.
+   */
   readonly #pollsAddTraffic: boolean;
   #bootstrapEnd: number | undefined;
   readonly #pending: TrafficLine[] = [];

@@ -28,7 +28,10 @@ class ConvergenceFixture extends TestHistory {
     return this.observe(atMs, member, 'main', { kind: 'status', subject, subjectLife: 1, status, incarnation: 0 });
   }
 
-  /** Heals at 10,000 ms. Each round has one digest per member. Round r has responses 100 r, 100 r + 10 and 100 r + 20 ms later. */
+  /**
+   * Heals at 10,000 ms. Each round has one digest per member. Round r has responses 100 r, 100 r + 10 and 100 r + 20 ms
+   * later.
+   */
   polls(rounds: readonly string[], views: readonly Data[] = []): this {
     this.phase(10_000, 'heal');
     for (const [index, digests] of rounds.entries()) {

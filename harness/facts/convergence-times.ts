@@ -8,10 +8,15 @@ import { isRecord } from './data-fields.ts';
 import { OK } from './operations.ts';
 import { wrongViewIntervals } from './view-errors.ts';
 
-/** The earliest and the latest time at which it may have converged. They are equal if the time is exact, and Infinity if it never did. */
+/**
+ * The earliest and the latest time at which it may have converged. They are equal if the time is exact, and Infinity if
+ * it never did.
+ */
 export type ConvergedBetween = readonly [earliest: number, latest: number];
 
-/** `nothing`: no data was acknowledged before that moment. `unobserved`: neither the members' lines nor polls show it. */
+/**
+ * `nothing`: no data was acknowledged before that moment. `unobserved`: neither the members' lines nor polls show it.
+ */
 export type ConvergenceTime = (moment: number) => ConvergedBetween | 'nothing' | 'unobserved';
 
 /** Returns a protocol's convergence time for any moment from `since` on. Call this after the last line. */
@@ -89,7 +94,10 @@ function byReadBack({ facts, plan }: CheckContext, channel: string): (moment: nu
   };
 }
 
-/** Returns when a real system's members had the broadcasts that were accepted by a moment. Those that it lost count against coverage instead. */
+/**
+ * Returns when a real system's members had the broadcasts that were accepted by a moment. Those that it lost count
+ * against coverage instead.
+ */
 function byDeliveries({ facts }: CheckContext, channel: string): (moment: number) => ConvergedBetween {
   const broadcasts = facts.propagationOf(channel);
   return (moment) => {

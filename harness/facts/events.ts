@@ -9,7 +9,10 @@ export interface RunEvent {
   readonly member: string | undefined;
   /** When the member crashed, the partition ended, or the operation was planned, in ns. */
   readonly at: number;
-  /** Time until all members had detected the crash, recovered from the partition or received the data, in ns. Undefined if never. */
+  /**
+   * Time until all members had detected the crash, recovered from the partition or received the data, in ns. Undefined
+   * if never.
+   */
   readonly after: number | undefined;
 }
 

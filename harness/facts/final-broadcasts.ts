@@ -1,6 +1,6 @@
 /**
- * The broadcasts that follow the final reads (harness/run/final-broadcaster.ts). Only `coverage` reads them: they are kept apart from all
- * other facts, so that they change no metric and cannot repair what the load lost.
+ * The broadcasts that follow the final reads (harness/run/final-broadcaster.ts). Only `coverage` reads them: they are
+ * kept apart from all other facts, so that they change no metric and cannot repair what the load lost.
  */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { CheckedChannel } from '../model/claims/channel-claims.ts';
@@ -42,8 +42,8 @@ export class FinalBroadcasts {
 }
 
 /**
- * Returns how long after a fault a real system may still drop messages, while it restores connections and subscriptions. If it has views,
- * this counts from when they are complete.
+ * Returns how long after a fault a real system may still drop messages, while it restores connections and
+ * subscriptions. If it has views, this counts from when they are complete.
  */
 export function reconnectMs({
   hasAdapterDeliveries,
@@ -55,8 +55,8 @@ export function reconnectMs({
 }
 
 /**
- * Returns from when the faults excuse no missed final broadcast, in ns. With exponential backoff, a sender may wait as long for its next
- * attempt as it has been failing.
+ * Returns from when the faults excuse no missed final broadcast, in ns. With exponential backoff, a sender may wait as
+ * long for its next attempt as it has been failing.
  */
 export function recoveredAt({ faults, healedAt = 0 }: Timeline, channel: CheckedChannel): number {
   if (faults.length === 0) return 0;

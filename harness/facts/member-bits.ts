@@ -1,4 +1,7 @@
-/** One bit per (item, member): whether the member has the item. Items are numbered from 0. Eight members take one byte per item. */
+/**
+ * One bit per (item, member): whether the member has the item. Items are numbered from 0. Eight members take one byte
+ * per item.
+ */
 export class MemberBits {
   readonly #stride: number;
   #bytes: Uint8Array;

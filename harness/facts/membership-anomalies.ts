@@ -43,7 +43,10 @@ export function membershipAnomalies(context: CheckContext): MembershipAnomalies 
   return Object.keys(anomalies).length === 0 ? undefined : anomalies;
 }
 
-/** How often an observer marked a member dead that had not crashed, whatever the cause. `paused` lists the subject of each occasion. */
+/**
+ * How often an observer marked a member dead that had not crashed, whatever the cause. `paused` lists the subject of
+ * each occasion.
+ */
 interface MarkedDead {
   running: number;
   afterRestart: number;
@@ -81,7 +84,10 @@ function longestFalsePositive(channel: string, { accuracy }: DetectorQuality): L
   return { channel, subject, observer, forMs: forNs / MS, ...(mark.outcome === 'never' && { lasts: true }) };
 }
 
-/** Returns the longest crash that some observer never detected, and how many of those observers at least suspected the member. */
+/**
+ * Returns the longest crash that some observer never detected, and how many of those observers at least suspected the
+ * member.
+ */
 function longestUndetected(channel: string, { detections, source }: DetectorQuality): UndetectedCrash | undefined {
   const missed = detections.filter(({ missedBy, watchedNs }) => missedBy.length > 0 && watchedNs >= MIN_REPORTED_NS);
   if (missed.length === 0) return undefined;

@@ -1,4 +1,7 @@
-/** Decides which evidence counts for the outages of one type of request: its probes, and its operations where the probes do not reach. */
+/**
+ * Decides which evidence counts for the outages of one type of request: its probes, and its operations where the probes
+ * do not reach.
+ */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { type ProbesLine, TIMEOUT_ERROR } from '../model/history.ts';
 import { probesStartMs } from '../model/plan.ts';
@@ -84,7 +87,10 @@ function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak
 
 type PathGap = readonly [gap: Gap, member: string];
 
-/** A sparse path's gaps say nothing unless it failed. If a dense path was failing by then, the two are taken to have begun together. */
+/**
+ * A sparse path's gaps say nothing unless it failed. If a dense path was failing by then, the two are taken to have
+ * begun together.
+ */
 function sparseGaps(sparse: readonly PathGap[], dense: readonly PathGap[]): PathGap[] {
   const outages = dense.map(([gap]) => gap).filter(({ failures }) => failures.length > 0);
   return sparse.flatMap(([gap, member]): PathGap[] => {
@@ -114,7 +120,8 @@ function* probeGaps(
       .filter(([, until]) => until > start)
       .map(([from, until]) => [Math.max(from, start), until] as const);
     for (const gap of gapsOf(streaks.filter(isConclusive), watched, end)) {
-      // The final reads are a load of hearsay's own, and the shutdown cuts probes off. An outage that was under way goes on.
+      // The final reads are a load of hearsay's own, and the shutdown cuts probes off. An outage that was under way
+      // goes on.
       const isUnderWay = gap.failures.some(({ from }) => from + RESPONSE_TIMEOUT_NS < finalAt);
       if (gap.until <= finalAt || isUnderWay) yield [gap, member];
       else if (gap.from < finalAt) yield [{ ...gap, until: finalAt, failures: [] }, member];

@@ -1,4 +1,7 @@
-/** Finds the longest outage in the streaks of paths, with its bounds. The definition is in metrics/declarations/outages.ts. */
+/**
+ * Finds the longest outage in the streaks of paths, with its bounds. The definition is in
+ * metrics/declarations/outages.ts.
+ */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Outage } from '../model/verdict.ts';
@@ -89,7 +92,9 @@ class LongestOutage {
   }
 }
 
-/** Says which fault a path's trouble counts for at a time. The result changes only at `boundaries`, which are sorted. */
+/**
+ * Says which fault a path's trouble counts for at a time. The result changes only at `boundaries`, which are sorted.
+ */
 export interface Attribution<Cause> {
   readonly boundaries: readonly number[];
   causeOf(time: number, member: string): Cause | undefined;

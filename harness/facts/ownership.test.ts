@@ -2,7 +2,10 @@ import { expect, test } from 'vitest';
 import type { UnavailableInterval } from '../model/verdict.ts';
 import { TestHistory } from './history.testkit.ts';
 
-/** Returns the gaps when n1 owns all slots and `injectFaults` takes it down. From `failoverAt` the others report n2 as the owner. */
+/**
+ * Returns the gaps when n1 owns all slots and `injectFaults` takes it down. From `failoverAt` the others report n2 as
+ * the owner.
+ */
 function gapOf(
   injectFaults: (history: TestHistory) => void,
   failoverAt?: number,
@@ -72,7 +75,10 @@ test("reports the total of a shard's gaps along with the longest", () => {
   expect(gapOf(twice)).toEqual({ part: 'slots 0-9', forMs: 3000, totalMs: 5000 });
 });
 
-/** Returns the gaps when n1, n2 and so on each own one shard, and are paused for these times from 2000 and from 7000 ms on. */
+/**
+ * Returns the gaps when n1, n2 and so on each own one shard, and are paused for these times from 2000 and from 7000 ms
+ * on.
+ */
 function gapsOfPauses(...shards: readonly (readonly [shard: string, firstMs: number, secondMs?: number])[]) {
   const history = new TestHistory({ channels: [] });
   for (const [at, [part, firstMs, secondMs]] of shards.entries()) {

@@ -1,6 +1,6 @@
 /**
- * When members had each other as peers. Only then do protocols that pick peers from membership know all members. A suspected member is
- * still a peer.
+ * When members had each other as peers. Only then do protocols that pick peers from membership know all members. A
+ * suspected member is still a peer.
  */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Timeline } from './timeline.ts';

@@ -1,6 +1,7 @@
 /**
- * How the writes or the broadcasts of one protocol reached their receivers (receivers.ts). An *item* is the number of a version or of a
- * broadcast in its log. A member has an item from its first arrival on, even if the member loses its state later. Times are in ns.
+ * How the writes or the broadcasts of one protocol reached their receivers (receivers.ts). An *item* is the number of a
+ * version or of a broadcast in its log. A member has an item from its first arrival on, even if the member loses its
+ * state later. Times are in ns.
  */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { IntColumn, NumberColumn } from './columns.ts';
@@ -61,7 +62,10 @@ export class Propagation {
     this.#untilShares = (options.shares ?? []).map(() => new NumberColumn());
   }
 
-  /** Links an item to its operation. Items of faulty origins do not count: a Byzantine member may accept one and never send it. */
+  /**
+   * Links an item to its operation. Items of faulty origins do not count: a Byzantine member may accept one and never
+   * send it.
+   */
   begin(item: number, op: number): void {
     if (this.#op.get(item) >= 0) return;
     const [origin, plannedAt] = [this.#operations.member.get(op), this.#operations.plannedAt.get(op)];

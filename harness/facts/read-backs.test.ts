@@ -6,7 +6,9 @@ import { Receivers } from './receivers.ts';
 const MS = 1e6;
 type Read = readonly [member: string, atMs: number, found: boolean, afterMs?: number];
 
-/** One write from 1000 to 1100 ms, in a run of 9 s. n5 is down for a second, n6 crashes permanently, and n7 is faulty. */
+/**
+ * One write from 1000 to 1100 ms, in a run of 9 s. n5 is down for a second, n6 crashes permanently, and n7 is faulty.
+ */
 function readBacksOf(reads: readonly Read[], outcome: 'ok' | 'info' = 'ok'): ReadBacks {
   const history = new TestHistory({ channels: [], members: ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7'] });
   const operation = history.invoke(1000, 'n1', 'register', 'c', 'write', { key: 'k' });

@@ -1,4 +1,7 @@
-/** The propagation of a real system's writes. Reads show it only within bounds: after one that missed a write, and before one that found it. */
+/**
+ * The propagation of a real system's writes. Reads show it only within bounds: after one that missed a write, and
+ * before one that found it.
+ */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../model/history.ts';
 import { OK, type Operations } from './operations.ts';
@@ -25,7 +28,10 @@ export class ReadBacks {
     entryOf(this.#lines, line.operation, () => new Map()).set(this.#roster.indexOf(line.member), line);
   }
 
-  /** Whether no member has returned some write yet that was acknowledged after `since` (ns). Equal data does not show that. */
+  /**
+   * Whether no member has returned some write yet that was acknowledged after `since` (ns). Equal data does not show
+   * that.
+   */
   isAnyInvisible(since: number): boolean {
     return [...this.#lines].some(
       ([op, lines]) =>
@@ -35,7 +41,9 @@ export class ReadBacks {
     );
   }
 
-  /** Returns the outcome of each write that was read back, if every arrival was as early and as late as the reads allow. */
+  /**
+   * Returns the outcome of each write that was read back, if every arrival was as early and as late as the reads allow.
+   */
   outcomes(): (readonly [earliest: Propagated, latest: Propagated])[] {
     const remaining = new Set(this.#receivers.remaining());
     return [...this.#lines].flatMap(([op, lines]) => {

@@ -1,7 +1,7 @@
 /**
- * The members that have to get a write or broadcast of one protocol: the correct members that the plan has started by its planned time.
- * One that is down, has left or is isolated for good at the end of the run is excused from what it did not get. A member that restarts,
- * with or without its state, still has to get what it never had.
+ * The members that have to get a write or broadcast of one protocol: the correct members that the plan has started by
+ * its planned time. One that is down, has left or is isolated for good at the end of the run is excused from what it
+ * did not get. A member that restarts, with or without its state, still has to get what it never had.
  */
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
@@ -54,8 +54,8 @@ export class Receivers {
   }
 
   /**
-   * Returns the time from `from` until the member got something at `until`. Time in which it was down does not count, because the plan
-   * decides that, and not the protocol.
+   * Returns the time from `from` until the member got something at `until`. Time in which it was down does not count,
+   * because the plan decides that, and not the protocol.
    */
   waited(member: number, from: number, until: number): number {
     const uptimes = this.#uptimes[member] ?? [];

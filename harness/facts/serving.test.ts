@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { TestHistory } from './history.testkit.ts';
 import { ServingLog } from './serving.ts';
 
-/** Logs each member's availability once a second, with ten probes per line. If `isServing` returns undefined, no line is logged. */
+/**
+ * Logs each member's availability once a second, with ten probes per line. If `isServing` returns undefined, no line is
+ * logged.
+ */
 function servingOf(
   isServing: (member: string, atMs: number) => boolean | undefined,
   change?: (history: TestHistory) => void,

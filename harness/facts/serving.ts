@@ -1,6 +1,6 @@
 /**
- * Whether members could serve clients, as reported by the system itself. This stands in for client impact in a run without clients. Members
- * report periodically, so silence is detected.
+ * Whether members could serve clients, as reported by the system itself. This stands in for client impact in a run
+ * without clients. Members report periodically, so silence is detected.
  */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../model/history.ts';
@@ -10,7 +10,9 @@ import type { Timeline } from './timeline.ts';
 const MS = 1e6;
 /** A running member reports about once a second, and counts as silent after this long. */
 const SILENT_NS = 5e9;
-/** A history line covers all responses since the previous line, so a silence may have begun this long after that line. */
+/**
+ * A history line covers all responses since the previous line, so a silence may have begun this long after that line.
+ */
 const LINE_INTERVAL_NS = 1e9;
 
 interface ServingInterval {
@@ -62,7 +64,10 @@ export class ServingLog {
     return this.#members.has(member);
   }
 
-  /** Returns since when the member has reported that it cannot serve clients, ns. Undefined if its last report says that it can. */
+  /**
+   * Returns since when the member has reported that it cannot serve clients, ns. Undefined if its last report says that
+   * it can.
+   */
   unavailableSince(member: string): number | undefined {
     return this.#members.get(member)?.notServedSince;
   }

@@ -1,6 +1,12 @@
-/** Run-length encodes the answers on one path (a member or a key, and a type of request) as streaks of successes and of failures. */
+/**
+ * Run-length encodes the answers on one path (a member or a key, and a type of request) as streaks of successes and of
+ * failures.
+ */
 
-/** A request counts as failed if its path has no success for this long after it was due. Longer gaps also separate streaks. */
+/**
+ * A request counts as failed if its path has no success for this long after it was due. Longer gaps also separate
+ * streaks.
+ */
 export const RESPONSE_TIMEOUT_NS = 250e6;
 
 /** Times are in ns. */
@@ -19,7 +25,10 @@ export class StreakEncoder {
   #open: { served: boolean; from: number; until: number; gap: number } | undefined;
   #lastSuccess = 0;
 
-  /** Failures that are more than `joinsWithinNs` apart are separate streaks. Add requests in the order in which they ended. */
+  /**
+   * Failures that are more than `joinsWithinNs` apart are separate streaks. Add requests in the order in which they
+   * ended.
+   */
   constructor(emit: (streak: Streak) => void, joinsWithinNs: number) {
     this.#emit = emit;
     this.#joinsWithinNs = joinsWithinNs;

@@ -1,6 +1,6 @@
 /**
- * When some running member's membership view was wrong. A view is right if it lists each other running member as alive in its current
- * life, and no member that is gone for good as alive or suspect. Times are in ns.
+ * When some running member's membership view was wrong. A view is right if it lists each other running member as alive
+ * in its current life, and no member that is gone for good as alive or suspect. Times are in ns.
  */
 
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
@@ -23,9 +23,9 @@ interface Subject {
 const downAt = (uptime: UptimeInterval): number => Math.min(endOf(uptime), uptime.leftAt ?? Infinity);
 
 /**
- * Returns the intervals after `since` in which a view was wrong. They include the startup of members, and the downtime of those that
- * restart: a cluster that still waits for a member has not converged. `ignored` members, such as Byzantine ones, count neither as
- * observers nor as subjects.
+ * Returns the intervals after `since` in which a view was wrong. They include the startup of members, and the downtime
+ * of those that restart: a cluster that still waits for a member has not converged. `ignored` members, such as
+ * Byzantine ones, count neither as observers nor as subjects.
  */
 export function wrongViewIntervals(
   views: ViewHistory,

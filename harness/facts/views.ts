@@ -1,7 +1,7 @@
 /**
- * The members' views of each other in one membership protocol, built from their `status` lines and `recall` lines (entries loaded from
- * disk). There is one log per observer, subject and boot of the observer. All results about suspicions, crash detection and partition
- * recovery come from here.
+ * The members' views of each other in one membership protocol, built from their `status` lines and `recall` lines
+ * (entries loaded from disk). There is one log per observer, subject and boot of the observer. All results about
+ * suspicions, crash detection and partition recovery come from here.
  */
 
 import { entryOf } from '../../impl/primitives/entries.ts';
@@ -34,7 +34,10 @@ export interface ViewLog {
   readonly earlier?: ViewLog | undefined;
 }
 
-/** Logs up to this length are copied to their exact size: `push` reserves 17 slots, and a large cluster has a million logs of 3 or 4. */
+/**
+ * Logs up to this length are copied to their exact size: `push` reserves 17 slots, and a large cluster has a million
+ * logs of 3 or 4.
+ */
 const MAX_COPIED_LENGTH = 4;
 
 function withEntry(entries: readonly ViewEntry[], entry: ViewEntry): readonly ViewEntry[] {
@@ -56,7 +59,9 @@ export interface SuspicionPeriod {
   readonly first: ViewEntry;
   /** The first `dead` entry of the period. */
   readonly dead: ViewEntry | undefined;
-  /** The entry that ended the period: `alive`, or a later life. Undefined if it lasted as long as the observer was up. */
+  /**
+   * The entry that ended the period: `alive`, or a later life. Undefined if it lasted as long as the observer was up.
+   */
   readonly end: ViewEntry | undefined;
 }
 
@@ -84,7 +89,9 @@ export class ViewHistory {
   /** In a pre-formed cluster, the initial entries that all logs of one uptime interval share. */
   readonly #initialByUptime = new Map<UptimeInterval, readonly ViewEntry[]>();
   readonly #timeline: Timeline;
-  /** The cluster started pre-formed: all members know each other in their first lives, although no history line says so. */
+  /**
+   * The cluster started pre-formed: all members know each other in their first lives, although no history line says so.
+   */
   readonly isPreformed: boolean;
   #reportsLives: boolean;
   /** Cache for `suspicionPeriods`, cleared by each new line. */
@@ -96,7 +103,10 @@ export class ViewHistory {
     this.#reportsLives = isPreformed;
   }
 
-  /** Whether members name the lives of others in status lines. hearsay writes a library's line about itself, which always has one. */
+  /**
+   * Whether members name the lives of others in status lines. hearsay writes a library's line about itself, which
+   * always has one.
+   */
   get reportsLives(): boolean {
     return this.#reportsLives;
   }
@@ -141,7 +151,10 @@ export class ViewHistory {
     ]);
   }
 
-  /** Returns `observer`'s log of `subject` for one uptime interval, or undefined if it neither knew nor reported the subject. */
+  /**
+   * Returns `observer`'s log of `subject` for one uptime interval, or undefined if it neither knew nor reported the
+   * subject.
+   */
   of(observer: string, subject: string, uptimeIndex: number): ViewLog | undefined {
     let log = this.#byPair.get(observer)?.get(subject);
     while (log !== undefined && log.uptimeIndex !== uptimeIndex) log = log.earlier;
@@ -152,7 +165,10 @@ export class ViewHistory {
       : { observer, subject, uptimeIndex, before: undefined, entries, recalled: undefined };
   }
 
-  /** Returns each period from a first non-alive status to the `alive` or later life that ends it. Skips a member's view of itself. */
+  /**
+   * Returns each period from a first non-alive status to the `alive` or later life that ends it. Skips a member's view
+   * of itself.
+   */
   suspicionPeriods(): readonly SuspicionPeriod[] {
     this.#suspicionPeriods ??= this.#findSuspicionPeriods();
     return this.#suspicionPeriods;
@@ -180,8 +196,8 @@ export class ViewHistory {
   }
 
   /**
-   * Returns all crashes. If status lines do not name lives, any restart ends the downtime, even one without state, which other members may
-   * see just before the member counts as up.
+   * Returns all crashes. If status lines do not name lives, any restart ends the downtime, even one without state,
+   * which other members may see just before the member counts as up.
    */
   crashes(): Crash[] {
     const all = crashesOf(this.#timeline).filter(({ isMaintenance }) => isMaintenance !== true);
@@ -193,8 +209,8 @@ export class ViewHistory {
   }
 
   /**
-   * Whether an entry is about the life that crashed, or a later one. Without lives, a member that restarted before it was marked dead keeps
-   * its entry.
+   * Whether an entry is about the life that crashed, or a later one. Without lives, a member that restarted before it
+   * was marked dead keeps its entry.
    */
   covers(entry: ViewEntry, crash: Crash): boolean {
     return (
@@ -203,8 +219,9 @@ export class ViewHistory {
   }
 
   /**
-   * Returns which observers learned of each crash, and when, even if they were separated from the member. Only observers that were up and
-   * knew the member at the time of the crash count. Seeing `dead`, `left` or a later life of the member all count.
+   * Returns which observers learned of each crash, and when, even if they were separated from the member. Only
+   * observers that were up and knew the member at the time of the crash count. Seeing `dead`, `left` or a later life of
+   * the member all count.
    */
   detectionResults(): { readonly detected: Detection[]; readonly undetected: Undetected[] } {
     const detected: Detection[] = [];
@@ -229,7 +246,10 @@ export class ViewHistory {
     return { detected, undetected };
   }
 
-  /** Whether an entry refers to the subject's process before a restart: the subject has since reported a higher incarnation. */
+  /**
+   * Whether an entry refers to the subject's process before a restart: the subject has since reported a higher
+   * incarnation.
+   */
   isAboutEarlierBoot(subject: string, { time, incarnation }: ViewEntry): boolean {
     const index = this.#timeline.uptimes.get(subject)?.findLastIndex(({ from }) => from <= time) ?? -1;
     const [selfEntry] = this.of(subject, subject, index)?.entries ?? [];
@@ -254,7 +274,10 @@ export function statusLineOf(member: string, subject: string, { time, life, stat
 
 type PairEntries = Pick<ViewLog, 'observer' | 'subject' | 'entries'>;
 
-/** Builds witness lines for a missed deadline: the observer's last entries up to `until`, then its stale view at the deadline. */
+/**
+ * Builds witness lines for a missed deadline: the observer's last entries up to `until`, then its stale view at the
+ * deadline.
+ */
 export function staleViewLines(log: PairEntries, deadline: number, until = deadline): Data[] {
   const { observer, subject, entries } = log;
   const recent = entries.filter(({ time }) => time <= until).slice(-5);

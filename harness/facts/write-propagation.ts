@@ -59,7 +59,10 @@ export class WritePropagation {
     }
   }
 
-  /** Whether members report what they apply. They do not if a final view holds a client's write that its member never reported. */
+  /**
+   * Whether members report what they apply. They do not if a final view holds a client's write that its member never
+   * reported.
+   */
   get isObservable(): boolean {
     const { replicas, keys, versionOp } = this.#log;
     return replicas.every(({ final }, member) => {

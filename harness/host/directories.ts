@@ -1,6 +1,6 @@
 /**
- * Creates and removes directories, and knows which are hearsay's. Nothing else removes recursively (biome.json), and this module refuses
- * to do so outside a directory that it has created or adopted.
+ * Creates and removes directories, and knows which are hearsay's. Nothing else removes recursively (biome.json), and
+ * this module refuses to do so outside a directory that it has created or adopted.
  */
 import { chmodSync, lstatSync, mkdirSync, readdirSync, realpathSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -20,9 +20,9 @@ function exists(path: string): boolean {
 }
 
 /**
- * Creates a directory and its missing parents. Returns those it created, outermost first, excluding any that another process created
- * concurrently. On error, rolls back and rethrows. Avoids Node's recursive mkdir, which never returns if the file system reports ENOENT for
- * a directory whose parent exists, as /proc does.
+ * Creates a directory and its missing parents. Returns those it created, outermost first, excluding any that another
+ * process created concurrently. On error, rolls back and rethrows. Avoids Node's recursive mkdir, which never returns
+ * if the file system reports ENOENT for a directory whose parent exists, as /proc does.
  */
 export function makeDirectories(absolute: string): string[] {
   const missing: string[] = [];
@@ -62,7 +62,9 @@ export function removeEmptyDirectories(created: readonly string[]): void {
 /** Resolves the links in the parent only: removing a link does not touch its target. */
 const locate = (path: string): string => join(realpathSync(dirname(resolve(path))), basename(resolve(path)));
 
-/** Whether an existing path is one of hearsay's directories, or lies in one. A link that leads out of it does not count. */
+/**
+ * Whether an existing path is one of hearsay's directories, or lies in one. A link that leads out of it does not count.
+ */
 export function isOwn(path: string): boolean {
   for (let dir = locate(path); dir !== dirname(dir); dir = dirname(dir))
     if (own.has(dir) && own.get(dir) === identityOf(dir)) return true;
@@ -81,7 +83,10 @@ export function createNewDirectory(path: string): string {
   return path;
 }
 
-/** Declares an existing directory hearsay's. The caller has the evidence: it is empty, or has the record or name of an earlier hearsay. */
+/**
+ * Declares an existing directory hearsay's. The caller has the evidence: it is empty, or has the record or name of an
+ * earlier hearsay.
+ */
 export function adoptDirectory(path: string): void {
   const real = realpathSync(path);
   own.set(real, identityOf(real) ?? '');
@@ -121,7 +126,10 @@ function makeWritable(path: string): void {
   for (const name of readdirSync(path)) makeWritable(join(path, name));
 }
 
-/** Returns a shell command that removes `name` in one of hearsay's directories, for a process in another mount namespace. */
+/**
+ * Returns a shell command that removes `name` in one of hearsay's directories, for a process in another mount
+ * namespace.
+ */
 export function removalCommand(directory: string, name: string): string {
   checkOwn(directory);
   return `rm -rf '${join(directory, basename(name)).replaceAll("'", `'\\''`)}'`;

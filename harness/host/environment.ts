@@ -1,4 +1,7 @@
-/** The environment of each child process: hearsay's own, without the variables that would send the child to other files or targets. */
+/**
+ * The environment of each child process: hearsay's own, without the variables that would send the child to other files
+ * or targets.
+ */
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -8,8 +11,9 @@ export const SCRATCH_VARIABLE = 'HEARSAY_SCRATCH';
 const anyOf = (...names: string[]): RegExp => new RegExp(`^(${names.join('|')})$`);
 
 const DROPPED_FOR_ALL = anyOf(
-  // These select a repository or a part of one, or change what a path means (git(1)). Git exports them to its hooks, and go, cargo and npm
-  // run git. The settings of `git -c` stay, as they do when git enters a submodule, since they may hold credentials.
+  // These select a repository or a part of one, or change what a path means (git(1)). Git exports them to its hooks,
+  // and go, cargo and npm run git. The settings of `git -c` stay, as they do when git enters a submodule, since they
+  // may hold credentials.
   'GIT_(DIR|COMMON_DIR|WORK_TREE|IMPLICIT_WORK_TREE|PREFIX|INTERNAL_SUPER_PREFIX|INDEX_FILE|CONFIG)',
   'GIT_(OBJECT_DIRECTORY|ALTERNATE_OBJECT_DIRECTORIES|QUARANTINE_PATH|SHALLOW_FILE|GRAFT_FILE)',
   'GIT_(NAMESPACE|REFERENCE_BACKEND|NO_REPLACE_OBJECTS|REPLACE_REF_BASE|ATTR_SOURCE|EXTERNAL_DIFF|DIFF_OPTS)',

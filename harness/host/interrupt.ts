@@ -1,12 +1,14 @@
 /**
- * Ctrl-C handling: the first stops the run gracefully; a second kills the process, and the guardian (a cleanup process) then stops the
- * members.
+ * Ctrl-C handling: the first stops the run gracefully; a second kills the process, and the guardian (a cleanup process)
+ * then stops the members.
  */
 
 /** SIGHUP arrives when the terminal is closed. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** One Ctrl-C may arrive twice within this time: the terminal signals both npm and its child, and npm forwards its copy. */
+/**
+ * One Ctrl-C may arrive twice within this time: the terminal signals both npm and its child, and npm forwards its copy.
+ */
 const DEBOUNCE_MS = 100;
 
 export interface Interruption {
@@ -17,7 +19,9 @@ export interface Interruption {
   end(): void;
 }
 
-/** Turns the first SIGINT, SIGTERM or SIGHUP into an AbortSignal. `onInterrupt` is called immediately, before the abort. */
+/**
+ * Turns the first SIGINT, SIGTERM or SIGHUP into an AbortSignal. `onInterrupt` is called immediately, before the abort.
+ */
 export function trapInterrupt(onInterrupt: () => void = () => undefined): Interruption {
   const controller = new AbortController();
   const end = (): void => {

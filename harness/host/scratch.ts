@@ -1,6 +1,6 @@
 /**
- * Temporary directories, with the processes that work for them. Their owner removes them. If it dies, a watchdog does; and if that dies too,
- * the next hearsay that needs one.
+ * Temporary directories, with the processes that work for them. Their owner removes them. If it dies, a watchdog does;
+ * and if that dies too, the next hearsay that needs one.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -13,14 +13,22 @@ import { type Environment, environmentFor, SCRATCH_VARIABLE } from './environmen
 import { isRunning, pidNamespace } from './process-stat.ts';
 import { programPath } from './program-path.ts';
 
-/** The name has the owner's pid and the space in which that is valid. A file could be lost halfway through creation or removal. */
+/**
+ * The name has the owner's pid and the space in which that is valid. A file could be lost halfway through creation or
+ * removal.
+ */
 const NAME = /^hearsay-(\d+)-([0-9a-f]{6})[0-9a-f]{6}$/;
 const pidSpace = (): string => createHash('sha256').update(`${hostname()} ${pidNamespace()}`).digest('hex').slice(0, 6);
 
-/** Describes what else must be undone, such as an image's tag. A directory with this file waits for code that can do so. */
+/**
+ * Describes what else must be undone, such as an image's tag. A directory with this file waits for code that can do so.
+ */
 export const UNDO_FILE = 'hearsay-undo.json';
 
-/** Reads the process group to kill until the pipe closes, which it does however the owner ends. A waiting shell costs far less than Node. */
+/**
+ * Reads the process group to kill until the pipe closes, which it does however the owner ends. A waiting shell costs
+ * far less than Node.
+ */
 const WATCHDOG = `trap '' HUP INT TERM
 while read -r line; do group=$line; done
 [ -z "$group" ] || kill -s KILL -- "-$group"
@@ -50,7 +58,10 @@ export class Scratch {
     }
   }
 
-  /** Has a process group killed if the owner dies, also where the marker cannot be read, as on macOS. Undefined withdraws that. */
+  /**
+   * Has a process group killed if the owner dies, also where the marker cannot be read, as on macOS. Undefined
+   * withdraws that.
+   */
   watchGroup(leader: number | undefined): void {
     this.#watchdog?.stdin?.write(`${leader ?? ''}\n`);
   }
@@ -130,7 +141,9 @@ function isOurScratch(path: string): boolean {
   return stats?.isDirectory() === true && stats.uid === process.getuid?.();
 }
 
-/** Kills the processes of a dead owner's directory, and makes it removable. Returns false if it is no scratch directory. */
+/**
+ * Kills the processes of a dead owner's directory, and makes it removable. Returns false if it is no scratch directory.
+ */
 export function takeOver(path: string): boolean {
   if (!isOurScratch(path)) return false;
   killMarked(path);
@@ -138,7 +151,9 @@ export function takeOver(path: string): boolean {
   return true;
 }
 
-/** Removes the directories in `parent` whose owner has exited. Returns those that it had to leave for their UNDO_FILE. */
+/**
+ * Removes the directories in `parent` whose owner has exited. Returns those that it had to leave for their UNDO_FILE.
+ */
 export function removeAbandoned(parent: string): string[] {
   const pending: string[] = [];
   const attempt = (step: () => unknown): unknown => {

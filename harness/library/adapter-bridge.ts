@@ -1,7 +1,8 @@
 /**
- * Makes an adapter object from the caller's thread usable in the worker thread. Its data is copied. Its functions stay in the caller's
- * thread, since they may close over its variables; the planner and checkers call them synchronously, so the worker blocks for the response.
- * The asynchronous functions that talk to members are called by the driver instead (adapter-rpc-server.ts).
+ * Makes an adapter object from the caller's thread usable in the worker thread. Its data is copied. Its functions stay
+ * in the caller's thread, since they may close over its variables; the planner and checkers call them synchronously, so
+ * the worker blocks for the response. The asynchronous functions that talk to members are called by the driver instead
+ * (adapter-rpc-server.ts).
  */
 import { types } from 'node:util';
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
@@ -84,7 +85,10 @@ export function importAdapter({ data, functions, port, ready }: ExportedAdapter)
   return data as unknown as AnySystem;
 }
 
-/** Converts each field of the `RunEvidence` in a call of `exemptions`. Its methods cross the threads as the lists that they return. */
+/**
+ * Converts each field of the `RunEvidence` in a call of `exemptions`. Its methods cross the threads as the lists that
+ * they return.
+ */
 function mapEvidence(path: KeyPath, args: readonly unknown[], convert: (item: unknown) => unknown): readonly unknown[] {
   if (path[0] !== 'claims' || path.at(-1) !== 'exemptions') return args;
   const fields = Object.entries(args[2] as PlainObject).map(([key, item]) => [key, convert(item)]);

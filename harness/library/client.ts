@@ -1,7 +1,8 @@
 /**
- * The part of the library that runs in the caller's thread. Each call gets a worker thread, because a run needs thread-global state:
- * TypeScript loader hooks, the module cache and console of custom protocols, and an event loop that no other simulation blocks. This also
- * keeps hearsay's ES modules out of module systems that cannot load them, such as Jest's.
+ * The part of the library that runs in the caller's thread. Each call gets a worker thread, because a run needs
+ * thread-global state: TypeScript loader hooks, the module cache and console of custom protocols, and an event loop
+ * that no other simulation blocks. This also keeps hearsay's ES modules out of module systems that cannot load them,
+ * such as Jest's.
  */
 
 import { exportAdapter } from './adapter-bridge.ts';
@@ -22,7 +23,10 @@ import type {
   StartCluster,
 } from './types.ts';
 
-/** Executes one run, like `hearsay nemesis`. If it cannot start, rejects with a one-line error and leaves nothing behind. */
+/**
+ * Executes one run, like `hearsay nemesis`. If it cannot start, rejects with a one-line error and leaves nothing
+ * behind.
+ */
 export const run: Run = async (options = {}) => (await startCall('run', options)).result;
 
 /** Compares two sets of stored runs, like `hearsay compare`. */
@@ -37,7 +41,8 @@ export const capacity: Capacity = async ({ signal, ...options } = {}) =>
 export const startCluster: StartCluster = async (options = {}) => {
   options.signal?.throwIfAborted();
   const { worker, result } = await startCall('startCluster', options);
-  // If the start fails, `result` rejects first. The race also marks a later rejection as handled until `end` reports it.
+  // If the start fails, `result` rejects first. The race also marks a later rejection as handled until `end` reports
+  // it.
   await Promise.race([worker.started, result]);
   const { members, addressMap, caveats } = await worker.started;
   const step = async (name: StepName, argument?: unknown): Promise<void> => {

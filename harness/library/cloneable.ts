@@ -2,8 +2,9 @@
 import { fileURLToPath } from 'node:url';
 
 /**
- * Makes options safe for structured cloning. A file URL becomes its path. Functions, and objects nested deeper than any option, become
- * strings, so that an invalid value is rejected by the option's parser rather than by the clone algorithm.
+ * Makes options safe for structured cloning. A file URL becomes its path. Functions, and objects nested deeper than any
+ * option, become strings, so that an invalid value is rejected by the option's parser rather than by the clone
+ * algorithm.
  */
 export function cloneable<T>(value: T, depth = 2): T {
   if (value instanceof URL) return (value.protocol === 'file:' ? fileURLToPath(value) : value.href) as T;
@@ -14,7 +15,10 @@ export function cloneable<T>(value: T, depth = 2): T {
   return depth === 0 ? (String(value) as T) : mapValues(value, (item) => cloneable(item, depth - 1));
 }
 
-/** Deep-copies a received value into this realm. Jest runs tests in a separate realm, and `toStrictEqual` rejects foreign objects. */
+/**
+ * Deep-copies a received value into this realm. Jest runs tests in a separate realm, and `toStrictEqual` rejects
+ * foreign objects.
+ */
 export function inThisRealm<T>(value: T): T {
   return typeof value === 'object' && value !== null ? mapValues(value, inThisRealm) : value;
 }

@@ -1,4 +1,7 @@
-/** The options `username` and `password` reach a call through its environment, so that no command, plan or report can repeat them. */
+/**
+ * The options `username` and `password` reach a call through its environment, so that no command, plan or report can
+ * repeat them.
+ */
 import { UserError } from '../model/errors.ts';
 import type { RunOptions } from './types.ts';
 

@@ -1,7 +1,10 @@
 import type { AttachedCluster } from '../app/subjects/subject.ts';
 import { EXIT } from '../model/verdict.ts';
 
-/** Calls `run`, then rejects if faults remain, naming them and the cleanup command. This takes precedence over an error from `run`. */
+/**
+ * Calls `run`, then rejects if faults remain, naming them and the cleanup command. This takes precedence over an error
+ * from `run`.
+ */
 export async function restoredAfter<T>(
   subject: { readonly attached?: Pick<AttachedCluster, 'restoration'> | undefined },
   run: () => Promise<T>,

@@ -16,8 +16,8 @@ import { MAX_CLUSTER_MS, openCluster } from './start-cluster.ts';
 import type { RunResult } from './types.ts';
 
 /**
- * After a failure, the grace period for stopping members that were still starting. Then a separate cleanup process, the guardian, kills
- * them.
+ * After a failure, the grace period for stopping members that were still starting. Then a separate cleanup process, the
+ * guardian, kills them.
  */
 const CLEANUP_TIMEOUT_MS = 10_000;
 
@@ -25,7 +25,8 @@ const port = parentPort as MessagePort;
 const { environment, isAborted }: WorkerCall = workerData;
 const send = (message: FromWorker): void => port.postMessage(message);
 
-// The worker inherits the real process environment, but a test runner may have replaced `process.env`. Use the caller's.
+// The worker inherits the real process environment, but a test runner may have replaced `process.env`. Use the
+// caller's.
 for (const name of Object.keys(process.env)) delete process.env[name];
 for (const [name, value] of Object.entries(environment)) if (value !== undefined) process.env[name] = value;
 

@@ -1,6 +1,7 @@
 /**
- * How the core uses an extension without importing it. The core declares a point with the contract that it needs, an extension's index.ts
- * provides it, and each entry point installs the list in harness/builtins.ts. Nothing of an extension is loaded before a point is.
+ * How the core uses an extension without importing it. The core declares a point with the contract that it needs, an
+ * extension's index.ts provides it, and each entry point installs the list in harness/builtins.ts. Nothing of an
+ * extension is loaded before a point is.
  */
 import { InvariantError, UnavailableError } from './errors.ts';
 

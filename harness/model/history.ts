@@ -1,10 +1,10 @@
 /**
- * The history: append-only JSON lines. Times are ns since the start of the run, on the controller's monotonic clock. The lines of
- * one member are in order. Lines of different members are only roughly in order, because on real clusters they reach the
- * controller through pipes, so checkers must use `time`, not position.
+ * The history: append-only JSON lines. Times are ns since the start of the run, on the controller's monotonic clock.
+ * The lines of one member are in order. Lines of different members are only roughly in order, because on real clusters
+ * they reach the controller through pipes, so checkers must use `time`, not position.
  *
- * The first line is the environment header, the only line excluded from the history's hash. The last line is `end`; a history
- * without it is truncated.
+ * The first line is the environment header, the only line excluded from the history's hash. The last line is `end`; a
+ * history without it is truncated.
  */
 
 import type { Data, Observation } from '../../impl/protocol.ts';
@@ -32,7 +32,9 @@ export interface EnvironmentLine {
   readonly startedAt: string;
 }
 
-/** The invocation of a client operation. It completes as `ok`, `fail` (certainly no effect) or `info` (indeterminate). */
+/**
+ * The invocation of a client operation. It completes as `ok`, `fail` (certainly no effect) or `info` (indeterminate).
+ */
 export interface InvokeLine {
   readonly type: 'invoke';
   readonly time: number;
@@ -58,7 +60,10 @@ export interface CompletionLine {
   readonly error?: string | undefined;
 }
 
-/** A protocol event that a member reported, such as a status change or a delivery; `kind` and its fields as in impl/observation.ts. */
+/**
+ * A protocol event that a member reported, such as a status change or a delivery; `kind` and its fields as in
+ * impl/observation.ts.
+ */
 export type ObserveLine = {
   readonly type: 'observe';
   readonly time: number;
@@ -73,15 +78,19 @@ export interface FaultLine {
   readonly fault: string;
   readonly kind: string;
   readonly event: 'start' | 'end';
-  /** On the `start` of a fault that targets a role: the members that it resolved to. Empty if no member had the role. */
+  /**
+   * On the `start` of a fault that targets a role: the members that it resolved to. Empty if no member had the role.
+   */
   readonly found?: readonly string[] | undefined;
 }
 
 /**
- * A member's lifecycle event. `up`: its process has started its protocols. `crash`: killed, or died by itself. `stop`: shut down after a
- * leave or at the end of the run. `pause`, `resume`: the process was paused or resumed. `leave`: was told to leave.
- * `terminate`: was sent SIGTERM; `stop` follows, or `crash` after the grace period. `ready`: a process that a deployment started is ready.
- * `unready`: such a process, or any in an attached cluster, is no longer ready; `ready` follows if it recovers.
+ * A member's lifecycle event. `up`: its process has started its protocols. `crash`: killed, or died by itself. `stop`:
+ * shut down after a leave or at the end of the run. `pause`, `resume`: the process was paused or resumed. `leave`: was
+ * told to leave.
+ * `terminate`: was sent SIGTERM; `stop` follows, or `crash` after the grace period. `ready`: a process that a
+ * deployment started is ready. `unready`: such a process, or any in an attached cluster, is no longer ready; `ready`
+ * follows if it recovers.
  */
 export interface MemberLine {
   readonly type: 'member';
@@ -109,10 +118,13 @@ export interface ProcessState {
 }
 
 /**
- * An event of a real system's process. Its first response and its exit are the member lines `up`, and `crash` or `stop`.
+ * An event of a real system's process. Its first response and its exit are the member lines `up`, and `crash` or
+ * `stop`.
  * - `start`: it was launched.
- * - `unresponsive`: it was up, and the adapter has failed to read its view from `since` on. `responsive`: it has succeeded again.
- * - `error`: a call of the adapter failed `count` times with this error, from `since` on. Errors that differ only in digits are folded.
+ * - `unresponsive`: it was up, and the adapter has failed to read its view from `since` on. `responsive`: it has
+ *   succeeded again.
+ * - `error`: a call of the adapter failed `count` times with this error, from `since` on. Errors that differ only in
+ *   digits are folded.
  * - `state`: it exited by itself, or did not respond when the run ended.
  */
 export type ProcessLine = {
@@ -134,8 +146,8 @@ export type ProcessLine = {
 );
 
 /**
- * An event of a foreign member, which belongs to another cluster. `view`: it responded to a poll, and `received` messages from our members
- * had reached it. `lists`: `member` first listed `subject`, and one of the two is foreign.
+ * An event of a foreign member, which belongs to another cluster. `view`: it responded to a poll, and `received`
+ * messages from our members had reached it. `lists`: `member` first listed `subject`, and one of the two is foreign.
  */
 export interface ForeignLine {
   readonly type: 'foreign';
@@ -168,11 +180,15 @@ export interface TrafficLine {
   /** By `channel.kind`. Bytes are those of the encoded datagrams or stream payloads. */
   readonly sent: { readonly [kind: string]: MessageCount };
   readonly received: { readonly [kind: string]: MessageCount };
-  /** Those of `sent` and `received` that went over TCP. Undefined if none did, for real systems, and in older histories. */
+  /**
+   * Those of `sent` and `received` that went over TCP. Undefined if none did, for real systems, and in older histories.
+   */
   readonly streamed?: Readonly<Record<'sent' | 'received', { readonly [kind: string]: StreamCount }>> | undefined;
   /** On a member's first line, while the cluster bootstraps: the time and size of its first messages, in order. */
   readonly firstSends?: readonly (readonly [time: number, bytes: number])[] | undefined;
-  /** Messages dropped on arrival or before sending, by reason: malformed, foreign, corrupted, oversized, to-itself, ... */
+  /**
+   * Messages dropped on arrival or before sending, by reason: malformed, foreign, corrupted, oversized, to-itself, ...
+   */
   readonly dropped: { readonly [reason: string]: number };
   /** How far the member's wall clock was ahead of the controller's at `time`. */
   readonly wallAheadMs: number;
@@ -181,8 +197,8 @@ export interface TrafficLine {
   /** How long the process was runnable but waiting for a CPU during the interval. Only for real members. */
   readonly lateMs?: number | undefined;
   /**
-   * For real systems: the CPU wait of the member's program (of its longest-waiting thread), where available. `lateMs` then refers to the
-   * driver.
+   * For real systems: the CPU wait of the member's program (of its longest-waiting thread), where available. `lateMs`
+   * then refers to the driver.
    */
   readonly programLateMs?: number | undefined;
 }
@@ -208,8 +224,8 @@ export interface HostClock {
 }
 
 /**
- * The clock offsets of the hosts, if members run on several. Written at the start and at the end of the run. At the start `errorMs` is 0,
- * because all times are converted with the offset measured then.
+ * The clock offsets of the hosts, if members run on several. Written at the start and at the end of the run. At the
+ * start `errorMs` is 0, because all times are converted with the offset measured then.
  */
 export interface ClocksLine {
   readonly type: 'clocks';
@@ -218,8 +234,8 @@ export interface ClocksLine {
 }
 
 /**
- * How many messages (or clock readings, processes, writes) each fault saw and affected over the whole run: the evidence that it had an
- * effect (effects.ts). Written once.
+ * How many messages (or clock readings, processes, writes) each fault saw and affected over the whole run: the evidence
+ * that it had an effect (effects.ts). Written once.
  */
 export interface EffectsLine {
   readonly type: 'effects';
@@ -227,7 +243,10 @@ export interface EffectsLine {
   readonly counts: EffectCounts;
 }
 
-/** A member's response to a view poll. Only the last round has full views, and in a pre-formed cluster each distinct view only once. */
+/**
+ * A member's response to a view poll. Only the last round has full views, and in a pre-formed cluster each distinct
+ * view only once.
+ */
 export interface ViewLine {
   readonly type: 'view';
   readonly time: number;
@@ -240,7 +259,10 @@ export interface ViewLine {
   readonly view?: Data | undefined;
 }
 
-/** A streak of availability probes of one key at one member that were all served, or all failed. Written when the streak has ended. */
+/**
+ * A streak of availability probes of one key at one member that were all served, or all failed. Written when the streak
+ * has ended.
+ */
 export interface ProbesLine {
   readonly type: 'probes';
   readonly time: number;
@@ -250,7 +272,9 @@ export interface ProbesLine {
   /** The number of the probed key. */
   readonly key: number;
   readonly served: boolean;
-  /** If served: the first and the last answer. If not: when the first probe was sent, and when the last ended. In ns. */
+  /**
+   * If served: the first and the last answer. If not: when the first probe was sent, and when the last ended. In ns.
+   */
   readonly from: number;
   readonly until: number;
   /** If served: the longest time between two answers, in ns. */
@@ -301,7 +325,10 @@ export type HistorySink = (line: HistoryLine) => void;
 
 export const MAX_LINES_PER_SECOND = 1000;
 
-/** Returns the interval between one member's traffic or view lines: a second, but more in a large cluster, to keep the history manageable. */
+/**
+ * Returns the interval between one member's traffic or view lines: a second, but more in a large cluster, to keep the
+ * history manageable.
+ */
 export function secondsBetweenLines(members: number): number {
   return Math.ceil(members / MAX_LINES_PER_SECOND);
 }

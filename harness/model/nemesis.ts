@@ -1,6 +1,6 @@
 /**
- * The contract for a fault's file, which holds everything about one kind of fault. Other code uses this interface and never switches on a
- * fault's type.
+ * The contract for a fault's file, which holds everything about one kind of fault. Other code uses this interface and
+ * never switches on a fault's type.
  */
 import type * as Zod from 'zod';
 import type { AnyDeclaration, FaultEffect, Random } from '../../impl/protocol.ts';
@@ -41,8 +41,9 @@ export interface FilterRule {
 export type Version = 'old' | 'new';
 
 /**
- * How a member's process starts, ends or pauses. `back`: how the member restarts after the fault. `runsOn`: the member has left, but its process
- * keeps running. `moves`: the member returns at another address. `graceMs`: a kill begins with SIGTERM, and SIGKILL follows after this long.
+ * How a member's process starts, ends or pauses. `back`: how the member restarts after the fault. `runsOn`: the member
+ * has left, but its process keeps running. `moves`: the member returns at another address. `graceMs`: a kill begins
+ * with SIGTERM, and SIGKILL follows after this long.
  */
 export type ProcessFault =
   | { readonly action: 'pause' }
@@ -84,7 +85,10 @@ export interface FaultProblem {
   readonly hint: string;
 }
 
-/** How a fault acts on the messages of its links. Without `filter` or `netem`, the kernel queues packets to user space for `rule`. */
+/**
+ * How a fault acts on the messages of its links. Without `filter` or `netem`, the kernel queues packets to user space
+ * for `rule`.
+ */
 interface LinkInjection<Fault> {
   /** The fault blocks all traffic on its links, including streams, and needs no rule. */
   readonly isPartition?: true;
@@ -134,13 +138,22 @@ export interface FaultKind<Fault extends FaultBase = FaultBase> extends Injectio
   readonly counts: string;
   /** The fields in a plan file, in addition to type, id and window. */
   fields(schemas: FieldSchemas): Zod.ZodRawShape;
-  /** Validates a fault beyond its schema. `byzantineBehaviours` lists the behaviours that each planned protocol supports. */
+  /**
+   * Validates a fault beyond its schema. `byzantineBehaviours` lists the behaviours that each planned protocol
+   * supports.
+   */
   problem?(fault: Fault, byzantineBehaviours: ReadonlyMap<string, readonly string[]>): FaultProblem | undefined;
   /** Describes the fault's intensity, such as `10 %, bursts of 5`. Empty if it has none. */
   strength(fault: Fault): string;
-  /** Returns what the fault does and how much, in the worst case. Claims, bounds and checkers read this, never the fault's type. */
+  /**
+   * Returns what the fault does and how much, in the worst case. Claims, bounds and checkers read this, never the
+   * fault's type.
+   */
   effect(fault: Fault): FaultEffect;
-  /** What the backend and the subject must support for every fault of this kind. `needsOf` adds what a fault's fields ask for. */
+  /**
+   * What the backend and the subject must support for every fault of this kind. `needsOf` adds what a fault's fields
+   * ask for.
+   */
   readonly needs: readonly Capability[];
   /** Returns weaker variants for shrinking, best first. Each must be strictly weaker, so that shrinking terminates. */
   weaker?(fault: Fault): readonly Fault[];
@@ -166,11 +179,17 @@ export interface NemesisContext {
   readonly timeMs: number;
   /** Seeded with the name of the nemesis, so that other faults do not change its random choices. */
   readonly random: Random;
-  /** Fault windows in time order, within [0, timeMs]. They follow --fault-every and --fault-for, or the default of the nemesis. */
+  /**
+   * Fault windows in time order, within [0, timeMs]. They follow --fault-every and --fault-for, or the default of the
+   * nemesis.
+   */
   readonly windows: readonly TimeWindow[];
   /** The protocols that each Byzantine behaviour applies to. Empty if no protocol supports any. */
   readonly behaviours: ReadonlyMap<string, readonly string[]>;
-  /** How many members with this behaviour the protocol tolerates while keeping all of its claims, and while keeping some of them. */
+  /**
+   * How many members with this behaviour the protocol tolerates while keeping all of its claims, and while keeping some
+   * of them.
+   */
   readonly tolerated: (channel: string, behaviour: string) => { readonly all: number; readonly some: number };
   /** By protocol, the behaviours of `count` Byzantine members if the user names none. Defaults to all. */
   readonly defaultAttacks?: (count: number) => ReadonlyMap<string, readonly string[]>;
@@ -221,7 +240,10 @@ interface NemesisFlag<Argument> {
   modifiers?(argument: Argument): readonly ('--grace' | '--restart-without-state')[];
 }
 
-/** A nemesis whose steps follow one another. The default length of the run leaves time for them. It may add members, so it is planned first. */
+/**
+ * A nemesis whose steps follow one another. The default length of the run leaves time for them. It may add members, so
+ * it is planned first.
+ */
 interface Deployment<Argument> {
   steps(argument: Argument, members: number): number;
   /** Returns how long each step waits on purpose. */
@@ -233,7 +255,9 @@ export interface RequestedNemesis<Fault extends FaultBase = FaultBase, Argument 
   extends NemesisFlag<Argument> {
   /** The name of the flag, and the type of the faults that it plans. */
   readonly type: string;
-  /** Selects the default window: most of the load for `link`; the middle of it for `process`, `clock` and `behaviour`. */
+  /**
+   * Selects the default window: most of the load for `link`; the middle of it for `process`, `clock` and `behaviour`.
+   */
   readonly family: 'link' | 'partition' | 'process' | 'clock' | 'behaviour';
   /** Start and end of the default window as fractions of the load, overriding that of the family. */
   readonly defaultWindow?: readonly [number, number];

@@ -1,4 +1,7 @@
-/** Parses values with units: `500ms`, `30s`, `1mbit`, `10%` or `0.1`, `6/min`. Every parser throws UserError on invalid input. */
+/**
+ * Parses values with units: `500ms`, `30s`, `1mbit`, `10%` or `0.1`, `6/min`. Every parser throws UserError on invalid
+ * input.
+ */
 import { UserError } from './errors.ts';
 
 const DURATION = /^([+-]?\d+(?:\.\d+)?)\s*(us|ms|s|m|min|h)?$/;
@@ -17,7 +20,9 @@ function missingUnitError(text: string, label: string, unit: string): UserError 
   return new UserError(`${label} has no unit`, text, `write ${flag}${text.trim()}${unit}`);
 }
 
-/** Parses a duration into ms. Every value except 0 needs a unit; the error for a missing one suggests `suggestedUnit`. */
+/**
+ * Parses a duration into ms. Every value except 0 needs a unit; the error for a missing one suggests `suggestedUnit`.
+ */
 export function parseDuration(
   text: string,
   label: string,

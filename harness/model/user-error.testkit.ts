@@ -2,7 +2,10 @@
 import { expect } from 'vitest';
 import { UserError } from './errors.ts';
 
-/** Asserts that `action` throws a `UserError` that mentions each of `names` (flags, fields, values), and returns its message. */
+/**
+ * Asserts that `action` throws a `UserError` that mentions each of `names` (flags, fields, values), and returns its
+ * message.
+ */
 export function userErrorMessage(action: () => unknown, ...names: readonly string[]): string {
   try {
     action();

@@ -9,8 +9,8 @@ export const VERDICT_FORMAT = 'hearsay-verdict';
 export const VERDICT_VERSION = 1;
 
 /**
- * `unknown`: the property applies, but evidence is missing. `not-applicable`: the plan alone shows that it does not apply; this never
- * affects the exit code.
+ * `unknown`: the property applies, but evidence is missing. `not-applicable`: the plan alone shows that it does not
+ * apply; this never affects the exit code.
  */
 export type Verdict = 'valid' | 'invalid' | 'unknown' | 'not-applicable';
 
@@ -37,7 +37,10 @@ export interface PropertyResult {
   readonly verdict: Verdict;
   /** One sentence that explains the verdict, with the deciding numbers. */
   readonly reason: string;
-  /** How many items were checked (`judged`) and how many violated the property, even if the plan is outside the fault model. */
+  /**
+   * How many items were checked (`judged`) and how many violated the property, even if the plan is outside the fault
+   * model.
+   */
   readonly judged: number;
   readonly violations: number;
   /** Every violation is a missed time bound, which proves nothing on an overloaded host. */
@@ -53,15 +56,23 @@ export interface PropertyResult {
   readonly missing?: string | undefined;
   /** The violations that `applyExpectations` took out of this result. Never in a stored verdict. */
   readonly expected?: readonly (Expectation & FormResult)[] | undefined;
-  /** The result is inconclusive: the plan exercises the property, but it could not be checked. `reason` says what is needed. */
+  /**
+   * The result is inconclusive: the plan exercises the property, but it could not be checked. `reason` says what is
+   * needed.
+   */
   readonly isOpen?: true | undefined;
-  /** The system guarantees this property itself, although its other properties are checked against hearsay's defaults. */
+  /**
+   * The system guarantees this property itself, although its other properties are checked against hearsay's defaults.
+   */
   readonly isPromised?: true | undefined;
   /** Extra measurements for the report. */
   readonly details?: { readonly [key: string]: Data } | undefined;
 }
 
-/** `met`: both bounds of the value meet the threshold. `missed`: both miss it. `unknown`: the SLO was due, but cannot be decided. */
+/**
+ * `met`: both bounds of the value meet the threshold. `missed`: both miss it. `unknown`: the SLO was due, but cannot be
+ * decided.
+ */
 export type SloStatus = 'met' | 'missed' | 'unknown';
 
 export interface SloResult {
@@ -131,7 +142,10 @@ export interface OperationImpact extends Outage {
 export interface Failures {
   readonly operations: number;
   readonly failed: number;
-  /** From the planned time of the first failed operation to the end of the last, in ms since the start. Undefined if none failed. */
+  /**
+   * From the planned time of the first failed operation to the end of the last, in ms since the start. Undefined if
+   * none failed.
+   */
   readonly fromMs?: number | undefined;
   readonly untilMs?: number | undefined;
   /** The planned time of the last failed operation. Undefined if none failed, and in older files. */
@@ -167,7 +181,10 @@ export interface ClientSummary extends Failures {
   /** Operations sent to a Byzantine member. Undefined if there were none. */
   readonly onByzantineMembers?: number | undefined;
   readonly faults: readonly FaultImpact[];
-  /** How many of the members were probed, and whether the traffic includes that of the probes. Undefined if nothing was probed. */
+  /**
+   * How many of the members were probed, and whether the traffic includes that of the probes. Undefined if nothing was
+   * probed.
+   */
   readonly probes?: { readonly members: number; readonly of: number; readonly addsTraffic: boolean } | undefined;
 }
 
@@ -202,11 +219,14 @@ export interface Serving {
   /** Running members that stopped reporting for some time. */
   readonly silent: readonly { readonly member: string; readonly forMs: number }[];
   /**
-   * Shards that no running member served for some time (`others`: shards with shorter gaps). Undefined if there were none, or the system
-   * reports no ownership.
+   * Shards that no running member served for some time (`others`: shards with shorter gaps). Undefined if there were
+   * none, or the system reports no ownership.
    */
   readonly unserved?: (UnservedShard & { readonly others?: UnservedShard }) | undefined;
-  /** The system never served again: an outage of all members until the end of the run. Undefined if there was none, or that is unknown. */
+  /**
+   * The system never served again: an outage of all members until the end of the run. Undefined if there was none, or
+   * that is unknown.
+   */
   readonly notAgain?: { readonly fromMs: number; readonly forMs: number } | undefined;
 }
 
@@ -238,15 +258,19 @@ export interface UndetectedCrash {
 }
 
 /**
- * Membership anomalies, whether or not a guarantee covers them: the longest false positive (`wronglyDead`), the longest undetected crash
- * (`undeclared`), and counts.
+ * Membership anomalies, whether or not a guarantee covers them: the longest false positive (`wronglyDead`), the longest
+ * undetected crash (`undeclared`), and counts.
  */
 export interface MembershipAnomalies {
   readonly wronglyDead?: LongestFalsePositive | undefined;
   readonly undeclared?: UndetectedCrash | undefined;
-  /** Mistakes, as `false_deaths_per_member_hour` counts them. Undefined without `falseDeaths`, and in older verdicts. */
+  /**
+   * Mistakes, as `false_deaths_per_member_hour` counts them. Undefined without `falseDeaths`, and in older verdicts.
+   */
   readonly falsePositives?: number | undefined;
-  /** How often an observer marked a running member dead, whatever the cause. Undefined if never, and in older verdicts. */
+  /**
+   * How often an observer marked a running member dead, whatever the cause. Undefined if never, and in older verdicts.
+   */
   readonly falseDeaths?: number | undefined;
   /** How many of `falseDeaths` were part of one of the `falsePositives`. */
   readonly connectedDeaths?: number | undefined;
@@ -276,7 +300,10 @@ export interface RunVerdict extends Measurements {
   readonly cluster: string;
   readonly runDir: string | null;
   readonly historyHash: string;
-  /** Explains, without a full stop, that a liveness property was violated while the host was overloaded. Otherwise undefined. */
+  /**
+   * Explains, without a full stop, that a liveness property was violated while the host was overloaded. Otherwise
+   * undefined.
+   */
   readonly overrun?: string | undefined;
   /** The host was overloaded, so the times in the metrics are unreliable. */
   readonly isOverloaded?: true | undefined;
@@ -293,12 +320,19 @@ export interface RunVerdict extends Measurements {
   /** Undefined if the system does not report availability. */
   readonly serving?: Serving | undefined;
   readonly members?: MembershipAnomalies | undefined;
-  /** Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. Undefined if none. */
+  /**
+   * Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. Undefined if none.
+   */
   readonly unpromised?: readonly string[] | undefined;
-  /** What limits the meaning of all results of the subjects, such as keys of `--config` that were not applied. Undefined if nothing does. */
+  /**
+   * What limits the meaning of all results of the subjects, such as keys of `--config` that were not applied. Undefined
+   * if nothing does.
+   */
   readonly caveats?: readonly string[] | undefined;
   readonly configReadBack?: ConfigReadBack | undefined;
-  /** The version that the system under test reports, as in the history. Undefined for protocols, or if it reports none. */
+  /**
+   * The version that the system under test reports, as in the history. Undefined for protocols, or if it reports none.
+   */
   readonly product?: string | undefined;
 }
 
@@ -321,8 +355,8 @@ export function hasViolation(properties: readonly PropertyResult[], name?: strin
 }
 
 /**
- * Returns a run's verdict: the worst of its properties. It is `unknown` if no property of a protocol was checked, since run-wide checks (no
- * member crashed, faults took effect) say nothing about a protocol.
+ * Returns a run's verdict: the worst of its properties. It is `unknown` if no property of a protocol was checked, since
+ * run-wide checks (no member crashed, faults took effect) say nothing about a protocol.
  */
 export function combineVerdicts(properties: readonly PropertyResult[]): 'valid' | 'invalid' | 'unknown' {
   if (hasViolation(properties)) return 'invalid';

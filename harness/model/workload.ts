@@ -35,7 +35,9 @@ export interface Workload {
 /** Operations (`f`) that change nothing. */
 const READS: readonly string[] = ['read', 'members', 'echo', 'generate', 'poll', 'list-committed'];
 
-/** Plural descriptions of operations, by workload and `f`. Operations with the same description are counted together. */
+/**
+ * Plural descriptions of operations, by workload and `f`. Operations with the same description are counted together.
+ */
 const OPERATION_LABELS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   register: { write: 'key writes', delete: 'key writes', read: 'key reads' },
   broadcast: { broadcast: 'broadcasts' },

@@ -34,8 +34,8 @@ export const isRaised = ({ isRaisedToMin, min = 0 }: Setting<unknown>, value: un
   isRaisedToMin === true && typeof value === 'number' && value > 0 && value < min;
 
 /**
- * Throws a UserError for the first unknown, missing or out-of-range setting. One marked `isLater` is newer than some stored plans and may
- * be missing. `where` is a path such as `channels[0].settings`.
+ * Throws a UserError for the first unknown, missing or out-of-range setting. One marked `isLater` is newer than some
+ * stored plans and may be missing. `where` is a path such as `channels[0].settings`.
  */
 export function checkSettingValues(
   spec: AnySettingsSpec,

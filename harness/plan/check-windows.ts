@@ -1,4 +1,7 @@
-/** Compares a plan's fault windows with the time that the checkers need, and lets a run extend those that may be too short. */
+/**
+ * Compares a plan's fault windows with the time that the checkers need, and lets a run extend those that may be too
+ * short.
+ */
 
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
@@ -53,7 +56,10 @@ function isClaimedUnder(
   return claim !== undefined && claim.beyond?.(channel.plan.settings, alone) === undefined;
 }
 
-/** Returns the last temporary crash of each nemesis. Extending an earlier one would take more members down together than planned. */
+/**
+ * Returns the last temporary crash of each nemesis. Extending an earlier one would take more members down together than
+ * planned.
+ */
 function lastCrashes({ faults }: PlanContext['plan']): PlannedFault[] {
   const crashes = faults.filter(
     (fault) => needsDetection(fault) && !isGraceful(fault) && !isPermanent(fault) && fault.after === undefined,
@@ -101,7 +107,10 @@ export function shortWindows(plan: Plan, protocols: readonly AnyDeclaration[], c
   ]);
 }
 
-/** Lets each last crash go on until its bounds have passed after all other faults, if it is still undetected at its planned end. */
+/**
+ * Lets each last crash go on until its bounds have passed after all other faults, if it is still undetected at its
+ * planned end.
+ */
 export function withExtendedCrashes(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
   const crashes = lastCrashes(plan);
   if (crashes.length === 0) return plan;
@@ -126,7 +135,10 @@ export function withExtendedCrashes(plan: Plan, protocols: readonly AnyDeclarati
   return { ...plan, faults: plan.faults.map((fault) => (crashes.includes(fault) ? extended(fault) : fault)) };
 }
 
-/** Lets the load last until the steps of a deployment are done. Other faults may hold all of them up, so they get its length once more. */
+/**
+ * Lets the load last until the steps of a deployment are done. Other faults may hold all of them up, so they get its
+ * length once more.
+ */
 export function withExtendedSteps(plan: Plan): Plan {
   const { closing, faults } = plan;
   if (faults.every(({ after }) => after === undefined)) return plan;
@@ -134,7 +146,10 @@ export function withExtendedSteps(plan: Plan): Plan {
   return { ...plan, closing: { ...closing, extendMs } };
 }
 
-/** Postpones a crash that would come while wrong seeds keep the cluster from forming: nobody detects a member that it never knew. */
+/**
+ * Postpones a crash that would come while wrong seeds keep the cluster from forming: nobody detects a member that it
+ * never knew.
+ */
 export function withCrashesAfterJoin(plan: Plan): Plan {
   const coldStart = plan.faults.find((fault) => hitsColdStart(fault) && !isFounding(fault));
   if (coldStart === undefined) return plan;

@@ -1,4 +1,7 @@
-/** Chooses the behaviours of Byzantine members if the user names none: the strongest attacks under which the claims can be checked. */
+/**
+ * Chooses the behaviours of Byzantine members if the user names none: the strongest attacks under which the claims can
+ * be checked.
+ */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import {
   type ConfiguredProtocol,
@@ -46,8 +49,9 @@ function strongestAttacks(targets: readonly AttackTarget[], count: number): Atta
 }
 
 /**
- * Returns the behaviours from which `count` members choose, by protocol. A protocol that would lose claims is left alone if another can be
- * attacked without that. Switching a defence off keeps the attacks, to show what it prevents, unless no claim would be left.
+ * Returns the behaviours from which `count` members choose, by protocol. A protocol that would lose claims is left
+ * alone if another can be attacked without that. Switching a defence off keeps the attacks, to show what it prevents,
+ * unless no claim would be left.
  */
 export function defaultAttacks(targets: readonly AttackTarget[], count: number): Map<string, readonly string[]> {
   const byProtocol = (attacks: readonly Attack[]) =>

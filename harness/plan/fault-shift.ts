@@ -1,7 +1,7 @@
 /**
- * Stratified fault times for repeated runs. Members start together, so a fault that always ends at the same time meets the same phase of
- * every periodic timer, whatever the seed (RFC 2330, section 11.1). Run i of n therefore delays all its faults by a time in the i-th of n
- * equal parts of a window that covers the subject's longest timer.
+ * Stratified fault times for repeated runs. Members start together, so a fault that always ends at the same time meets
+ * the same phase of every periodic timer, whatever the seed (RFC 2330, section 11.1). Run i of n therefore delays all
+ * its faults by a time in the i-th of n equal parts of a window that covers the subject's longest timer.
  */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
@@ -14,12 +14,18 @@ export interface Stratum {
   /** Counted from 1. Runs beyond `runs` pass through the window again. */
   readonly run: number;
   readonly runs: number;
-  /** Replaces the window of the subject's timers, so that the sides of a comparison share one. With 0, faults keep their times. */
+  /**
+   * Replaces the window of the subject's timers, so that the sides of a comparison share one. With 0, faults keep their
+   * times.
+   */
   readonly windowMs?: number | undefined;
 }
 
 const MINUTE_MS = 60_000;
-/** A timer is rounded up to one of these, or to whole minutes, so that sides whose timers differ a little get the same times. */
+/**
+ * A timer is rounded up to one of these, or to whole minutes, so that sides whose timers differ a little get the same
+ * times.
+ */
 const WINDOWS_MS = [1000, 5000, 10_000, 15_000, 30_000];
 /** An undeclared setting above this is taken for a retention time, not for a period. */
 const MAX_DERIVED_TIMER_MS = 5 * MINUTE_MS;
@@ -46,7 +52,10 @@ function timersOf({ name, timers, settings: spec }: AnyDeclaration, settings: Pl
   });
 }
 
-/** Returns a run's shift, or undefined if its faults keep their times. It does not depend on the seed, which differs between sides. */
+/**
+ * Returns a run's shift, or undefined if its faults keep their times. It does not depend on the seed, which differs
+ * between sides.
+ */
 export function shiftOf({ run, runs }: Stratum, windowMs: number): FaultShift | undefined {
   if (runs < 2 || windowMs === 0) return undefined;
   // Evenly spaced shifts would all meet one phase of a shorter timer that divides the spacing.
@@ -58,7 +67,10 @@ export function shiftOf({ run, runs }: Stratum, windowMs: number): FaultShift | 
 export const lastsWholeLoad = ({ atMs, untilMs }: PlannedFault, healAtMs: number): boolean =>
   atMs === 0 && untilMs === healAtMs;
 
-/** Moves both ends of each fault. The load must grow by as much, so that the time from each fault to the heal stays the same. */
+/**
+ * Moves both ends of each fault. The load must grow by as much, so that the time from each fault to the heal stays the
+ * same.
+ */
 export function shiftFaults(faults: readonly PlannedFault[], healAtMs: number, byMs: number): PlannedFault[] {
   return faults.map((fault) => ({
     ...fault,

@@ -1,6 +1,6 @@
 /**
- * Schedules when a fault is active: from `--fault-every` and `--fault-for`, or else in the default window of its family (link, partition,
- * process, ...).
+ * Schedules when a fault is active: from `--fault-every` and `--fault-for`, or else in the default window of its family
+ * (link, partition, process, ...).
  */
 import { UserError } from '../model/errors.ts';
 import type { Nemesis } from '../model/nemesis.ts';
@@ -11,7 +11,10 @@ export interface PlannedWindow {
   readonly untilMs: number;
 }
 
-/** Start and end as fractions of the load phase. In 30 s, a partition lasts from 6 to 21 s, so both sides can mark each other dead. */
+/**
+ * Start and end as fractions of the load phase. In 30 s, a partition lasts from 6 to 21 s, so both sides can mark each
+ * other dead.
+ */
 export const DEFAULT_WINDOWS: Readonly<Record<Nemesis['family'], readonly [number, number]>> = {
   link: [0.05, 0.95],
   partition: [0.2, 0.7],
@@ -24,8 +27,8 @@ export const defaultWindowOf = ({ family, defaultWindow }: Pick<Nemesis, 'family
   defaultWindow ?? DEFAULT_WINDOWS[family];
 
 /**
- * Returns the windows of one nemesis, in order, within [0, timeMs]. The first starts where the default window does. Throws a UserError if
- * none fits, or if there are more than a plan may have.
+ * Returns the windows of one nemesis, in order, within [0, timeMs]. The first starts where the default window does.
+ * Throws a UserError if none fits, or if there are more than a plan may have.
  */
 export function faultWindows(
   nemesis: Pick<Nemesis, 'family' | 'defaultWindow'>,

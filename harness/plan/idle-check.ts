@@ -12,7 +12,10 @@ const MIN_TIMEOUT_MS = 150_000;
 /** A backlog may take this many times as long to drain as the load lasted. */
 const BACKLOG_FACTOR = 5;
 
-/** Returns how long levels may stay high. An entry can expire just after a cleanup, so that is twice the subject's longest timer. */
+/**
+ * Returns how long levels may stay high. An entry can expire just after a cleanup, so that is twice the subject's
+ * longest timer.
+ */
 export function idleTimeoutMs({ channels, closing }: Plan, protocols: readonly AnyDeclaration[]): number {
   const configured = channels.flatMap((channel) => {
     const protocol = declarationOf(channel, protocols);
@@ -23,8 +26,8 @@ export function idleTimeoutMs({ channels, closing }: Plan, protocols: readonly A
 }
 
 /**
- * Takes the traffic before the first disruptive fault, under load, for an upper bound of the idle level. Maelstrom's workloads do not ask programs to
- * fall silent, and large preformed clusters count their traffic too rarely.
+ * Takes the traffic before the first disruptive fault, under load, for an upper bound of the idle level. Maelstrom's
+ * workloads do not ask programs to fall silent, and large preformed clusters count their traffic too rarely.
  */
 export function withLoadedBaseline(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
   if (plan.hasFormed === true || plan.channels.some(({ protocol }) => protocol === MAELSTROM_PROTOCOL)) return plan;

@@ -1,4 +1,7 @@
-/** Refuses a `--set` that would have no effect. Settings in a plan file are not checked, because a plan lists all of them. */
+/**
+ * Refuses a `--set` that would have no effect. Settings in a plan file are not checked, because a plan lists all of
+ * them.
+ */
 
 import type { AnyDeclaration, SettingContext } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';

@@ -23,8 +23,8 @@ import type { PlanRequest, RequestedFault } from './plan-request.ts';
 export const MEMBERSHIP_CONSUMERS = ['dissemination', 'map', 'aggregation'];
 
 /**
- * Returns how many Byzantine members with this behaviour a protocol tolerates while keeping `all` or `some` of its claims. A membership
- * protocol from which others take their peers must keep converging.
+ * Returns how many Byzantine members with this behaviour a protocol tolerates while keeping `all` or `some` of its
+ * claims. A membership protocol from which others take their peers must keep converging.
  */
 function toleratedByzantineMembers(
   targets: readonly AttackTarget[],
@@ -153,7 +153,10 @@ function unplannable(faults: readonly RequestedFault[], protocols: readonly AnyD
 const startsMembers = (fault: PlannedFault): boolean =>
   (processOf(fault)?.action ?? 'pause') !== 'pause' && !isPermanent(fault);
 
-/** Retargets faults at `at`. Of faults with the same start time, such as clocks skewed ahead and behind, only the first is kept. */
+/**
+ * Retargets faults at `at`. Of faults with the same start time, such as clocks skewed ahead and behind, only the first
+ * is kept.
+ */
 function retarget(
   at: TargetSpec,
   planned: readonly FaultWithoutId<FaultBase>[],
@@ -181,8 +184,8 @@ function withOwnGrace(
 }
 
 /**
- * Steers the random targets of a fault away from members that another fault has taken down, on which it would have no effect. Returns the
- * members that these faults have down at the start of one of the windows.
+ * Steers the random targets of a fault away from members that another fault has taken down, on which it would have no
+ * effect. Returns the members that these faults have down at the start of one of the windows.
  */
 function downAtStart(faults: readonly PlannedFault[], windows: readonly PlannedWindow[]): Set<string> {
   const covers = (fault: PlannedFault): boolean =>
@@ -192,7 +195,10 @@ function downAtStart(faults: readonly PlannedFault[], windows: readonly PlannedW
   );
 }
 
-/** Returns a stream whose samples have these members replaced by others, as far as there are any. Other samples stay as they are. */
+/**
+ * Returns a stream whose samples have these members replaced by others, as far as there are any. Other samples stay as
+ * they are.
+ */
 function avoiding(members: ReadonlySet<unknown>, random: Random): Random {
   return {
     next: () => random.next(),

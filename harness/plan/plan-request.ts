@@ -53,7 +53,10 @@ export interface PlanRequest {
   readonly rollout?: NemesisContext['rollout'];
   /** A rollout changes the members' version. */
   readonly isUpgrade?: boolean | undefined;
-  /** Starts with a formed cluster, in which members know each other. By default, only if there are too many members to join. */
+  /**
+   * Starts with a formed cluster, in which members know each other. By default, only if there are too many members to
+   * join.
+   */
   readonly hasFormed?: true | undefined;
   /** The number of keys with which the shared state is filled before the faults. */
   readonly preloadKeys?: number | undefined;

@@ -1,6 +1,6 @@
 /**
- * The zod schema of a plan file. The caller passes zod in, because it takes about 200 ms to load and most commands do not need it.
- * check-plan.ts validates the rest (known names, fault windows within the load phase).
+ * The zod schema of a plan file. The caller passes zod in, because it takes about 200 ms to load and most commands do
+ * not need it. check-plan.ts validates the rest (known names, fault windows within the load phase).
  */
 import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
@@ -183,8 +183,8 @@ export function createPlanSchema(z: typeof Zod) {
 }
 
 /**
- * Returns a fast predicate for operations that certainly match the schema, with exactly its 7 fields. There may be a million, and zod is
- * ten times slower.
+ * Returns a fast predicate for operations that certainly match the schema, with exactly its 7 fields. There may be a
+ * million, and zod is ten times slower.
  */
 export function createFastOperationCheck(): (operation: unknown) => boolean {
   const names = new Set<unknown>();

@@ -1,6 +1,6 @@
 /**
- * Plans whose members know each other from the start, as those with over 1,000 members must. Real clusters of that size grow gradually; if
- * all joined in the same second, the joins would drown out everything else for minutes.
+ * Plans whose members know each other from the start, as those with over 1,000 members must. Real clusters of that size
+ * grow gradually; if all joined in the same second, the joins would drown out everything else for minutes.
  */
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
@@ -11,8 +11,8 @@ import { PLAN_LIMITS } from '../model/plans/plan-limits.ts';
 const MAX_JOINING = PLAN_LIMITS.joining;
 
 /**
- * Decides whether the cluster starts formed (members already know each other): if it is large, or on request. Throws a UserError if a
- * protocol cannot start formed.
+ * Decides whether the cluster starts formed (members already know each other): if it is large, or on request. Throws a
+ * UserError if a protocol cannot start formed.
  */
 export function planStart(
   nodes: number,

@@ -14,7 +14,10 @@ const MAX_MEMBERS = 16;
 const SYSTEM_KEYS = 4;
 const MIN_DRY_RUN_KEYS = 8;
 
-/** Probes each protocol that runs the `register` workload. On an attached cluster, choosing that workload is what allows writes. */
+/**
+ * Probes each protocol that runs the `register` workload. On an attached cluster, choosing that workload is what allows
+ * writes.
+ */
 export function withProbes(plan: Plan, protocols: readonly AnyDeclaration[]): Plan {
   const members = Math.min(MAX_MEMBERS, plan.members.length);
   // Together the members probe every key that clients use, so no shard with clients is missed.

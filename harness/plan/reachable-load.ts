@@ -1,10 +1,14 @@
-/** Keeps a sparse load from missing the running members altogether, which would leave its properties without evidence. */
+/**
+ * Keeps a sparse load from missing the running members altogether, which would leave its properties without evidence.
+ */
 import { effectOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { startedBy } from '../../workloads/open-loop.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { WorkloadContext, WorkloadOperation } from '../model/workload.ts';
 
-/** If every operation goes to a member that the plan has taken down at its time, sends them to running members instead. */
+/**
+ * If every operation goes to a member that the plan has taken down at its time, sends them to running members instead.
+ */
 export function withRunningMembers(
   operations: readonly WorkloadOperation[],
   context: WorkloadContext,

@@ -33,7 +33,10 @@ export function timeInProfile(
   return Math.min(usualMs, roundUp(Math.max(MIN_TIME_MS + startMs, usualMs / factor)));
 }
 
-/** Returns the shortest round length, from the request's up to `maxMs`, that leaves the property enough time. Undefined if none does. */
+/**
+ * Returns the shortest round length, from the request's up to `maxMs`, that leaves the property enough time. Undefined
+ * if none does.
+ */
 export function sufficientTimeMs(
   request: PlanRequest,
   catalog: PlanCatalog,
@@ -56,8 +59,8 @@ export function sufficientTimeMs(
 }
 
 /**
- * Lengthens a run until accuracy can be checked, which no early event decides. The result depends on neither the seed nor `--set`, so that
- * runs stay comparable.
+ * Lengthens a run until accuracy can be checked, which no early event decides. The result depends on neither the seed
+ * nor `--set`, so that runs stay comparable.
  */
 export function timeForAccuracyMs(request: PlanRequest, catalog: PlanCatalog): number {
   const isClaimed = catalog.protocols.some(

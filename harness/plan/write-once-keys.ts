@@ -10,7 +10,10 @@ import { initialSize } from '../model/plans/added-members.ts';
 import { maxPreloadKeys } from '../model/plans/preload.ts';
 import { randomAt, streamKeyOf } from '../util/rng.ts';
 
-/** With 8 keys per member, a member owns none of them in one of 3,000 runs. Each key adds to the state that a system may gossip. */
+/**
+ * With 8 keys per member, a member owns none of them in one of 3,000 runs. Each key adds to the state that a system may
+ * gossip.
+ */
 const [KEYS_PER_MEMBER, MIN_KEYS, MAX_KEYS] = [8, 48, 512];
 
 /** A run without faults measures bandwidth, so it gets no keys. Nor does a system that wants no probes. */
@@ -27,8 +30,8 @@ export function withWriteOnceKeys(plan: Plan, protocols: readonly AnyDeclaration
 }
 
 /**
- * Keeps one write of each cold key, drawn from those until the last fault ends, by sending its later writes to a hot key. No operation and
- * no key is added, so the state is as large as without this.
+ * Keeps one write of each cold key, drawn from those until the last fault ends, by sending its later writes to a hot
+ * key. No operation and no key is added, so the state is as large as without this.
  */
 function withoutOverwrites({ operations, faults, seed }: Plan): PlannedOperation[] {
   const coldKeyOf = ({ workload, f, value }: PlannedOperation): string | undefined => {

@@ -1,4 +1,7 @@
-/** Operations that the director sends to protocols on its own behalf. They are not in the history, so no workload's checker sees them. */
+/**
+ * Operations that the director sends to protocols on its own behalf. They are not in the history, so no workload's
+ * checker sees them.
+ */
 import type { Data, Outcome } from '../../impl/protocol.ts';
 import type { Cluster } from '../model/cluster.ts';
 
@@ -23,7 +26,9 @@ export class AdminOperations {
     return id >= FIRST_ID;
   }
 
-  /** The member must be up. `onReply` is never called from within a member's step, so it may send the next operation. */
+  /**
+   * The member must be up. `onReply` is never called from within a member's step, so it may send the next operation.
+   */
   send(member: string, channel: string, f: string, value: Data, onReply: (outcome: Outcome) => void): void {
     const id = this.#nextId++;
     this.#pending.set(id, { member, onReply });

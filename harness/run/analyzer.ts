@@ -49,7 +49,10 @@ export interface Analysis extends Measurements {
   readonly members?: MembershipAnomalies | undefined;
   /** Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. */
   readonly unpromised?: readonly string[] | undefined;
-  /** The caveats that the subjects declare, those of their configuration, and the state of their defences against Byzantine members. */
+  /**
+   * The caveats that the subjects declare, those of their configuration, and the state of their defences against
+   * Byzantine members.
+   */
   readonly caveats?: readonly string[] | undefined;
   readonly configReadBack?: ConfigReadBack | undefined;
   /** The version that the system under test reports. */
@@ -84,7 +87,10 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
   const planned = plannedKinds(operations);
   const context: CheckContext = { plan: planWithoutOps, planned, cluster, channels, conditions, facts, timeline };
   const guarded = dependencies.checkers.map((entry) => createGuarded(entry, context));
-  /** Set if updating the facts (state derived from the history, shared by all checkers) threw. No property may be valid after that. */
+  /**
+   * Set if updating the facts (state derived from the history, shared by all checkers) threw. No property may be valid
+   * after that.
+   */
   let factsError: string | undefined;
   const subscribers = new Map<LineKind, GuardedChecker[]>();
   for (const entry of guarded) {
@@ -178,12 +184,17 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
   };
 }
 
-/** Marks a property that a fault is meant to test as open if the run is exempt from it. Excused violations are shown anyway. */
+/**
+ * Marks a property that a fault is meant to test as open if the run is exempt from it. Excused violations are shown
+ * anyway.
+ */
 function openIfExempt(property: PropertyResult): PropertyResult {
   return isUnchecked(property) && isExempt(property) && property.judged > 0 ? { ...property, isOpen: true } : property;
 }
 
-/** Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/recorded/overload.ts). */
+/**
+ * Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/recorded/overload.ts).
+ */
 function discountOverload(property: PropertyResult, overload: string | undefined): PropertyResult {
   if (overload === undefined || property.verdict !== 'invalid' || property.isLate !== true) return property;
   return { ...property, verdict: 'unknown', reason: `${overload}; ${property.reason}` };
@@ -224,7 +235,10 @@ export type TrialDependencies = Pick<AnalyzerDependencies, 'checkers'> & {
   readonly expect?: readonly ScopedExpectation[] | undefined;
 };
 
-/** Describes, for a run with Byzantine members, which defences were on or off, and which protocols were spared that lack one. */
+/**
+ * Describes, for a run with Byzantine members, which defences were on or off, and which protocols were spared that lack
+ * one.
+ */
 function defenceCaveats(context: CheckContext): string[] {
   const count = context.conditions.byzantine.length;
   if (count === 0) return [];

@@ -1,4 +1,7 @@
-/** Keeps the cluster informed of what a lookup of seeds depends on: the active `discovery` faults, and which members are there. */
+/**
+ * Keeps the cluster informed of what a lookup of seeds depends on: the active `discovery` faults, and which members are
+ * there.
+ */
 import { type DiscoveryFault, isDiscovery, isFounding } from '../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import type { Cluster } from '../model/cluster.ts';

@@ -1,4 +1,7 @@
-/** Test support for the parts of the director: a virtual clock, a scripted cluster, and short forms of plans and observations. */
+/**
+ * Test support for the parts of the director: a virtual clock, a scripted cluster, and short forms of plans and
+ * observations.
+ */
 import { faultFreeConditions } from '../../impl/protocol.testkit.ts';
 import type { Conditions, Data, MemberStatus, Observation } from '../../impl/protocol.ts';
 import type { CheckContext, NamedChecker } from '../facts/checker.ts';
@@ -54,7 +57,10 @@ export const marks = (subject: string, status: MemberStatus, kind: 'status' | 'r
 
 export type PlanChanges = Partial<Omit<Plan, 'closing'>> & { readonly closing?: Partial<Plan['closing']> };
 
-/** Three members run the protocol `c`. The heal is at 1 s, polls follow every 100 ms, and the deadline is 5 s after the heal. */
+/**
+ * Three members run the protocol `c`. The heal is at 1 s, polls follow every 100 ms, and the deadline is 5 s after the
+ * heal.
+ */
 export function smallPlan({ closing, ...changes }: PlanChanges = {}): Plan {
   return {
     format: PLAN_FORMAT,
@@ -99,7 +105,10 @@ export function contextOf(
 }
 
 export interface ClusterScript {
-  /** How long a command takes, in ms, by its name (`stop`) or with its member (`stop n1`). Defaults to 1. `read` is a full poll. */
+  /**
+   * How long a command takes, in ms, by its name (`stop`) or with its member (`stop n1`). Defaults to 1. `read` is a
+   * full poll.
+   */
   readonly delays?: Readonly<Record<string, number>>;
   /** Whether the members' views differ in a poll that is sent at this time. */
   readonly differs?: (ms: number, isFull: boolean) => boolean;
@@ -108,7 +117,10 @@ export interface ClusterScript {
   readonly cluster?: Partial<Cluster>;
 }
 
-/** A cluster in virtual time that carries out every command, and logs it with its time in ms. A member's first address is `at-NAME`. */
+/**
+ * A cluster in virtual time that carries out every command, and logs it with its time in ms. A member's first address
+ * is `at-NAME`.
+ */
 export function fakeCluster(plan: Plan, events: ClusterEvents, script: ClusterScript = {}) {
   const clock = fakeClock();
   const { now } = clock;
@@ -207,7 +219,10 @@ export interface RunSetup extends ClusterScript {
   readonly options?: Partial<DirectorOptions>;
 }
 
-/** Begins a run of `smallPlan` on a fake cluster, without polls during the load. The log also gets the history's member lines. */
+/**
+ * Begins a run of `smallPlan` on a fake cluster, without polls during the load. The log also gets the history's member
+ * lines.
+ */
 export function directedRun(setup: RunSetup = {}) {
   const { channels = [{}] } = setup;
   const planned = channels.map(({ name = 'c' }) => ({ name, protocol: name, settings: {} }));
@@ -238,7 +253,10 @@ export function directedRun(setup: RunSetup = {}) {
     faults: (): string[] => linesOf('fault').map(({ time, event, fault }) => `${time / MS} ${event} ${fault}`),
     /** Returns when each final read began, in ms. */
     finalReads: (): number[] => linesOf('phase').flatMap(({ phase, time }) => (phase === 'final' ? time / MS : [])),
-    /** Runs to the end. Returns each change of the progress after the load, with its time in ms: what the run waits for, or its phase. */
+    /**
+     * Runs to the end. Returns each change of the progress after the load, with its time in ms: what the run waits for,
+     * or its phase.
+     */
     complete(): string[] {
       const changes: string[] = [];
       let last: string | undefined = 'load';

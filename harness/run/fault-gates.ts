@@ -1,13 +1,16 @@
 /**
- * Holds back faults that have `after` until the fault that they name is over and its members are ready. A step of a deployment also waits
- * for the members of all earlier steps, as a StatefulSet does.
+ * Holds back faults that have `after` until the fault that they name is over and its members are ready. A step of a
+ * deployment also waits for the members of all earlier steps, as a StatefulSet does.
  */
 import { isDeploymentStep, isPermanent, type PlannedFault, processOf } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
 
 /** What the gates need to know about members. */
 export interface GateMembers {
-  /** Whether readiness is a current state. Otherwise a process that was ready once stays ready, and only the previous step counts. */
+  /**
+   * Whether readiness is a current state. Otherwise a process that was ready once stays ready, and only the previous
+   * step counts.
+   */
   readonly tracksReadiness: boolean;
   /** Whether the member's process is ready, or with `started` has been launched. Also true if it was removed. */
   hasPassed(member: string, gate: 'ready' | 'started'): boolean;

@@ -1,4 +1,7 @@
-/** Decides when each fault starts and ends, and on whom: at its planned times or behind its gate, and with its role resolved. */
+/**
+ * Decides when each fault starts and ends, and on whom: at its planned times or behind its gate, and with its role
+ * resolved.
+ */
 
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
@@ -47,7 +50,9 @@ export class FaultSchedule {
     this.#unfinished = new Set(options.plan.faults.flatMap(({ id, after }) => (after === undefined ? [] : id)));
   }
 
-  /** Schedules the faults. `scheduleStarts` is called in between, so that those of the cold start precede the members. */
+  /**
+   * Schedules the faults. `scheduleStarts` is called in between, so that those of the cold start precede the members.
+   */
   begin(clock: Pick<Cluster, 'now' | 'at'>, scheduleStarts: () => void): void {
     this.#clock = clock;
     const { plan } = this.#options;
@@ -57,7 +62,10 @@ export class FaultSchedule {
     for (const atMs of faultBoundaries(plan)) clock.at(atMs * NS_PER_MS, () => this.#crossBoundary(atMs));
   }
 
-  /** Call at the planned end of the load. Calls `heal` once no crash is extended, and the gated faults are over or out of time. */
+  /**
+   * Call at the planned end of the load. Calls `heal` once no crash is extended, and the gated faults are over or out
+   * of time.
+   */
   finish(heal: () => void): void {
     const { plan, active, isOpen } = this.#options;
     if (!isOpen()) return;
@@ -80,7 +88,10 @@ export class FaultSchedule {
     else if (this.#options.members.tracksReadiness) this.releaseGated();
   }
 
-  /** Schedules the gated faults whose gates have opened. Call whenever a member's readiness changes, so that `minReadyMs` starts over. */
+  /**
+   * Schedules the gated faults whose gates have opened. Call whenever a member's readiness changes, so that
+   * `minReadyMs` starts over.
+   */
   releaseGated(): void {
     const { plan, active, isOpen } = this.#options;
     for (const release of this.#gates.release()) {

@@ -1,7 +1,8 @@
 /**
- * Sends broadcasts after the final reads, because the faults of a plan may leave `coverage` too few to check. A short first round ends the
- * run if it is delivered. Otherwise a second round, which starts once the members have recovered from the faults, is large enough to
- * decide. The first round never ends with a violation, so the test keeps its significance level.
+ * Sends broadcasts after the final reads, because the faults of a plan may leave `coverage` too few to check. A short
+ * first round ends the run if it is delivered. Otherwise a second round, which starts once the members have recovered
+ * from the faults, is large enough to decide. The first round never ends with a violation, so the test keeps its
+ * significance level.
  */
 import type { CheckContext } from '../facts/checker.ts';
 import { recoveredAt } from '../facts/final-broadcasts.ts';
@@ -11,9 +12,15 @@ import type { ObserveLine } from '../model/history.ts';
 
 const MS = 1e6;
 const FIRST_ROUND = { count: 50, maxNs: 3000 * MS };
-/** Enough to tell a residue of 10% from a claimed 1%. Against a claim that allows no miss, the size of the first round will do. */
+/**
+ * Enough to tell a residue of 10% from a claimed 1%. Against a claim that allows no miss, the size of the first round
+ * will do.
+ */
 const SECOND_ROUND_COUNT = 250;
-/** A broadcast follows as soon as the previous one has reached everyone, and at the latest at the workload's default rate. */
+/**
+ * A broadcast follows as soon as the previous one has reached everyone, and at the latest at the workload's default
+ * rate.
+ */
 const [MIN_GAP_NS, MAX_GAP_NS] = [20 * MS, 200 * MS];
 /** Consecutive broadcasts from one origin, which show a loss that depends on how many it has sent. */
 const PER_ORIGIN = 5;

@@ -1,6 +1,6 @@
 /**
- * Runs the foreign members, and turns everything by or about them into `foreign` lines. The rest of the run and its analysis therefore
- * never see them.
+ * Runs the foreign members, and turns everything by or about them into `foreign` lines. The rest of the run and its
+ * analysis therefore never see them.
  */
 import type { Observation } from '../../impl/protocol.ts';
 import type { Cluster } from '../model/cluster.ts';

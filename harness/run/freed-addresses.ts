@@ -1,4 +1,6 @@
-/** Tracks the addresses that members give up, and hands each to the member that the plan names, or to a foreign member. */
+/**
+ * Tracks the addresses that members give up, and hands each to the member that the plan names, or to a foreign member.
+ */
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { donorsOf, freesAddresses, startsForeignMember } from '../model/plans/foreign-members.ts';
 

@@ -50,7 +50,9 @@ it.each([
 
 interface Levels {
   readonly baseline?: Partial<IdleBaseline>;
-  /** From the end of the baseline until these times, in ms, the member sends 100 times as much, and has 100 files open. */
+  /**
+   * From the end of the baseline until these times, in ms, the member sends 100 times as much, and has 100 files open.
+   */
   readonly busyUntilMs?: number;
   readonly leaksUntilMs?: number;
   readonly hasConverged?: boolean;

@@ -1,4 +1,7 @@
-/** Takes the measurements of `return-to-idle`. After the final read it keeps the run going, without polls, only while a level is too high. */
+/**
+ * Takes the measurements of `return-to-idle`. After the final read it keeps the run going, without polls, only while a
+ * level is too high.
+ */
 import type { CheckContext } from '../facts/checker.ts';
 import { baselineOf, idlingChannels, overdueAt, settledAt } from '../facts/idle/assessment.ts';
 import { assessLocks, assessUsage } from '../facts/idle/resource-levels.ts';
@@ -31,7 +34,10 @@ export class IdleWatch {
     if (baseline?.isQuiet) ports.cluster.at((baseline.untilMs - 1) * MS, () => this.#inspect('all'));
   }
 
-  /** Calls `done` once the run may end. A cluster that has not converged has reason to be busy, so only its locks are watched. */
+  /**
+   * Calls `done` once the run may end. A cluster that has not converged has reason to be busy, so only its locks are
+   * watched.
+   */
   wait(hasConverged: boolean, done: () => void): void {
     const { cluster } = this.#ports;
     const context = this.#ports.context();

@@ -1,6 +1,7 @@
 /**
- * A reorder buffer. Lines from real members reach the controller through separate pipes, so they can arrive out of timestamp order. Each
- * line is buffered briefly and emitted in time order. A line that misses the window is emitted out of order, never dropped.
+ * A reorder buffer. Lines from real members reach the controller through separate pipes, so they can arrive out of
+ * timestamp order. Each line is buffered briefly and emitted in time order. A line that misses the window is emitted
+ * out of order, never dropped.
  */
 import type { HistoryLine, HistorySink } from '../model/history.ts';
 

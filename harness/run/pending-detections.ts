@@ -33,8 +33,9 @@ export class PendingDetections {
   }
 
   /**
-   * Clears a member's view when its process starts; call before its first observation. The detection checker also keeps one view per
-   * process. A process that neither restores nor learns of a crashed member will never mark it dead, so waiting would be futile.
+   * Clears a member's view when its process starts; call before its first observation. The detection checker also keeps
+   * one view per process. A process that neither restores nor learns of a crashed member will never mark it dead, so
+   * waiting would be futile.
    */
   onBoot(member: string): void {
     for (const observers of this.#views.values()) observers.delete(member);

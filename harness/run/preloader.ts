@@ -1,4 +1,7 @@
-/** Fills the shared state of protocols and libraries before the first fault. A real system is filled by its driver, before the run. */
+/**
+ * Fills the shared state of protocols and libraries before the first fault. A real system is filled by its driver,
+ * before the run.
+ */
 import { PRELOAD } from '../../impl/primitives/preload.ts';
 import type { Outcome } from '../../impl/protocol.ts';
 import { declarationOf, isSystem } from '../model/claims/declarations.ts';
@@ -15,7 +18,10 @@ export class Preloader {
     this.#context = context;
   }
 
-  /** Returns when to fill each channel. The members of a membership protocol must join first, which a large state can prevent. */
+  /**
+   * Returns when to fill each channel. The members of a membership protocol must join first, which a large state can
+   * prevent.
+   */
   schedule(): { readonly channel: string; readonly atMs: number }[] {
     const { plan, protocols } = this.#context;
     return plan.channels.flatMap((channel) => {
@@ -27,7 +33,9 @@ export class Preloader {
     });
   }
 
-  /** Gives each member the same keys directly, without traffic. Records how many keys the member with the fewest stores. */
+  /**
+   * Gives each member the same keys directly, without traffic. Records how many keys the member with the fewest stores.
+   */
   fill(channel: string, members: readonly string[]): void {
     const { plan, operations, isRunning, record } = this.#context;
     const { keys = 0 } = plan.preload ?? {};

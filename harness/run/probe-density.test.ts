@@ -13,7 +13,10 @@ afterEach(() => void vi.useRealTimers());
 const MEMBERS = ['n1', 'n2', 'n3'];
 const FAULT_MS = 4030;
 
-/** Probes 3 members for 20 s, and returns the bounds of the write outage. A probe that `fails` gets an error, or with `isSilent` nothing. */
+/**
+ * Probes 3 members for 20 s, and returns the bounds of the write outage. A probe that `fails` gets an error, or with
+ * `isSilent` nothing.
+ */
 function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = false, isSparse = true } = {}) {
   const lines: ProbesLine[] = [];
   let sent = 0;

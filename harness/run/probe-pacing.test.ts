@@ -10,7 +10,10 @@ import { Prober } from './prober.ts';
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
-/** Probes four paths for 20 s. `respondsAt` returns when the member responds to a probe, in ms, or undefined if it drops it. */
+/**
+ * Probes four paths for 20 s. `respondsAt` returns when the member responds to a probe, in ms, or undefined if it drops
+ * it.
+ */
 function probe(respondsAt: (nowMs: number, probe: Probe) => number | undefined) {
   const lines: ProbesLine[] = [];
   const sent: { f: string; atMs: number; untilMs: number }[] = [];

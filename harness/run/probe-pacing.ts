@@ -1,6 +1,7 @@
 /**
- * Paces the probes of a real system's member by its responses (a closed loop), so that they do not queue up in a slow member or on a busy
- * host. Only a path that has stopped responding gets further probes, because a system may drop requests in an outage. Times are in ns.
+ * Paces the probes of a real system's member by its responses (a closed loop), so that they do not queue up in a slow
+ * member or on a busy host. Only a path that has stopped responding gets further probes, because a system may drop
+ * requests in an outage. Times are in ns.
  */
 
 /** So many paths take turns with one request in flight. */
@@ -51,9 +52,15 @@ export function duePaths<Path extends PacedPath>(
 const MS = 1e6;
 /** The interval of all other paths. */
 const SPARSE_NS = 2000 * MS;
-/** A path is probed in every round for this long after it first fails, so that two chance failures are not taken for an outage. */
+/**
+ * A path is probed in every round for this long after it first fails, so that two chance failures are not taken for an
+ * outage.
+ */
 const CONFIRM_NS = 300 * MS;
-/** A member's first key is probed in every round until a fault has caused an outage. Shorter gaps cannot raise its upper bound then. */
+/**
+ * A member's first key is probed in every round until a fault has caused an outage. Shorter gaps cannot raise its upper
+ * bound then.
+ */
 const [OUTAGE_FRACTION, MIN_RELAXED_NS, MAX_RELAXED_NS] = [0.125, 100 * MS, 1000 * MS];
 /** All paths are probed in the round that is this far ahead of a planned fault. */
 const [MIN_LEAD_NS, MAX_LEAD_NS] = [100 * MS, 200 * MS];
@@ -64,9 +71,9 @@ export interface SampledPath extends PacedPath {
 }
 
 /**
- * Decides how often each path of a real system is probed, so that many keys are covered with few requests. The bounds of the longest outage
- * need only three things: a dense path at each member, a look at all paths just before and after a change, and the end of the oldest
- * failure.
+ * Decides how often each path of a real system is probed, so that many keys are covered with few requests. The bounds
+ * of the longest outage need only three things: a dense path at each member, a look at all paths just before and after
+ * a change, and the end of the oldest failure.
  */
 export class ProbeDensity {
   /** When the planned faults begin, latest first. */

@@ -1,6 +1,6 @@
 /**
- * Sends the plan's availability probes, apart from the load, and records their results as streaks. Probes never appear as operations, so no
- * checker and no other metric sees them.
+ * Sends the plan's availability probes, apart from the load, and records their results as streaks. Probes never appear
+ * as operations, so no checker and no other metric sees them.
  */
 import type { Outcome, Probe } from '../../impl/protocol.ts';
 import { RESPONSE_TIMEOUT_NS, StreakEncoder } from '../facts/streaks.ts';
@@ -121,7 +121,8 @@ export class Prober {
     const round = this.#round;
     if (!isPaced) return paths.filter(({ pending }) => pending.size < BACKLOG || round % 2 === 0);
     if (density === undefined) return duePaths(paths, round, now, this.#timeoutNs);
-    // Each group has its own slots, so that no other path holds up a dense one. A silent path holds a slot until it counts as failing.
+    // Each group has its own slots, so that no other path holds up a dense one. A silent path holds a slot until it
+    // counts as failing.
     const [dense, due] = density.select(paths, now);
     const inFlight = paths.filter((path) => isWaiting(path) && now - (path.last?.sentAt ?? 0) < RESPONSE_TIMEOUT_NS);
     const sparse = [...new Set([...due, ...inFlight])].filter((path) => !dense.includes(path));

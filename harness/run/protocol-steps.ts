@@ -1,4 +1,6 @@
-/** Runs a plan's operator steps on protocols and libraries, as operations. A real system's steps are run by its driver. */
+/**
+ * Runs a plan's operator steps on protocols and libraries, as operations. A real system's steps are run by its driver.
+ */
 import type { MemberStatus, Observation, OperatorStep } from '../../impl/protocol.ts';
 import type { OperatorFault } from '../../nemesis/operator.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
@@ -26,7 +28,10 @@ export class ProtocolSteps {
   readonly #scheduler: StepScheduler;
   /** The members that steps target. */
   readonly #subjects: ReadonlySet<string>;
-  /** By channel, observer and subject: the statuses reported since the observer last received a step, and the one before them. */
+  /**
+   * By channel, observer and subject: the statuses reported since the observer last received a step, and the one before
+   * them.
+   */
   readonly #statuses = new Map<string, MemberStatus[]>();
 
   constructor(context: AdminContext) {

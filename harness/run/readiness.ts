@@ -1,6 +1,6 @@
 /**
- * Decides whether a member is ready. A real system has a readiness probe. A protocol is ready when it is up and, if members report
- * statuses, lists another member as alive; it stays ready while it lists one as alive or suspect.
+ * Decides whether a member is ready. A real system has a readiness probe. A protocol is ready when it is up and, if
+ * members report statuses, lists another member as alive; it stays ready while it lists one as alive or suspect.
  */
 import type { Observation } from '../../impl/protocol.ts';
 
@@ -8,7 +8,10 @@ type OnChange = (member: string, isReady: boolean, time: number) => void;
 
 interface ProcessReadiness {
   isReady: boolean;
-  /** The peers that it lists as alive or suspect, each with its protocol. Kept only for a process that a deployment started. */
+  /**
+   * The peers that it lists as alive or suspect, each with its protocol. Kept only for a process that a deployment
+   * started.
+   */
   readonly peers: Set<string> | undefined;
 }
 

@@ -1,4 +1,6 @@
-/** Tracks, for the crashes that may be extended, whether a running member has yet to detect them or to see a failover. */
+/**
+ * Tracks, for the crashes that may be extended, whether a running member has yet to detect them or to see a failover.
+ */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import { byzantineBehaviourOf, type PlannedFault } from '../../nemesis/registry.ts';

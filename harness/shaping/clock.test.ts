@@ -51,7 +51,9 @@ describe('MemberClock', () => {
 });
 
 describe('ClockFaultVerifier', () => {
-  /** Counts ten seconds of readings. The clock has the `injected` faults; the verifier looks for the `expected` ones. */
+  /**
+   * Counts ten seconds of readings. The clock has the `injected` faults; the verifier looks for the `expected` ones.
+   */
   function countEffects(injected: readonly PlannedFault[], expected: readonly PlannedFault[] = injected) {
     const effects = new Effects();
     const clock = new MemberClock('a');

@@ -1,16 +1,16 @@
 /**
- * A CPU quota as Linux enforces it (CFS bandwidth control): a fixed amount per period of 100 ms. A member that exhausts it is throttled
- * until the next period. Overruns are charged to later periods, and unused time is lost. The simulator charges a fixed cost per handled
- * event. A member below its quota is never throttled.
+ * A CPU quota as Linux enforces it (CFS bandwidth control): a fixed amount per period of 100 ms. A member that exhausts
+ * it is throttled until the next period. Overruns are charged to later periods, and unused time is lost. The simulator
+ * charges a fixed cost per handled event. A member below its quota is never throttled.
  */
 import { type EffectTally, recordDemand } from '../model/recorded/effects.ts';
 
 const PERIOD_NS = 100e6;
 
 /**
- * CPU cost of a step (handling one message, timer or operation) and of sending a message. Calibrated on the `local` cluster, where a member
- * of the suite that sends and receives 42 messages a second used 22 ms of CPU a second at about 2.5 GHz. With about 25 timers a second,
- * these costs give the same total.
+ * CPU cost of a step (handling one message, timer or operation) and of sending a message. Calibrated on the `local`
+ * cluster, where a member of the suite that sends and receives 42 messages a second used 22 ms of CPU a second at about
+ * 2.5 GHz. With about 25 timers a second, these costs give the same total.
  */
 export const STEP_COST_NS = 250_000;
 export const SEND_COST_NS = 150_000;
@@ -22,7 +22,10 @@ export class CpuBudget {
   #leftNs: number;
   readonly #tally: EffectTally;
 
-  /** The first period begins at `nowNs`. `tally` counts the periods in which the member ran, and those in which it was throttled. */
+  /**
+   * The first period begins at `nowNs`. `tally` counts the periods in which the member ran, and those in which it was
+   * throttled.
+   */
   constructor(fraction: number, nowNs: number, tally: EffectTally = { seen: 0, affected: 0 }) {
     this.fraction = fraction;
     this.#tally = tally;

@@ -2,7 +2,10 @@
 import type { StreamCount, TrafficLine } from '../model/history.ts';
 import { segmentsOf } from '../model/recorded/packet-headers.ts';
 
-/** Bootstrap often takes a few milliseconds, which a count per second cannot resolve. So this many first messages are timed. */
+/**
+ * Bootstrap often takes a few milliseconds, which a count per second cannot resolve. So this many first messages are
+ * timed.
+ */
 const MAX_FIRST_SENDS = 100;
 
 /** Messages and bytes of one kind since the last `take`. Hot paths keep this object and increment it directly. */

@@ -18,7 +18,9 @@ export class SeedResolver {
     this.#effects = effects;
   }
 
-  /** Returns the seeds of the start event, which does not wait for a late answer. `healthy` are those without a fault. */
+  /**
+   * Returns the seeds of the start event, which does not wait for a late answer. `healthy` are those without a fault.
+   */
   atStart(discovery: Discovery, nowMs: number, healthy: readonly string[]): readonly string[] {
     if (discoveryFaultOn(discovery, this.#member) === undefined) return healthy;
     const answer = this.lookUp(discovery, nowMs);

@@ -38,7 +38,9 @@ const isChanged = (transit: MessageTransit): boolean =>
   transit.isLost || transit.isCorrupt || transit.delayNs > 0 || transit.copies !== 1;
 const rateOf = (list: readonly MessageTransit[], test: (transit: MessageTransit) => boolean) =>
   list.filter(test).length / list.length;
-/** Asserts a rate to within five standard deviations, which a correct sample misses less than once in a million times. */
+/**
+ * Asserts a rate to within five standard deviations, which a correct sample misses less than once in a million times.
+ */
 function expectRate(
   list: readonly MessageTransit[],
   test: (transit: MessageTransit) => boolean,

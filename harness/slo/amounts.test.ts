@@ -33,8 +33,8 @@ it('a count without a denominator is a mean over the runs that can show it', () 
   ]);
 });
 
-// Separated samples of 3 and 3 have a rank p-value of 1/20, and those of 3 and 4 have 1/35. Three pairs with the same ratio, after adding
-// the mean before, have 1/64, which is doubled because both tests are tried.
+// Separated samples of 3 and 3 have a rank p-value of 1/20, and those of 3 and 4 have 1/35. Three pairs with the same
+// ratio, after adding the mean before, have 1/64, which is doubled because both tests are tried.
 it.each<[Counts, Counts, boolean, number, number]>([
   [[2, 4, 6], [8, 12, 16], false, 1 / 20, 1],
   [[2, 4, 6], [8, 12, 16], true, 1 / 32, 1],

@@ -1,6 +1,6 @@
 /**
- * Compares counts of failures: the amounts that checkers count, and the violations that were excused or expected. Most runs have none, so
- * medians say nothing; runs are ranked by their count, and a side's value is its total.
+ * Compares counts of failures: the amounts that checkers count, and the violations that were excused or expected. Most
+ * runs have none, so medians say nothing; runs are ranked by their count, and a side's value is its total.
  */
 import { AMOUNT_SPECS } from '../facts/metrics/declarations/amounts.ts';
 import { type ComparedMetric, type ComparedRow, estimateOf, gapIn, type SkippedMetric, type Total } from './compare.ts';
@@ -45,7 +45,8 @@ export function testCounts(
   };
   const [a, b] = [sideOf(before), sideOf(after)];
   const [from, to] = [a.sample.values, b.sample.values];
-  // Ranks find failures that only some runs have, and pairs find a rise in those that vary with the seed. Each gets half of the level.
+  // Ranks find failures that only some runs have, and pairs find a rise in those that vary with the seed. Each gets
+  // half of the level.
   const isPaired = look !== undefined && from.length === before.length && to.length === after.length;
   const paired = isPaired && from.some(Boolean) ? PAIRED.test(from, to, a.rate) : undefined;
   const combined = (rankP: number, pairP: number | undefined) =>
@@ -57,7 +58,10 @@ export function testCounts(
   return { row: { ...estimate, before: a.rate, after: b.rate, totals: [a.total, b.total] }, higherP, lowerP, varies };
 }
 
-/** `whySkipped` gives the reason why an amount is not comparable, if so. That alone does not keep a comparison from passing. */
+/**
+ * `whySkipped` gives the reason why an amount is not comparable, if so. That alone does not keep a comparison from
+ * passing.
+ */
 export function testAmounts(selected: SelectedRuns, whySkipped: (name: string) => string | undefined) {
   const [tests, skipped]: [CountTest[], SkippedMetric[]] = [[], []];
   for (const [name, { title, property, least = 0 }] of AMOUNT_SPECS) {

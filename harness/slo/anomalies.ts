@@ -1,4 +1,7 @@
-/** Regressions that no time or rate shows: a new violation, more failures of any kind, and a property that is checked less often. */
+/**
+ * Regressions that no time or rate shows: a new violation, more failures of any kind, and a property that is checked
+ * less often.
+ */
 import { VIOLATION_TEXTS } from '../model/results/verdict-display.ts';
 import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
 import { ALPHA, type ComparedRow, estimateOf } from './compare.ts';
@@ -17,7 +20,10 @@ interface Finding {
   occursIn(run: SummarizedRun): boolean | undefined;
 }
 
-/** On zeros and ones, the Mann-Whitney test is Fisher's exact test. For pairs that share their seed or their noise, it is conservative. */
+/**
+ * On zeros and ones, the Mann-Whitney test is Fisher's exact test. For pairs that share their seed or their noise, it
+ * is conservative.
+ */
 function testFrequency({ name, doc, property, occursIn }: Finding, before: Runs, after: Runs): CountTest {
   const sampleIn = (runs: Runs) =>
     sampleOf(
@@ -70,7 +76,10 @@ function excusedViolations(selected: SelectedRuns): CountTest[] {
   );
 }
 
-/** For files that count no violations by property. Checkers also excuse some within a valid property, which are no anomalies. */
+/**
+ * For files that count no violations by property. Checkers also excuse some within a valid property, which are no
+ * anomalies.
+ */
 export const EXCUSED: Finding = {
   name: 'anomaly',
   doc: 'violations were excused',
@@ -98,7 +107,10 @@ function lostChecks(before: Runs, hasSameProtocols: boolean): Finding[] {
   }));
 }
 
-/** Tests the anomalies, the excused and expected violations, and the unchecked properties. Only those that differ between runs are returned. */
+/**
+ * Tests the anomalies, the excused and expected violations, and the unchecked properties. Only those that differ
+ * between runs are returned.
+ */
 export function testAnomalies(selected: SelectedRuns, hasSameProtocols: boolean): CountTest[] {
   const { before, after } = selected;
   const areCounted = hasAmounts([...before, ...after]);
@@ -118,7 +130,10 @@ export function testAnomalies(selected: SelectedRuns, hasSameProtocols: boolean)
   ].filter(({ varies }) => varies);
 }
 
-/** For what only one side ever shows, these p-values ask for more runs (3 of 10; 2 for data), and keep a comparison from passing (6 of 10). */
+/**
+ * For what only one side ever shows, these p-values ask for more runs (3 of 10; 2 for data), and keep a comparison from
+ * passing (6 of 10).
+ */
 const NEW_SUSPECTED_P = { data: 0.25, other: 0.125 };
 const NEW_UNDECIDED_P = 0.02;
 

@@ -186,7 +186,8 @@ it('is inconclusive if there are too few runs to detect any regression', () => {
   };
   // Two metrics vary between runs, and they share the level of 0.025 for regressions.
   expect([1, 4, 5, 10].map(isConclusive)).toEqual([false, false, true, true]);
-  // One run against 100: it is the highest with p = 1/101, which is not significant once corrected for all these metrics.
+  // One run against 100: it is the highest with p = 1/101, which is not significant once corrected for all these
+  // metrics.
   const metrics = [
     'forming_ms',
     'detection_ms.p50',
@@ -387,8 +388,8 @@ describe('an unclear change', () => {
     expect(found).toEqual([true, undefined, undefined]);
   });
 
-  // n = 1.05 * ((z(alpha) + z(0.1)) * deviation / change)^2, with a deviation of 1.48 * 200 * sqrt(2). A change within the margin of 250
-  // is replaced by the margin, at alpha = 0.05.
+  // n = 1.05 * ((z(alpha) + z(0.1)) * deviation / change)^2, with a deviation of 1.48 * 200 * sqrt(2). A change within
+  // the margin of 250 is replaced by the margin, at alpha = 0.05.
   it.each([
     [300, 1, 22],
     [-300, 1, 22],

@@ -12,7 +12,10 @@ export interface SelectedRuns {
   readonly look?: Look;
 }
 
-/** Pairs count even on an overloaded host: its noise is as likely to hit either side, so it costs power but gives no false positives. */
+/**
+ * Pairs count even on an overloaded host: its noise is as likely to hit either side, so it costs power but gives no
+ * false positives.
+ */
 export function selectRuns(before: Side, after: Side): SelectedRuns {
   if (after.pairing === undefined || before.pairing?.id !== after.pairing.id)
     return { before: countedRuns(before.runs), after: countedRuns(after.runs) };

@@ -1,4 +1,7 @@
-/** The load and the faults of a plan, without what a seed or the run's number decides. Runs are comparable only if these are equal. */
+/**
+ * The load and the faults of a plan, without what a seed or the run's number decides. Runs are comparable only if these
+ * are equal.
+ */
 import { addTo } from '../../impl/primitives/entries.ts';
 import { kindOf, type PlannedFault } from '../../nemesis/registry.ts';
 import { UserError } from '../model/errors.ts';
@@ -70,7 +73,10 @@ export function loadTimeOf({ ran }: RunConditions): number | undefined {
   return seconds === undefined ? undefined : Math.round(Number(seconds) * 1000);
 }
 
-/** Throws a UserError that names the difference, unless both sides have the same cluster, members, duration, load and faults. */
+/**
+ * Throws a UserError that names the difference, unless both sides have the same cluster, members, duration, load and
+ * faults.
+ */
 export function checkSameConditions(before: RunConditions, after: RunConditions): void {
   const [a, b] = [inCurrentWording(before), inCurrentWording(after)];
   const difference = setupDifference(a, b) ?? detailDifference(a, b);
@@ -79,7 +85,9 @@ export function checkSameConditions(before: RunConditions, after: RunConditions)
   throw new UserError('the two sides ran under different conditions', difference, hint);
 }
 
-/** Summaries store each fault's strength as text. These are the phrases of earlier releases, with their current wording. */
+/**
+ * Summaries store each fault's strength as text. These are the phrases of earlier releases, with their current wording.
+ */
 const LEGACY_STRENGTHS: readonly (readonly [legacy: string, current: string])[] = [
   ['for good', 'permanently'],
   ['kill disk ', 'kill, disk '],

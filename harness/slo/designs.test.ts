@@ -84,7 +84,8 @@ it('a fall of independent samples is within a margin only if that is larger', ()
 });
 
 it('states the mean log ratio of pairs, its interval and its deviation as changes of the median', () => {
-  // With the offset of 1, the log ratios are 0.1, 0.2 and 0.3: their standard deviation is 0.1, and t(0.975, 2) = 4.303.
+  // With the offset of 1, the log ratios are 0.1, 0.2 and 0.3: their standard deviation is 0.1, and t(0.975, 2) =
+  // 4.303.
   const after = [0.1, 0.2, 0.3].map((log) => 100 * Math.exp(log) - 1);
   const { shift, interval, deviation } = PAIRED.test([99, 99, 99], after, 0);
   const halfWidth = (4.303 * 0.1) / Math.sqrt(3);

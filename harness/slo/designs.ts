@@ -75,8 +75,8 @@ export const PAIRED: Design = {
 };
 
 /**
- * A pair in which the event completed on one side only gets the most extreme ratio of all pairs, and at least a factor of 2. A far larger
- * one would inflate the variance, and so weaken the evidence.
+ * A pair in which the event completed on one side only gets the most extreme ratio of all pairs, and at least a factor
+ * of 2. A far larger one would inflate the variance, and so weaken the evidence.
  */
 function logRatios(a: readonly number[], b: readonly number[], offset: number): number[] {
   const ratios = a.map((from, pair) => difference(Math.log(from + offset), Math.log((b[pair] as number) + offset)));

@@ -33,7 +33,10 @@ function formsIn({ verdict, forms = [], violations, witness, reason }: PropertyR
 
 const sumOf = (forms: readonly FormResult[]): number => forms.reduce((sum, { count }) => sum + count, 0);
 
-/** Returns the names by which a result can be expected, shortest first. A property of several protocols needs the protocol's name. */
+/**
+ * Returns the names by which a result can be expected, shortest first. A property of several protocols needs the
+ * protocol's name.
+ */
 function namesOf({ name, channel }: PropertyResult, all: readonly PropertyResult[]): [string, ...string[]] {
   if (channel === undefined) return [name];
   const isShared = all.some((other) => other.name === name && (other.channel ?? channel) !== channel);
@@ -49,7 +52,10 @@ export function violationsOf({ properties }: CheckedRun): { property: string; fo
   );
 }
 
-/** Moves the expected violations of each property to `expected`. Its verdict, reason and witness are then those of what remains. */
+/**
+ * Moves the expected violations of each property to `expected`. Its verdict, reason and witness are then those of what
+ * remains.
+ */
 export function applyExpectations<Run extends CheckedRun>(run: Run, expect: readonly Expectation[] | undefined): Run {
   if (expect === undefined) return run;
   const properties = run.properties.map((result) =>

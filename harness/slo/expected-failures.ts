@@ -26,7 +26,10 @@ export function withExpectedFailures<Run extends Pick<RunVerdict, 'properties' |
   return { ...applied, expectations: sumExpectationResults(results) };
 }
 
-/** Whether a smaller plan's violation is still the original one, and not another form that was expected in the larger plan. */
+/**
+ * Whether a smaller plan's violation is still the original one, and not another form that was expected in the larger
+ * plan.
+ */
 export function isSameForm(original: PropertyResult, { name, channel, forms = [] }: PropertyResult): boolean {
   if (name !== original.name || channel !== original.channel) return false;
   const [first] = original.forms ?? [];

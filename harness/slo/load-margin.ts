@@ -1,4 +1,6 @@
-/** What a value that was measured on an overloaded host could have been on an idle one, given the CPU wait of its run. */
+/**
+ * What a value that was measured on an overloaded host could have been on an idle one, given the CPU wait of its run.
+ */
 
 import type { CpuWait } from '../model/recorded/overload.ts';
 import { readMetric } from '../model/results/measurements.ts';
@@ -11,7 +13,10 @@ export interface Margin {
   high(value: number): number;
 }
 
-/** A safety factor: the fraction is a mean over the run, but waits come in bursts, and add up along the processes that an event passes. */
+/**
+ * A safety factor: the fraction is a mean over the run, but waits come in bursts, and add up along the processes that
+ * an event passes.
+ */
 const WAIT_FACTOR = 5;
 const MAX_FRACTION = 0.99;
 const PEAK_WINDOW_MS = 1000;

@@ -1,4 +1,7 @@
-/** The group-sequential design of a paired gate: when it looks at its runs, and how much of the significance level each look spends. */
+/**
+ * The group-sequential design of a paired gate: when it looks at its runs, and how much of the significance level each
+ * look spends.
+ */
 import type { Pairing } from './summary.ts';
 
 export interface Look {

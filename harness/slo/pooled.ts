@@ -1,4 +1,6 @@
-/** The metrics of several runs as one set. Percentiles cannot be averaged, so distributions are merged and then read. */
+/**
+ * The metrics of several runs as one set. Percentiles cannot be averaged, so distributions are merged and then read.
+ */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
 import { InvariantError } from '../model/errors.ts';
@@ -31,7 +33,10 @@ export class PooledMetrics {
     this.#notDue = Object.fromEntries(Object.entries(this.#notDue ?? notDue).filter(([key]) => key in notDue));
   }
 
-  /** A distribution holds the samples of all runs. A single number is the median of the runs that have it. Not due means in no run. */
+  /**
+   * A distribution holds the samples of all runs. A single number is the median of the runs that have it. Not due means
+   * in no run.
+   */
   end(): Measurements {
     const metrics: Record<string, Metric | number> = {};
     const metricBounds: Record<string, Bounds> = {};

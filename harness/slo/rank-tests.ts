@@ -1,4 +1,7 @@
-/** Distribution-free statistics for one value per run. They use ranks, so a value may be infinite, and one outlier cannot decide. */
+/**
+ * Distribution-free statistics for one value per run. They use ranks, so a value may be infinite, and one outlier
+ * cannot decide.
+ */
 
 /** Returns the median, or NaN for an empty list. */
 export function median(values: readonly number[]): number {
@@ -12,8 +15,8 @@ export function median(values: readonly number[]): number {
 const MAX_EXACT_RUNS = 80;
 
 /**
- * Returns the one-sided p-value that `b` ranks higher than `a` (Wilcoxon-Mann-Whitney test). Up to `MAX_EXACT_RUNS` runs it is exact: it
- * counts the subsets of the size of `b` whose rank sum is at least that of `b`.
+ * Returns the one-sided p-value that `b` ranks higher than `a` (Wilcoxon-Mann-Whitney test). Up to `MAX_EXACT_RUNS`
+ * runs it is exact: it counts the subsets of the size of `b` whose rank sum is at least that of `b`.
  */
 export function mannWhitneyP(a: readonly number[], b: readonly number[]): number {
   const all = [...a, ...b].sort((x, y) => x - y);
@@ -43,7 +46,9 @@ export function mannWhitneyP(a: readonly number[], b: readonly number[]): number
   return last.subarray(rankSum).reduce((sum, count) => sum + count, 0) / total;
 }
 
-/** Returns the normal approximation of the probability that `count` of these doubled ranks sum to at least `rankSum`. */
+/**
+ * Returns the normal approximation of the probability that `count` of these doubled ranks sum to at least `rankSum`.
+ */
 function normalApproximationP(rankSum: number, ranks: readonly number[], count: number): number {
   const mean = ranks.reduce((sum, rank) => sum + rank, 0) / ranks.length;
   const variance = ranks.reduce((sum, rank) => sum + (rank - mean) ** 2, 0) / (ranks.length - 1);
@@ -71,7 +76,10 @@ export function upperTailZ(probability: number): number {
   return high;
 }
 
-/** Holm's correction: returns which rows have a significant p-value among `testCount` tests, at the family-wise error rate `alpha`. */
+/**
+ * Holm's correction: returns which rows have a significant p-value among `testCount` tests, at the family-wise error
+ * rate `alpha`.
+ */
 export function holm<T>(rows: readonly T[], pOf: (row: T) => number, testCount: number, alpha: number): boolean[] {
   const order = rows.map((row, index) => ({ p: pOf(row), index })).sort((a, b) => a.p - b.p);
   const isSignificant = rows.map(() => false);
@@ -87,7 +95,10 @@ export type Interval = readonly [low: number, high: number];
 /** The probability that a confidence interval misses the true value, on each of its sides. */
 const INTERVAL_TAIL = 0.025;
 
-/** Returns the 95% confidence interval of the median, from order statistics. Undefined below 6 values, which are too few for one. */
+/**
+ * Returns the 95% confidence interval of the median, from order statistics. Undefined below 6 values, which are too few
+ * for one.
+ */
 export function medianInterval(values: readonly number[]): Interval | undefined {
   const n = values.length;
   // The number of values below the true median is binomial.
@@ -102,7 +113,10 @@ export function medianInterval(values: readonly number[]): Interval | undefined 
 /** Returns `to - from`, where two events that never completed do not differ. */
 export const difference = (from: number, to: number): number => (from === to ? 0 : to - from);
 
-/** Returns the 95% confidence interval of the shift from `a` to `b` (Hodges-Lehmann). Undefined if there are too few values for one. */
+/**
+ * Returns the 95% confidence interval of the shift from `a` to `b` (Hodges-Lehmann). Undefined if there are too few
+ * values for one.
+ */
 export function shiftInterval(a: readonly number[], b: readonly number[]): Interval | undefined {
   const differences = ascending(a.flatMap((from) => b.map((to) => difference(from, to))));
   return trimmedRange(differences, criticalU(a.length, b.length));

@@ -1,4 +1,7 @@
-/** What several runs add up to. It is stored in their summary, so that their tables can be shown again without their histories. */
+/**
+ * What several runs add up to. It is stored in their summary, so that their tables can be shown again without their
+ * histories.
+ */
 import { addTo, entryOf } from '../../impl/primitives/entries.ts';
 import type { Plan } from '../model/plan.ts';
 import {
@@ -21,7 +24,10 @@ export interface RunTotals extends Measurements {
   /** How many runs count: all but those on an overloaded host. */
   readonly runs: number;
   readonly protocols: readonly string[];
-  /** The lowest and the highest value of any run, for each single number and for the median (`KEY.p50`) of each distribution. */
+  /**
+   * The lowest and the highest value of any run, for each single number and for the median (`KEY.p50`) of each
+   * distribution.
+   */
   readonly ranges: { readonly [name: string]: readonly [lowest: Bounds, highest: Bounds] };
   /** How many properties held wherever they applied, and the names of those that no run checked. */
   readonly properties: { readonly held: number; readonly unchecked: readonly string[] };

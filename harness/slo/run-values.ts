@@ -13,8 +13,8 @@ import { median } from './rank-tests.ts';
 
 export interface RunValues {
   /**
-   * Metrics by name, with the statistic for a distribution: `detection_ms.p50`. `broken` counts the violated properties. A value may be
-   * only a lower bound, so read it with `readValue`.
+   * Metrics by name, with the statistic for a distribution: `detection_ms.p50`. `broken` counts the violated
+   * properties. A value may be only a lower bound, so read it with `readValue`.
    */
   readonly figures: { readonly [name: string]: number };
   /** The values that are not exact, by the same names. Undefined if there are none, and in older files. */

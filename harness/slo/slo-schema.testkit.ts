@@ -1,6 +1,7 @@
 /**
- * Generates the JSON Schema of SLO files from the metric declarations. It accepts whatever the parser accepts. The parser also knows the
- * names of protocols and workloads. Strict validators refuse keywords that are not in the standard.
+ * Generates the JSON Schema of SLO files from the metric declarations. It accepts whatever the parser accepts. The
+ * parser also knows the names of protocols and workloads. Strict validators refuse keywords that are not in the
+ * standard.
  */
 import { METRICS } from '../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../facts/metrics/declaration.ts';
@@ -34,7 +35,10 @@ const PERCENTAGE = `${PERCENT}\\s*%\\s+${words('of')}(\\s+${oneOf(['the', 'all']
 const POSITIVE = '0*[1-9]\\d*';
 const IN_RUNS = `${words('in')}\\s+(${POSITIVE}\\s+${words('of')}\\s+${POSITIVE}|${PERCENTAGE})\\s+${words('runs')}`;
 
-/** Matches `11 of 10`, for totals of up to four digits: the first number is longer, or as long and greater where they first differ. */
+/**
+ * Matches `11 of 10`, for totals of up to four digits: the first number is longer, or as long and greater where they
+ * first differ.
+ */
 function tooManyRuns(): string {
   const of = `\\s+${words('of')}\\s+0*(?!0)`;
   const lengths = [1, 2, 3, 4];

@@ -11,7 +11,10 @@ export function studentT(degrees: number): number {
   return EXACT[degrees - 1] ?? terms.reduce((sum, term, index) => sum + term / degrees ** (index + 1), Z);
 }
 
-/** Returns the probability that Student's t exceeds `t`, for whole degrees of freedom (Abramowitz and Stegun, 26.7.3 and 26.7.4). */
+/**
+ * Returns the probability that Student's t exceeds `t`, for whole degrees of freedom (Abramowitz and Stegun, 26.7.3 and
+ * 26.7.4).
+ */
 export function studentTail(t: number, degrees: number): number {
   const angle = Math.atan(t / Math.sqrt(degrees));
   const isOdd = degrees % 2 === 1;

@@ -53,7 +53,10 @@ export function parseThreshold(text: string, unit: MetricSpec['unit']): Threshol
 }
 
 export interface SloThreshold extends Threshold {
-  /** The fraction of runs that must meet the threshold, or `pooled` to apply it to their combined values. Defaults to every run. */
+  /**
+   * The fraction of runs that must meet the threshold, or `pooled` to apply it to their combined values. Defaults to
+   * every run.
+   */
   readonly runs?: number | 'pooled';
 }
 
@@ -100,7 +103,10 @@ export interface MetricRange {
   readonly max: number;
 }
 
-/** Returns `met` or `missed` if all values in the range give that result, which makes the threshold vacuous. Otherwise undefined. */
+/**
+ * Returns `met` or `missed` if all values in the range give that result, which makes the threshold vacuous. Otherwise
+ * undefined.
+ */
 export function vacuousOutcome(threshold: Threshold, { min, max }: MetricRange): 'met' | 'missed' | undefined {
   const [best, worst] = threshold.operator.startsWith('<') ? [min, max] : [max, min];
   if (meetsThreshold(threshold, worst)) return 'met';

@@ -1,11 +1,15 @@
 /**
- * The t-test of a trimmed mean (Tukey and McLaughlin), for the differences of pairs. An exact signed-rank test of 10 pairs cannot go below
- * p = 1/1024, which is not significant among 20 metrics, and one outlier defeats an ordinary t-test.
+ * The t-test of a trimmed mean (Tukey and McLaughlin), for the differences of pairs. An exact signed-rank test of 10
+ * pairs cannot go below p = 1/1024, which is not significant among 20 metrics, and one outlier defeats an ordinary
+ * t-test.
  */
 import type { Interval } from './rank-tests.ts';
 import { studentT, studentTail } from './student-t.ts';
 
-/** The fraction that is trimmed at each end: one of 7 to 13 values. More would leave 10 pairs too few degrees of freedom. */
+/**
+ * The fraction that is trimmed at each end: one of 7 to 13 values. More would leave 10 pairs too few degrees of
+ * freedom.
+ */
 const TRIM = 0.15;
 
 export interface TrimmedMean {
@@ -43,9 +47,9 @@ export function trimmedMean(values: readonly number[]): TrimmedMean {
 }
 
 /**
- * Many metrics take one of two values, such as one timer period or two. A pair then goes from the lower to the higher with a probability
- * of up to 1/4, and such differences have no variance, so the t-test overstates them. Returns the binomial probability of at least
- * `higher` such pairs, which is used as a lower limit of the p-value.
+ * Many metrics take one of two values, such as one timer period or two. A pair then goes from the lower to the higher
+ * with a probability of up to 1/4, and such differences have no variance, so the t-test overstates them. Returns the
+ * binomial probability of at least `higher` such pairs, which is used as a lower limit of the p-value.
  */
 export function twoPointP(higher: number, pairs: number): number {
   let [sum, term] = [0, 0.75 ** pairs];

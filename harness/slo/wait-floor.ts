@@ -9,13 +9,17 @@ type Runs = readonly Pick<SummarizedRun, 'cpuWait'>[];
 
 /** Both the member and its observer wait. */
 const WAITING_PROCESSES = 2;
-/** The default interval at which views are polled. From a wait of a tenth of it, an event often slips to the next poll. */
+/**
+ * The default interval at which views are polled. From a wait of a tenth of it, an event often slips to the next poll.
+ */
 const POLL_MS = 100;
 const MS_PER_SECOND = 1000;
 
 export const isTime = (name: string): boolean => specOfName(name)?.unit === 'ms' && !name.endsWith('_share');
 
-/** Returns by how many ms a time may be longer in `runs` than in `others` for the same build. It is 0 in the simulator. */
+/**
+ * Returns by how many ms a time may be longer in `runs` than in `others` for the same build. It is 0 in the simulator.
+ */
 export function waitFloorMs(name: string, runs: Runs, others: Runs): number {
   if (!isTime(name)) return 0;
   const excess = (field: keyof CpuWait): number => {
@@ -32,7 +36,10 @@ const UNEQUAL_WAIT_P = 0.01;
 /** Smaller fractions of CPU wait do not matter. */
 const LEAST_WAIT = 0.005;
 
-/** Whether pairs met the same noise. They did not if a gate reused one side's runs, and the host's load has changed since. */
+/**
+ * Whether pairs met the same noise. They did not if a gate reused one side's runs, and the host's load has changed
+ * since.
+ */
 export function waitedAlike(before: Runs, after: Runs): boolean {
   const fractionsOf = (runs: Runs): number[] => runs.map(({ cpuWait }) => cpuWait?.fraction ?? 0);
   const { higherP, lowerP } = PAIRED.test(fractionsOf(before), fractionsOf(after), LEAST_WAIT);

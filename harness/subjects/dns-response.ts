@@ -1,4 +1,7 @@
-/** Answers a DNS query for IPv4 addresses or their names (RFC 1035), for the name servers of real and of simulated members. */
+/**
+ * Answers a DNS query for IPv4 addresses or their names (RFC 1035), for the name servers of real and of simulated
+ * members.
+ */
 
 /** What one name resolves to. */
 export interface DnsRecord {
@@ -28,7 +31,9 @@ const CODES = { ok: 0, serverFailure: 2, noSuchName: 3 } as const;
 /** A response that is authoritative, with recursion desired and available. */
 const RESPONSE_FLAGS = 0x8580;
 
-/** Encodes an answer: a pointer to the question's name, the type, class IN, a TTL of 0, and the data with its length. */
+/**
+ * Encodes an answer: a pointer to the question's name, the type, class IN, a TTL of 0, and the data with its length.
+ */
 const answerOf = (type: number, data: readonly number[]): Buffer =>
   Buffer.from([0xc0, HEADER_BYTES, 0, type, 0, 1, 0, 0, 0, 0, 0, data.length, ...data]);
 
@@ -67,7 +72,10 @@ function datagramLimit(query: Buffer, end: number): number {
   return Math.max(MAX_UDP_BYTES, hasOption ? query.readUInt16BE(end + 3) : 0);
 }
 
-/** Returns the receiver for a TCP connection, on which a resolver repeats a query after a truncated response. That one had the delay. */
+/**
+ * Returns the receiver for a TCP connection, on which a resolver repeats a query after a truncated response. That one
+ * had the delay.
+ */
 export function streamResponder(
   recordOf: (name: string) => DnsRecord,
   send: (bytes: Buffer) => void,

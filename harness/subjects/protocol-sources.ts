@@ -1,4 +1,6 @@
-/** The protocols to load in addition to the built-in ones, as plain data so that another thread can load the same set. */
+/**
+ * The protocols to load in addition to the built-in ones, as plain data so that another thread can load the same set.
+ */
 export interface ProtocolSources {
   /** Paths of custom protocols. */
   readonly files: readonly string[];

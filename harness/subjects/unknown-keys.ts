@@ -1,4 +1,7 @@
-/** Finds misspelt keys in what a user's `command()` and `bounds()` return. Nothing else would, because nearly all keys are optional. */
+/**
+ * Finds misspelt keys in what a user's `command()` and `bounds()` return. Nothing else would, because nearly all keys
+ * are optional.
+ */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 import type { AnyDeclaration, Bounds } from '../../impl/protocol.ts';
 import { excerpt, UserError } from '../model/errors.ts';
@@ -18,7 +21,9 @@ const KEYS = {
   } satisfies Record<keyof Bounds, true>,
 };
 
-/** Released versions ignored unknown keys of adapters and of all protocols but Go services, so those only get a warning. */
+/**
+ * Released versions ignored unknown keys of adapters and of all protocols but Go services, so those only get a warning.
+ */
 export type OnUnknownKey = 'refuse' | 'warn';
 
 /** `name` is that of the protocol or system whose `method` has returned `result`. Throws a UserError to refuse. */

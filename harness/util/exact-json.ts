@@ -1,6 +1,7 @@
 /**
- * JSON whose numbers survive a round trip as they were written. A literal that JavaScript would change, such as 7542844665238650881 or 1.0,
- * is held as a tagged string. Unlike the wrapper objects of JSON libraries, that passes through MessagePack and worker threads.
+ * JSON whose numbers survive a round trip as they were written. A literal that JavaScript would change, such as
+ * 7542844665238650881 or 1.0, is held as a tagged string. Unlike the wrapper objects of JSON libraries, that passes
+ * through MessagePack and worker threads.
  */
 
 /** A Unicode noncharacter. A string of the input that starts with it gets a second one. */
@@ -38,7 +39,10 @@ export const withLiterals = (json: string): string =>
 
 export const stringifyExact = (value: unknown): string => withLiterals(JSON.stringify(value));
 
-/** Converts tagged numbers to JavaScript's, so that they compare by value. An integer beyond 53 bits becomes what `large` makes of its digits. */
+/**
+ * Converts tagged numbers to JavaScript's, so that they compare by value. An integer beyond 53 bits becomes what
+ * `large` makes of its digits.
+ */
 export function withPlainNumbers<T>(value: T, large: (digits: string) => number | string): T {
   const convert = (item: unknown): unknown => {
     if (Array.isArray(item)) return item.map(convert);

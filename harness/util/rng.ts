@@ -1,7 +1,7 @@
 /**
- * One seed, split by name. Every source of randomness in a run is `split(seed, ...names)`, so that consuming one stream never changes
- * another. Random values on a link depend only on seed, link, message index and purpose, so that removing one fault from a plan does not
- * change the others.
+ * One seed, split by name. Every source of randomness in a run is `split(seed, ...names)`, so that consuming one stream
+ * never changes another. Random values on a link depend only on seed, link, message index and purpose, so that removing
+ * one fault from a plan does not change the others.
  */
 import { xoroshiro128plusFromState } from 'pure-rand/generator/xoroshiro128plus';
 
@@ -77,12 +77,18 @@ export function hash32(seed: string, ...names: readonly (string | number)[]): nu
   return streamKeyOf(seed, ...names) >>> 0;
 }
 
-/** Returns the key of a random stream for `randomAt`. It is signed, because V8 stores such integers inline and boxes larger ones. */
+/**
+ * Returns the key of a random stream for `randomAt`. It is signed, because V8 stores such integers inline and boxes
+ * larger ones.
+ */
 export function streamKeyOf(seed: string, ...names: readonly (string | number)[]): number {
   return hash128(label(seed, names))[0];
 }
 
-/** Returns a uniform number in [0, 1) that depends only on `key` (from `streamKeyOf`) and `index` (murmur3's finalizer, twice). */
+/**
+ * Returns a uniform number in [0, 1) that depends only on `key` (from `streamKeyOf`) and `index` (murmur3's finalizer,
+ * twice).
+ */
 export function randomAt(key: number, index: number): number {
   let h = Math.imul(key ^ (index | 0), 0x9e3779b1) ^ Math.imul((index / 4294967296) | 0, 0x85ebca77);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);

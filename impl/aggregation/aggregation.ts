@@ -1,17 +1,19 @@
 /**
- * Gossip aggregation of the members' inputs (average, sum, count, max, min). See Jelasity, Montresor, Babaoglu: "Gossip-Based Aggregation
- * in Large Dynamic Networks", 2005 (push-pull averaging, counting instances, epochs), and Kempe, Dobra, Gehrke: "Gossip-Based Computation
- * of Aggregate Information", 2003 (push-sum).
+ * Gossip aggregation of the members' inputs (average, sum, count, max, min). See Jelasity, Montresor, Babaoglu:
+ * "Gossip-Based Aggregation in Large Dynamic Networks", 2005 (push-pull averaging, counting instances, epochs), and
+ * Kempe, Dobra, Gehrke: "Gossip-Based Computation of Aggregate Information", 2003 (push-sum).
  *
- * Both papers assume atomic exchanges. To survive loss, each exchange here is a numbered transfer: the initiator retries until it gets a
- * response, and the responder applies its side once and caches the response. Transfers are additive, so neither side locks. A member has at
- * most one pending exchange per peer, so one record per peer suffices. If two offers cross, one member transfers nothing; otherwise they
- * would only swap values, in every cycle if their cycles are synchronized.
+ * Both papers assume atomic exchanges. To survive loss, each exchange here is a numbered transfer: the initiator
+ * retries until it gets a response, and the responder applies its side once and caches the response. Transfers are
+ * additive, so neither side locks. A member has at most one pending exchange per peer, so one record per peer suffices.
+ * If two offers cross, one member transfers nothing; otherwise they would only swap values, in every cycle if their
+ * cycles are synchronized.
  *
- * After a fixed number of cycles the epoch ends and all members restart from their inputs, so the next epoch reflects crashes, joins and
- * changed inputs. A member that crashes sits out the rest of the epoch.
+ * After a fixed number of cycles the epoch ends and all members restart from their inputs, so the next epoch reflects
+ * crashes, joins and changed inputs. A member that crashes sits out the rest of the epoch.
  *
- * Mass is conserved if Byzantine members only withhold messages. One that invents or absorbs mass changes every estimate.
+ * Mass is conserved if Byzantine members only withhold messages. One that invents or absorbs mass changes every
+ * estimate.
  */
 import { handlerOf, type Restored } from '../primitives/steps.ts';
 import type { Context, Data, Protocol } from '../protocol.ts';
@@ -47,7 +49,10 @@ type EpochResult = {
   readonly min: number;
 };
 
-/** Each life has its own range of exchange numbers, so a late response to an earlier life cannot settle a current exchange. */
+/**
+ * Each life has its own range of exchange numbers, so a late response to an earlier life cannot settle a current
+ * exchange.
+ */
 const EXCHANGES_PER_LIFE = 1_000_000;
 
 interface AggregationState {
@@ -66,9 +71,15 @@ interface AggregationState {
   readonly pending: Map<string, { readonly exchange: number; readonly moved: PackedMass | undefined }>;
   /** The last response to each initiator, so that a duplicate request is answered without being applied again. */
   readonly responses: Map<string, CachedResponse>;
-  /** Push-sum: peers known to participate in this epoch. Mass is pushed only to them, to avoid losing it to dead members. */
+  /**
+   * Push-sum: peers known to participate in this epoch. Mass is pushed only to them, to avoid losing it to dead
+   * members.
+   */
   readonly participants: Set<string>;
-  /** Push-sum: peers sent a participation check (`call`) in this epoch. `awaited` gets this cycle's push if it responds in time. */
+  /**
+   * Push-sum: peers sent a participation check (`call`) in this epoch. `awaited` gets this cycle's push if it responds
+   * in time.
+   */
   readonly queried: Set<string>;
   awaited: string | undefined;
   result: EpochResult | undefined;
@@ -163,7 +174,10 @@ function timer(state: AggregationState, data: Data, ctx: AggregationContext): vo
   }
 }
 
-/** Ends the current epoch and joins `epoch`, which began `age` ms ago. May start a counting instance, to estimate the cluster size. */
+/**
+ * Ends the current epoch and joins `epoch`, which began `age` ms ago. May start a counting instance, to estimate the
+ * cluster size.
+ */
 function enterEpoch(state: AggregationState, epoch: number, age: number, ctx: AggregationContext): void {
   endEpoch(state, ctx);
   state.epoch = epoch;
@@ -324,7 +338,10 @@ function respond(
   else ctx.send(from, { type: 'answer', epoch, ageMs: age, exchange, max, min, mass });
 }
 
-/** Returns the transfer that equalizes both sides. If two offers crossed, the member with the smaller name transfers nothing. */
+/**
+ * Returns the transfer that equalizes both sides. If two offers crossed, the member with the smaller name transfers
+ * nothing.
+ */
 function transferFor(state: AggregationState, from: string, theirs: PackedMass, ctx: AggregationContext): PackedMass {
   return state.pending.has(from) && ctx.self < from ? ZERO_MASS : halfDifference(state.mass, theirs);
 }
@@ -337,7 +354,8 @@ function completeExchange(
 ): void {
   const pending = state.pending.get(from);
   if (pending?.exchange !== message.exchange) return;
-  // The response must match the request: `taken` acks a push (its mass is already subtracted), and `answer` responds to an offer.
+  // The response must match the request: `taken` acks a push (its mass is already subtracted), and `answer` responds to
+  // an offer.
   if ((message.type === 'taken') !== (pending.moved !== undefined)) return;
   state.pending.delete(from);
   mergeExtremes(state, message);
@@ -346,7 +364,9 @@ function completeExchange(
   }
 }
 
-/** Applies and records a transfer. `factor` is 1 for incoming mass, -1 for outgoing mass. `part` is the counting mass. */
+/**
+ * Applies and records a transfer. `factor` is 1 for incoming mass, -1 for outgoing mass. `part` is the counting mass.
+ */
 function applyTransfer(
   state: AggregationState,
   moved: PackedMass,

@@ -1,20 +1,21 @@
 /**
- * Akka Cluster membership, after Akka 2.6's "Cluster Membership Service" and its classic implementation (akka.cluster: Gossip,
- * MembershipState, Reachability, VectorClock, ClusterDaemon, ClusterHeartbeat, split brain resolver), which derives from Amazon's
- * Dynamo. Failure detection is phi accrual with a normal distribution (Hayashibara et al. 2004).
+ * Akka Cluster membership, after Akka 2.6's "Cluster Membership Service" and its classic implementation (akka.cluster:
+ * Gossip, MembershipState, Reachability, VectorClock, ClusterDaemon, ClusterHeartbeat, split brain resolver), which
+ * derives from Amazon's Dynamo. Failure detection is phi accrual with a normal distribution (Hayashibara et al. 2004).
  *
- * Members gossip one state: each member's lifecycle status, the reachability table and the seen set. A vector clock orders states, and
- * concurrent states are merged. A state has converged when all members have seen it and none is unreachable. Then the leader, which is
- * derived from the state, advances statuses. An unreachable member stays in the cluster until it is downed or becomes reachable again.
+ * Members gossip one state: each member's lifecycle status, the reachability table and the seen set. A vector clock
+ * orders states, and concurrent states are merged. A state has converged when all members have seen it and none is
+ * unreachable. Then the leader, which is derived from the state, advances statuses. An unreachable member stays in the
+ * cluster until it is downed or becomes reachable again.
  *
- * Differences from Akka: a single data centre; a downed member rejoins by itself as the next incarnation; exiting and down members are
- * removed before they are found unreachable; tombstones never expire; a member that only others mark unreachable still gets occasional
- * gossip; a member's changes survive its removal (gossip.ts); a former member sends join requests to all members, not only the seeds;
- * unknown members are not ignored. If the first member restarts and reaches no peer, it forms a second cluster. In Akka the two
- * clusters stay apart; here they merge (cluster-merge.ts).
+ * Differences from Akka: a single data centre; a downed member rejoins by itself as the next incarnation; exiting and
+ * down members are removed before they are found unreachable; tombstones never expire; a member that only others mark
+ * unreachable still gets occasional gossip; a member's changes survive its removal (gossip.ts); a former member sends
+ * join requests to all members, not only the seeds; unknown members are not ignored. If the first member restarts and
+ * reaches no peer, it forms a second cluster. In Akka the two clusters stay apart; here they merge (cluster-merge.ts).
  *
- * Byzantine members: lifecycle order holds even if any number of them withhold messages (always or intermittently), replay or flood.
- * False reports that others are unreachable or down are accepted.
+ * Byzantine members: lifecycle order holds even if any number of them withhold messages (always or intermittently),
+ * replay or flood. False reports that others are unreachable or down are accepted.
  */
 import { handleMembersOperation, knownSeeds, type MembershipView } from '../primitives/membership-protocol.ts';
 import { fieldsOf } from '../primitives/message-shape.ts';
@@ -46,9 +47,10 @@ import { type AkkaSettings, akkaSettings } from './settings.ts';
 import { type AkkaContext, type AkkaState, type AkkaTimer, initAkka } from './state.ts';
 
 /**
- * `alive`: reachable members that are joining, weakly up or up, as sorted `name/life`, including self; only self before joining.
- * `unreachable`: members that some observer marks unreachable; they remain members. Lifecycle statuses appear only in the response to
- * `members`: the leader advances them on convergence, so agreement on them is transient while it has work to do.
+ * `alive`: reachable members that are joining, weakly up or up, as sorted `name/life`, including self; only self before
+ * joining. `unreachable`: members that some observer marks unreachable; they remain members. Lifecycle statuses appear
+ * only in the response to `members`: the leader advances them on convergence, so agreement on them is transient while
+ * it has work to do.
  */
 export type AkkaView = MembershipView & { readonly unreachable: readonly string[] };
 
@@ -81,8 +83,8 @@ function gossipTick(state: AkkaState, ctx: AkkaContext): void {
 }
 
 /**
- * Occasionally gossips to a member that only other observers mark unreachable. Akka never does, so two sides that hold stale reachability
- * rows of each other's observers would never learn that the rows have changed.
+ * Occasionally gossips to a member that only other observers mark unreachable. Akka never does, so two sides that hold
+ * stale reachability rows of each other's observers would never learn that the rows have changed.
  */
 function gossipToUnreachable(state: AkkaState, ctx: AkkaContext): void {
   const gossip = state.gossip;

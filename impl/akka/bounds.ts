@@ -1,6 +1,7 @@
 /**
- * Time bounds for Akka membership, derived from its settings and gossip theory. Each applies once no fault affects the members involved.
- * Correct code exceeds one with probability far below 1e-9 per run. They sum worst cases, so they are several times the typical duration.
+ * Time bounds for Akka membership, derived from its settings and gossip theory. Each applies once no fault affects the
+ * members involved. Correct code exceeds one with probability far below 1e-9 per run. They sum worst cases, so they are
+ * several times the typical duration.
  */
 
 import { endsProcess } from '../primitives/effects.ts';
@@ -25,21 +26,21 @@ export function akkaBounds(settings: AkkaSettings, conditions: Conditions): Boun
   // One hop is link latency plus the receiver's scheduling delay; a stream takes up to three hops.
   const hopMs = conditions.linkLatencyMs + noiseMs;
   const roundMs = settings.gossipIntervalMs + noiseMs + 9 * hopMs;
-  // Per round, a member that has a state picks each member that lacks it with probability at least 1/(n-1), since members outside the seen
-  // set are always candidates. The seen set propagates back in the same way.
+  // Per round, a member that has a state picks each member that lacks it with probability at least 1/(n-1), since
+  // members outside the seen set are always candidates. The seen set propagates back in the same way.
   const disseminationMs = roundsToAll('push', n, 1, MISS_PROBABILITY / n) * roundMs;
   const heartbeatMs = settings.heartbeatIntervalMs + noiseMs + 2 * hopMs;
   // Time to converge after one leader action.
   const leaderActionMs = 2 * disseminationMs + settings.leaderActionsIntervalMs + noiseMs;
 
-  // Monitors get a heartbeat reply and gossip it on their side, then the two sides merge states. Counted three times, because the last
-  // member to become reachable may be the only path to the others.
+  // Monitors get a heartbeat reply and gossip it on their side, then the two sides merge states. Counted three times,
+  // because the last member to become reachable may be the only path to the others.
   const reachableMs = 3 * (2 * heartbeatMs + disseminationMs);
   const unreachableMs = longestSilenceMs(settings) + 2 * heartbeatMs + disseminationMs;
 
-  // A new incarnation requests to join, its predecessor is downed and removed, it retries, is admitted and goes up. It may have joined a
-  // group that the others have lost track of. Then either group's leader finds the other, which takes the same steps: request, removal of
-  // old incarnations, retry, and merge of the two states.
+  // A new incarnation requests to join, its predecessor is downed and removed, it retries, is admitted and goes up. It
+  // may have joined a group that the others have lost track of. Then either group's leader finds the other, which takes
+  // the same steps: request, removal of old incarnations, retry, and merge of the two states.
   const hasNewIncarnations = conditions.effects.some(endsProcess) || settings.downing !== 'off';
   const joinRequestMs = settings.seedTimeoutMs + settings.joinRetryMs + noiseMs + 6 * hopMs;
   const joinMs = (hasNewIncarnations ? 5 : 1) * joinRequestMs + (hasNewIncarnations ? 7 : 1) * leaderActionMs;

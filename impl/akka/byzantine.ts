@@ -29,8 +29,8 @@ const CHANGE_EVERY_MS = 500;
 const VERSION_LEAD = 1000;
 
 /**
- * Tampers with outgoing gossip at most once per CHANGE_EVERY_MS. Each change is a state that no member has seen, so tampering with every
- * reply would keep the cluster busy with nothing else.
+ * Tampers with outgoing gossip at most once per CHANGE_EVERY_MS. Each change is a state that no member has seen, so
+ * tampering with every reply would keep the cluster busy with nothing else.
  */
 function tampering(change: (gossip: Gossip, sender: string) => Gossip): ByzantineBehaviour<AkkaMessage, AkkaSettings> {
   return ({ monotonic }) => {
@@ -52,7 +52,10 @@ export const akkaBehaviours: Behaviours<AkkaMessage, AkkaSettings> = {
   accuse: tampering((gossip, sender) =>
     withChangeBy(withRow(gossip, sender, idsExcept(gossip, sender), VERSION_LEAD), sender),
   ),
-  /** Forges a row in which one member marks another unreachable, and downs the last member in the list as a leader would. */
+  /**
+   * Forges a row in which one member marks another unreachable, and downs the last member in the list as a leader
+   * would.
+   */
   forge: tampering((gossip, sender) => {
     const others = idsExcept(gossip, sender);
     const [observer, subject] = others;

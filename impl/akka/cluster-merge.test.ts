@@ -44,7 +44,10 @@ const welcome: Gossip = {
   t: [],
 };
 
-/** Builds a split cluster: n4 was admitted only by n3, which no longer knows it. `life` is n3's life as the others see it. */
+/**
+ * Builds a split cluster: n4 was admitted only by n3, which no longer knows it. `life` is n3's life as the others see
+ * it.
+ */
 function splitCluster(seed: string, protocol: AkkaProtocol, life: number): ProtocolCluster {
   const cluster = createCluster(seed, protocol);
   cluster.latency = ({ from, to }) => (from === 'n4' || to === 'n4' ? undefined : 1);

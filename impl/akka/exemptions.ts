@@ -5,8 +5,8 @@ import { formationMs } from './bounds.ts';
 import type { AkkaSettings } from './settings.ts';
 
 /**
- * Exempts the members that are held up by one that stayed unreachable. The leader then removes nobody, so no new incarnation can join.
- * Only an observer retracts its own records, so those that it had marked unreachable stay so.
+ * Exempts the members that are held up by one that stayed unreachable. The leader then removes nobody, so no new
+ * incarnation can join. Only an observer retracts its own records, so those that it had marked unreachable stay so.
  */
 function blockedMembers(run: RunEvidence): Exemption[] {
   const processes = run.processes();
@@ -38,7 +38,10 @@ export const maySeparate = (settings: AkkaSettings, effects: Conditions['effects
   effects.some(({ disturbsSeeds }) => disturbsSeeds) ||
   maySilenceFor({ effects }, settings.acceptablePauseMs, settings.heartbeatIntervalMs);
 
-/** Whether a member is lost permanently before bootstrap is sure to be complete. Each temporary outage extends the bootstrap. */
+/**
+ * Whether a member is lost permanently before bootstrap is sure to be complete. Each temporary outage extends the
+ * bootstrap.
+ */
 function losesMemberInBootstrap(settings: AkkaSettings, conditions: Conditions): boolean {
   const { absences = [], stayDown = [], longestLinkFaultMs = 0 } = conditions;
   if (stayDown.length === 0) return false;

@@ -1,6 +1,6 @@
 /**
- * Akka's gossip state (Gossip.scala, Reachability.scala, MembershipState.scala) as immutable data, and pure functions that derive
- * convergence, the leader and the unreachable members from it.
+ * Akka's gossip state (Gossip.scala, Reachability.scala, MembershipState.scala) as immutable data, and pure functions
+ * that derive convergence, the leader and the unreachable members from it.
  */
 import {
   compareClocks,
@@ -49,7 +49,10 @@ export type MemberEntry = readonly [id: string, status: LifecycleCode];
 /** The members that `observer` marks unreachable. The row with the highest version wins. */
 export type ReachabilityRow = readonly [observer: string, version: number, subjects: readonly string[]];
 
-/** Field indexes of a `MemberEntry` (`ID`, `STATUS`) and of a `ReachabilityRow` (`ID` of the observer, `VERSION`, `SUBJECTS`). */
+/**
+ * Field indexes of a `MemberEntry` (`ID`, `STATUS`) and of a `ReachabilityRow` (`ID` of the observer, `VERSION`,
+ * `SUBJECTS`).
+ */
 const ID = 0;
 const STATUS = 1;
 const VERSION = 1;
@@ -162,7 +165,10 @@ export function hasLaterIncarnation(ids: Iterable<string>, id: string): boolean 
   return false;
 }
 
-/** Marks superseded incarnations as down (not in Akka). Two merged states may each contain a different incarnation of a member. */
+/**
+ * Marks superseded incarnations as down (not in Akka). Two merged states may each contain a different incarnation of a
+ * member.
+ */
 function downSuperseded(members: readonly MemberEntry[], removed: readonly string[]): readonly MemberEntry[] {
   const names = new Set(members.map(([id]) => nameOf(id)));
   const hasDuplicateName = names.size < members.length;
@@ -172,8 +178,8 @@ function downSuperseded(members: readonly MemberEntry[], removed: readonly strin
 }
 
 /**
- * Merges two concurrent states: the higher status of each member, the newer reachability row of each observer, and the tombstones of both.
- * The seen set starts empty.
+ * Merges two concurrent states: the higher status of each member, the newer reachability row of each observer, and the
+ * tombstones of both. The seen set starts empty.
  */
 export function mergeGossip(a: Gossip, b: Gossip): Gossip {
   const removed = [...new Set([...a.t, ...b.t])].sort();
@@ -192,7 +198,10 @@ export function mergeGossip(a: Gossip, b: Gossip): Gossip {
   };
 }
 
-/** Compares the vector clocks (`c`) of two states, ignoring the entries of members that either state has tombstoned (`t`). */
+/**
+ * Compares the vector clocks (`c`) of two states, ignoring the entries of members that either state has tombstoned
+ * (`t`).
+ */
 export function compareGossip(a: Gossip, b: Gossip): ReturnType<typeof compareClocks> {
   const removed = new Set([...a.t, ...b.t]);
   const pruned = (clock: VectorClock): VectorClock =>
@@ -204,9 +213,9 @@ export function compareGossip(a: Gossip, b: Gossip): ReturnType<typeof compareCl
 }
 
 /**
- * Whether one state has pruned a clock entry that the other still has. The clocks then cannot show whether the removed member's changes
- * have arrived. Akka (Gossip.merge, Gossip.remove) loses such changes, downings and joins alike: the merged state has the same clock as the
- * state that lacks them, and the next gossip with that clock replaces it.
+ * Whether one state has pruned a clock entry that the other still has. The clocks then cannot show whether the removed
+ * member's changes have arrived. Akka (Gossip.merge, Gossip.remove) loses such changes, downings and joins alike: the
+ * merged state has the same clock as the state that lacks them, and the next gossip with that clock replaces it.
  */
 export function hasPrunedClockEntry(a: Gossip, b: Gossip): boolean {
   const prunes = (removed: readonly string[], clock: VectorClock) => clock.some(([node]) => removed.includes(node));
@@ -236,7 +245,9 @@ export function isConverged(gossip: Gossip, self: string, unreachable: ReadonlyS
   });
 }
 
-/** Returns the leader: the lowest address among reachable members that are up or leaving, else weakly up, else joining. */
+/**
+ * Returns the leader: the lowest address among reachable members that are up or leaving, else weakly up, else joining.
+ */
 export function leaderOf(gossip: Gossip, self: string, unreachable: ReadonlySet<string>): string | undefined {
   const eligible = gossip.m.filter(([id]) => id === self || !unreachable.has(id));
   for (const statuses of [[UP, LEAVING], [WEAKLY_UP], [JOINING]]) {

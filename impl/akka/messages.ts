@@ -1,6 +1,6 @@
 /**
- * Akka's messages, their validation and their sizes. `k` is the kind, `f` the sender's unique address and `o` the receiver's. `beat` is a
- * heartbeat and `pulse` its reply.
+ * Akka's messages, their validation and their sizes. `k` is the kind, `f` the sender's unique address and `o` the
+ * receiver's. `beat` is a heartbeat and `pulse` its reply.
  */
 import { exactMessage, isIntegerIn, isRecord } from '../primitives/message-shape.ts';
 import { packedTextBytes } from '../primitives/text-size.ts';

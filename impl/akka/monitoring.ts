@@ -1,4 +1,7 @@
-/** Akka's failure detection: the heartbeat ring and phi accrual reachability (ClusterHeartbeat.scala, HeartbeatNodeRing). */
+/**
+ * Akka's failure detection: the heartbeat ring and phi accrual reachability (ClusterHeartbeat.scala,
+ * HeartbeatNodeRing).
+ */
 
 import { entryOf } from '../primitives/entries.ts';
 import { NormalPhi } from '../primitives/phi-accrual.ts';
@@ -25,7 +28,10 @@ function ringOf(gossip: Gossip): readonly string[] {
   });
 }
 
-/** Returns the members that `id` monitors: its next `count` reachable successors on the ring, plus any unreachable ones between. */
+/**
+ * Returns the members that `id` monitors: its next `count` reachable successors on the ring, plus any unreachable ones
+ * between.
+ */
 export function monitoredBy(gossip: Gossip, id: string, count: number): string[] {
   const ring = ringOf(gossip);
   const at = ring.indexOf(id);

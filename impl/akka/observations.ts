@@ -1,7 +1,9 @@
 import type { Observation } from '../protocol.ts';
 import { type LifecycleCode, parseId, STATUS_NAMES } from './gossip.ts';
 
-/** Source of a change. `remote`: gossip; `local`: this member; `converged`: this member as the leader, on convergence. */
+/**
+ * Source of a change. `remote`: gossip; `local`: this member; `converged`: this member as the leader, on convergence.
+ */
 export type ChangeOrigin = 'remote' | 'local' | 'converged';
 
 export function lifecycleOf(id: string, status: LifecycleCode, origin: ChangeOrigin): Observation {

@@ -7,8 +7,8 @@ import type { AkkaSettings } from './settings.ts';
 export type AkkaContext = Context<AkkaMessage, AkkaSettings>;
 
 /**
- * `t` is the timer's kind (`extra`: an additional gossip; `beat`: a heartbeat). `n` is the uid of the incarnation that set it; timers of
- * earlier incarnations are ignored.
+ * `t` is the timer's kind (`extra`: an additional gossip; `beat`: a heartbeat). `n` is the uid of the incarnation that
+ * set it; timers of earlier incarnations are ignored.
  */
 export type AkkaTimer = { readonly t: 'join' | 'gossip' | 'extra' | 'leader' | 'beat'; readonly n: number };
 

@@ -1,12 +1,13 @@
 /**
- * Anti-entropy, after Demers, Greene, Hauser, Irish, Larson, Shenker, Sturgis, Swinehart, Terry: "Epidemic Algorithms for
- * Replicated Database Maintenance", 1987, sections 1.3 (push, pull, push-pull) and 2 (death certificates).
+ * Anti-entropy, after Demers, Greene, Hauser, Irish, Larson, Shenker, Sturgis, Swinehart, Terry: "Epidemic Algorithms
+ * for Replicated Database Maintenance", 1987, sections 1.3 (push, pull, push-pull) and 2 (death certificates).
  *
- * Every interval a member reconciles its versioned map with a few random peers, until both have the newer version of each key.
- * Writes, deletes and reads are served immediately from the local map.
+ * Every interval a member reconciles its versioned map with a few random peers, until both have the newer version of
+ * each key. Writes, deletes and reads are served immediately from the local map.
  *
- * Any number of Byzantine members may withhold entries, replay messages or advertise versions they do not have, without causing
- * phantom values or version regressions. With `signed`, tampered and forged entries are rejected, and the correct members converge.
+ * Any number of Byzantine members may withhold entries, replay messages or advertise versions they do not have, without
+ * causing phantom values or version regressions. With `signed`, tampered and forged entries are rejected, and the
+ * correct members converge.
  */
 import { parseVersion } from '../primitives/hybrid-clock.ts';
 import { entriesOf } from '../primitives/map-entry.ts';

@@ -9,10 +9,16 @@ const DEMERS = 'Demers et al. 1987, section 1.3';
 
 /** Probability that a run exceeds a bound. */
 const FAILURE_PROBABILITY = 1e-9;
-/** Sequential messages in the longest exchange: four hash tree probes, a digest, a key request, the entries, and two to open streams. */
+/**
+ * Sequential messages in the longest exchange: four hash tree probes, a digest, a key request, the entries, and two to
+ * open streams.
+ */
 const EXCHANGE_HOPS = 9;
 
-/** Exempts the time from which a tombstone could have expired: by its age, or by the errors of its writer's and its holder's clocks. */
+/**
+ * Exempts the time from which a tombstone could have expired: by its age, or by the errors of its writer's and its
+ * holder's clocks.
+ */
 function expiredTombstones({ tombstoneTtlMs }: AntiEntropySettings, _: Conditions, run: RunEvidence): Exemption[] {
   const first =
     tombstoneTtlMs === 0 ? undefined : run.writes().find(({ isDelete, outcome }) => isDelete && outcome !== 'fail');
@@ -62,9 +68,10 @@ export const antiEntropyClaims: readonly Claim<AntiEntropySettings>[] = [
 ];
 
 /**
- * Time until every member has everything that any member had at the heal. One member's entries disseminate like one rumor, so the failure
- * probability is split over n rumors, not over the writes. A round is long enough for every member to complete an exchange. Peer lists must
- * be complete from the heal on (in a suite, once membership has merged).
+ * Time until every member has everything that any member had at the heal. One member's entries disseminate like one
+ * rumor, so the failure probability is split over n rumors, not over the writes. A round is long enough for every
+ * member to complete an exchange. Peer lists must be complete from the heal on (in a suite, once membership has
+ * merged).
  */
 export function antiEntropyBounds(settings: AntiEntropySettings, conditions: Conditions): Bounds {
   const { n, linkLatencyMs, schedulingMs } = conditions;

@@ -1,25 +1,30 @@
 /**
- * Byzantine reliable broadcast among n > 3f members. G. Bracha, "Asynchronous Byzantine agreement protocols", Information and Computation
- * 75 (1987), in the form of Cachin, Guerraoui and Rodrigues, "Introduction to Reliable and Secure Distributed Programming" (2011),
- * algorithm 3.18 (authenticated double-echo broadcast). Each broadcast is one instance:
+ * Byzantine reliable broadcast among n > 3f members. G. Bracha, "Asynchronous Byzantine agreement protocols",
+ * Information and Computation 75 (1987), in the form of Cachin, Guerraoui and Rodrigues, "Introduction to Reliable and
+ * Secure Distributed Programming" (2011), algorithm 3.18 (authenticated double-echo broadcast). Each broadcast is one
+ * instance:
  *
  *     SEND   the origin proposes a value to all
  *     ECHO   once, for the first value received from the origin
  *     READY  once, for a value with more than (n + f) / 2 ECHOs, or with f + 1 READYs
  *     deliver a value with 2f + 1 READYs
  *
- * n and f come from the plan's roster. Membership is ignored, because quorums over a failure detector's view need not intersect.
+ * n and f come from the plan's roster. Membership is ignored, because quorums over a failure detector's view need not
+ * intersect.
  *
- * The proof assumes reliable links, so votes are retransmitted until acknowledged (outbox.ts). An ack implies durability: each vote is
- * persisted in the step that receives or casts it. A member that restarts with state is therefore merely slow: it keeps its votes, delivers
- * nothing twice and resumes retransmitting. Once a member delivers, f + 1 correct members have cast READYs that will reach everyone, so it
- * stops retransmitting its SEND and ECHO, but not its READY.
+ * The proof assumes reliable links, so votes are retransmitted until acknowledged (outbox.ts). An ack implies
+ * durability: each vote is persisted in the step that receives or casts it. A member that restarts with state is
+ * therefore merely slow: it keeps its votes, delivers nothing twice and resumes retransmitting. Once a member delivers,
+ * f + 1 correct members have cast READYs that will reach everyone, so it stops retransmitting its SEND and ECHO, but
+ * not its READY.
  *
- * A member that restarts without state may contradict its previous life, so it counts as one of the f. It still votes, which is safe
- * because votes are counted by name: its lives are one voter that may equivocate. If it abstained, f + 1 individually harmless restarts
- * over a long run would block all delivery. Its own broadcasts are instances of its new life.
+ * A member that restarts without state may contradict its previous life, so it counts as one of the f. It still votes,
+ * which is safe because votes are counted by name: its lives are one voter that may equivocate. If it abstained, f + 1
+ * individually harmless restarts over a long run would block all delivery. Its own broadcasts are instances of its new
+ * life.
  *
- * Tolerates f Byzantine members with arbitrary behaviour. Links must be authenticated, so that no member can vote as another.
+ * Tolerates f Byzantine members with arbitrary behaviour. Links must be authenticated, so that no member can vote as
+ * another.
  */
 import { addTo, entryOf } from '../primitives/entries.ts';
 import type { Context, Data, Protocol, ProtocolEvent } from '../protocol.ts';
@@ -198,7 +203,10 @@ function enqueueVote(state: BrachaState, instance: BrachaInstance, vote: Vote): 
   instance.unacknowledged += state.outbox.peerCount;
 }
 
-/** Performs each of ECHO, READY and deliver that the votes so far enable. One pass suffices: a step only enables the next. */
+/**
+ * Performs each of ECHO, READY and deliver that the votes so far enable. One pass suffices: a step only enables the
+ * next.
+ */
 function advance(state: BrachaState, instance: BrachaInstance, ctx: BrachaContext): void {
   const { origin, life, sequence } = instance;
   if (instance.delivered !== undefined) return;
@@ -232,7 +240,10 @@ function deliver(state: BrachaState, instance: BrachaInstance, value: string, ct
   ctx.reply(operation, { type: 'ok', value: { origin: name, life, sequence } });
 }
 
-/** Marks `pairs` (vote, peer) pairs as needing no retransmission, and persists a `done` record once a delivered instance has none left. */
+/**
+ * Marks `pairs` (vote, peer) pairs as needing no retransmission, and persists a `done` record once a delivered instance
+ * has none left.
+ */
 function releasePending(instance: BrachaInstance, pairs: number, ctx: BrachaContext): void {
   instance.unacknowledged -= pairs;
   if (instance.unacknowledged > 0 || instance.delivered === undefined) return;

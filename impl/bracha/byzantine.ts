@@ -1,7 +1,7 @@
 /**
- * Byzantine behaviours for reliable broadcast. Their votes depend only on the instance and the recipient, so retransmissions are consistent
- * and Byzantine members collude without communicating. This is the strongest attack: f of them have no effect, and f + 1 can violate the
- * protocol's guarantees.
+ * Byzantine behaviours for reliable broadcast. Their votes depend only on the instance and the recipient, so
+ * retransmissions are consistent and Byzantine members collude without communicating. This is the strongest attack: f
+ * of them have no effect, and f + 1 can violate the protocol's guarantees.
  */
 import {
   type Behaviours,
@@ -24,8 +24,8 @@ function genuine(value: string): string {
 }
 
 /**
- * Sends the value to half of the members and a forgery to the other half, in all three phases. The halves rotate with the instance, so a
- * long run splits the correct members no matter which members are Byzantine.
+ * Sends the value to half of the members and a forgery to the other half, in all three phases. The halves rotate with
+ * the instance, so a long run splits the correct members no matter which members are Byzantine.
  */
 const equivocate: ByzantineBehaviour<BrachaMessage, BrachaSettings> = ({ roster }) => {
   const n = roster.length;
@@ -39,7 +39,10 @@ const equivocate: ByzantineBehaviour<BrachaMessage, BrachaSettings> = ({ roster 
   });
 };
 
-/** Withholds votes from f = floor((n - 1) / 3) members, rotating by instance. Still acks their votes, so they do not retransmit. */
+/**
+ * Withholds votes from f = floor((n - 1) / 3) members, rotating by instance. Still acks their votes, so they do not
+ * retransmit.
+ */
 const withhold: ByzantineBehaviour<BrachaMessage, BrachaSettings> = ({ roster }) => {
   const n = roster.length;
   const victimCount = Math.floor((n - 1) / 3);
@@ -60,8 +63,8 @@ const REPEATED_VOTES = 18;
 const FORGED_SEQUENCE = 1_000_000;
 
 /**
- * Votes in every phase for broadcasts that were never made, and resends its last few votes. All Byzantine members forge the same
- * broadcasts, so f + 1 of them can get one delivered.
+ * Votes in every phase for broadcasts that were never made, and resends its last few votes. All Byzantine members forge
+ * the same broadcasts, so f + 1 of them can get one delivered.
  */
 const forge: ByzantineBehaviour<BrachaMessage, BrachaSettings> = (context) => {
   const { self, roster } = context;

@@ -1,4 +1,7 @@
-/** Interns (origin, life, sequence) as an integer. Every incoming vote and ack needs a lookup, and string keys are slower. */
+/**
+ * Interns (origin, life, sequence) as an integer. Every incoming vote and ack needs a lookup, and string keys are
+ * slower.
+ */
 import { entryOf } from '../primitives/entries.ts';
 
 export class InstanceNumbers {

@@ -1,6 +1,7 @@
 /**
- * One member's vote counts for one instance of Bracha's broadcast, by phase and value. Only a voter's first vote in each phase counts,
- * across all its lives. Correct members vote only once, and an equivocating member cannot support two values in one tally.
+ * One member's vote counts for one instance of Bracha's broadcast, by phase and value. Only a voter's first vote in
+ * each phase counts, across all its lives. Correct members vote only once, and an equivocating member cannot support
+ * two values in one tally.
  */
 import { type BrachaPhase, ECHO, READY, SEND } from './messages.ts';
 

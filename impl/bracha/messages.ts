@@ -9,8 +9,8 @@ export const READY = 2;
 export type BrachaPhase = typeof SEND | typeof ECHO | typeof READY;
 
 /**
- * The sender's vote for `value` in the instance (origin, life, sequence); `origin` is a roster index. Votes carry the value rather than a
- * digest, so there are no collisions and a member that saw only READYs can deliver.
+ * The sender's vote for `value` in the instance (origin, life, sequence); `origin` is a roster index. Votes carry the
+ * value rather than a digest, so there are no collisions and a member that saw only READYs can deliver.
  */
 export type Vote = readonly [phase: BrachaPhase, origin: number, life: number, sequence: number, value: string];
 export const PHASE = 0;

@@ -1,9 +1,9 @@
 /**
- * Implements the reliable links that Bracha's proof assumes over lossy datagrams. A vote is sent immediately, then retransmitted with
- * capped exponential backoff until the peer acknowledges it or it is withdrawn.
+ * Implements the reliable links that Bracha's proof assumes over lossy datagrams. A vote is sent immediately, then
+ * retransmitted with capped exponential backoff until the peer acknowledges it or it is withdrawn.
  *
- * Everything that one step sends to a peer is batched, and acks are delayed briefly to piggyback on votes. At most WINDOW_VOTES votes are
- * in flight per peer, so that healing a long partition does not cause a flood.
+ * Everything that one step sends to a peer is batched, and acks are delayed briefly to piggyback on votes. At most
+ * WINDOW_VOTES votes are in flight per peer, so that healing a long partition does not cause a flood.
  */
 import { messageBytes } from '../wire/data.ts';
 import { type Ack, type BrachaMessage, type BrachaPhase, MAX_BATCH_BYTES, type Vote } from './messages.ts';
@@ -47,7 +47,10 @@ export interface OutboxPorts {
   setTimer(delayMs: number, timer: number): void;
 }
 
-/** Returns a key that is unique among one member's votes: a correct member votes once in each of an instance's three phases. */
+/**
+ * Returns a key that is unique among one member's votes: a correct member votes once in each of an instance's three
+ * phases.
+ */
 export function voteKey(phase: BrachaPhase, instance: number): number {
   return 3 * instance + phase;
 }
@@ -100,14 +103,17 @@ export class Outbox {
     return withdrawn;
   }
 
-  /** Handles a peer's ack of a vote. Returns false if the vote was not pending, or if the ack is from a superseded life of the peer. */
+  /**
+   * Handles a peer's ack of a vote. Returns false if the vote was not pending, or if the ack is from a superseded life
+   * of the peer.
+   */
   onAck(from: string, life: number, key: number, ports: OutboxPorts): boolean {
     const peer = this.#peers.get(from);
     if (peer === undefined || life < peer.ackedLife) return false;
     const [oldest] = peer.inFlight.keys();
     if (!(peer.inFlight.delete(key) || peer.unsent.delete(key))) return false;
-    // Peers ack in order, so an ack of the oldest vote restarts the retransmission timer. An ack of a later vote suggests that the oldest
-    // was lost, and must not keep postponing its retransmission.
+    // Peers ack in order, so an ack of the oldest vote restarts the retransmission timer. An ack of a later vote
+    // suggests that the oldest was lost, and must not keep postponing its retransmission.
     this.#resetBackoff(peer);
     if (key === oldest && peer.inFlight.size > 0) this.#postponeResend(peer, ports.monotonic() + peer.intervalMs);
     if (peer.unsent.size > 0) this.#dirty = true;

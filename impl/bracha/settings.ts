@@ -92,8 +92,8 @@ export const brachaTolerates: readonly Tolerance<BrachaSettings>[] = [
 ];
 
 /**
- * Delivery takes three steps from SEND, and a vote waits at most resendMaxMs for its next transmission. Each step is allowed two such
- * waits, so the bound still holds if a full socket buffer drops a datagram.
+ * Delivery takes three steps from SEND, and a vote waits at most resendMaxMs for its next transmission. Each step is
+ * allowed two such waits, so the bound still holds if a full socket buffer drops a datagram.
  */
 export function brachaBounds(settings: BrachaSettings, conditions: Conditions): Bounds {
   const stepMs = 2 * settings.resendMaxMs + conditions.linkLatencyMs + conditions.schedulingMs;

@@ -1,6 +1,6 @@
 /**
- * Byzantine behaviours for Cassandra's gossip. It has no suspicion messages to forge: each member convicts based on the heartbeats that it
- * sees.
+ * Byzantine behaviours for Cassandra's gossip. It has no suspicion messages to forge: each member convicts based on the
+ * heartbeats that it sees.
  */
 import {
   type Behaviours,
@@ -21,7 +21,10 @@ const SEND_INTERVAL_MS = 500;
 /** How far a forged version exceeds the real one. */
 const VERSION_LEAD = 100_000;
 
-/** Periodically sends forged deltas about each other member in turn, derived from the newest state received for that member. */
+/**
+ * Periodically sends forged deltas about each other member in turn, derived from the newest state received for that
+ * member.
+ */
 function forgeDeltas(
   context: BehaviourContext,
   deltaAbout: (newest: EndpointDelta, turn: number) => EndpointDelta,

@@ -1,18 +1,19 @@
 /**
- * Cassandra's gossip: A. Lakshman, P. Malik, "Cassandra: a decentralized structured storage system", 2010, section 5.2, as in
- * Apache Cassandra 4.1 (org.apache.cassandra.gms: Gossiper, EndpointState, FailureDetector), with the exponential form of the phi
- * accrual failure detector (Hayashibara et al. 2004).
+ * Cassandra's gossip: A. Lakshman, P. Malik, "Cassandra: a decentralized structured storage system", 2010, section 5.2,
+ * as in Apache Cassandra 4.1 (org.apache.cassandra.gms: Gossiper, EndpointState, FailureDetector), with the exponential
+ * form of the phi accrual failure detector (Hayashibara et al. 2004).
  *
- * Each round, a member increments its heartbeat and exchanges digests (SYN, ACK, ACK2) with a live member, and sometimes with an
- * unreachable one or a seed. A newer heartbeat, from any source, feeds that endpoint's failure detector, which convicts it after
- * enough silence. A conviction is local: it is not gossiped and needs no refutation. A newer heartbeat and an echo reply end it.
+ * Each round, a member increments its heartbeat and exchanges digests (SYN, ACK, ACK2) with a live member, and
+ * sometimes with an unreachable one or a seed. A newer heartbeat, from any source, feeds that endpoint's failure
+ * detector, which convicts it after enough silence. A conviction is local: it is not gossiped and needs no refutation.
+ * A newer heartbeat and an echo reply end it.
  *
- * Differences from Cassandra: generations are ordered by the member's life first (endpoint.ts); the mean interval is never below the
- * gossip interval, and the burst of messages after a local pause is not sampled; an endpoint that was never alive is unreachable
- * immediately; evicted lives are remembered; messages are datagrams, split if necessary.
+ * Differences from Cassandra: generations are ordered by the member's life first (endpoint.ts); the mean interval is
+ * never below the gossip interval, and the burst of messages after a local pause is not sampled; an endpoint that was
+ * never alive is unreachable immediately; evicted lives are remembered; messages are datagrams, split if necessary.
  *
- * Byzantine members: all but two may corrupt relayed application states or flood, and detection and reinstatement still hold for
- * the others. Forged heartbeats and false reports that a member has left are accepted.
+ * Byzantine members: all but two may corrupt relayed application states or flood, and detection and reinstatement still
+ * hold for the others. Forged heartbeats and false reports that a member has left are accepted.
  */
 import { handleMembersOperation, knownSeeds, type MembershipView } from '../primitives/membership-protocol.ts';
 import { fieldsOf, isRecord } from '../primitives/message-shape.ts';
@@ -35,8 +36,9 @@ import {
 } from './state.ts';
 
 /**
- * `alive`: the members marked alive, as sorted `name/life`, including self. Convicted and departed members are omitted, and `suspect` is
- * always empty. `states`: the application states that clients set on those members, as `name/life key=value`.
+ * `alive`: the members marked alive, as sorted `name/life`, including self. Convicted and departed members are omitted,
+ * and `suspect` is always empty. `states`: the application states that clients set on those members, as
+ * `name/life key=value`.
  */
 export type CassandraView = MembershipView & { readonly states: readonly string[] };
 
@@ -45,7 +47,8 @@ export type CassandraProtocol = Protocol<CassandraState, CassandraMessage, Cassa
 function start(state: CassandraState, restored: Restored, seeds: readonly string[], ctx: CassandraContext): void {
   const { settings, random } = ctx;
   const records = readRecords(restored ?? []);
-  // Wall-clock seconds, but above the last boot's even if the clock was set back (SystemKeyspace.incrementAndGetGeneration).
+  // Wall-clock seconds, but above the last boot's even if the clock was set back
+  // (SystemKeyspace.incrementAndGetGeneration).
   const seconds = Math.min(Math.max(1, Math.floor(ctx.now() / 1000)), MAX_GENERATION);
   const generation = Math.max(records.generation + 1, seconds);
   ctx.persist({ g: generation });
@@ -65,7 +68,10 @@ function start(state: CassandraState, restored: Restored, seeds: readonly string
   ctx.setTimer(random.next() * settings.gossipIntervalMs, { t: 'shadow' } satisfies CassandraTimer);
 }
 
-/** Reads what earlier boots of this life persisted: the generation (`g`), endpoint names (`n`), and application states set by clients (`a`). */
+/**
+ * Reads what earlier boots of this life persisted: the generation (`g`), endpoint names (`n`), and application states
+ * set by clients (`a`).
+ */
 function readRecords(records: readonly Data[]) {
   let generation = 0;
   const names = new Set<string>();

@@ -11,7 +11,8 @@ function outOfModelReason(settings: CassandraGossipSettings, conditions: Conditi
 }
 
 function whyGossipFails(settings: CassandraGossipSettings, conditions: Conditions): string | undefined {
-  // SYN, ACK, ACK2 (three hops each) and an echo (two) must take less than a quarter of the shortest silence that convicts.
+  // SYN, ACK, ACK2 (three hops each) and an echo (two) must take less than a quarter of the shortest silence that
+  // convicts.
   const exchangeMs = 11 * (conditions.linkLatencyMs + conditions.schedulingMs);
   const minSilenceMs = convictionRangeMs(settings).min;
   if (exchangeMs * 4 >= minSilenceMs) {

@@ -48,7 +48,10 @@ export function createEndpoint(
   };
 }
 
-/** Returns the STATUS value of a member that has left. `expiryMs` is the wall-clock time after which its state may be evicted. */
+/**
+ * Returns the STATUS value of a member that has left. `expiryMs` is the wall-clock time after which its state may be
+ * evicted.
+ */
 export function leftStatus(expiryMs: number): string {
   return `${LEFT_PREFIX}${expiryMs}`;
 }
@@ -62,8 +65,8 @@ export function leftExpiry(endpoint: EndpointState): number | undefined {
 }
 
 /**
- * Compares by life, then by generation; positive if the given pair is newer than `other`. Cassandra has only clock-based generations, so it
- * ignores a member that lost its disk while its clock was set back.
+ * Compares by life, then by generation; positive if the given pair is newer than `other`. Cassandra has only
+ * clock-based generations, so it ignores a member that lost its disk while its clock was set back.
  */
 export function compareGenerations(life: number, generation: number, other: EndpointState): number {
   return life !== other.life ? life - other.life : generation - other.generation;

@@ -14,7 +14,10 @@ import {
 } from './messages.ts';
 import type { CassandraContext, CassandraState, CassandraTimer } from './state.ts';
 
-/** Sends a message as datagrams, split if necessary, and streams any part that is still too large. Cassandra always uses TCP. */
+/**
+ * Sends a message as datagrams, split if necessary, and streams any part that is still too large. Cassandra always uses
+ * TCP.
+ */
 function transmit(to: readonly string[], message: CassandraMessage, ctx: CassandraContext): void {
   for (const part of splitMessage(message)) {
     const fits = messageBytes(part) <= MAX_MESSAGE_BYTES;
@@ -54,7 +57,10 @@ export function gossipRound(state: CassandraState, ctx: CassandraContext): void 
   checkStatus(state, ctx);
 }
 
-/** Picks this round's gossip targets: a live member, sometimes an unreachable one, and sometimes a seed to prevent partitions. */
+/**
+ * Picks this round's gossip targets: a live member, sometimes an unreachable one, and sometimes a seed to prevent
+ * partitions.
+ */
 function chooseTargets(state: CassandraState, ctx: CassandraContext): string[] {
   const { live, unreachable, seeds } = state;
   const targets = live.sample(1);
@@ -96,8 +102,8 @@ function endShadowRound(state: CassandraState, ctx: CassandraContext): void {
 }
 
 /**
- * Determines for each digest which side has the newer state (Gossiper.examineGossiper). A member always sends its full local state, because
- * the peer may have restarted, and lost what it had, since it sent the digest.
+ * Determines for each digest which side has the newer state (Gossiper.examineGossiper). A member always sends its full
+ * local state, because the peer may have restarted, and lost what it had, since it sent the digest.
  */
 function examineDigests(
   state: CassandraState,
@@ -150,7 +156,8 @@ function onAck(state: CassandraState, from: string, message: GossipAck, ctx: Cas
   for (const delta of message.s) applyDelta(state, delta, ctx);
   if (shadow !== undefined) {
     if (message.b) shadow.booting.add(from);
-    // `b` means that the sender is booting. If all seeds are, waiting longer is pointless (Gossiper.maybeFinishShadowRound).
+    // `b` means that the sender is booting. If all seeds are, waiting longer is pointless
+    // (Gossiper.maybeFinishShadowRound).
     if (!message.b || state.seeds.every((seed) => shadow.booting.has(seed))) endShadowRound(state, ctx);
     return;
   }
@@ -196,7 +203,9 @@ export function onMessage(
   }
 }
 
-/** Notifies every live member immediately that this one is leaving, since the process exits before more rounds can run. */
+/**
+ * Notifies every live member immediately that this one is leaving, since the process exits before more rounds can run.
+ */
 export function announceLeave(state: CassandraState, ctx: CassandraContext): void {
   const peers = state.live.sample(state.live.count);
   transmit(peers, { k: 'bye', s: [deltaAbove(state.local, 0)] }, ctx);

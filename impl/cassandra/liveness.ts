@@ -1,10 +1,16 @@
-/** A member's liveness view: applies endpoint states, convicts silent endpoints, reinstates them, and removes those that left. */
+/**
+ * A member's liveness view: applies endpoint states, convicts silent endpoints, reinstates them, and removes those that
+ * left.
+ */
 import type { MemberStatus } from '../protocol.ts';
 import { compareGenerations, createEndpoint, deltaVersion, leftExpiry, updateEndpoint } from './endpoint.ts';
 import { type EndpointDelta, HEARTBEAT, STATES } from './messages.ts';
 import type { CassandraContext, CassandraState, EndpointState } from './state.ts';
 
-/** A generation more than this many seconds ahead of the local wall clock is rejected (Gossiper.MAX_GENERATION_DIFFERENCE). */
+/**
+ * A generation more than this many seconds ahead of the local wall clock is rejected
+ * (Gossiper.MAX_GENERATION_DIFFERENCE).
+ */
 export const MAX_GENERATION_AHEAD = 365 * 86_400;
 
 function emitStatus(endpoint: EndpointState, status: MemberStatus, ctx: CassandraContext, by?: string): void {
@@ -12,7 +18,10 @@ function emitStatus(endpoint: EndpointState, status: MemberStatus, ctx: Cassandr
   ctx.emit({ kind: 'status', subject, subjectLife, status, incarnation, ...(by === undefined ? {} : { by }) });
 }
 
-/** Whether this member was paused within the last `localPauseMs`. If so, gaps and bursts of heartbeats have a local cause. */
+/**
+ * Whether this member was paused within the last `localPauseMs`. If so, gaps and bursts of heartbeats have a local
+ * cause.
+ */
 function wasRecentlyPaused(state: CassandraState, ctx: CassandraContext): boolean {
   return ctx.monotonic() - state.lastPause < ctx.settings.localPauseMs;
 }
@@ -48,7 +57,10 @@ export function applyDelta(state: CassandraState, delta: EndpointDelta, ctx: Cas
   }
 }
 
-/** Stores a new endpoint, or a later generation that replaces the old state completely (Gossiper.handleMajorStateChange). */
+/**
+ * Stores a new endpoint, or a later generation that replaces the old state completely
+ * (Gossiper.handleMajorStateChange).
+ */
 function replaceEndpoint(
   state: CassandraState,
   before: EndpointState | undefined,
@@ -117,7 +129,10 @@ function markNotAlive(
   ctx.announce(endpoint.name, endpoint.life, false);
 }
 
-/** Handles an endpoint that has left: it is neither live nor unreachable, and its state is kept until it expires (Gossiper.removeEndpoint). */
+/**
+ * Handles an endpoint that has left: it is neither live nor unreachable, and its state is kept until it expires
+ * (Gossiper.removeEndpoint).
+ */
 function removeEndpoint(state: CassandraState, endpoint: EndpointState, ctx: CassandraContext): void {
   if (endpoint.alive) markNotAlive(state, endpoint, undefined, ctx);
   emitStatus(endpoint, 'left', ctx);
@@ -125,7 +140,10 @@ function removeEndpoint(state: CassandraState, endpoint: EndpointState, ctx: Cas
   state.quarantine.set(endpoint.name, ctx.monotonic() + ctx.settings.quarantineMs);
 }
 
-/** Convicts silent endpoints, and evicts those that left and have expired (Gossiper.doStatusCheck, FailureDetector.interpret). */
+/**
+ * Convicts silent endpoints, and evicts those that left and have expired (Gossiper.doStatusCheck,
+ * FailureDetector.interpret).
+ */
 export function checkStatus(state: CassandraState, ctx: CassandraContext): void {
   const now = ctx.monotonic();
   const wall = ctx.now();
@@ -137,7 +155,8 @@ export function checkStatus(state: CassandraState, ctx: CassandraContext): void 
       markNotAlive(state, endpoint, 'dead', ctx);
       state.unreachable.add(endpoint.name);
     } else if (wall > (leftExpiry(endpoint) ?? Number.POSITIVE_INFINITY)) {
-      // Cassandra forgets the endpoint completely. Here its life is remembered, so that stale gossip cannot resurrect it.
+      // Cassandra forgets the endpoint completely. Here its life is remembered, so that stale gossip cannot resurrect
+      // it.
       state.endpoints.delete(endpoint.name);
       ctx.emit({ kind: 'forget', subject: endpoint.name });
       state.evicted.set(endpoint.name, endpoint.life);

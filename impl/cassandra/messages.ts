@@ -4,8 +4,8 @@ import { exactMessage, isIntegerIn } from '../primitives/message-shape.ts';
 import { packedTextBytes } from '../primitives/text-size.ts';
 
 /**
- * Summary of an endpoint's state. `version` is the highest among its heartbeat and application states. Version 0 of generation 0 means that
- * nothing is known.
+ * Summary of an endpoint's state. `version` is the highest among its heartbeat and application states. Version 0 of
+ * generation 0 means that nothing is known.
  */
 export type GossipDigest = readonly [name: string, life: number, generation: number, version: number];
 
@@ -165,8 +165,8 @@ function chunksOf<T>(items: readonly T[], bytesOf: (item: T) => number): T[][] {
 }
 
 /**
- * Splits a message into datagram-sized parts, which is safe because entries about different endpoints are independent. A part is still too
- * large only if a single endpoint has very many application states.
+ * Splits a message into datagram-sized parts, which is safe because entries about different endpoints are independent.
+ * A part is still too large only if a single endpoint has very many application states.
  */
 export function splitMessage(message: CassandraMessage): readonly CassandraMessage[] {
   if (messageBytes(message) <= MAX_MESSAGE_BYTES) return [message];

@@ -16,8 +16,8 @@ export type CassandraGossipSettings = {
 };
 
 /**
- * The quick profile runs five times faster than Cassandra's defaults. Conviction then takes 18.42 mean intervals of 0.2 to 0.4 s, or 3.7 to
- * 7.4 s, well within a 15 s partition.
+ * The quick profile runs five times faster than Cassandra's defaults. Conviction then takes 18.42 mean intervals of 0.2
+ * to 0.4 s, or 3.7 to 7.4 s, well within a 15 s partition.
  */
 export const cassandraSettings: SettingsSpec<CassandraGossipSettings> = {
   gossipIntervalMs: {

@@ -1,6 +1,9 @@
 /** Paxos ballots and voter state for one instance, and their ordering. */
 
-/** `proposer` is a roster index. Including `life` keeps a member that lost its state from reusing an old ballot for another value. */
+/**
+ * `proposer` is a roster index. Including `life` keeps a member that lost its state from reusing an old ballot for
+ * another value.
+ */
 export type Ballot = readonly [round: number, proposer: number, life: number];
 export const ROUND = 0;
 export const PROPOSER = 1;
@@ -11,7 +14,9 @@ export function compareBallots(a: Ballot, b: Ballot): number {
   return a[ROUND] - b[ROUND] || a[PROPOSER] - b[PROPOSER] || a[LIFE] - b[LIFE];
 }
 
-/** A voter's (Paxos acceptor's) state in one instance. It rejects ballots below `promised`. Both ballots only increase. */
+/**
+ * A voter's (Paxos acceptor's) state in one instance. It rejects ballots below `promised`. Both ballots only increase.
+ */
 export interface VoterState {
   readonly promised: Ballot;
   readonly accepted?: { readonly ballot: Ballot; readonly value: string } | undefined;

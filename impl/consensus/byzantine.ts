@@ -1,4 +1,7 @@
-/** Byzantine behaviours for consensus. Equivocation, double voting and corruption each break a protocol that tolerates only crashes. */
+/**
+ * Byzantine behaviours for consensus. Equivocation, double voting and corruption each break a protocol that tolerates
+ * only crashes.
+ */
 import { type Behaviours, flood, outgoingMessage, replay, rewriting, withhold } from '../primitives/byzantine.ts';
 import {
   BALLOT,

@@ -63,7 +63,10 @@ export class Decisions {
     return false;
   }
 
-  /** Returns up to `maxCount` local decisions that are within the digest's window but not listed in it, in ascending order. */
+  /**
+   * Returns up to `maxCount` local decisions that are within the digest's window but not listed in it, in ascending
+   * order.
+   */
   missingIn(digest: DecisionDigest, maxCount: number): [instance: number, value: string][] {
     const found: [instance: number, value: string][] = [];
     let next = 0;

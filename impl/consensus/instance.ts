@@ -35,8 +35,8 @@ export function setVote(instance: PaxosInstance, voter: number, state: VoterStat
 }
 
 /**
- * Records a voter's state if it is newer than the stored one, and returns whether it was. `value` is what the voter accepted in ballot
- * `accepted`; both are null if it has accepted nothing.
+ * Records a voter's state if it is newer than the stored one, and returns whether it was. `value` is what the voter
+ * accepted in ballot `accepted`; both are null if it has accepted nothing.
  */
 export function learnVote(
   instance: PaxosInstance,
@@ -58,7 +58,10 @@ export function setProposal(instance: PaxosInstance, value: string): void {
   instance.items = undefined;
 }
 
-/** Records a ballot. Returns `higher` if it is the highest so far, `proposal` if only its proposed value is new, else undefined. */
+/**
+ * Records a ballot. Returns `higher` if it is the highest so far, `proposal` if only its proposed value is new, else
+ * undefined.
+ */
 export function learnBallot(
   instance: PaxosInstance,
   ballot: Ballot,
@@ -78,10 +81,10 @@ export function learnBallot(
 }
 
 /**
- * Returns the value to propose in the highest ballot once a quorum has promised it (Paxos phase 2a): the highest-ballot value that those
- * voters accepted, else the proposer's candidate. A vote with exactly this promise shows what the voter had accepted when it promised,
- * since any later acceptance is in this ballot or raises the promise. `isChoice`: the voters had accepted different values, one of which
- * may already be decided.
+ * Returns the value to propose in the highest ballot once a quorum has promised it (Paxos phase 2a): the highest-ballot
+ * value that those voters accepted, else the proposer's candidate. A vote with exactly this promise shows what the
+ * voter had accepted when it promised, since any later acceptance is in this ballot or raises the promise. `isChoice`:
+ * the voters had accepted different values, one of which may already be decided.
  */
 export function proposableValue(
   instance: PaxosInstance,

@@ -9,7 +9,10 @@ export const BALLOT = 0;
 export const VOTE = 1;
 export const DECIDED = 2;
 
-/** The sender's highest known ballot. `candidate` is the value that its proposer wants; `proposal` is set once a quorum has promised. */
+/**
+ * The sender's highest known ballot. `candidate` is the value that its proposer wants; `proposal` is set once a quorum
+ * has promised.
+ */
 export type BallotItem = readonly [
   kind: typeof BALLOT,
   instance: number,

@@ -49,14 +49,14 @@ export function quorumOf(n: number): number {
 }
 
 /**
- * ln(1/p), where p is the probability that one dissemination exceeds `disseminationRounds`. An instance needs about seven disseminations,
- * and a run has hundreds of instances.
+ * ln(1/p), where p is the probability that one dissemination exceeds `disseminationRounds`. An instance needs about
+ * seven disseminations, and a run has hundreds of instances.
  */
 const LN_INVERSE_MISS = Math.log(1e13);
 
 /**
- * Returns the rounds until one member's state reaches all others. It reaches half of them within 2 log2 n rounds, after which each round
- * misses a given member with probability at most e^(-fanout / 2).
+ * Returns the rounds until one member's state reaches all others. It reaches half of them within 2 log2 n rounds, after
+ * which each round misses a given member with probability at most e^(-fanout / 2).
  */
 export function disseminationRounds(settings: ConsensusGossipSettings, n: number): number {
   if (n <= 1) return 0;
@@ -75,8 +75,8 @@ function disseminationMs(settings: ConsensusGossipSettings, n: number, hopMs: nu
 const BACKOFF_DISSEMINATIONS = 6;
 
 /**
- * Returns the backoff before a member starts a higher ballot: `minMs` plus a random fraction of `windowMs`. The `patienceMs` setting, if
- * positive, overrides both.
+ * Returns the backoff before a member starts a higher ballot: `minMs` plus a random fraction of `windowMs`. The
+ * `patienceMs` setting, if positive, overrides both.
  */
 export function backoffOf(settings: ConsensusSettings, n: number): { minMs: number; windowMs: number } {
   if (settings.patienceMs > 0) return { minMs: settings.patienceMs, windowMs: settings.patienceMs };
@@ -85,11 +85,11 @@ export function backoffOf(settings: ConsensusSettings, n: number): { minMs: numb
 }
 
 /**
- * Bounds the time to a decision after the heal, with S as the dissemination time. All members know the highest round within S. Within 7 S
- * more, its ballot completes, or some member's backoff expires and starts the next round. All ballots of that round start within S, because
- * seeing one restarts a member's backoff. No later round starts for 6 S, so prepare, promise, proposal and acceptance can each disseminate.
- * One more S informs all members: 1 + 7 + 1 + 4 + 1. Decisions are reconciled with one peer per round, which adds one dissemination at
- * fanout 1.
+ * Bounds the time to a decision after the heal, with S as the dissemination time. All members know the highest round
+ * within S. Within 7 S more, its ballot completes, or some member's backoff expires and starts the next round. All
+ * ballots of that round start within S, because seeing one restarts a member's backoff. No later round starts for 6 S,
+ * so prepare, promise, proposal and acceptance can each disseminate. One more S informs all members: 1 + 7 + 1 + 4 + 1.
+ * Decisions are reconciled with one peer per round, which adds one dissemination at fanout 1.
  */
 export function consensusBounds(settings: ConsensusGossipSettings, conditions: Conditions): Bounds {
   const { n } = conditions;

@@ -1,4 +1,7 @@
-/** Returns time bounds for the worst case: members have the worst health score when faults end, and no suspicion is confirmed. */
+/**
+ * Returns time bounds for the worst case: members have the worst health score when faults end, and no suspicion is
+ * confirmed.
+ */
 import { probingBounds } from '../primitives/probing-bounds.ts';
 import type { Bounds, Conditions } from '../protocol.ts';
 import { type ConsulGossipSettings, longestSuspicionMs, maxProbeIntervals, pushPullPeriodMs } from './settings.ts';

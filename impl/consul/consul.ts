@@ -1,17 +1,20 @@
 /**
- * Consul's membership: SWIM (Das, Gupta, Motivala, DSN 2002) as implemented by HashiCorp's memberlist, with Lifeguard (Dadgar,
- * Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure Detection", arXiv 1707.00788) and Serf's reconnect.
+ * Consul's membership: SWIM (Das, Gupta, Motivala, DSN 2002) as implemented by HashiCorp's memberlist, with Lifeguard
+ * (Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure Detection", arXiv 1707.00788)
+ * and Serf's reconnect.
  *
- * Each interval, a member pings the next member in its shuffled list. On a timeout it tries indirect probes and a stream, and
- * without any ack it suspects the target. The suspicion timeout starts long and shrinks as others confirm it. A member that misses
- * nacks or is suspected assumes that it is unhealthy itself, and probes more slowly. Updates are gossiped on a separate interval
- * and piggybacked on probes. Full states are exchanged over streams (push-pull), with dead members too.
+ * Each interval, a member pings the next member in its shuffled list. On a timeout it tries indirect probes and a
+ * stream, and without any ack it suspects the target. The suspicion timeout starts long and shrinks as others confirm
+ * it. A member that misses nacks or is suspected assumes that it is unhealthy itself, and probes more slowly. Updates
+ * are gossiped on a separate interval and piggybacked on probes. Full states are exchanged over streams (push-pull),
+ * with dead members too.
  *
- * Precedence of updates: primitives/membership-order.ts. Messages: messages.ts. View, suspicions and refutation: view.ts. Probes
- * and local health: probing.ts. Timeouts and parameters: suspicion.ts, settings.ts, profiles.ts.
+ * Precedence of updates: primitives/membership-order.ts. Messages: messages.ts. View, suspicions and refutation:
+ * view.ts. Probes and local health: probing.ts. Timeouts and parameters: suspicion.ts, settings.ts, profiles.ts.
  *
- * Byzantine members: all but two may refuse to refute or replay messages, and refutation still holds for the others. False
- * suspicions, forged incarnations and invented lives are accepted, as in memberlist, where any holder of the key may claim anything.
+ * Byzantine members: all but two may refuse to refute or replay messages, and refutation still holds for the others.
+ * False suspicions, forged incarnations and invented lives are accepted, as in memberlist, where any holder of the key
+ * may claim anything.
  */
 
 import { byKey } from '../primitives/entries.ts';
@@ -112,8 +115,8 @@ function receive(state: ConsulState, from: string, fromLife: number, message: Co
     applyUpdate(state, update, isSync, ctx);
   if (message.k === 'sync') {
     state.joined = true;
-    // Reply if requested (`q`). A refutation also goes straight back to the sender, which may mark this member dead and so exchange no
-    // gossip with it.
+    // Reply if requested (`q`). A refutation also goes straight back to the sender, which may mark this member dead and
+    // so exchange no gossip with it.
     if (message.q || state.incarnation !== incarnation) sendSync(state, from, false, ctx);
   } else if (message.k !== 'gossip') {
     onProbeMessage(state, from, fromLife, message, ctx);

@@ -4,8 +4,8 @@ import { isFlag, SWIM_FIELD_CHECKS, type UpdateEnvelope } from '../primitives/me
 import { exactMessage } from '../primitives/message-shape.ts';
 
 /**
- * Padding in place of the network coordinates in Serf's and Consul's acks. Their values are unused here, but they are two thirds of an ack:
- * with the padding, an ack is 150 bytes, like a real one.
+ * Padding in place of the network coordinates in Serf's and Consul's acks. Their values are unused here, but they are
+ * two thirds of an ack: with the padding, an ack is 150 bytes, like a real one.
  */
 export const COORDINATES = '0'.repeat(95);
 
@@ -16,7 +16,10 @@ const SYNC_OVERHEAD_BYTES = 300;
 /** Caches the last result of `syncPadding`, which is long with thousands of members and rarely changes. */
 let cachedPadding = '';
 
-/** Returns padding in place of the rest of a Serf sync (addresses, tags, clocks), so that each member takes `bytesPerMember`. */
+/**
+ * Returns padding in place of the rest of a Serf sync (addresses, tags, clocks), so that each member takes
+ * `bytesPerMember`.
+ */
 export function syncPadding(members: number, bytesPerMember: number): string {
   const bytes = SYNC_OVERHEAD_BYTES + Math.max(0, Math.round(members * (bytesPerMember - UPDATE_BYTES)));
   if (cachedPadding.length !== bytes) cachedPadding = '0'.repeat(bytes);

@@ -1,4 +1,6 @@
-/** Failure detection: direct, indirect and fallback probes, slowed down by the local health score (Lifeguard LHA-Probe). */
+/**
+ * Failure detection: direct, indirect and fallback probes, slowed down by the local health score (Lifeguard LHA-Probe).
+ */
 import { SUSPECT, type Update } from '../primitives/membership-order.ts';
 import { STATUS } from '../primitives/update-fields.ts';
 import { COORDINATES, type ConsulMessage } from './messages.ts';
@@ -17,8 +19,8 @@ function nextSequence(state: ConsulState): number {
 }
 
 /**
- * Handles one probe interval. An unacked probe fails once its intervals are used up, and no other starts until then, as in memberlist,
- * where a probe that outlasts its tick displaces the following ones.
+ * Handles one probe interval. An unacked probe fails once its intervals are used up, and no other starts until then, as
+ * in memberlist, where a probe that outlasts its tick displaces the following ones.
  */
 export function probeTick(state: ConsulState, ctx: ConsulContext): void {
   if (state.left) return;
@@ -58,7 +60,10 @@ function startProbe(state: ConsulState, target: string, entry: Update, ctx: Cons
   ctx.setTimer(timeoutMs, { t: 'indirect', s: sequence } satisfies ConsulTimer);
 }
 
-/** Suspects the target of a failed probe. As in memberlist, local health worsens by one per missing nack, or by one without helpers. */
+/**
+ * Suspects the target of a failed probe. As in memberlist, local health worsens by one per missing nack, or by one
+ * without helpers.
+ */
 function failProbe(state: ConsulState, ctx: ConsulContext): void {
   const probe = state.probe;
   if (probe === undefined) return;
@@ -168,7 +173,10 @@ export function sendNack(state: ConsulState, sequence: number, ctx: ConsulContex
   ctx.send(relay.requester, { k: 'nack', s: relay.sequence, i: state.incarnation, u: piggybackFor(state, ctx) });
 }
 
-/** Attempts a push-pull with a dead member (Serf's reconnect). The state marks that member dead, so it refutes if it is alive. */
+/**
+ * Attempts a push-pull with a dead member (Serf's reconnect). The state marks that member dead, so it refutes if it is
+ * alive.
+ */
 export function reconnect(state: ConsulState, ctx: ConsulContext): void {
   if (state.left) return;
   ctx.setTimer(ctx.settings.reconnectIntervalMs, { t: 'reconnect' } satisfies ConsulTimer);

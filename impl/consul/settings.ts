@@ -34,10 +34,11 @@ export type ConsulGossipSettings = {
 export const STATE_BYTES = 78;
 
 /**
- * The quick profile must let 7 members, partitioned 4 to 3, mark each other dead within 15 s, and detect a crash within the 18 s that a
- * kill lasts in a 30 s run, also on real machines. Its longest suspicion is 3 · 4 · 200 ms = 2.4 s, or 0.8 s with two confirmations. The
- * health score is capped at 1, so a failing probe takes at most 0.4 s. memberlist's multipliers (8 for health, 6 for suspicion) suit a
- * service that runs for months; here they would make worst-case detection outlast the run.
+ * The quick profile must let 7 members, partitioned 4 to 3, mark each other dead within 15 s, and detect a crash within
+ * the 18 s that a kill lasts in a 30 s run, also on real machines. Its longest suspicion is 3 · 4 · 200 ms = 2.4 s, or
+ * 0.8 s with two confirmations. The health score is capped at 1, so a failing probe takes at most 0.4 s. memberlist's
+ * multipliers (8 for health, 6 for suspicion) suit a service that runs for months; here they would make worst-case
+ * detection outlast the run.
  */
 export const consulSettings: SettingsSpec<ConsulGossipSettings> = {
   probeIntervalMs: {

@@ -47,7 +47,10 @@ interface ConsulRelay {
 }
 
 export interface ConsulState extends MembershipState {
-  /** Lifeguard's local health score. 0 is healthy. A sign of a local problem, such as a missing nack, raises it; a successful probe lowers it. */
+  /**
+   * Lifeguard's local health score. 0 is healthy. A sign of a local problem, such as a missing nack, raises it; a
+   * successful probe lowers it.
+   */
   health: number;
   readonly suspicions: Map<string, Suspicion>;
   /** Smoothed round-trip times of direct probes, by member. */
@@ -76,7 +79,10 @@ export function initConsul(ctx: ConsulContext): ConsulState {
   });
 }
 
-/** Adds `delta` to the local health score, clamped to its range (memberlist awareness.go). Without LHA-Probe the score stays 0. */
+/**
+ * Adds `delta` to the local health score, clamped to its range (memberlist awareness.go). Without LHA-Probe the score
+ * stays 0.
+ */
 export function changeHealth(state: ConsulState, delta: number, ctx: ConsulContext): void {
   if (!ctx.settings.lhaProbe) return;
   state.health = Math.max(0, Math.min(ctx.settings.awarenessMax - 1, state.health + delta));

@@ -1,6 +1,6 @@
 /**
- * memberlist's parameters that scale with cluster size (util.go), and Lifeguard's shrinking suspicion timeout (suspicion.go; arXiv
- * 1707.00788, section IV-B).
+ * memberlist's parameters that scale with cluster size (util.go), and Lifeguard's shrinking suspicion timeout
+ * (suspicion.go; arXiv 1707.00788, section IV-B).
  */
 
 /** Keeps rounding errors in a logarithm from changing the result of Math.floor. */
@@ -20,8 +20,8 @@ export function retransmitLimit(multiplier: number, n: number): number {
 }
 
 /**
- * Returns the time left of a suspicion that has `confirmations` of the k expected; zero or less once it has expired. The timeout is rounded
- * down to an integer before `elapsedMs` is subtracted.
+ * Returns the time left of a suspicion that has `confirmations` of the k expected; zero or less once it has expired.
+ * The timeout is rounded down to an integer before `elapsedMs` is subtracted.
  */
 export function remainingSuspicionMs(
   confirmations: number,
@@ -48,7 +48,10 @@ export interface Suspicion {
   readonly suspecters: Set<string>;
 }
 
-/** Returns how many confirmations to expect. As in memberlist, none if there are too few members besides the suspecter and the suspect. */
+/**
+ * Returns how many confirmations to expect. As in memberlist, none if there are too few members besides the suspecter
+ * and the suspect.
+ */
 export function expectedConfirmations(confirmations: number, n: number): number {
   return n - 2 < confirmations ? 0 : confirmations;
 }

@@ -35,8 +35,9 @@ export function maxTransmissions(state: ConsulState, ctx: ConsulContext): number
 }
 
 /**
- * Applies one membership update. In a push-pull sync, `dead` about a member that is up locally is downgraded to `suspect`, as in
- * memberlist's mergeState: it may be the other side's view of a partition, and the member can still refute it.
+ * Applies one membership update. In a push-pull sync, `dead` about a member that is up locally is downgraded to
+ * `suspect`, as in memberlist's mergeState: it may be the other side's view of a partition, and the member can still
+ * refute it.
  */
 export function applyUpdate(state: ConsulState, update: Update, isSync: boolean, ctx: ConsulContext): void {
   const name = update[NAME];
@@ -87,7 +88,10 @@ function storeEntry(state: ConsulState, update: Update, ctx: ConsulContext): voi
   else state.suspicions.delete(name);
 }
 
-/** Stops gossiping to a member that has been dead for `gossipToTheDeadMs`. The timer has its name (`n`), life (`l`) and incarnation (`i`). */
+/**
+ * Stops gossiping to a member that has been dead for `gossipToTheDeadMs`. The timer has its name (`n`), life (`l`) and
+ * incarnation (`i`).
+ */
 export function stopGossipToDead(state: ConsulState, timer: Extract<ConsulTimer, { t: 'silence' }>): void {
   const stored = state.table.get(timer.n);
   if (stored !== undefined && stored[STATUS] === DEAD && stored[LIFE] === timer.l && stored[INCARNATION] === timer.i) {
@@ -113,14 +117,19 @@ function startSuspicion(state: ConsulState, update: Update, ctx: ConsulContext):
   setSuspicionTimer(name, suspicion, ctx);
 }
 
-/** Sets a suspicion's timer. Timers cannot be cancelled, so each carries the confirmation count to identify the current one. */
+/**
+ * Sets a suspicion's timer. Timers cannot be cancelled, so each carries the confirmation count to identify the current
+ * one.
+ */
 function setSuspicionTimer(name: string, suspicion: Suspicion, ctx: ConsulContext): void {
   const { life, incarnation } = suspicion;
   const timer: ConsulTimer = { t: 'suspicion', n: name, l: life, i: incarnation, c: confirmationsOf(suspicion) };
   ctx.setTimer(Math.max(0, remainingOf(suspicion, ctx.monotonic())), timer);
 }
 
-/** Handles an independent confirmation of a suspicion. The first K are regossiped and shorten the timeout (Lifeguard). */
+/**
+ * Handles an independent confirmation of a suspicion. The first K are regossiped and shorten the timeout (Lifeguard).
+ */
 function confirmSuspicion(state: ConsulState, update: Update, ctx: ConsulContext): void {
   const [name, , , , by] = update;
   const suspicion = state.suspicions.get(name);
@@ -134,8 +143,8 @@ function confirmSuspicion(state: ConsulState, update: Update, ctx: ConsulContext
 type SuspicionTimer = Extract<ConsulTimer, { t: 'suspicion' }>;
 
 /**
- * Declares a suspect dead when its suspicion times out unrefuted. The timer is stale unless its life (`l`), incarnation (`i`) and
- * confirmation count (`c`) still match.
+ * Declares a suspect dead when its suspicion times out unrefuted. The timer is stale unless its life (`l`), incarnation
+ * (`i`) and confirmation count (`c`) still match.
  */
 export function endSuspicion(state: ConsulState, timer: SuspicionTimer, ctx: ConsulContext): void {
   const suspicion = state.suspicions.get(timer.n);
@@ -152,8 +161,8 @@ function onUpdateAboutSelf(state: ConsulState, update: Update, ctx: ConsulContex
 }
 
 /**
- * Returns the updates to piggyback on a message, leaving room for `extraText`. `first` precedes the queued updates: a suspicion that its
- * subject must hear about (Lifeguard's buddy system).
+ * Returns the updates to piggyback on a message, leaving room for `extraText`. `first` precedes the queued updates: a
+ * suspicion that its subject must hear about (Lifeguard's buddy system).
  */
 export function piggybackFor(
   state: ConsulState,

@@ -1,9 +1,10 @@
 /**
- * Adapts how often a member pushes and pulls to the usefulness of its recent exchanges: the fraction of an exchange's items that were new
- * to the receiver, or 0 if it had none.
+ * Adapts how often a member pushes and pulls to the usefulness of its recent exchanges: the fraction of an exchange's
+ * items that were new to the receiver, or 0 if it had none.
  *
- * A useful direction's probability rises quickly and a useless one's falls slowly, so members push while few have an update and pull once
- * most do. The fanout follows both directions over a longer window. The steps and thresholds are not from a paper.
+ * A useful direction's probability rises quickly and a useless one's falls slowly, so members push while few have an
+ * update and pull once most do. The fanout follows both directions over a longer window. The steps and thresholds are
+ * not from a paper.
  */
 import type { HybridSettings } from './settings.ts';
 
@@ -57,7 +58,10 @@ export class Adaptation {
     this.#completed.add(direction);
   }
 
-  /** Adjusts the probabilities and fanout if any exchange has completed. Call once per round. Returns whether anything changed. */
+  /**
+   * Adjusts the probabilities and fanout if any exchange has completed. Call once per round. Returns whether anything
+   * changed.
+   */
   adjust(): boolean {
     if (this.#completed.size === 0) return false;
     const { push, pull } = this.#percent;

@@ -4,7 +4,10 @@ import type { Items } from '../primitives/map-entry.ts';
 import type { HybridMessage } from './messages.ts';
 import type { HybridSettings } from './settings.ts';
 
-/** Applies `change` to the map entries in a push or a pull response (`compare`). `shelf` is the collection, `part` the anti-entropy message. */
+/**
+ * Applies `change` to the map entries in a push or a pull response (`compare`). `shelf` is the collection, `part` the
+ * anti-entropy message.
+ */
 function rewriteMapItems(message: HybridMessage, change: (items: Items) => Items): HybridMessage {
   if (message.type === 'push') return { ...message, map: change(message.map) };
   if (message.type !== 'compare' || message.shelf !== 'map' || message.part.type !== 'entries') return message;

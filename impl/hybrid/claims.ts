@@ -13,7 +13,10 @@ const DEMERS = 'Demers et al. 1987, section 1.3';
 const FAILURE_PROBABILITY = 1e-9;
 /** Broadcasts per run over which the failure probability is split. Concurrent ones mostly succeed or fail together. */
 const BROADCASTS = 10_000;
-/** Sequential messages in the longest pull: four hash tree probes, a digest, a key request, the entries, and two to open streams. */
+/**
+ * Sequential messages in the longest pull: four hash tree probes, a digest, a key request, the entries, and two to open
+ * streams.
+ */
 const PULL_HOPS = 9;
 
 export const hybridClaims: readonly Claim<HybridSettings>[] = [
@@ -43,11 +46,13 @@ export const hybridClaims: readonly Claim<HybridSettings>[] = [
 ];
 
 /**
- * Counts only pulls, at their minimum probability and fanout: the adaptation is unpredictable, and old items are no longer pushed. A round
- * is long enough for every member to complete a pull. Peer lists must be complete from the heal on.
+ * Counts only pulls, at their minimum probability and fanout: the adaptation is unpredictable, and old items are no
+ * longer pushed. A round is long enough for every member to complete a pull. Peer lists must be complete from the heal
+ * on.
  *
- * For convergence, one member's items disseminate like one rumor, so the failure probability is split over n rumors. For delivery it is
- * split over the broadcasts, and only one host stall is allowed for, because a late broadcast still counts as delivered.
+ * For convergence, one member's items disseminate like one rumor, so the failure probability is split over n rumors.
+ * For delivery it is split over the broadcasts, and only one host stall is allowed for, because a late broadcast still
+ * counts as delivered.
  */
 export function hybridBounds(settings: HybridSettings, conditions: Conditions): Bounds {
   const { n, linkLatencyMs, schedulingMs } = conditions;
@@ -61,7 +66,8 @@ export function hybridBounds(settings: HybridSettings, conditions: Conditions): 
 }
 
 function pullRounds(settings: HybridSettings, { n, livesLost }: Conditions, failure: number): number {
-  // Members that lost a life may be down. Without a membership protocol this goes undetected, and contacting them is wasted.
+  // Members that lost a life may be down. Without a membership protocol this goes undetected, and contacting them is
+  // wasted.
   const absent = maxAbsent(n, livesLost);
   return roundsToAll('pull', n, settings.minFanout, failure, absent, settings.minProbability);
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks the pushes and pulls (contacts) that a member initiated, until their usefulness is known. A contact with no response is discarded,
- * because the message may have been lost or the partner may be down.
+ * Tracks the pushes and pulls (contacts) that a member initiated, until their usefulness is known. A contact with no
+ * response is discarded, because the message may have been lost or the partner may be down.
  */
 import type { Direction } from './adaptation.ts';
 

@@ -1,7 +1,7 @@
 /**
- * The broadcasts that a member has delivered. Payloads are retained so that any member, even one restarted without state, can still pull
- * them. They are stored as single-version entries of a versioned map, to reuse map reconciliation, and also as sets of sequence numbers,
- * which form the view.
+ * The broadcasts that a member has delivered. Payloads are retained so that any member, even one restarted without
+ * state, can still pull them. They are stored as single-version entries of a versioned map, to reuse map
+ * reconciliation, and also as sets of sequence numbers, which form the view.
  */
 import { byKey, entryOf } from '../primitives/entries.ts';
 import { parseVersion } from '../primitives/hybrid-clock.ts';

@@ -18,7 +18,10 @@ export type HybridMessage =
   | { readonly type: 'push'; readonly contact: number; readonly map: Items; readonly broadcasts: Items }
   /** Acks one datagram of a push: `fresh` of its `of` entries were new. */
   | { readonly type: 'taken'; readonly contact: number; readonly fresh: number; readonly of: number }
-  /** Requests what the sender is missing. `hashes` are the high and low halves of the root hashes of its map and its broadcasts. */
+  /**
+   * Requests what the sender is missing. `hashes` are the high and low halves of the root hashes of its map and its
+   * broadcasts.
+   */
   | { readonly type: 'pull'; readonly contact: number; readonly hashes: readonly number[] }
   /** Responds to a pull if both root hashes match. */
   | { readonly type: 'same'; readonly contact: number }

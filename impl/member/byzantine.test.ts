@@ -5,7 +5,10 @@ import type { AnyProtocol, ByzantineBehaviour, Data } from '../protocol.ts';
 
 type Message = { readonly n: number };
 
-/** Creates a protocol that, on request, sends a number to all peers and streams its negation to n2. Its view lists what it received. */
+/**
+ * Creates a protocol that, on request, sends a number to all peers and streams its negation to n2. Its view lists what
+ * it received.
+ */
 function createSpeaker(byzantineBehaviours: Readonly<Record<string, ByzantineBehaviour<Message>>>): AnyProtocol {
   return {
     name: 'speaker',

@@ -1,6 +1,7 @@
 /**
- * Answers availability probes by a dry run: the protocol handles them on a copy of its state, and its messages, records and observations
- * are discarded. A probe therefore cannot change a run. It also cannot reach other members, so it is inconclusive where they are needed.
+ * Answers availability probes by a dry run: the protocol handles them on a copy of its state, and its messages, records
+ * and observations are discarded. A probe therefore cannot change a run. It also cannot reach other members, so it is
+ * inconclusive where they are needed.
  */
 import type { AnyProtocol, Context, Data, Outcome, Probe } from '../protocol.ts';
 
@@ -35,7 +36,10 @@ export function dryRun(
   const timers: { readonly atMs: number; readonly timer: Data }[] = [];
   let elapsedMs = 0;
   let hasSent = false;
-  /** Whether an answer that a timer causes may be due to the discarded messages, such as a timeout while waiting for a quorum. */
+  /**
+   * Whether an answer that a timer causes may be due to the discarded messages, such as a timeout while waiting for a
+   * quorum.
+   */
   let isCutOff = false;
   const discard = (): void => undefined;
   const send = (): void => {
@@ -79,7 +83,8 @@ export function dryRun(
   return probes.map(({ id }) => answers.get(id) ?? { id, outcome: INCONCLUSIVE, afterMs: 0 });
 }
 
-// Deep copy of a protocol's state. Unlike `structuredClone`, it keeps prototypes, so that the copy still has its methods.
+// Deep copy of a protocol's state. Unlike `structuredClone`, it keeps prototypes, so that the copy still has its
+// methods.
 
 /** Bounds the cost of one copy. */
 const MAX_OBJECTS = 10_000;

@@ -1,7 +1,7 @@
 /**
- * A member runs several protocols, each on its own channel, behind one set of ports. It is pure: the cluster owns the clock, network and
- * disk, and injects them as `MemberPorts`. A membership protocol, if there is one, supplies the peers of the protocols that sample them;
- * the others use the plan's roster.
+ * A member runs several protocols, each on its own channel, behind one set of ports. It is pure: the cluster owns the
+ * clock, network and disk, and injects them as `MemberPorts`. A membership protocol, if there is one, supplies the
+ * peers of the protocols that sample them; the others use the plan's roster.
  */
 import type {
   ActiveBehaviour,
@@ -256,7 +256,10 @@ export class ProtocolHost {
     for (let index = 0; index < this.#slots.length; index++) this.#step(index, { type: 'leave' });
   }
 
-  /** Sets the Byzantine behaviour of a protocol; undefined makes it honest again. Setting the current behaviour is a no-op. */
+  /**
+   * Sets the Byzantine behaviour of a protocol; undefined makes it honest again. Setting the current behaviour is a
+   * no-op.
+   */
   setBehaviour(channelName: string, behaviour: string | undefined): void {
     const index = this.channelIndex(channelName);
     const slot = this.#slots[index];
@@ -325,7 +328,10 @@ function usableSeeds({ neighbours }: ChannelSlot, seeds: readonly string[]): rea
   return neighbours === undefined ? seeds : [...neighbours].slice(0, seeds.length);
 }
 
-/** Returns whether a protocol samples random peers, which come from the membership protocol or the overlay if there is one. */
+/**
+ * Returns whether a protocol samples random peers, which come from the membership protocol or the overlay if there is
+ * one.
+ */
 function samplesPeers({ role }: AnyProtocol): boolean {
   return role === 'dissemination' || role === 'map' || role === 'aggregation';
 }

@@ -1,4 +1,7 @@
-/** Protocol-agnostic Byzantine behaviours: withhold, flap, replay and flood. Protocol-specific ones live in each protocol's directory. */
+/**
+ * Protocol-agnostic Byzantine behaviours: withhold, flap, replay and flood. Protocol-specific ones live in each
+ * protocol's directory.
+ */
 import type { ActiveBehaviour, BehaviourContext, ByzantineBehaviour, OutgoingMessage } from '../protocol.ts';
 
 /** Messages per second that a flood sends to each peer. */
@@ -24,7 +27,10 @@ export function othersOf({ self, roster }: Pick<BehaviourContext, 'self' | 'rost
   return [...roster.slice(index + 1), ...roster.slice(0, Math.max(0, index))];
 }
 
-/** Returns a behaviour that rewrites each outgoing message in the send hook (`tell`), or drops it if `change` returns undefined. */
+/**
+ * Returns a behaviour that rewrites each outgoing message in the send hook (`tell`), or drops it if `change` returns
+ * undefined.
+ */
 export function rewriting<M>(change: (message: M, to: string) => M | undefined): ActiveBehaviour<M> {
   return {
     tell: (to, message, stream) => {
@@ -34,7 +40,10 @@ export function rewriting<M>(change: (message: M, to: string) => M | undefined):
   };
 }
 
-/** Returns a behaviour whose send hook (`tell`) changes nothing, and whose timer hook (`act`) sends what `generate` returns every `everyMs`. */
+/**
+ * Returns a behaviour whose send hook (`tell`) changes nothing, and whose timer hook (`act`) sends what `generate`
+ * returns every `everyMs`.
+ */
 export function injecting<M>(everyMs: number, generate: () => readonly OutgoingMessage<M>[]): ActiveBehaviour<M> {
   return { tell: (to, message, stream) => [outgoingMessage(to, message, stream)], everyMs, act: generate };
 }

@@ -1,6 +1,6 @@
 /**
- * Greedily packs items, in order, into groups of at most `maxBytes`. An oversized item gets its own group. Items that do not fit in
- * `maxGroups` groups are dropped.
+ * Greedily packs items, in order, into groups of at most `maxBytes`. An oversized item gets its own group. Items that
+ * do not fit in `maxGroups` groups are dropped.
  */
 export function groupsThatFit<T>(
   items: Iterable<T>,

@@ -24,7 +24,10 @@ export function attemptsNeeded(effects: readonly FaultEffect[], missProbability 
     : Math.max(1, Math.ceil(Math.log(missProbability) / Math.log(failure)));
 }
 
-/** Whether the faults may keep a running member from getting a response from another for `ms`, if it tries every `retryMs`. */
+/**
+ * Whether the faults may keep a running member from getting a response from another for `ms`, if it tries every
+ * `retryMs`.
+ */
 export function maySilenceFor({ effects }: Pick<Conditions, 'effects'>, ms: number, retryMs: number): boolean {
   const lossy = effects.filter(({ lossRate }) => lossRate !== undefined);
   const lossyMs = lossy.reduce((sum, { atMs, untilMs }) => sum + untilMs - atMs + retryMs, 0);

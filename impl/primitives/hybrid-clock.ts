@@ -1,10 +1,11 @@
 /**
- * Hybrid logical clock (Kulkarni, Demirbas, Madappa, Avva, Leone 2014, section 3): wall milliseconds plus a counter. It is monotonic even
- * if the wall clock is not, and later than every observed time, so a write is ordered after all writes its writer had seen, under any skew.
+ * Hybrid logical clock (Kulkarni, Demirbas, Madappa, Avva, Leone 2014, section 3): wall milliseconds plus a counter. It
+ * is monotonic even if the wall clock is not, and later than every observed time, so a write is ordered after all
+ * writes its writer had seen, under any skew.
  *
- * There is deliberately no bound on how far a remote time may advance the clock: a skewed peer is legitimate, and rejecting its writes
- * would make replicas diverge permanently. The only limit is `WALL_LIMIT_MS` (the year 2248): versions from then on are rejected, and a
- * clock that reaches it issues no more times.
+ * There is deliberately no bound on how far a remote time may advance the clock: a skewed peer is legitimate, and
+ * rejecting its writes would make replicas diverge permanently. The only limit is `WALL_LIMIT_MS` (the year 2248):
+ * versions from then on are rejected, and a clock that reaches it issues no more times.
  */
 
 /** Exclusive upper bound on wall times, in ms since the epoch. */
@@ -59,8 +60,8 @@ export class HybridClock {
 }
 
 /**
- * Encodes a version so that string comparison (`<`) orders by hybrid time, then writer, then the writer's life. The fields around the name
- * have fixed widths, so the encoding is unambiguous.
+ * Encodes a version so that string comparison (`<`) orders by hybrid time, then writer, then the writer's life. The
+ * fields around the name have fixed widths, so the encoding is unambiguous.
  */
 export function encodeVersion(time: HybridTime, writer: string, life: number): string {
   return `${hex(time.wallMs, 11)}${hex(time.counter, 4)}!${writer}!${hex(life % LIFE_LIMIT, 6)}`;

@@ -75,7 +75,10 @@ export function parseMapOperation(f: string, raw: Data): MapOperation | string {
   return `value must be a number or a text of at most ${MAX_VALUE_BYTES} bytes`;
 }
 
-/** Builds the `apply` observation for a stored version. `operation` is set only at the member that took the client's write. */
+/**
+ * Builds the `apply` observation for a stored version. `operation` is set only at the member that took the client's
+ * write.
+ */
 export function applyObservation(
   key: string,
   version: string,

@@ -1,4 +1,6 @@
-/** A table with at most one value per member, keyed by member number (its roster index) and listed in insertion order. */
+/**
+ * A table with at most one value per member, keyed by member number (its roster index) and listed in insertion order.
+ */
 
 import { byKey, entryOf } from './entries.ts';
 import { ALIVE, type Update } from './membership-order.ts';
@@ -41,7 +43,9 @@ const aliveUpdates = new WeakMap<ReadonlyMap<string, number>, (Update | undefine
 
 export type AliveUpdateFactory = (name: string, life: number, incarnation: number) => Update;
 
-/** Returns a function that builds alive updates. They are interned, so simulated members that agree share one object. */
+/**
+ * Returns a function that builds alive updates. They are interned, so simulated members that agree share one object.
+ */
 export function aliveUpdateFactory(numbers: ReadonlyMap<string, number>): AliveUpdateFactory {
   const cache = entryOf(aliveUpdates, numbers, () => []);
   return (name, life, incarnation) => {
@@ -62,13 +66,15 @@ export interface Table<T> {
   get(name: string): T | undefined;
   /** `name` must be in the roster. */
   set(name: string, value: T): void;
-  /** Returns the values sorted by member name, with `selfValue` for the member `name` and undefined where none is set. */
+  /**
+   * Returns the values sorted by member name, with `selfValue` for the member `name` and undefined where none is set.
+   */
   byName(name: string, selfValue: T): readonly (T | undefined)[];
   /** Returns `selfValue` followed by all values. The list must not be mutated. */
   listWith(selfValue: T): readonly T[];
   /**
-   * Filters a list down to the values that this table may not have. Simulated members pass objects by reference, so a list from another
-   * table is filtered by identity. Any other list may be returned unfiltered.
+   * Filters a list down to the values that this table may not have. Simulated members pass objects by reference, so a
+   * list from another table is filtered by identity. Any other list may be returned unfiltered.
    */
   filterUnknown(list: readonly T[]): readonly T[];
   /** Returns a key that is equal only for tables with equal views, so that they can share one view. Optional. */

@@ -1,6 +1,6 @@
 /**
- * Byzantine behaviours for the SWIM family. All its messages carry the sender's incarnation `i` and updates `u`, and in signed mode also
- * signatures `g`: the sender's own, then one per update.
+ * Byzantine behaviours for the SWIM family. All its messages carry the sender's incarnation `i` and updates `u`, and in
+ * signed mode also signatures `g`: the sender's own, then one per update.
  */
 import type { ActiveBehaviour, BehaviourContext, OutgoingMessage } from '../protocol.ts';
 import {
@@ -130,7 +130,10 @@ export function membershipBehaviours<M extends UpdateCarrier, S>(
         const sybils = names.map((name): SignedUpdate => [[name, 1, 0, ALIVE], signature]);
         return [...sybils, [[victim, Math.min(MAX_NUMBER, life + 1), 0, ALIVE], signature]];
       }),
-    /** Never refutes a suspicion: always sends its first incarnation (`i`), and drops updates (`u`) about itself and their signatures (`g`). */
+    /**
+     * Never refutes a suspicion: always sends its first incarnation (`i`), and drops updates (`u`) about itself and
+     * their signatures (`g`).
+     */
     'no-refute': (context) => {
       let first: UpdateCarrier | undefined;
       return rewriting<M>((message) => {

@@ -1,7 +1,8 @@
 /**
- * Precedence of membership updates (SWIM, section 4.2), extended with lives: by life, then incarnation, then status in the order alive <
- * suspect < dead < left. Only a member itself may announce `left`. As in memberlist, and unlike in the paper, alive at a higher incarnation
- * revives a dead member. The order is total, so reordered or duplicated updates give the same result.
+ * Precedence of membership updates (SWIM, section 4.2), extended with lives: by life, then incarnation, then status in
+ * the order alive < suspect < dead < left. Only a member itself may announce `left`. As in memberlist, and unlike in
+ * the paper, alive at a higher incarnation revives a dead member. The order is total, so reordered or duplicated
+ * updates give the same result.
  */
 import type { MemberStatus } from '../protocol.ts';
 import { INCARNATION, LIFE, STATUS } from './update-fields.ts';

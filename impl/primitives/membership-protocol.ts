@@ -2,7 +2,10 @@
 import type { Conditions, Context, Data, Exemption, RunEvidence, Setting } from '../protocol.ts';
 import type { OperationEvent } from './steps.ts';
 
-/** The members considered up, as sorted `name/life`. `alive` includes self. Members that are dead or have left are omitted. */
+/**
+ * The members considered up, as sorted `name/life`. `alive` includes self. Members that are dead or have left are
+ * omitted.
+ */
 export type MembershipView = { readonly alive: readonly string[]; readonly suspect: readonly string[] };
 
 /** The setting for how often seeds are retried. */
@@ -32,7 +35,9 @@ export type SeedSource = Pick<Context<never>, 'lookUpSeeds'>;
 const areEqual = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((name, at) => name === b[at]);
 
-/** Looks up the seeds again, and returns whether they have changed. A failed or empty lookup keeps the previous ones. */
+/**
+ * Looks up the seeds again, and returns whether they have changed. A failed or empty lookup keeps the previous ones.
+ */
 export function refreshSeeds(state: SeedState, ctx: SeedSource): boolean {
   const answer = ctx.lookUpSeeds?.() ?? 'failed';
   if (typeof answer === 'string' || areEqual(answer, state.seeds)) return false;
@@ -42,7 +47,10 @@ export function refreshSeeds(state: SeedState, ctx: SeedSource): boolean {
   return true;
 }
 
-/** Exempts a member without seeds that lost its state and was not found by the cluster, together with those that joined it. */
+/**
+ * Exempts a member without seeds that lost its state and was not found by the cluster, together with those that joined
+ * it.
+ */
 export function seedlessExemptions({ seedless = [] }: Conditions, run: RunEvidence): Exemption[] {
   const wiped = run.processes().filter(({ member, life }) => life > 1 && seedless.includes(member));
   const groups = wiped.length === 0 ? [] : run.groups();

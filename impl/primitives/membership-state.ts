@@ -1,6 +1,6 @@
 /**
- * The state and logic shared by all SWIM-family protocols: membership table, probe order, piggyback queue, incarnation and refutation, and
- * persistence. Each protocol decides which updates to accept and how to react to them.
+ * The state and logic shared by all SWIM-family protocols: membership table, probe order, piggyback queue, incarnation
+ * and refutation, and persistence. Each protocol decides which updates to accept and how to react to them.
  */
 import { type PeerPool, PeerSet } from '../member/peers.ts';
 import type { Context, Data } from '../protocol.ts';
@@ -105,7 +105,9 @@ export function selfUpdate(state: MembershipState): Update {
   return left ? [self, life, incarnation, LEFT] : state.alive(self, life, incarnation);
 }
 
-/** Returns whether to accept a message: its sender must be another member of the roster, in a life not known to be over. */
+/**
+ * Returns whether to accept a message: its sender must be another member of the roster, in a life not known to be over.
+ */
 export function acceptsSender(state: MembershipState, from: string, fromLife: number): boolean {
   const stored = state.table.get(from);
   // The table contains only other members of the roster, so an entry implies both.
@@ -179,7 +181,10 @@ export interface PiggybackLimits {
   readonly times: number;
 }
 
-/** Returns the updates to piggyback: `first` (mandatory), this member's leave update if it has left, then queued updates. */
+/**
+ * Returns the updates to piggyback: `first` (mandatory), this member's leave update if it has left, then queued
+ * updates.
+ */
 export function piggybackUpdates(
   state: MembershipState,
   first: Update | undefined,
@@ -201,8 +206,8 @@ export function fullState(state: MembershipState): readonly Update[] {
 }
 
 /**
- * Requests the full state from all seeds until one responds, and then from seeds never heard of, so that groups that started apart merge.
- * Returns whether to retry later.
+ * Requests the full state from all seeds until one responds, and then from seeds never heard of, so that groups that
+ * started apart merge. Returns whether to retry later.
  */
 export function contactSeeds(state: MembershipState, ctx: SeedSource, requestSync: (peer: string) => void): boolean {
   if (state.left) return false;
@@ -235,8 +240,8 @@ function takeChanges(state: MembershipState): Data {
 }
 
 /**
- * Restores the table from this life's records, calling `store` for each entry, and announces the members that are up. Emits `recall` rather
- * than `status`, so that a life's status reports stay monotonic across its boots.
+ * Restores the table from this life's records, calling `store` for each entry, and announces the members that are up.
+ * Emits `recall` rather than `status`, so that a life's status reports stay monotonic across its boots.
  */
 export function restoreMembership(
   state: MembershipState,

@@ -29,7 +29,10 @@ function encodedNameBytes(name: string): number {
   return bytes;
 }
 
-/** Returns an upper bound on an update's size in MessagePack: array header, name, life (5 bytes), incarnation (5), status and suspecter. */
+/**
+ * Returns an upper bound on an update's size in MessagePack: array header, name, life (5 bytes), incarnation (5),
+ * status and suspecter.
+ */
 export function updateBytes(update: Update): number {
   const by = update[BY];
   return 1 + encodedNameBytes(update[NAME]) + 5 + 5 + 1 + (by === undefined ? 0 : encodedNameBytes(by));
@@ -83,8 +86,8 @@ export const SWIM_FIELD_CHECKS = {
 } as const;
 
 /**
- * Merges a life's records of incarnation (`i`) and updates (`u`) into its highest incarnation and the winning update about each member that
- * passes `isKnown`. Malformed records are ignored.
+ * Merges a life's records of incarnation (`i`) and updates (`u`) into its highest incarnation and the winning update
+ * about each member that passes `isKnown`. Malformed records are ignored.
  */
 export function mergeRecords(
   records: readonly Data[],

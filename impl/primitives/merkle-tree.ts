@@ -1,7 +1,7 @@
 /**
- * An incrementally updated hash tree with 16 children per node and 4,096 leaves. Equal roots imply equal sets, up to a collision
- * probability of 2^-64; otherwise four levels lead to the leaves that differ. A node's hash is the XOR of its items' hashes, so adding and
- * removing are the same O(1) operation.
+ * An incrementally updated hash tree with 16 children per node and 4,096 leaves. Equal roots imply equal sets, up to a
+ * collision probability of 2^-64; otherwise four levels lead to the leaves that differ. A node's hash is the XOR of its
+ * items' hashes, so adding and removing are the same O(1) operation.
  *
  * Nodes are numbered as in a heap: 0 is the root, and the children of `id` are `16 id + 1` to `16 id + 16`.
  */

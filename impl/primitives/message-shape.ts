@@ -16,8 +16,8 @@ export function isIntegerIn(value: unknown, min: number, max: number): value is 
 }
 
 /**
- * Returns `raw` if it has a known kind `k` and exactly that kind's fields, each passing its check. `optional` names one extra field that
- * any kind may have, which the caller must validate.
+ * Returns `raw` if it has a known kind `k` and exactly that kind's fields, each passing its check. `optional` names one
+ * extra field that any kind may have, which the caller must validate.
  */
 export function exactMessage<Message extends { readonly k: string }, Field extends string>(
   raw: unknown,

@@ -1,6 +1,6 @@
 /**
- * Updates waiting to be piggybacked on other messages (SWIM, section 4.1). The least transmitted go first, each a limited number of times,
- * and a newer update about a subject replaces the older one.
+ * Updates waiting to be piggybacked on other messages (SWIM, section 4.1). The least transmitted go first, each a
+ * limited number of times, and a newer update about a subject replaces the older one.
  */
 import { declareItemBytes, messageBytes } from '../wire/data.ts';
 
@@ -17,7 +17,10 @@ interface QueuedUpdate<T> {
 
 const DONE = -1;
 
-/** A linked list, so that a send touches only the updates it takes: after a partition there is one queued for every member. */
+/**
+ * A linked list, so that a send touches only the updates it takes: after a partition there is one queued for every
+ * member.
+ */
 export class PiggybackQueue<T> {
   /** Head of the list, which is ordered by transmission count, then FIFO. */
   #first: QueuedUpdate<T> | undefined;
@@ -47,8 +50,8 @@ export class PiggybackQueue<T> {
   }
 
   /**
-   * Returns up to `entries` updates totalling at most `bytes`, least transmitted first, and increments their counts. An update is dropped
-   * once it reaches `maxTransmissions`.
+   * Returns up to `entries` updates totalling at most `bytes`, least transmitted first, and increments their counts. An
+   * update is dropped once it reaches `maxTransmissions`.
    */
   take(entries: number, bytes: number, maxTransmissions: number): T[] {
     // `push` would reserve 17 slots for every message.
@@ -73,7 +76,10 @@ export class PiggybackQueue<T> {
     return updates;
   }
 
-  /** Increments the counts of `count` nodes from `first` on, and relinks them. Nodes with equal counts move as one chain. */
+  /**
+   * Increments the counts of `count` nodes from `first` on, and relinks them. Nodes with equal counts move as one
+   * chain.
+   */
   #requeue(first: QueuedUpdate<T> | undefined, count: number, maxTransmissions: number): void {
     let group = first;
     let node = first;

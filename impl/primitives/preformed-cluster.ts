@@ -1,6 +1,6 @@
 /**
- * Peer sets for a cluster that starts formed: one list shared by all members, plus each member's changes to it. Memory then grows with the
- * number of events, not with the square of the cluster size.
+ * Peer sets for a cluster that starts formed: one list shared by all members, plus each member's changes to it. Memory
+ * then grows with the number of events, not with the square of the cluster size.
  */
 import type { PeerPool } from '../member/peers.ts';
 import type { Random } from '../protocol.ts';
@@ -83,7 +83,10 @@ export class PreformedPeers extends PreformedSubset implements PeerPool {
   }
 }
 
-/** Round-robin over all peers, reshuffled on each pass by a lazy Fisher-Yates shuffle. A peer added after its turn waits a pass. */
+/**
+ * Round-robin over all peers, reshuffled on each pass by a lazy Fisher-Yates shuffle. A peer added after its turn waits
+ * a pass.
+ */
 export class PreformedRoundRobin extends PreformedSubset implements RoundRobin {
   /** Roster indexes that the shuffle has displaced, by their new position. */
   readonly #moved = new Map<number, number>();

@@ -1,6 +1,6 @@
 /**
- * The membership table of a member in a cluster that starts formed. Members share its pages copy-on-write, so memory and the cost of a full
- * state exchange grow with the number of events, not with the square of the cluster size.
+ * The membership table of a member in a cluster that starts formed. Members share its pages copy-on-write, so memory
+ * and the cost of a full state exchange grow with the number of events, not with the square of the cluster size.
  */
 import { messageBytes } from '../wire/data.ts';
 import { type LazyListSource, lazyList, lazySourceOf } from '../wire/lazy-list.ts';

@@ -1,4 +1,7 @@
-/** The keys with which a replicated map is filled before the faults. No client uses them, so members do not report them one by one. */
+/**
+ * The keys with which a replicated map is filled before the faults. No client uses them, so members do not report them
+ * one by one.
+ */
 
 /** The operation that fills a protocol's `sharedState`. */
 export const PRELOAD = 'preload';

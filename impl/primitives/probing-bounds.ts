@@ -1,7 +1,8 @@
 /**
- * Time bounds of SWIM-family protocols, derived from settings and theory. They apply once no fault affects the members concerned, and
- * correct code exceeds them with probability far below 1e-9 per run. They sum worst cases, so they are several times the typical duration.
- * Only full state exchanges are counted, because piggybacked gossip may stop before it reaches every member.
+ * Time bounds of SWIM-family protocols, derived from settings and theory. They apply once no fault affects the members
+ * concerned, and correct code exceeds them with probability far below 1e-9 per run. They sum worst cases, so they are
+ * several times the typical duration. Only full state exchanges are counted, because piggybacked gossip may stop before
+ * it reaches every member.
  */
 import type { Bounds, Conditions } from '../protocol.ts';
 import { syncRounds } from '../theory/sync-rounds.ts';
@@ -23,7 +24,9 @@ export interface ProbingTimes {
   readonly joinRetryMs: number;
 }
 
-/** `lost` counts the members that may never return. `timesFor` gives the protocol's timings for a cluster of n members. */
+/**
+ * `lost` counts the members that may never return. `timesFor` gives the protocol's timings for a cluster of n members.
+ */
 export function probingBounds(timesFor: (n: number) => ProbingTimes, lost: number, conditions: Conditions): Bounds {
   const n = Math.max(2, conditions.n);
   const times = timesFor(n);
@@ -37,27 +40,28 @@ export function probingBounds(timesFor: (n: number) => ProbingTimes, lost: numbe
   const disseminationMs = syncRounds(n, FAILURE_PROBABILITY / n) * roundMs;
   const tripleDisseminationMs = syncRounds(n, FAILURE_PROBABILITY / n, 3) * roundMs;
 
-  // Direct detection: a member's next probe of the crashed member comes at most 2(n-1)-1 probes after the last, which may just have been
-  // acked. Every probe in between may go to another crashed member and take the maximum time.
+  // Direct detection: a member's next probe of the crashed member comes at most 2(n-1)-1 probes after the last, which
+  // may just have been acked. Every probe in between may go to another crashed member and take the maximum time.
   const directProbeMs = 2 * (n - 1) * probeMs;
-  // Indirect detection: the first detector informs the others. In r rounds none of n-1 members probes the crashed one with probability
-  // (1-r/(n-1))^(n-1) <= e^-r. The suspect and dead updates then disseminate like any other.
+  // Indirect detection: the first detector informs the others. In r rounds none of n-1 members probes the crashed one
+  // with probability (1-r/(n-1))^(n-1) <= e^-r. The suspect and dead updates then disseminate like any other.
   const firstProbeMs = (Math.ceil(Math.log(n / FAILURE_PROBABILITY)) + 1) * probeMs + disseminationMs;
   const markedDeadMs = Math.min(directProbeMs, firstProbeMs) + probeMs + suspicionMs;
   // Before that, the crashed member's last alive update may still be spreading, and may cancel an earlier suspicion.
   const detectionMs = disseminationMs + markedDeadMs;
 
-  // After a partition each member contacts its dead members round-robin. Each side finds another once it has tried the members that are
-  // really gone or Byzantine, so the number of sides at least halves. A full pass never takes more than 2(n-1) contacts.
+  // After a partition each member contacts its dead members round-robin. Each side finds another once it has tried the
+  // members that are really gone or Byzantine, so the number of sides at least halves. A full pass never takes more
+  // than 2(n-1) contacts.
   const goneCount = Math.min(lost, n - 2);
   const contacts = Math.min(2 * (n - 1), Math.ceil(Math.log2(n)) * (2 * goneCount + 2));
   const contactMs = contacts * (times.deadContactMs + noiseMs) + 8 * hopMs;
-  // Then three disseminations: one side's dead updates reach their subjects, whose refutations cross their own side and then, from the
-  // point of contact, the other side.
+  // Then three disseminations: one side's dead updates reach their subjects, whose refutations cross their own side and
+  // then, from the point of contact, the other side.
   const mergeMs = contactMs + tripleDisseminationMs;
 
-  // The suspecting member tells the suspect directly, with its next probe or, after the timeout, its next contact with dead members.
-  // Alternatively the suspicion and the refutation disseminate. All pending probes get time to fail.
+  // The suspecting member tells the suspect directly, with its next probe or, after the timeout, its next contact with
+  // dead members. Alternatively the suspicion and the refutation disseminate. All pending probes get time to fail.
   const directRefutationMs = suspicionMs + 2 * (n - 1) * (times.deadContactMs + noiseMs);
   const refutationMs = probeMs + Math.min(directRefutationMs, mergeMs) + 4 * hopMs;
 

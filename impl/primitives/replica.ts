@@ -1,6 +1,6 @@
 /**
- * One member's replica of a versioned map: client operations, merging of remote entries, persistence and the view. The protocol that owns
- * the replica decides how entries are disseminated.
+ * One member's replica of a versioned map: client operations, merging of remote entries, persistence and the view. The
+ * protocol that owns the replica decides how entries are disseminated.
  */
 import type { Context, Data, Signer } from '../protocol.ts';
 import { encodeVersion, HybridClock, type HybridTime, parseVersion } from './hybrid-clock.ts';
@@ -32,7 +32,10 @@ export function createReplica(roster: readonly string[], isSigned = false): MapR
 
 type ReplicaContext = Pick<Context<never>, 'self' | 'life' | 'now' | 'persist' | 'emit' | 'reply' | 'signer'>;
 
-/** Stores a remote entry if it is newer, its writer is in the roster and, in a signed map, has signed it. Returns whether it was stored. */
+/**
+ * Stores a remote entry if it is newer, its writer is in the roster and, in a signed map, has signed it. Returns
+ * whether it was stored.
+ */
 export function mergeEntry(replica: MapReplica, entry: MapEntry, ctx: ReplicaContext): boolean {
   if (!replica.map.wins(entry)) return false;
   const time = parseVersion(entry.version);
@@ -94,7 +97,9 @@ function isPreloadedEntry(replica: MapReplica, { key, version, value }: MapEntry
   return isPreloaded(key) && version === preloadVersion(replica) && /^x*$/.test(String(value));
 }
 
-/** Stores the preloaded keys, with one version that is the same at all members. Returns how many of them the map has. */
+/**
+ * Stores the preloaded keys, with one version that is the same at all members. Returns how many of them the map has.
+ */
 function preloadReplica(replica: MapReplica, request: Data, ctx: ReplicaContext): number {
   const { keys, valueBytes } = fieldsOf(request);
   const version = preloadVersion(replica);
@@ -115,14 +120,19 @@ function writeEntry(replica: MapReplica, id: number, write: Omit<MapEntry, 'vers
   return true;
 }
 
-/** Returns the timestamp for a client's write. If the hybrid clock is exhausted, fails the operation and returns undefined. */
+/**
+ * Returns the timestamp for a client's write. If the hybrid clock is exhausted, fails the operation and returns
+ * undefined.
+ */
 export function nextTime(replica: MapReplica, operation: number, ctx: ReplicaContext): HybridTime | undefined {
   const time = replica.clock.tick(ctx.now());
   if (time === undefined) ctx.reply(operation, { type: 'fail', error: 'the hybrid clock has reached its limit' });
   return time;
 }
 
-/** Returns key to [version, value], sorted by key. A deleted key has the value null. Preloaded keys are only counted. */
+/**
+ * Returns key to [version, value], sorted by key. A deleted key has the value null. Preloaded keys are only counted.
+ */
 export function viewReplica(replica: MapReplica): Data {
   const entries = replica.map.sorted();
   if (replica.cachedView?.entries === entries) return replica.cachedView.view;
@@ -138,8 +148,9 @@ export function viewReplica(replica: MapReplica): Data {
 const payloadOf = ({ key, version, value }: MapEntry): string => JSON.stringify(['entry', key, version, value]);
 
 /**
- * Signed entries of a replicated map. The writer signs key, version and value, and the signature travels with the entry, so a member that
- * relays it can neither alter it nor attribute another one to that writer. Every member may still write any key in its own name.
+ * Signed entries of a replicated map. The writer signs key, version and value, and the signature travels with the
+ * entry, so a member that relays it can neither alter it nor attribute another one to that writer. Every member may
+ * still write any key in its own name.
  */
 function signEntry(entry: MapEntry, signer: Signer | undefined): MapEntry {
   return { ...entry, signature: signer?.sign(payloadOf(entry)) };

@@ -1,6 +1,7 @@
 /**
- * Randomized round-robin over a changing set of names (SWIM, section 4.3). The list is reshuffled after each pass, and a new name is
- * inserted at a random position. With n-1 fixed names, two turns of one name are at most 2(n-1)-1 steps apart.
+ * Randomized round-robin over a changing set of names (SWIM, section 4.3). The list is reshuffled after each pass, and
+ * a new name is inserted at a random position. With n-1 fixed names, two turns of one name are at most 2(n-1)-1 steps
+ * apart.
  */
 import type { Random } from '../protocol.ts';
 

@@ -1,4 +1,6 @@
-/** Binary search: returns the number of indexes for which `isBefore` is true. They must form a prefix of [0, length). */
+/**
+ * Binary search: returns the number of indexes for which `isBefore` is true. They must form a prefix of [0, length).
+ */
 export function countBefore(length: number, isBefore: (index: number) => boolean): number {
   let low = 0;
   let high = length;

@@ -1,6 +1,6 @@
 /**
- * Suspicion timeout and retransmission limit, both logarithmic in the cluster size (SWIM, Das, Gupta, Motivala 2002, sections 4.1 and 5: λ
- * log n, with 3⌈ln(n+1)⌉ in the authors' experiments).
+ * Suspicion timeout and retransmission limit, both logarithmic in the cluster size (SWIM, Das, Gupta, Motivala 2002,
+ * sections 4.1 and 5: λ log n, with 3⌈ln(n+1)⌉ in the authors' experiments).
  */
 
 /** ⌈ln(n+1)⌉ for common cluster sizes. It is needed for every message with updates. */
@@ -11,8 +11,8 @@ function logarithmOf(n: number): number {
 }
 
 /**
- * Returns `multiplier` · ⌈ln(n+1)⌉, and at least `multiplier`; n includes this member. No power of e is an integer, so the ceiling never
- * depends on the last bit of the logarithm.
+ * Returns `multiplier` · ⌈ln(n+1)⌉, and at least `multiplier`; n includes this member. No power of e is an integer, so
+ * the ceiling never depends on the last bit of the logarithm.
  */
 export function logarithmicLimit(multiplier: number, n: number): number {
   return multiplier * (LOGARITHMS[n] ?? logarithmOf(n));

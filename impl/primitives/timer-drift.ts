@@ -9,7 +9,10 @@ export function driftOutOfModelReason({ timerDrift }: Pick<Conditions, 'timerDri
   return `timers drift by ${timerDrift}; the guarantee covers at most ${MAX_TIMER_DRIFT}`;
 }
 
-/** Exempts the time in which timers drifted too much. A drift below 1 may slow them, and a timer that was set then can outlast the run. */
+/**
+ * Exempts the time in which timers drifted too much. A drift below 1 may slow them, and a timer that was set then can
+ * outlast the run.
+ */
 export function driftExemptions(run: RunEvidence): Exemption[] {
   return run.faults().flatMap(({ timerDrift = 0, atMs, untilMs }) => {
     const why = driftOutOfModelReason({ timerDrift });
@@ -33,7 +36,10 @@ export function stretchForDrift(times: MembershipTimes, { timerDrift }: Conditio
   };
 }
 
-/** Returns the real duration of a timer set under a slow clock, with the drift capped at 90%. Such a timer may still be pending at the heal. */
+/**
+ * Returns the real duration of a timer set under a slow clock, with the drift capped at 90%. Such a timer may still be
+ * pending at the heal.
+ */
 export function slowTimerMs(intervalMs: number, { timerDrift }: Conditions): number {
   return intervalMs / (1 - Math.min(timerDrift, 0.9));
 }

@@ -7,8 +7,8 @@ export function allButOne(_settings: unknown, n: number): number {
 }
 
 /**
- * Tolerates n - 2: only an observer and its subject must be correct. For properties of one member's view of another, which rely on direct
- * probes rather than on votes.
+ * Tolerates n - 2: only an observer and its subject must be correct. For properties of one member's view of another,
+ * which rely on direct probes rather than on votes.
  */
 export function allButTwo(_settings: unknown, n: number): number {
   return Math.max(0, n - 2);

@@ -1,6 +1,6 @@
 /**
- * Vector clocks (Fidge 1988; Mattern 1989), as immutable plain data that can be sent in a message unchanged: (node, counter) pairs sorted
- * by node, with counters of at least 1. An unlisted node has the counter 0.
+ * Vector clocks (Fidge 1988; Mattern 1989), as immutable plain data that can be sent in a message unchanged: (node,
+ * counter) pairs sorted by node, with counters of at least 1. An unlisted node has the counter 0.
  */
 
 export type VectorClock = readonly (readonly [node: string, counter: number])[];
@@ -64,8 +64,8 @@ export function incrementClock(clock: VectorClock, node: string): VectorClock {
 }
 
 /**
- * Removes a node that is permanently gone, so that the clock does not grow without bound. Pruning changes how clocks compare, so both sides
- * of a comparison must be pruned.
+ * Removes a node that is permanently gone, so that the clock does not grow without bound. Pruning changes how clocks
+ * compare, so both sides of a comparison must be pruned.
  */
 export function pruneClock(clock: VectorClock, node: string): VectorClock {
   return clock.some(([name]) => name === node) ? clock.filter(([name]) => name !== node) : clock;

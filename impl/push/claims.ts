@@ -33,9 +33,10 @@ export const pushClaims: readonly Claim<PushSettings>[] = [
 ];
 
 /**
- * Time until every member has everything that any member had at the heal. One member's entries disseminate like one rumor that is never
- * dropped, so the failure probability is split over n rumors. A round is long enough for every member to complete a push. Peer lists must
- * be complete from the heal on. Without pulls the last members take about ln n more rounds, which the Markov chain includes.
+ * Time until every member has everything that any member had at the heal. One member's entries disseminate like one
+ * rumor that is never dropped, so the failure probability is split over n rumors. A round is long enough for every
+ * member to complete a push. Peer lists must be complete from the heal on. Without pulls the last members take about ln
+ * n more rounds, which the Markov chain includes.
  */
 export function pushBounds(settings: PushSettings, conditions: Conditions): Bounds {
   const { n, linkLatencyMs, schedulingMs } = conditions;

@@ -1,8 +1,10 @@
 /**
- * Plain push gossip, with no digests: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987, section 1.3.
+ * Plain push gossip, with no digests: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987,
+ * section 1.3.
  *
- * Every interval a member sends its full versioned map to a few random peers, which keep the newer version of each key. There are no
- * requests or responses. A round costs fanout times the state size even if all maps are equal, which anti-entropy's digests avoid.
+ * Every interval a member sends its full versioned map to a few random peers, which keep the newer version of each key.
+ * There are no requests or responses. A round costs fanout times the state size even if all maps are equal, which
+ * anti-entropy's digests avoid.
  *
  * Any number of Byzantine members may withhold, replay or flood. Forged and tampered messages are not detected.
  */

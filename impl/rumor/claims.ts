@@ -31,10 +31,10 @@ export const rumorClaims: readonly Claim<RumorSettings>[] = [
 ];
 
 /**
- * Returns the expected residue: the fraction of members other than the origin that miss a broadcast. Exact for push with fanout 1 and no
- * counter reset; an upper bound with counter reset, push-pull or a larger fanout; invalid for pull alone, which the claim excludes. On an
- * overlay it is an upper bound along the shortest path to a member: each member on the path must pick the next before it stops, and makes
- * at least as many contacts as the stopping rule requires.
+ * Returns the expected residue: the fraction of members other than the origin that miss a broadcast. Exact for push
+ * with fanout 1 and no counter reset; an upper bound with counter reset, push-pull or a larger fanout; invalid for pull
+ * alone, which the claim excludes. On an overlay it is an upper bound along the shortest path to a member: each member
+ * on the path must pick the next before it stops, and makes at least as many contacts as the stopping rule requires.
  */
 export function rumorResidue(settings: RumorSettings, conditions: Pick<Conditions, 'n' | 'overlay'>): number {
   const { overlay } = conditions;
@@ -43,8 +43,9 @@ export function rumorResidue(settings: RumorSettings, conditions: Pick<Condition
 }
 
 /**
- * Time until a rumor has reached every member that it ever will: the rounds needed if no member stopped, plus the rounds that a member
- * keeps spreading redundantly, plus one host stall. Later arrivals are much rarer than the residue, and count as part of it.
+ * Time until a rumor has reached every member that it ever will: the rounds needed if no member stopped, plus the
+ * rounds that a member keeps spreading redundantly, plus one host stall. Later arrivals are much rarer than the
+ * residue, and count as part of it.
  */
 export function rumorBounds(settings: RumorSettings, conditions: Conditions): Bounds {
   const { linkLatencyMs, schedulingMs } = conditions;
@@ -56,9 +57,9 @@ export function rumorBounds(settings: RumorSettings, conditions: Conditions): Bo
 }
 
 /**
- * Returns why the planned broadcasts may not fit in one round's datagrams, or undefined if they do. Counts all rumors that arrive while one
- * is hot. Without faults a rumor is hot for at most the delivery bound. Lost messages and silent members bring no feedback,
- * which keeps it hot for longer, up to `maxRounds`.
+ * Returns why the planned broadcasts may not fit in one round's datagrams, or undefined if they do. Counts all rumors
+ * that arrive while one is hot. Without faults a rumor is hot for at most the delivery bound. Lost messages and silent
+ * members bring no feedback, which keeps it hot for longer, up to `maxRounds`.
  */
 function overloadReason(settings: RumorSettings, conditions: Conditions): string | undefined {
   const planned = conditions.load.get('broadcast');

@@ -4,7 +4,9 @@ export class PendingFeedback {
   readonly #pending = new Map<number, readonly string[]>();
   #next: number;
 
-  /** `first` is the first contact number. It is random, so that feedback addressed to an earlier boot matches nothing. */
+  /**
+   * `first` is the first contact number. It is random, so that feedback addressed to an earlier boot matches nothing.
+   */
   constructor(first: number) {
     this.#next = first;
   }

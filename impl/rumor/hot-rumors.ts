@@ -48,8 +48,9 @@ export function markHot(rumors: HotRumors, rumor: Rumor): void {
 }
 
 /**
- * Packs hot rumors into at most `maxDatagrams` batches; `waiting` says whether some did not fit. In that case the least sent go first, then
- * the least recently sent, so that well-known rumors never delay a new one. Omits rumors received from `to` (`name/life`).
+ * Packs hot rumors into at most `maxDatagrams` batches; `waiting` says whether some did not fit. In that case the least
+ * sent go first, then the least recently sent, so that well-known rumors never delay a new one. Omits rumors received
+ * from `to` (`name/life`).
  */
 export function nextBatches(
   rumors: HotRumors,

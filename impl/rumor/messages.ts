@@ -49,8 +49,8 @@ export function rumorBytes([origin, , , value, signature]: Rumor): number {
 }
 
 /**
- * Returns an upper bound on a rumor's encoded size: array header, origin, life (5 bytes), sequence (9), value and signature. Each string
- * adds a three-byte header to its UTF-8 size.
+ * Returns an upper bound on a rumor's encoded size: array header, origin, life (5 bytes), sequence (9), value and
+ * signature. Each string adds a three-byte header to its UTF-8 size.
  */
 export function entryBytes(originBytes: number, valueBytes: number, signed: boolean): number {
   return 1 + (originBytes + 3) + 5 + 9 + (valueBytes + 3) + (signed ? SIGNATURE_BYTES : 0);

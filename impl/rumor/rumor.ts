@@ -1,12 +1,13 @@
 /**
  * Rumor mongering: Demers et al., "Epidemic Algorithms for Replicated Database Maintenance", 1987, section 1.4.
  *
- * At each member a rumor is unknown (susceptible), hot (infective), or known but no longer spread (removed). Every round a member contacts
- * a few random peers to push its hot rumors, pull theirs, or both, and loses interest by the rules in stopping.ts. The residue is not
- * repaired here; that takes anti-entropy.
+ * At each member a rumor is unknown (susceptible), hot (infective), or known but no longer spread (removed). Every
+ * round a member contacts a few random peers to push its hot rumors, pull theirs, or both, and loses interest by the
+ * rules in stopping.ts. The residue is not repaired here; that takes anti-entropy.
  *
- * Any number of Byzantine members may withhold, replay, flood, send false feedback or equivocate on their own rumors without affecting the
- * integrity of other members' rumors. Forgery and tampering are tolerated only with the `signed` setting.
+ * Any number of Byzantine members may withhold, replay, flood, send false feedback or equivocate on their own rumors
+ * without affecting the integrity of other members' rumors. Forgery and tampering are tolerated only with the `signed`
+ * setting.
  */
 
 import { byKey, entryOf } from '../primitives/entries.ts';
@@ -31,7 +32,10 @@ import { SequenceSet } from './sequence-set.ts';
 import { checkRumorSettings, type RumorSettings, rumorSettings } from './settings.ts';
 import { afterPullRound, afterPush, outOfRounds, REMOVED } from './stopping.ts';
 
-/** Contacts awaiting feedback are capped at the larger of this count and PENDING_ROUNDS rounds' worth; the oldest are evicted. */
+/**
+ * Contacts awaiting feedback are capped at the larger of this count and PENDING_ROUNDS rounds' worth; the oldest are
+ * evicted.
+ */
 const MAX_PENDING_CONTACTS = 512;
 const PENDING_ROUNDS = 4;
 
@@ -226,7 +230,8 @@ function remove(state: RumorState, id: string, ctx: RumorContext): void {
 }
 
 function receive(state: RumorState, from: string, fromLife: number, message: RumorMessage, ctx: RumorContext): void {
-  // Senders are not tracked in pull mode, where the stopping rule depends on members pulling rumors that they already know.
+  // Senders are not tracked in pull mode, where the stopping rule depends on members pulling rumors that they already
+  // know.
   const sender = ctx.settings.mode === 'push-pull' ? `${from}/${fromLife}` : undefined;
   switch (message.type) {
     case 'push':

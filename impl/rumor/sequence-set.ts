@@ -1,6 +1,7 @@
 /**
- * A set of sequence numbers stored as disjoint ranges, so memory grows only with the number of gaps. Beyond `MAX_GAPS` gaps the oldest is
- * closed and its numbers count as present: nothing is delivered twice, but a broadcast that late is never delivered.
+ * A set of sequence numbers stored as disjoint ranges, so memory grows only with the number of gaps. Beyond `MAX_GAPS`
+ * gaps the oldest is closed and its numbers count as present: nothing is delivered twice, but a broadcast that late is
+ * never delivered.
  */
 import { countBefore } from '../primitives/search-sorted.ts';
 

@@ -85,7 +85,10 @@ export const rumorSettings: SettingsSpec<RumorSettings> = {
   peerMessagesPerSecond: peerLimit,
 };
 
-/** The residue theory ignores the round limit, so the limit must be well above the round in which the stopping rule removes a rumor. */
+/**
+ * The residue theory ignores the round limit, so the limit must be well above the round in which the stopping rule
+ * removes a rumor.
+ */
 const ROUNDS_PER_K = 4;
 
 export function checkRumorSettings(settings: RumorSettings): string | undefined {

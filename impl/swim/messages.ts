@@ -16,7 +16,10 @@ type SwimPayload =
   /** Unsolicited updates: a refutation sent to the suspecting member, or a leave. */
   | { readonly k: 'news' };
 
-/** In signed mode, `g` has the sender's signature for `i`, then one per update in `u`, then in an `iack` the target's for `j`. */
+/**
+ * In signed mode, `g` has the sender's signature for `i`, then one per update in `u`, then in an `iack` the target's
+ * for `j`.
+ */
 export type SwimMessage = UpdateEnvelope & SwimPayload & { readonly g?: readonly string[] | undefined };
 
 type SwimField = keyof typeof SWIM_FIELD_CHECKS;
@@ -38,8 +41,8 @@ export function decode(raw: unknown): SwimMessage | undefined {
 }
 
 /**
- * Checks only the count and format of the signatures (86 base64url characters). A truncated or empty one passes here and fails verification
- * later.
+ * Checks only the count and format of the signatures (86 base64url characters). A truncated or empty one passes here
+ * and fails verification later.
  */
 function areSignatures(value: unknown, count: number): boolean {
   if (!Array.isArray(value) || value.length !== count) return false;

@@ -1,4 +1,6 @@
-/** Failure detection (SWIM, sections 3.1 and 4.2): direct and indirect probes, and suspicion of unresponsive members. */
+/**
+ * Failure detection (SWIM, sections 3.1 and 4.2): direct and indirect probes, and suspicion of unresponsive members.
+ */
 
 import { ALIVE, SUSPECT } from '../primitives/membership-order.ts';
 import { INCARNATION, LIFE, NAME, STATUS } from '../primitives/update-fields.ts';
@@ -111,7 +113,10 @@ function recordAck(state: SwimState, target: string, sequence: number): void {
   if (probe !== undefined && probe.sequence === sequence && probe.target === target) probe.acked = true;
 }
 
-/** Pings a dead member with its `dead` entry, so that it refutes if it is alive. Not in the paper; memberlist gossips instead. */
+/**
+ * Pings a dead member with its `dead` entry, so that it refutes if it is alive. Not in the paper; memberlist gossips
+ * instead.
+ */
 export function contactDead(state: SwimState, ctx: SwimContext): void {
   if (state.left) return;
   ctx.setTimer(ctx.settings.deadContactIntervalMs, { t: 'contact' } satisfies SwimTimer);

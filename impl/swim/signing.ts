@@ -1,8 +1,8 @@
 /**
- * Signed mode, an extension of SWIM. Each member signs its incarnation and its leave. An update about a member is accepted only with
- * that member's signature for the incarnation, so no one else can raise its incarnation, start a life for it or make it leave.
- * Anyone can still suspect it, but that costs only one refutation: `dead` from another member is downgraded to `suspect`, and a
- * member that others suspect is pinged immediately (swim.ts).
+ * Signed mode, an extension of SWIM. Each member signs its incarnation and its leave. An update about a member is
+ * accepted only with that member's signature for the incarnation, so no one else can raise its incarnation, start a
+ * life for it or make it leave. Anyone can still suspect it, but that costs only one refutation: `dead` from another
+ * member is downgraded to `suspect`, and a member that others suspect is pinged immediately (swim.ts).
  *
  * Overhead: 88 bytes for the sender and for each update. A signature is verified once, and only if its update is new.
  */
@@ -35,7 +35,10 @@ function signatureOf(state: SwimState, [name, life, incarnation, status]: Update
   return status === LEFT ? proof.left : proof.alive;
 }
 
-/** Returns the message with signatures (`g`) for its sender, each update (`u`), and the target of an indirect ack (`iack`). */
+/**
+ * Returns the message with signatures (`g`) for its sender, each update (`u`), and the target of an indirect ack
+ * (`iack`).
+ */
 export function signMessage(state: SwimState, message: SwimMessage, ctx: SwimContext): SwimMessage {
   const g = [selfSignature(state, false, ctx), ...message.u.map((update) => signatureOf(state, update, ctx))];
   if (message.k === 'iack') g.push(signatureOf(state, [message.t, message.l, message.j, ALIVE], ctx));
@@ -43,8 +46,8 @@ export function signMessage(state: SwimState, message: SwimMessage, ctx: SwimCon
 }
 
 /**
- * Returns the message without the updates (`u`) whose signatures (`g`) are invalid. Undefined if the sender's signature is invalid, or the
- * target's in an indirect ack (`iack`).
+ * Returns the message without the updates (`u`) whose signatures (`g`) are invalid. Undefined if the sender's signature
+ * is invalid, or the target's in an indirect ack (`iack`).
  */
 export function verifyMessage(
   state: SwimState,

@@ -1,17 +1,19 @@
 /**
- * SWIM: A. Das, I. Gupta, A. Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership Protocol",
- * DSN 2002; with memberlist's revival of dead members and full-state sync, and Lifeguard's buddy system.
+ * SWIM: A. Das, I. Gupta, A. Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
+ * Protocol", DSN 2002; with memberlist's revival of dead members and full-state sync, and Lifeguard's buddy system.
  *
- * Each period, a member pings the next member in its shuffled list. On a timeout it has k others probe indirectly, and without any
- * ack by the end of the period it suspects the target. A suspect that does not refute in time is declared dead. All updates are
- * piggybacked on these messages, and a periodic full-state sync repairs what they miss. Dead members are pinged occasionally, so
- * that the sides of a healed partition merge.
+ * Each period, a member pings the next member in its shuffled list. On a timeout it has k others probe indirectly, and
+ * without any ack by the end of the period it suspects the target. A suspect that does not refute in time is declared
+ * dead. All updates are piggybacked on these messages, and a periodic full-state sync repairs what they miss. Dead
+ * members are pinged occasionally, so that the sides of a healed partition merge.
  *
- * Byzantine members: all but two may refuse to refute, replay or flood. Withholding and flapping are not tolerated, since a silent
- * member is rightly suspected. With `signed`, an incarnation needs its owner's signature, and all but two may also accuse, forge,
- * truncate signatures or invent members. Without it, any suspicion is accepted (signing.ts, claims.ts).
+ * Byzantine members: all but two may refuse to refute, replay or flood. Withholding and flapping are not tolerated,
+ * since a silent member is rightly suspected. With `signed`, an incarnation needs its owner's signature, and all but
+ * two may also accuse, forge, truncate signatures or invent members. Without it, any suspicion is accepted (signing.ts,
+ * claims.ts).
  *
- * Precedence of updates: primitives/membership-order.ts. Messages: messages.ts. View and refutation: view.ts. Probes: probing.ts.
+ * Precedence of updates: primitives/membership-order.ts. Messages: messages.ts. View and refutation: view.ts. Probes:
+ * probing.ts.
  */
 
 import { isUp, SUSPECT } from '../primitives/membership-order.ts';

@@ -45,9 +45,9 @@ function roomFor(ctx: SwimContext, target?: string): number {
 }
 
 /**
- * Applies one membership update. In a full-state sync, `dead` about a member that is up locally is downgraded to `suspect`, as in
- * memberlist's mergeState: it may be the other side's view of a partition, and the member can still refute it. Signed mode downgrades every
- * such report, since it may be forged.
+ * Applies one membership update. In a full-state sync, `dead` about a member that is up locally is downgraded to
+ * `suspect`, as in memberlist's mergeState: it may be the other side's view of a partition, and the member can still
+ * refute it. Signed mode downgrades every such report, since it may be forged.
  */
 export function applyUpdate(state: SwimState, update: Update, isSync: boolean, ctx: SwimContext): void {
   const name = update[NAME];
@@ -104,7 +104,10 @@ function storeEntry(state: SwimState, update: Update, ctx: SwimContext): void {
   ctx.setTimer(delayMs, { t: 'suspicion', n, l, i, due: ctx.monotonic() + delayMs } satisfies SwimTimer);
 }
 
-/** Declares a suspect dead when its suspicion times out unrefuted. The timer has its name (`n`), life (`l`) and incarnation (`i`). */
+/**
+ * Declares a suspect dead when its suspicion times out unrefuted. The timer has its name (`n`), life (`l`) and
+ * incarnation (`i`).
+ */
 export function endSuspicion(state: SwimState, timer: Extract<SwimTimer, { t: 'suspicion' }>, ctx: SwimContext): void {
   const stored = state.table.get(timer.n);
   if (stored === undefined || state.left) return;
@@ -121,8 +124,8 @@ export function endSuspicion(state: SwimState, timer: Extract<SwimTimer, { t: 's
 }
 
 /**
- * Returns the updates to piggyback on a message to `to`. If `to` is marked suspect or dead, that entry goes first so that it can refute
- * (Lifeguard's buddy system, extended to dead members). Queued updates follow.
+ * Returns the updates to piggyback on a message to `to`. If `to` is marked suspect or dead, that entry goes first so
+ * that it can refute (Lifeguard's buddy system, extended to dead members). Queued updates follow.
  */
 export function piggybackFor(state: SwimState, to: string, ctx: SwimContext, target?: string): readonly Update[] {
   const stored = state.table.get(to);

@@ -1,9 +1,10 @@
 /**
  * Naive anti-entropy, with known flaws for the checkers to find. Selectable like any protocol, but not for real use.
  *
- * - A key's version is its write count. Entries with equal counts are treated as equal, whatever their values and timestamps, so
- *   concurrent writes to a key diverge permanently.
- * - There are no tombstones: any member that still has a deleted key resurrects it, and the next write restarts its count at 1.
+ * - A key's version is its write count. Entries with equal counts are treated as equal, whatever their values and
+ *   timestamps, so concurrent writes to a key diverge permanently.
+ * - There are no tombstones: any member that still has a deleted key resurrects it, and the next write restarts its
+ *   count at 1.
  */
 import { antiEntropyBounds, antiEntropyClaims } from '../anti-entropy/claims.ts';
 import { type AntiEntropySettings, antiEntropySettings } from '../anti-entropy/settings.ts';

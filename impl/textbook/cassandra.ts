@@ -1,10 +1,11 @@
 /**
- * Naive Cassandra gossip, with known flaws for the checkers to find. Selectable like any protocol, but not for real use.
+ * Naive Cassandra gossip, with known flaws for the checkers to find. Selectable like any protocol, but not for real
+ * use.
  *
  * - Heartbeats do not raise the version, so digests stay equal and only the first heartbeat ever reaches other members.
  * - There is no ACK2: the states that an ACK requests are never sent, so gossip is pull-only.
- * - There is no failure detector: every known endpoint stays live permanently, even after it leaves. None is ever unreachable, so
- *   the 10% of rounds meant for unreachable endpoints never happen.
+ * - There is no failure detector: every known endpoint stays live permanently, even after it leaves. None is ever
+ *   unreachable, so the 10% of rounds meant for unreachable endpoints never happen.
  */
 import { cassandraBounds } from '../cassandra/bounds.ts';
 import { cassandraClaims } from '../cassandra/claims.ts';

@@ -1,7 +1,10 @@
 /** A naive protocol makes exactly the claims of the real one, and is checked against them. */
 import type { Claim, Tolerance } from '../protocol.ts';
 
-/** Adapts the real protocol's claims to a naive protocol: `translate` converts the settings for `rate` and the fault model. */
+/**
+ * Adapts the real protocol's claims to a naive protocol: `translate` converts the settings for `rate` and the fault
+ * model.
+ */
 export function claimsLike<Naive, Real>(
   claims: readonly Claim<Real>[],
   translate: (settings: Naive) => Real,

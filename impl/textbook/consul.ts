@@ -1,8 +1,9 @@
 /**
- * Naive Consul membership, with known flaws for the checkers to find. Selectable like any protocol, but not for real use.
+ * Naive Consul membership, with known flaws for the checkers to find. Selectable like any protocol, but not for real
+ * use.
  *
- * - A member that receives `alive` about itself at its current incarnation raises it, as if refuting. The new `alive` comes back in
- *   turn, so incarnations grow without bound and messages fill up with useless updates.
+ * - A member that receives `alive` about itself at its current incarnation raises it, as if refuting. The new `alive`
+ *   comes back in turn, so incarnations grow without bound and messages fill up with useless updates.
  * - There is no push-pull and no reconnect, so the sides of a healed partition stay apart.
  * - Probe targets are picked at random, so the time until a member is first probed is unbounded.
  */
@@ -39,7 +40,10 @@ function toRealSettings(naive: NaiveConsulSettings): ConsulGossipSettings {
   return { ...real, probeTimeoutMs, indirectProbes, suspicionMultiplier, piggybackEntries };
 }
 
-/** Returns the suspicion timeout. The logarithm is rounded to thousandths, so that floating-point error cannot change it. */
+/**
+ * Returns the suspicion timeout. The logarithm is rounded to thousandths, so that floating-point error cannot change
+ * it.
+ */
 function suspicionMs(naive: NaiveConsulSettings, memberCount: number): number {
   return (naive.suspicionMultiplier * Math.round(1000 * Math.log10(memberCount + 1)) * naive.probeIntervalMs) / 1000;
 }

@@ -10,8 +10,8 @@ import type { StoredValue } from '../primitives/versioned-map.ts';
 import type { Context, Data } from '../protocol.ts';
 
 /**
- * Only `count` is compared as the version. `stamp` (the writer's wall clock, in ms), `writer` and `life` identify the write in the history.
- * A null value is a deletion.
+ * Only `count` is compared as the version. `stamp` (the writer's wall clock, in ms), `writer` and `life` identify the
+ * write in the history. A null value is a deletion.
  */
 export type CountedEntry = readonly [
   key: string,
@@ -64,8 +64,8 @@ function bytesOf([key, , , writer, , value]: CountedEntry): number {
 }
 
 /**
- * Handles a client's `write`, `read` or `delete`. `countOf` derives the new version's count from the stored entry, and `store` saves the
- * new entry.
+ * Handles a client's `write`, `read` or `delete`. `countOf` derives the new version's count from the stored entry, and
+ * `store` saves the new entry.
  */
 export function handleMapOperation(
   entries: ReadonlyMap<string, CountedEntry>,

@@ -17,7 +17,9 @@ interface AdaptationResult {
   readonly agreed: boolean;
 }
 
-/** Runs a cluster in which every member writes a few keys in each of 100 rounds, so most items in a push are redundant. */
+/**
+ * Runs a cluster in which every member writes a few keys in each of 100 rounds, so most items in a push are redundant.
+ */
 function runUnderLoad(protocol: AnyProtocol, seed: string): AdaptationResult {
   const cluster = new ProtocolCluster({ names: NAMES, channels: [{ protocol, settings: QUICK, name: 'it' }], seed });
   cluster.startAll();

@@ -11,7 +11,9 @@ export function handleMembersOperation({ id, f }: OperationEvent, value: () => D
   else ctx.reply(id, { type: 'fail', error: `no operation ${f}` });
 }
 
-/** Returns the highest number that an earlier boot of this life persisted (a uid or generation), or 0 if there is none. */
+/**
+ * Returns the highest number that an earlier boot of this life persisted (a uid or generation), or 0 if there is none.
+ */
 export function maxPersisted(records: readonly Data[]): number {
   return records.reduce<number>((max, record) => (typeof record === 'number' && record > max ? record : max), 0);
 }

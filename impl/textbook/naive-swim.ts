@@ -1,6 +1,7 @@
 /**
- * The core of the naive SWIM variants: probes of random members, indirect probes, suspicion timeouts, and a short queue of piggybacked
- * updates. Each variant supplies the rules that differ, including its flaws. None ever contacts a dead member again.
+ * The core of the naive SWIM variants: probes of random members, indirect probes, suspicion timeouts, and a short queue
+ * of piggybacked updates. Each variant supplies the rules that differ, including its flaws. None ever contacts a dead
+ * member again.
  */
 
 import { byKey } from '../primitives/entries.ts';
@@ -39,7 +40,10 @@ interface NaiveSwimRules {
   readonly overrides: (update: Update, stored: Update) => boolean;
   /** Whether an ack marks a suspect alive without a new incarnation. */
   readonly ackClearsSuspicion: boolean;
-  /** Whether a member raises its incarnation on receiving this status about itself, at its current incarnation or a higher one. */
+  /**
+   * Whether a member raises its incarnation on receiving this status about itself, at its current incarnation or a
+   * higher one.
+   */
   readonly raisesIncarnationOn: (status: StatusCode) => boolean;
   /** Whether the `members` operation also returns round-trip times. */
   readonly reportsRoundTrips: boolean;

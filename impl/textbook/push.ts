@@ -1,10 +1,12 @@
 /**
- * Naive versioned push gossip, with known flaws for the checkers to find. Selectable like any protocol, but not for real use.
+ * Naive versioned push gossip, with known flaws for the checkers to find. Selectable like any protocol, but not for
+ * real use.
  *
- * - A version is the writer's count of its writes. Counts of different members are compared although they are unrelated, so an old
- *   write by a busy member beats a new one by a quiet member.
+ * - A version is the writer's count of its writes. Counts of different members are compared although they are
+ *   unrelated, so an old write by a busy member beats a new one by a quiet member.
  * - Ties are never broken: two writes to a key with equal counts diverge permanently.
- * - A local write replaces the stored entry even if its count is lower, and the other members then restore the older entry.
+ * - A local write replaces the stored entry even if its count is lower, and the other members then restore the older
+ *   entry.
  * - The full state is sent every round.
  */
 

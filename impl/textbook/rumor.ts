@@ -1,9 +1,11 @@
 /**
  * Naive rumor mongering, with known flaws for the checkers to find. Selectable like any protocol, but not for real use.
  *
- * - Susceptible, infected and removed are tracked per member, not per rumor. Losing interest in one rumor stops all of them, a
- *   newly received rumor revives the others, and a rumor started by a removed member gets only the remaining rounds.
- * - If the coin flip and the round limit end a rumor in the same round, it is removed twice, which throws and crashes the member.
+ * - Susceptible, infected and removed are tracked per member, not per rumor. Losing interest in one rumor stops all of
+ *   them, a newly received rumor revives the others, and a rumor started by a removed member gets only the remaining
+ *   rounds.
+ * - If the coin flip and the round limit end a rumor in the same round, it is removed twice, which throws and crashes
+ *   the member.
  * - A rumor gets at most ten rounds with one contact each, and the residue is never repaired.
  */
 
@@ -64,7 +66,10 @@ interface NaiveRumorState {
 
 type NaiveRumorContext = Context<NaiveRumorMessage, NaiveRumorSettings>;
 
-/** Returns the variant that the textbook intends: push with fanout 1, feedback, a 1/k coin, and effectively no round limit. */
+/**
+ * Returns the variant that the textbook intends: push with fanout 1, feedback, a 1/k coin, and effectively no round
+ * limit.
+ */
 function toRealSettings({ lossProbability, intervalMs }: NaiveRumorSettings): RumorSettings {
   const k = Math.max(1, Math.round(1 / lossProbability));
   return {

@@ -56,8 +56,8 @@ export const settings: SettingsSpec<NaiveSwimSettings> = {
 };
 
 /**
- * Converts to settings of the real SWIM. Those that the naive version lacks keep their ratio to the probe interval in the quick profile,
- * where it is 200 ms.
+ * Converts to settings of the real SWIM. Those that the naive version lacks keep their ratio to the probe interval in
+ * the quick profile, where it is 200 ms.
  */
 export function toRealSettings(naive: NaiveSwimSettings): SwimSettings {
   const { probeIntervalMs, probeTimeoutMs, indirectProbes, piggybackEntries } = naive;

@@ -1,8 +1,8 @@
 /**
  * Naive SWIM, with known flaws for the checkers to find. Selectable like any protocol, but not for real use.
  *
- * - Updates at a known incarnation are ignored. `suspect` and `dead` carry the subject's current incarnation, so they never
- *   propagate, and every member must detect each crash by itself.
+ * - Updates at a known incarnation are ignored. `suspect` and `dead` carry the subject's current incarnation, so they
+ *   never propagate, and every member must detect each crash by itself.
  * - Suspects and dead members are never pinged again, so the sides of a healed partition stay apart.
  * - An ack marks a suspect alive without a new incarnation, so other members do not learn of it.
  * - Probe targets are picked at random, so the time until a member is first probed is unbounded.

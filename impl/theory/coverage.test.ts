@@ -39,7 +39,8 @@ describe('mean field', () => {
   it('loss and down members never increase coverage', () => {
     fc.assert(
       fc.property(models, fc.double({ min: 0, max: 0.09, noNaN: true }), (model, more) => {
-        // Lost feedback keeps a rumor hot for longer, which can offset lost pushes, so compare only members that never stop.
+        // Lost feedback keeps a rumor hot for longer, which can offset lost pushes, so compare only members that never
+        // stop.
         const endless: DisseminationModel = { ...model, stop: 'never' };
         const missing = meanFieldMissing(endless, 20);
         const lossier = meanFieldMissing({ ...endless, loss: model.loss + more }, 20);

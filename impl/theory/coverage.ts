@@ -1,14 +1,15 @@
 /**
- * Expected coverage by round in the mean-field limit, extended with loss: the recursions of Pittel 1987 (push), Karp et al. 2000 (pull and
- * push-pull) and Demers et al. 1987, section 1.4 (stopping rules).
+ * Expected coverage by round in the mean-field limit, extended with loss: the recursions of Pittel 1987 (push), Karp et
+ * al. 2000 (pull and push-pull) and Demers et al. 1987, section 1.4 (stopping rules).
  *
- * The commonly quoted formula 1 - e^{-fanout 2^k / n} is wrong. With fanout f the informed members grow by a factor of 1 + f per round, not
- * 2, and pushes within a round collide. In the tail each round leaves a fraction e^{-f} of the uninformed, which 2^k does not describe.
- * Loss slows the growth to 1 + f(1 - loss); dividing the rounds by 1 - loss, another common rule, holds in neither phase.
+ * The commonly quoted formula 1 - e^{-fanout 2^k / n} is wrong. With fanout f the informed members grow by a factor of
+ * 1 + f per round, not 2, and pushes within a round collide. In the tail each round leaves a fraction e^{-f} of the
+ * uninformed, which 2^k does not describe. Loss slows the growth to 1 + f(1 - loss); dividing the rounds by 1 - loss,
+ * another common rule, holds in neither phase.
  *
- * The recursion is slightly faster than the mean of many runs, because variance in the early rounds delays some runs more than it speeds up
- * others (rounds-distribution.ts models this). It also ignores that a blind rumor may die out early, and so describes only the runs in
- * which it survives.
+ * The recursion is slightly faster than the mean of many runs, because variance in the early rounds delays some runs
+ * more than it speeds up others (rounds-distribution.ts models this). It also ignores that a blind rumor may die out
+ * early, and so describes only the runs in which it survives.
  */
 import type { GossipMode } from './dissemination.ts';
 
@@ -21,16 +22,24 @@ export interface DisseminationModel {
   readonly fanout: number;
   /** Probability that a message is lost. */
   readonly loss: number;
-  /** How many of the n members are permanently down. Contacts with them are wasted, and they need not be informed. Defaults to 0. */
+  /**
+   * How many of the n members are permanently down. Contacts with them are wasted, and they need not be informed.
+   * Defaults to 0.
+   */
   readonly absent?: number;
 }
 
-/** Returns the expected fraction of running members informed after 0, 1, .. `rounds` rounds, starting from one member. */
+/**
+ * Returns the expected fraction of running members informed after 0, 1, .. `rounds` rounds, starting from one member.
+ */
 export function meanFieldCoverage(model: DisseminationModel, rounds: number): number[] {
   return meanFieldMissing(model, rounds).map((missing) => 1 - missing / upCount(model));
 }
 
-/** Returns the expected number of running members still uninformed after 0, 1, .. `rounds` rounds, starting from `informed` members. */
+/**
+ * Returns the expected number of running members still uninformed after 0, 1, .. `rounds` rounds, starting from
+ * `informed` members.
+ */
 export function meanFieldMissing(model: DisseminationModel, rounds: number, informed = 1): number[] {
   const state = initialState(model, informed);
   const missing = [state.uninformed];
@@ -48,8 +57,8 @@ export interface DisseminationResult {
   /** Updates sent per running member. */
   readonly traffic: number;
   /**
-   * Expected round of the last delivery. The remaining members are few and nearly independent by then, so with M expected to remain, all
-   * are informed with probability e^{-M}. The value is the sum of 1 - e^{-M} over the rounds.
+   * Expected round of the last delivery. The remaining members are few and nearly independent by then, so with M
+   * expected to remain, all are informed with probability e^{-M}. The value is the sum of 1 - e^{-M} over the rounds.
    */
   readonly lastArrival: number;
 }
@@ -135,7 +144,10 @@ function afterPushes(model: DisseminationModel, state: MeanField, fanout: number
   return hot;
 }
 
-/** Returns the members that stay hot after a cycle of pulls, by counter. The pulls that a member serves are Poisson distributed. */
+/**
+ * Returns the members that stay hot after a cycle of pulls, by counter. The pulls that a member serves are Poisson
+ * distributed.
+ */
 function afterPulls(model: DisseminationModel, state: MeanField, fanout: number): number[] {
   if (model.stop === 'never') return [...state.hot];
   if (model.stop === 'rounds') return aged(state.hot);
@@ -149,7 +161,10 @@ function afterPulls(model: DisseminationModel, state: MeanField, fanout: number)
   return applyStoppingRule(model, state.hot, 1 - Math.exp(-needed), Math.exp(-needed) * (1 - Math.exp(-redundant)));
 }
 
-/** Applies the stopping rule once: the counter resets with probability `pReset`, and grows (or the coin is flipped) with `pIncrement`. */
+/**
+ * Applies the stopping rule once: the counter resets with probability `pReset`, and grows (or the coin is flipped) with
+ * `pIncrement`.
+ */
 function applyStoppingRule(
   model: DisseminationModel,
   hot: readonly number[],

@@ -1,6 +1,6 @@
 /**
- * Rumor dissemination as exact Markov chains on the number of informed members. They use only additions and multiplications, so every
- * machine gets the same results.
+ * Rumor dissemination as exact Markov chains on the number of informed members. They use only additions and
+ * multiplications, so every machine gets the same results.
  */
 import { entryOf } from '../primitives/entries.ts';
 
@@ -12,11 +12,12 @@ const EXACT_MEMBERS = 512;
 const roundsMemo = new Map<string, number>();
 
 /**
- * Returns the rounds after which an update from one member has reached all running members, except with probability at most `failure`. In
- * each round a member contacts `fanout` distinct random peers and forwards only what it knew when the round began. There is no loss and no
- * stopping rule. `absent` members are permanently down, and contacts with them are wasted. A member pushes, and independently pulls, with
- * probability `active`. Costs O(fanout n^3 / 6), memoized. Above 512 members the result for 512 is scaled by ln n / ln 512, since both
- * growth and tail are at most logarithmic in n (Pittel 1987; Karp et al. 2000).
+ * Returns the rounds after which an update from one member has reached all running members, except with probability at
+ * most `failure`. In each round a member contacts `fanout` distinct random peers and forwards only what it knew when
+ * the round began. There is no loss and no stopping rule. `absent` members are permanently down, and contacts with them
+ * are wasted. A member pushes, and independently pulls, with probability `active`. Costs O(fanout n^3 / 6), memoized.
+ * Above 512 members the result for 512 is scaled by ln n / ln 512, since both growth and tail are at most logarithmic
+ * in n (Pittel 1987; Karp et al. 2000).
  */
 export function roundsToAll(
   mode: GossipMode,
@@ -62,7 +63,10 @@ function incompleteProbability(distribution: Float64Array): number {
   return sum;
 }
 
-/** Returns the distribution of the number uninformed after a round that starts with `informed` informed and `s` uninformed members. */
+/**
+ * Returns the distribution of the number uninformed after a round that starts with `informed` informed and `s`
+ * uninformed members.
+ */
 function roundFrom(
   mode: GossipMode,
   n: number,
@@ -78,7 +82,10 @@ function roundFrom(
   return distribution;
 }
 
-/** Applies one informed member's pushes. Targets are modelled as independent, which is conservative: real ones are distinct. */
+/**
+ * Applies one informed member's pushes. Targets are modelled as independent, which is conservative: real ones are
+ * distinct.
+ */
 function pushStep(distribution: Float64Array, n: number, fanout: number, active: number): void {
   const withoutPush = active < 1 ? distribution.slice() : undefined;
   for (let i = 0; i < fanout; i++) pushOnce(distribution, n);
@@ -94,7 +101,10 @@ export function missProbability(degree: number, fanout: number, targets: number)
   return probability;
 }
 
-/** Applies a round of pulls: each uninformed member independently stays so with probability `miss`, giving a binomial distribution. */
+/**
+ * Applies a round of pulls: each uninformed member independently stays so with probability `miss`, giving a binomial
+ * distribution.
+ */
 function pullStep(distribution: Float64Array, miss: number): void {
   const s = distribution.length - 1;
   distribution.fill(0);
@@ -106,7 +116,9 @@ function pullStep(distribution: Float64Array, miss: number): void {
   }
 }
 
-/** Applies one push to a random peer. With t members uninformed, it reaches one of them with probability t / (n - 1). */
+/**
+ * Applies one push to a random peer. With t members uninformed, it reaches one of them with probability t / (n - 1).
+ */
 function pushOnce(distribution: Float64Array, n: number): void {
   for (let t = 0; t < distribution.length; t++) {
     const above = t + 1 < distribution.length ? ((distribution[t + 1] ?? 0) * (t + 1)) / (n - 1) : 0;
@@ -125,10 +137,10 @@ export interface StoppingRule {
 }
 
 /**
- * Returns the exact expected fraction of the other n - 1 members that a pushed rumor never reaches (Demers et al. 1987, section 1.4), with
- * sequential pushes and no counter reset. With a reset, or with pulls, it is an upper bound. The order of pushes is irrelevant: the state
- * is the number of informed members and how much of their combined budget is used. For large n, counter with feedback tends to s =
- * e^{-(k+1)(1-s)}. Costs O(k n^2), memoized.
+ * Returns the exact expected fraction of the other n - 1 members that a pushed rumor never reaches (Demers et al. 1987,
+ * section 1.4), with sequential pushes and no counter reset. With a reset, or with pulls, it is an upper bound. The
+ * order of pushes is irrelevant: the state is the number of informed members and how much of their combined budget is
+ * used. For large n, counter with feedback tends to s = e^{-(k+1)(1-s)}. Costs O(k n^2), memoized.
  */
 export function pushResidue(n: number, rule: StoppingRule): number {
   if (n <= 1) return 0;
@@ -163,8 +175,8 @@ function finalSizes(n: number, rule: StoppingRule): number[] {
 }
 
 /**
- * Returns the probabilities of the next state change if a push informs a member (is `useful`) with probability p. `used`: the push counts
- * toward the stopping rule.
+ * Returns the probabilities of the next state change if a push informs a member (is `useful`) with probability p.
+ * `used`: the push counts toward the stopping rule.
  */
 function transitionProbabilities(
   p: number,

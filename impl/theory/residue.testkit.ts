@@ -2,8 +2,8 @@
 import type { GossipMode } from './dissemination.ts';
 
 /**
- * Returns the residue for counter with feedback, sequential contacts and no reset: the root below 1 of s = e^{-(k+1)(1-s)}, for k >= 1.
- * Table 1 of the paper (synchronous rounds, with reset) has lower values.
+ * Returns the residue for counter with feedback, sequential contacts and no reset: the root below 1 of s =
+ * e^{-(k+1)(1-s)}, for k >= 1. Table 1 of the paper (synchronous rounds, with reset) has lower values.
  */
 export function residueOfCounter(k: number): number {
   return solveResidue(k + 1);
@@ -20,8 +20,8 @@ export function trafficOfResidue(s: number): number {
 }
 
 /**
- * Returns the uninformed fraction after one more round of anti-entropy: p² for pull, p e^{-(1-p)} (about p/e) for push, and both factors
- * for push-pull.
+ * Returns the uninformed fraction after one more round of anti-entropy: p² for pull, p e^{-(1-p)} (about p/e) for push,
+ * and both factors for push-pull.
  */
 export function antiEntropyStep(mode: GossipMode, p: number): number {
   const pull = mode === 'push' ? 1 : p;
@@ -29,7 +29,10 @@ export function antiEntropyStep(mode: GossipMode, p: number): number {
   return p * pull * push;
 }
 
-/** Returns the root below 1 of s = e^{-c(1-s)}, or 1 if c <= 1. Uses bisection, because iteration converges slowly near c = 1. */
+/**
+ * Returns the root below 1 of s = e^{-c(1-s)}, or 1 if c <= 1. Uses bisection, because iteration converges slowly near
+ * c = 1.
+ */
 export function solveResidue(c: number): number {
   if (c <= 1) return 1;
   let low = 0;

@@ -4,9 +4,9 @@
 const MAX_CHAIN_MEMBERS = 128;
 
 /**
- * Returns the rounds after which `times` consecutive updates have each reached all n members, except with probability `miss`. In each round
- * every member exchanges its full state with a random peer (push-pull, Demers et al. 1987; mean and variation: Karp et al. 2000).
- * Asynchronous rounds are only faster.
+ * Returns the rounds after which `times` consecutive updates have each reached all n members, except with probability
+ * `miss`. In each round every member exchanges its full state with a random peer (push-pull, Demers et al. 1987; mean
+ * and variation: Karp et al. 2000). Asynchronous rounds are only faster.
  */
 export function syncRounds(n: number, miss: number, times = 1): number {
   if (n <= 1) return 0;
@@ -22,9 +22,9 @@ export function syncRounds(n: number, miss: number, times = 1): number {
 }
 
 /**
- * Returns the probability that dissemination completes in each round, until the remaining tail is below `epsilon`. In the Markov chain, an
- * uninformed member stays so if it picks an uninformed peer and no informed member picks it. These events are negatively associated, so
- * treating them as independent gives longer tails, which is conservative.
+ * Returns the probability that dissemination completes in each round, until the remaining tail is below `epsilon`. In
+ * the Markov chain, an uninformed member stays so if it picks an uninformed peer and no informed member picks it. These
+ * events are negatively associated, so treating them as independent gives longer tails, which is conservative.
  */
 function roundsDistribution(n: number, epsilon: number): number[] {
   const done: number[] = [0];

@@ -1,13 +1,14 @@
 /**
- * The datagram and stream format of every cluster. A frame has a fixed-size header, a MessagePack body, and on authenticated channels a MAC
- * tag:
+ * The datagram and stream format of every cluster. A frame has a fixed-size header, a MessagePack body, and on
+ * authenticated channels a MAC tag:
  *
  *     0  magic 'HS'        2 bytes       8  CRC-32 of the rest of the frame   uint32
  *     2  version           uint8        12  cluster                           uint32
  *     3  tag length        uint8        16  life                              uint32
  *     4  total length      uint32       20  body: [from, channel, message], then the tag
  *
- * A frame's length depends only on sender, channel, message and tag length, so the simulator computes it once for all receivers.
+ * A frame's length depends only on sender, channel, message and tag length, so the simulator computes it once for all
+ * receivers.
  */
 import { Decoder, Encoder } from '@msgpack/msgpack';
 import { isWellFormed, MAX_DEPTH, messageBytes, stringBytes } from './data.ts';
@@ -33,9 +34,9 @@ export interface WireFrame {
 }
 
 /**
- * Why a frame was dropped. `truncated`: shorter than its header says. `oversized`: above the size limit. `foreign`: wrong magic or cluster.
- * `version`: another format version. `corrupted`: bad checksum. `malformed`: intact but invalid. `unauthentic`: the tag is missing,
- * unexpected or wrong.
+ * Why a frame was dropped. `truncated`: shorter than its header says. `oversized`: above the size limit. `foreign`:
+ * wrong magic or cluster. `version`: another format version. `corrupted`: bad checksum. `malformed`: intact but
+ * invalid. `unauthentic`: the tag is missing, unexpected or wrong.
  */
 export type DropReason = 'truncated' | 'oversized' | 'foreign' | 'corrupted' | 'malformed' | 'unauthentic' | 'version';
 
@@ -85,8 +86,8 @@ function checksum(bytes: Uint8Array): number {
 }
 
 /**
- * Encodes a datagram for `to`. Throws RangeError if it would exceed MAX_DATAGRAM_BYTES or the message is not plain data; the host counts
- * the error and sends nothing.
+ * Encodes a datagram for `to`. Throws RangeError if it would exceed MAX_DATAGRAM_BYTES or the message is not plain
+ * data; the host counts the error and sends nothing.
  */
 export function encodeFrame(frame: WireFrame, to: string, authenticator?: Authenticator): Uint8Array {
   return encode(frame, to, authenticator, MAX_DATAGRAM_BYTES);
@@ -172,7 +173,10 @@ function buildTables(): readonly [t0: Uint32Array, t1: Uint32Array, t2: Uint32Ar
   return tables;
 }
 
-/** Returns the checksum of `bytes[start, end)`. Pass an earlier result as `previous` to continue a checksum across buffers. */
+/**
+ * Returns the checksum of `bytes[start, end)`. Pass an earlier result as `previous` to continue a checksum across
+ * buffers.
+ */
 export function crc32(bytes: Uint8Array, start = 0, end = bytes.length, previous = 0): number {
   const [t0, t1, t2, t3] = TABLES;
   let crc = ~previous;

@@ -24,8 +24,8 @@ export class StreamDecoder {
   }
 
   /**
-   * Why framing was lost, if it was. The host then closes the connection, and later chunks are ignored. Intact frames that are rejected
-   * (foreign cluster, unauthentic, malformed) do not affect framing.
+   * Why framing was lost, if it was. The host then closes the connection, and later chunks are ignored. Intact frames
+   * that are rejected (foreign cluster, unauthentic, malformed) do not affect framing.
    */
   get framingError(): DropReason | undefined {
     return this.#framingError;
@@ -36,7 +36,10 @@ export class StreamDecoder {
     return this.#pending;
   }
 
-  /** Returns the frames that this chunk completes, in order. The chunk is retained, so it must not be modified afterwards. */
+  /**
+   * Returns the frames that this chunk completes, in order. The chunk is retained, so it must not be modified
+   * afterwards.
+   */
   push(chunk: Uint8Array): Decoded[] {
     const out: Decoded[] = [];
     if (this.#framingError !== undefined || chunk.length === 0) return out;

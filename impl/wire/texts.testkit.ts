@@ -8,7 +8,10 @@ const character = fc.oneof(
   fc.integer({ min: 0x10000, max: 0x10ffff }),
 );
 
-/** Generates Unicode strings of up to `maxLength` code points. fast-check's `unit: 'binary'` would take 2 s to set up per process. */
+/**
+ * Generates Unicode strings of up to `maxLength` code points. fast-check's `unit: 'binary'` would take 2 s to set up
+ * per process.
+ */
 export function texts(maxLength: number, minLength = 0): fc.Arbitrary<string> {
   return fc.array(character, { minLength, maxLength }).map((points) => String.fromCodePoint(...points));
 }

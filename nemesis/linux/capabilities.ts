@@ -18,8 +18,8 @@ export interface KernelCapabilities {
 }
 
 /**
- * netem draws jitter as a 32-bit number modulo the range in ns, which favours short delays: by about 1% of the packets at this jitter, and
- * by 12% at 1.5 s. It silently caps jitter at 2.147 s.
+ * netem draws jitter as a 32-bit number modulo the range in ns, which favours short delays: by about 1% of the packets
+ * at this jitter, and by 12% at 1.5 s. It silently caps jitter at 2.147 s.
  */
 export const MAX_NETEM_JITTER_MS = 100;
 

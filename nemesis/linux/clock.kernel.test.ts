@@ -43,8 +43,8 @@ if (library === undefined)
   console.warn('SKIPPED: clocks by libfaketime: it is not installed (apt-get install libfaketime)');
 
 /**
- * For each input line, prints the wall clock's error against the monotonic clock, initially 0. Samples both clocks several times and uses
- * the closest pair.
+ * For each input line, prints the wall clock's error against the monotonic clock, initially 0. Samples both clocks
+ * several times and uses the closest pair.
  */
 const WATCH = `
 function difference() {

@@ -1,6 +1,7 @@
 /**
- * Changes a process's wall clock with libfaketime (0.9.10): skew, drift, jumps and strobe. Timers, the monotonic clock and file times are
- * unaffected (the member program injects timer drift itself). So are programs that bypass libc, such as Go programs.
+ * Changes a process's wall clock with libfaketime (0.9.10): skew, drift, jumps and strobe. Timers, the monotonic clock
+ * and file times are unaffected (the member program injects timer drift itself). So are programs that bypass libc, such
+ * as Go programs.
  */
 import { existsSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,8 +23,8 @@ export function findFaketime(): string | undefined {
 }
 
 /**
- * Returns the environment that makes a process's wall clock follow `file`. The file is reread on every clock call (about 3 µs), because
- * with caching a change would take up to 2 s to apply.
+ * Returns the environment that makes a process's wall clock follow `file`. The file is reread on every clock call
+ * (about 3 µs), because with caching a change would take up to 2 s to apply.
  */
 export function faketimeEnvironment(library: string, file: string): { readonly [name: string]: string } {
   return {
@@ -45,8 +46,9 @@ export interface FaketimeSetting {
 }
 
 /**
- * Formats the libfaketime file. libfaketime scales from process start (now = start + offset + factor x age), so the offset cancels the
- * factor for the time before `sinceMs`. The factor is always written, or the previous one would persist.
+ * Formats the libfaketime file. libfaketime scales from process start (now = start + offset + factor x age), so the
+ * offset cancels the factor for the time before `sinceMs`. The factor is always written, or the previous one would
+ * persist.
  */
 export function faketimeContent({ skewMs, factor, sinceMs }: FaketimeSetting): string {
   const offsetS = (skewMs - (factor - 1) * sinceMs) / 1000;
@@ -62,8 +64,8 @@ export function writeFaketime(file: string, setting: FaketimeSetting): void {
 export const TRUE_TIME: FaketimeSetting = { skewMs: 0, factor: 1, sinceMs: 0 };
 
 /**
- * Controls one process's wall clock under the plan's clock faults, whose errors add up. During a strobe the file is rewritten at each jump,
- * until `set` or `close`.
+ * Controls one process's wall clock under the plan's clock faults, whose errors add up. During a strobe the file is
+ * rewritten at each jump, until `set` or `close`.
  */
 export class FaketimeFile {
   readonly #file: string;
@@ -74,8 +76,8 @@ export class FaketimeFile {
   #written: string | undefined;
 
   /**
-   * Creates the file, which must exist before the process starts. `startedAtMs` is the process's start on the real wall clock; an error in
-   * it offsets a drift by (factor - 1) times that error.
+   * Creates the file, which must exist before the process starts. `startedAtMs` is the process's start on the real wall
+   * clock; an error in it offsets a drift by (factor - 1) times that error.
    */
   constructor(file: string, startedAtMs: number) {
     this.#file = file;

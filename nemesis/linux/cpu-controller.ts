@@ -1,4 +1,7 @@
-/** Enables the cpu controller of cgroup v2 only while hearsay needs it, because it changes how the host's other cgroups share the CPU. */
+/**
+ * Enables the cpu controller of cgroup v2 only while hearsay needs it, because it changes how the host's other cgroups
+ * share the CPU.
+ */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 

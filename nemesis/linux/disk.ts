@@ -1,6 +1,6 @@
 /**
- * Fills one member's disk: its state lives on a small private tmpfs, which a ballast file fills. The shell runs commands in the member's
- * mount namespace.
+ * Fills one member's disk: its state lives on a small private tmpfs, which a ballast file fills. The shell runs
+ * commands in the member's mount namespace.
  */
 import { BALLAST } from './disk-usage.ts';
 import { CommandError, type NamespaceShell } from './shell.ts';

@@ -1,4 +1,6 @@
-/** Runs in private network namespaces with the addresses of two members, and a table and a qdisc that are not hearsay's. */
+/**
+ * Runs in private network namespaces with the addresses of two members, and a table and a qdisc that are not hearsay's.
+ */
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findFaults, removeFaults } from './fault-removal.ts';
@@ -18,7 +20,9 @@ async function namespace(): Promise<readonly string[]> {
   return ['nsenter', '--target', await new Promise<string>((resolve) => holder.onLine(resolve)), '--net', '--'];
 }
 
-/** Creates a namespace with the address 198.18.7.1. `isReached` tests whether a connection from 198.18.7.2 gets through. */
+/**
+ * Creates a namespace with the address 198.18.7.1. `isReached` tests whether a connection from 198.18.7.2 gets through.
+ */
 async function member() {
   const [prefix, peer] = [await namespace(), await namespace()];
   const [shell, peerShell] = [prefixShell(prefix), prefixShell(peer)];

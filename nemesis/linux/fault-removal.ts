@@ -15,7 +15,10 @@ type RunInNamespace = (command: readonly string[]) => Promise<NamespaceCommandRe
 const COMMAND_NOT_FOUND = 127;
 const NOT_IN_KERNEL = /not supported|Table does not exist/i;
 
-/** Runs a listing command. A missing tool or kernel module means an empty list. Any other failure throws: it does not prove absence. */
+/**
+ * Runs a listing command. A missing tool or kernel module means an empty list. Any other failure throws: it does not
+ * prove absence.
+ */
 async function list(run: RunInNamespace, command: readonly string[]): Promise<string> {
   const { exitCode, stdout, stderr } = await run(command);
   if (exitCode === 0) return stdout;

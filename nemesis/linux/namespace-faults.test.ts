@@ -3,7 +3,10 @@ import type { PlannedFault } from '../registry.ts';
 import type { KernelFeature } from './capabilities.ts';
 import { NamespaceFaults } from './namespace-faults.ts';
 
-/** Applies faults in the namespace of n1, which has two addresses and a companion application. Returns the input to nft and tc. */
+/**
+ * Applies faults in the namespace of n1, which has two addresses and a companion application. Returns the input to nft
+ * and tc.
+ */
 async function commandsFor(...faults: readonly PlannedFault[]): Promise<string> {
   const commands: string[] = [];
   const namespace = new NamespaceFaults({

@@ -1,7 +1,8 @@
 /**
- * Injects faults into the packets that cross one network namespace. Incoming packets pass a packet filter and, for faults that no other
- * kernel feature supports, NFQUEUE. A member's outgoing packets pass its qdisc. Faults affect all IP packets between two members, UDP and
- * TCP. Nothing is removed afterwards, as most namespaces end with the run; for the others, see `faultRemovalScript` and fault-removal.ts.
+ * Injects faults into the packets that cross one network namespace. Incoming packets pass a packet filter and, for
+ * faults that no other kernel feature supports, NFQUEUE. A member's outgoing packets pass its qdisc. Faults affect all
+ * IP packets between two members, UDP and TCP. Nothing is removed afterwards, as most namespaces end with the run; for
+ * the others, see `faultRemovalScript` and fault-removal.ts.
  */
 
 import { containsLink, linksOf, targetsOf } from '../../harness/model/fault.ts';
@@ -19,7 +20,10 @@ export interface NamespaceOptions {
   readonly shell: NamespaceShell;
   /** IPv4 addresses by member name. A member may have several. */
   readonly addresses: ReadonlyMap<string, readonly string[]>;
-  /** By member name: addresses of its sidecars, such as an application, which are partitioned with it. No other fault affects them. */
+  /**
+   * By member name: addresses of its sidecars, such as an application, which are partitioned with it. No other fault
+   * affects them.
+   */
   readonly companions?: ReadonlyMap<string, readonly string[]> | undefined;
   /** Members whose incoming packets cross this namespace. */
   readonly receivers: readonly string[];
@@ -132,8 +136,8 @@ export class NamespaceFaults {
   }
 
   /**
-   * Returns the directed links that the faults affect and whose packets arrive here, as nft `source . destination` pairs. Partitions
-   * (faults with `cuts`) also cover the members' sidecars (`companions`).
+   * Returns the directed links that the faults affect and whose packets arrive here, as nft `source . destination`
+   * pairs. Partitions (faults with `cuts`) also cover the members' sidecars (`companions`).
    */
   #pairsOf(faults: readonly PlannedFault[]): string[] {
     const { addresses, companions, receivers } = this.#options;
@@ -156,8 +160,8 @@ function actsOnLink(fault: PlannedFault, from: string, to: string): boolean {
 }
 
 /**
- * Returns a shell script that removes the previous run's faults from a reused namespace, and the root qdisc of `device` from each named
- * namespace in `others`.
+ * Returns a shell script that removes the previous run's faults from a reused namespace, and the root qdisc of `device`
+ * from each named namespace in `others`.
  */
 export function faultRemovalScript(others: readonly string[], device: string): string {
   return `exec 2> /dev/null
@@ -184,7 +188,9 @@ class QueueProgram {
     });
   }
 
-  /** Resolves once the command is in effect, with the counts since the previous one. Rejects if the program has exited. */
+  /**
+   * Resolves once the command is in effect, with the counts since the previous one. Rejects if the program has exited.
+   */
   request(command: QueueCommand): Promise<EffectCounts> {
     const failed = this.#program.ended.then((output): never => {
       throw new CommandError(this.#command, output || 'it has ended');

@@ -1,9 +1,10 @@
 /**
- * Builds `tc -batch -` input (iproute2 6.1, tc-netem(8)) that injects faults with netem at a member's egress. Each destination with
- * faults gets an htb class, selected by an address filter, with one netem per fault. All other packets pass the root unchanged.
+ * Builds `tc -batch -` input (iproute2 6.1, tc-netem(8)) that injects faults with netem at a member's egress. Each
+ * destination with faults gets an htb class, selected by an address filter, with one netem per fault. All other packets
+ * pass the root unchanged.
  *
- * An update never modifies a class that carries traffic: it creates a new class and moves the filter. The old class stays and drains,
- * so no packet is lost when a fault begins or ends.
+ * An update never modifies a class that carries traffic: it creates a new class and moves the filter. The old class
+ * stays and drains, so no packet is lost when a fault begins or ends.
  */
 import type { EffectCounts } from '../../harness/model/recorded/effects.ts';
 
@@ -52,8 +53,8 @@ export class NetemBatches {
   }
 
   /**
-   * Returns the tc commands that replace the active faults, given by destination address, or '' if nothing changes. The last command prints
-   * the counters for `read`.
+   * Returns the tc commands that replace the active faults, given by destination address, or '' if nothing changes. The
+   * last command prints the counters for `read`.
    */
   batch(faults: ReadonlyMap<string, readonly NetemFault[]>): string {
     const dev = `dev ${this.#device}`;
@@ -94,7 +95,10 @@ export class NetemBatches {
     return changes.length === 0 ? '' : `${[...changes, `qdisc show ${dev}`].join('\n')}\n`;
   }
 
-  /** Parses the faults' cumulative counts from tc's JSON output. As in the shaper, a packet counts when it is sent, not when it arrives. */
+  /**
+   * Parses the faults' cumulative counts from tc's JSON output. As in the shaper, a packet counts when it is sent, not
+   * when it arrives.
+   */
   read(json: string): EffectCounts {
     const counts: { [fault: string]: [seen: number, affected: number] } = {};
     const qdiscs = new Map((JSON.parse(json) as Qdisc[]).map((qdisc) => [qdisc.handle, qdisc]));

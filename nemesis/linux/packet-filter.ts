@@ -1,9 +1,10 @@
 /**
- * Builds one atomic `nft -f -` batch that injects faults at ingress. It drops packets, duplicates them, or marks them for NFQUEUE,
- * where a program gives the verdict (queue.ts). Nothing is dropped at `output` or `postrouting`: the sender would see EPERM.
+ * Builds one atomic `nft -f -` batch that injects faults at ingress. It drops packets, duplicates them, or marks them
+ * for NFQUEUE, where a program gives the verdict (queue.ts). Nothing is dropped at `output` or `postrouting`: the
+ * sender would see EPERM.
  *
- * All rules are in one dedicated table, which is flushed and rewritten. The table and its chains stay, because deleting a hook drops
- * every queued packet.
+ * All rules are in one dedicated table, which is flushed and rewritten. The table and its chains stay, because deleting
+ * a hook drops every queued packet.
  */
 
 import type { FilterRule } from '../../harness/model/nemesis.ts';
@@ -15,7 +16,10 @@ export const QUEUED = 0x4ea5;
 export const COPIED = 0x4ea6;
 export const QUEUE_NUMBER = 5;
 const QUEUE_TARGET = `NFQUEUE --queue-num ${QUEUE_NUMBER} --queue-bypass`;
-/** iptables arguments for the NFQUEUE rule, because some kernels lack nft's queue. Packets bypass the queue if no program reads it. */
+/**
+ * iptables arguments for the NFQUEUE rule, because some kernels lack nft's queue. Packets bypass the queue if no
+ * program reads it.
+ */
 export const QUEUE_RULE = `-w -t mangle -A PREROUTING -m mark --mark ${QUEUED} -j ${QUEUE_TARGET}`.split(' ');
 
 export const QUEUE_RULE_REMOVAL = QUEUE_RULE.map((arg) => (arg === '-A' ? '-D' : arg));
@@ -34,14 +38,18 @@ export interface FilterFault {
   readonly pairs: readonly string[];
 }
 
-/** Returns a rule that duplicates matching packets. A copy to a local address arrives over loopback, where no rule applies. */
+/**
+ * Returns a rule that duplicates matching packets. A copy to a local address arrives over loopback, where no rule
+ * applies.
+ */
 export function copyRule(match: string): string {
   return `${match} dup to ip daddr`;
 }
 
 /**
- * Returns the nft commands that renew the filter's lease. The lease is the only element of a set with a timeout; without it, every chain
- * accepts all packets. The set is flushed first, because older kernels do not refresh a re-added element.
+ * Returns the nft commands that renew the filter's lease. The lease is the only element of a set with a timeout;
+ * without it, every chain accepts all packets. The set is flushed first, because older kernels do not refresh a
+ * re-added element.
  */
 export function leaseRenewal(leaseMs: number): string {
   return [
@@ -63,8 +71,8 @@ export class PacketFilter {
   }
 
   /**
-   * Returns the nft commands that replace the active faults, each for its fraction (`share`) of the packets. The last one prints the
-   * counters so far, for `read`.
+   * Returns the nft commands that replace the active faults, each for its fraction (`share`) of the packets. The last
+   * one prints the counters so far, for `read`.
    */
   batch(faults: readonly FilterFault[], queued: readonly string[]): string {
     const setup: string[] = [];
@@ -113,8 +121,8 @@ export class PacketFilter {
   }
 
   /**
-   * Parses the faults' cumulative seen and affected counts from nft's output. The counter `metN` counts packets before the rules, `afterN`
-   * after them.
+   * Parses the faults' cumulative seen and affected counts from nft's output. The counter `metN` counts packets before
+   * the rules, `afterN` after them.
    */
   read(text: string): EffectCounts {
     const counters = text.matchAll(/counter (\w+) \{\s*packets (\d+)/g);

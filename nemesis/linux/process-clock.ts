@@ -1,13 +1,13 @@
 /**
- * Shifts the wall clock of any running x86-64 process, including Go programs, without preloading or a restart. It patches the vDSO, the
- * code page through which programs read the time, to add an offset to the kernel's time; the page is copy-on-write, so only this process is
- * affected. Monotonic clocks are unaffected. The patch is lost on exec.
+ * Shifts the wall clock of any running x86-64 process, including Go programs, without preloading or a restart. It
+ * patches the vDSO, the code page through which programs read the time, to add an offset to the kernel's time; the page
+ * is copy-on-write, so only this process is affected. Monotonic clocks are unaffected. The patch is lost on exec.
  */
 import { closeSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
 /**
- * Machine code to inject. It begins with the offset in ns, as a single word so that reads are never torn. The comments are the GNU as
- * source (intel_syntax) of the bytes.
+ * Machine code to inject. It begins with the offset in ns, as a single word so that reads are never torn. The comments
+ * are the GNU as source (intel_syntax) of the bytes.
  */
 const CODE = Buffer.from(
   [
@@ -75,7 +75,10 @@ export class ProcessClock {
     this.#withMemory((memory) => write(memory, ahead, this.#codeAddress));
   }
 
-  /** Reads the current offset back from the process, in ms. It is the first 8 bytes of the injected code; 0 if the rest is no longer there. */
+  /**
+   * Reads the current offset back from the process, in ms. It is the first 8 bytes of the injected code; 0 if the rest
+   * is no longer there.
+   */
   read(): number {
     const bytes = Buffer.alloc(CODE.length);
     this.#withMemory((memory) => readSync(memory, bytes, 0, bytes.length, this.#codeAddress));
@@ -116,8 +119,8 @@ function vdsoRangeOf(pid: number): readonly [from: number, until: number] {
 }
 
 /**
- * Returns the offset of a dynamic symbol in a 64-bit ELF image. The numbers are field offsets. Header: 40 e_shoff, 58 e_shentsize, 60
- * e_shnum. Section: 4 sh_type, 24 sh_offset, 32 sh_size, 40 sh_link. Symbol (24 bytes): 8 st_value.
+ * Returns the offset of a dynamic symbol in a 64-bit ELF image. The numbers are field offsets. Header: 40 e_shoff, 58
+ * e_shentsize, 60 e_shnum. Section: 4 sh_type, 24 sh_offset, 32 sh_size, 40 sh_link. Symbol (24 bytes): 8 st_value.
  */
 function findSymbol(file: Buffer, name: string): number {
   const word = (at: number): number => Number(file.readBigUInt64LE(at));

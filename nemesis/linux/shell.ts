@@ -31,12 +31,16 @@ export interface NamespaceShell {
   start(command: readonly string[]): RunningProgram;
 }
 
-// Commands run `detached`, in their own session, so that Ctrl-C reaches only the controller, which shuts down gracefully.
+// Commands run `detached`, in their own session, so that Ctrl-C reaches only the controller, which shuts down
+// gracefully.
 const STOP_TIMEOUT_MS = 2000;
 /** All commands are short, and one that hangs must not block the run forever. */
 const RUN_TIMEOUT_MS = 20_000;
 
-/** Returns a shell that enters a namespace with this command prefix (`ip netns exec NAME`). An empty prefix runs commands directly. */
+/**
+ * Returns a shell that enters a namespace with this command prefix (`ip netns exec NAME`). An empty prefix runs
+ * commands directly.
+ */
 export function prefixShell(prefix: readonly string[], env: Readonly<Record<string, string>> = {}): NamespaceShell {
   return {
     run: async (command, stdin) => {

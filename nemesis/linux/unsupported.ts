@@ -1,4 +1,7 @@
-/** Determines, before a run, which kernel feature injects each fault, and which of a plan's faults this machine cannot inject. */
+/**
+ * Determines, before a run, which kernel feature injects each fault, and which of a plan's faults this machine cannot
+ * inject.
+ */
 import { UnavailableError } from '../../harness/model/errors.ts';
 import { blocksIo, effectOf, endsProcesses, kindOf, type PlannedFault, processEndOf } from '../registry.ts';
 import { FEATURE_HINTS, type KernelCapabilities, type KernelFeature, MAX_NETEM_JITTER_MS } from './capabilities.ts';
@@ -34,7 +37,10 @@ export function kernelFeatureFor(
 /** Traffic is read once a second, so counting a packet this much later is within the error of a reading. */
 const MAX_UNCOUNTED_MS = 100;
 
-/** Returns why netem, at the sender, would not have the effect and the counts of the shaper's rules in this plan, if it would not. */
+/**
+ * Returns why netem, at the sender, would not have the effect and the counts of the shaper's rules in this plan, if it
+ * would not.
+ */
 function whyNetemDiffers(faults: readonly PlannedFault[], capabilities: KernelCapabilities): string | undefined {
   const onPackets = faults.filter(isPacketFault);
   const hasPartition = onPackets.some((fault) => kernelFeaturesFor(fault).includes('drop'));
@@ -57,7 +63,10 @@ function whyNetemDiffers(faults: readonly PlannedFault[], capabilities: KernelCa
   return undefined;
 }
 
-/** Returns the capabilities for a run with these faults: without netem, unless it is equivalent to NFQUEUE for all of them. */
+/**
+ * Returns the capabilities for a run with these faults: without netem, unless it is equivalent to NFQUEUE for all of
+ * them.
+ */
 export function capabilitiesFor(faults: readonly PlannedFault[], probed: KernelCapabilities): KernelCapabilities {
   const reason = probed.features.has('netem') ? whyNetemDiffers(faults, probed) : undefined;
   if (reason === undefined) return probed;

@@ -1,4 +1,6 @@
-/** Collects the members' views of each other over time for one membership protocol, as input for charts and summaries. */
+/**
+ * Collects the members' views of each other over time for one membership protocol, as input for charts and summaries.
+ */
 
 import type { DetectorQuality } from '../../harness/facts/membership/detector-quality.ts';
 import { endOf, isRunning } from '../../harness/facts/timeline/uptimes.ts';
@@ -20,7 +22,9 @@ export interface ViewSegment {
   readonly until: number;
 }
 
-/** The number of (observer, subject) pairs with this status at one time. `running` is whether the subject was really up. */
+/**
+ * The number of (observer, subject) pairs with this status at one time. `running` is whether the subject was really up.
+ */
 export interface StatusCount {
   /** In ns. */
   readonly time: number;
@@ -57,15 +61,16 @@ export class MembershipChartData {
       return [{ observer, subject, from: dead.time, until, running }];
     });
     this.summary = summarizeDetections(this.names, this.deadIntervals, recoveries);
-    // A pre-formed cluster does not log its initial "alive" entries (there would be n² of them), so that count is omitted.
+    // A pre-formed cluster does not log its initial "alive" entries (there would be n² of them), so that count is
+    // omitted.
     const counts = countsOf(views, timeline);
     this.counts = views.isPreformed ? counts.filter(({ status }) => status !== 'alive') : counts;
   }
 }
 
 /**
- * Visits each status interval of each observer, from when it was reported (or reloaded on restart: `recalled`) to the next change or until
- * the observer stops.
+ * Visits each status interval of each observer, from when it was reported (or reloaded on restart: `recalled`) to the
+ * next change or until the observer stops.
  */
 function forEachSegment(views: ViewHistory, timeline: Timeline, visit: (segment: ViewSegment) => void): void {
   for (const { observer, subject, uptimeIndex, recalled, entries } of views.logs) {

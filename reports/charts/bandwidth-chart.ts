@@ -24,7 +24,8 @@ export function bandwidthChart(
   const steps = (valueAt: (bin: number) => object) =>
     [...bins, bins.length].map((bin) => ({ t: round(bin * widthS), ...valueAt(Math.min(bin, bins.length - 1)) }));
   const tops = bins.map(() => 0);
-  // As in `rateAt`, a member that sent for part of a bin counts for all of it. Otherwise the mean could exceed the busiest member.
+  // As in `rateAt`, a member that sent for part of a bin counts for all of it. Otherwise the mean could exceed the
+  // busiest member.
   const memberSeconds = bins.map((bin) =>
     members.reduce((sum, { secondsAt }) => sum + (secondsAt[bin] ? Math.max(widthS, secondsAt[bin]) : 0), 0),
   );

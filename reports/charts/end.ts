@@ -1,10 +1,16 @@
-/** Picks the end of the time axis. Members that never converge are polled for a long time, which would squash the rest of the chart. */
+/**
+ * Picks the end of the time axis. Members that never converge are polled for a long time, which would squash the rest
+ * of the chart.
+ */
 import type { Facts } from '../../harness/facts/facts.ts';
 
 /** The fraction by which the axis extends past the last event. */
 const MARGIN = 0.15;
 
-/** Returns the end of the time axis, in ns: shortly after the heal, or after the last view change, start or stop if later. */
+/**
+ * Returns the end of the time axis, in ns: shortly after the heal, or after the last view change, start or stop if
+ * later.
+ */
 export function chartsEnd({ timeline, views, entries }: Pick<Facts, 'timeline' | 'views' | 'entries'>): number {
   let last = timeline.healedAt ?? timeline.lastTime;
   for (const { logs } of views.values()) for (const log of logs) last = Math.max(last, log.entries.at(-1)?.time ?? 0);

@@ -1,4 +1,7 @@
-/** Charts of the membership views over time: one strip per (observer, subject) pair, or counts if there are too many pairs. */
+/**
+ * Charts of the membership views over time: one strip per (observer, subject) pair, or counts if there are too many
+ * pairs.
+ */
 import type { Chart } from '../chart.ts';
 import type { MembershipChartData } from '../chart-data/membership.ts';
 import { sanitize, shorten } from '../html.ts';
@@ -9,8 +12,8 @@ import { background, type ChartLayer, laneLabels, memberLabel, type RunFrame, ro
 const HEIGHT_FRACTION = { alive: 0.42, suspect: 0.7, dead: 1, left: 0.25 } as const;
 
 /**
- * Charts each observer's view of each subject as a strip, grouped by subject: "how the others saw n4". Data keys: `t` start, `u` end, `y`
- * top, `z` bottom, `s` status, `d` tooltip.
+ * Charts each observer's view of each subject as a strip, grouped by subject: "how the others saw n4". Data keys: `t`
+ * start, `u` end, `y` top, `z` bottom, `s` status, `d` tooltip.
  */
 export function viewStripChart(frame: RunFrame, membership: MembershipChartData, id: string): Chart {
   const names = membership.names;
@@ -73,8 +76,8 @@ function laneLabelsAt(names: readonly string[], groupPx: number, y: ChartLayer):
 }
 
 /**
- * Charts the number of (observer, subject) pairs by status, for subjects that were either running or down. Data keys: `t` time, `y` count,
- * `s` status.
+ * Charts the number of (observer, subject) pairs by status, for subjects that were either running or down. Data keys:
+ * `t` time, `y` count, `s` status.
  */
 export function statusCountChart(
   frame: RunFrame,

@@ -1,4 +1,7 @@
-/** Latency by percentile, with the tail stretched as in HdrHistogram's plots. Censored samples are dashed, at their lower bounds. */
+/**
+ * Latency by percentile, with the tail stretched as in HdrHistogram's plots. Censored samples are dashed, at their
+ * lower bounds.
+ */
 import { formatDuration } from '../../harness/util/format.ts';
 import type { Chart } from '../chart.ts';
 import { sanitize } from '../html.ts';
@@ -15,7 +18,9 @@ export interface PercentileSeries {
 
 export const PERCENTILE_LEGEND = '● max. ▲ and short dashes: lower bound, never completed';
 
-/** The y axis spans at most this many powers of ten, and starts at this value or above. Faster samples are not drawn. */
+/**
+ * The y axis spans at most this many powers of ten, and starts at this value or above. Faster samples are not drawn.
+ */
 const MAX_DECADES = 5;
 const MIN_MS = 0.01;
 

@@ -1,6 +1,6 @@
 /**
- * Line charts over the run's time, such as latency percentiles or bytes per second. In a point, `t` is the time in seconds and `d` a
- * tooltip.
+ * Line charts over the run's time, such as latency percentiles or bytes per second. In a point, `t` is the time in
+ * seconds and `d` a tooltip.
  */
 import type { Chart } from '../chart.ts';
 import { background, type ChartLayer, type RunFrame, round, timeAxis } from './frame.ts';

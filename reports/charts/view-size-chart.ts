@@ -22,7 +22,10 @@ export const VIEW_SIZE_LEGEND: readonly LegendEntry[] = SERIES.map(({ name, colo
   line: strokeDash,
 }));
 
-/** Returns undefined if the largest view kept its size after the cluster had formed, and no entry was left over at the end. */
+/**
+ * Returns undefined if the largest view kept its size after the cluster had formed, and no entry was left over at the
+ * end.
+ */
 export function viewSizeChart(frame: RunFrame, facts: Facts, channel: string, id: string): Chart | undefined {
   const sizes = facts.entries.get(channel)?.source?.sizes() ?? [];
   const views = sizes.filter(({ observer }) => !frame.byzantine.has(observer));

@@ -1,4 +1,7 @@
-/** Member positions and partition lines on the unit circle, so that a line splits the members the same way on every screen. */
+/**
+ * Member positions and partition lines on the unit circle, so that a line splits the members the same way on every
+ * screen.
+ */
 
 export interface Position {
   readonly x: number;
@@ -77,7 +80,10 @@ export function moveChord({ a, b }: Chord, turn: number, shift: number, n: numbe
   };
 }
 
-/** A partition, drawn as a line through the circle: the angles of its ends in 1/3600 turns, and the members on each side. */
+/**
+ * A partition, drawn as a line through the circle: the angles of its ends in 1/3600 turns, and the members on each
+ * side.
+ */
 export interface PartitionLine {
   readonly a: number;
   readonly b: number;

@@ -10,14 +10,20 @@ export function orderBySide(members: readonly string[], faults: readonly Planned
   return first !== undefined && sides[1].includes(first) ? [...sides[1], ...sides[0]] : sides.flat();
 }
 
-/** Returns the two sides of a partition from its blocked links (`cuts`), or undefined if the fault does not split the cluster in two. */
+/**
+ * Returns the two sides of a partition from its blocked links (`cuts`), or undefined if the fault does not split the
+ * cluster in two.
+ */
 function sidesOf(fault: PlannedFault): readonly [readonly string[], readonly string[]] | undefined {
   const [forward, back] = fault.cuts ?? [];
   if (forward === undefined || (fault.cuts?.length ?? 0) > 2) return undefined;
   return back === undefined || String(back.from) === String(forward.to) ? [forward.from, forward.to] : undefined;
 }
 
-/** Returns the line that represents a partition, or undefined if no single line can. One entry in `cuts` (blocked links) means one-way. */
+/**
+ * Returns the line that represents a partition, or undefined if no single line can. One entry in `cuts` (blocked links)
+ * means one-way.
+ */
 export function partitionLineOf(fault: PlannedFault, members: readonly string[]): PartitionLine | undefined {
   const sides = sidesOf(fault);
   if (sides === undefined) return undefined;

@@ -8,8 +8,8 @@ import { formatDuration, names, plural } from '../../harness/util/format.ts';
 const MIN_MS = 1000;
 
 /**
- * Returns a summary such as `n5, n2 reported for up to 20.2 s that they could not serve clients, 4 others for up to 1.2 s`. `notAgain` is an
- * outage that lasted until the end of the run.
+ * Returns a summary such as `n5, n2 reported for up to 20.2 s that they could not serve clients, 4 others for up to 1.2
+ * s`. `notAgain` is an outage that lasted until the end of the run.
  */
 export function servingText(serving: Serving): string {
   const outage = outageText({ serving });

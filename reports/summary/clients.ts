@@ -23,7 +23,9 @@ export function requestsText({ what, workload }: OperationImpact, workloads: Wor
     : `${what} of ${listed(protocols)}`;
 }
 
-/** Explains a low share of ok operations that the error rate does not account for, in runs in which members were down. */
+/**
+ * Explains a low share of ok operations that the error rate does not account for, in runs in which members were down.
+ */
 export function downMembersText(measurements: Measurements): string | undefined {
   const notOk = 1 - (readValue(measurements, 'operations_ok_share')?.value ?? 1);
   const errorRate = readValue(measurements, 'failed_share')?.value ?? 0;
@@ -33,8 +35,9 @@ export function downMembersText(measurements: Measurements): string | undefined 
 }
 
 /**
- * Summarizes the responses that clients got, not their correctness: an acknowledged write may still be lost. For example: `clients: 70 of
- * 195 operations on running members failed, sent between 14 and 29.8 s: 70 of 95 key writes (CLUSTERDOWN)`
+ * Summarizes the responses that clients got, not their correctness: an acknowledged write may still be lost. For
+ * example: `clients: 70 of 195 operations on running members failed, sent between 14 and 29.8 s: 70 of 95 key writes
+ * (CLUSTERDOWN)`
  */
 export function clientsText(clients: ClientSummary, workloads: Workloads = []): string {
   const {
@@ -94,7 +97,10 @@ export function probesText({ probes }: ClientSummary, { systemData }: Pick<Plan,
   return parts.filter(Boolean).join('; ') || undefined;
 }
 
-/** Says when the failed operations were sent. Others may have succeeded in that window, and the last may have failed later. */
+/**
+ * Says when the failed operations were sent. Others may have succeeded in that window, and the last may have failed
+ * later.
+ */
 function whenText({ fromMs = 0, untilMs = 0, sentUntilMs }: ClientSummary): string {
   const [from, until] = [fromMs, sentUntilMs ?? untilMs].map((ms) => formatNumber(ms / 1000));
   if (sentUntilMs === undefined) return ` between ${from} and ${until} s`;

@@ -22,14 +22,17 @@ export interface DeadInterval {
 
 export interface DetectionSummary {
   readonly sentences: readonly string[];
-  /** The number of false positives (`falseDeaths`), and how many were uncorrected at the end (`unmended`). Both are keys in `report.json`. */
+  /**
+   * The number of false positives (`falseDeaths`), and how many were uncorrected at the end (`unmended`). Both are keys
+   * in `report.json`.
+   */
   readonly falseDeaths: number;
   readonly unmended: number;
 }
 
 /**
- * Summarizes false positives by episode, and then real crashes. `names` gives the order in which members are listed. The result counts the
- * false positives (`falseDeaths`) and those never corrected (`unmended`).
+ * Summarizes false positives by episode, and then real crashes. `names` gives the order in which members are listed.
+ * The result counts the false positives (`falseDeaths`) and those never corrected (`unmended`).
  */
 export function summarizeDetections(
   names: readonly string[],
@@ -114,7 +117,8 @@ function describeRecovery(episode: Episode, last: number, recoveries: readonly P
   const uncorrected = episode.filter((interval) => interval.until === Number.POSITIVE_INFINITY).length;
   if (uncorrected > 0)
     return `${uncorrected} of ${plural(episode.length, 'wrong view')} lasted until the end of the run.`;
-  // Find the partition that caused the episode: the last one that had begun, and not yet recovered, at its last false positive.
+  // Find the partition that caused the episode: the last one that had begun, and not yet recovered, at its last false
+  // positive.
   const recovery = recoveries.findLast(
     ({ partition, after }) => partition.from <= last && after !== undefined && partition.until + after >= last,
   );

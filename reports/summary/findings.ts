@@ -32,7 +32,9 @@ const STATUSES: readonly Finding['status'][] = [...FAILURES, 'allowed', 'uncheck
 export const inOrder = <Each extends Finding>(findings: readonly Each[]): Each[] =>
   findings.toSorted((a, b) => byHarm(a, b) || STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status));
 
-/** Returns those that the first screen shows, and how many it leaves out. Why the command failed is always among them. */
+/**
+ * Returns those that the first screen shows, and how many it leaves out. Why the command failed is always among them.
+ */
 export function firstScreen<Each extends Finding>(findings: readonly Each[], max = MAX_FINDINGS): [Each[], number] {
   const [failure] = FAILURES.flatMap((wanted) => findings.find(({ status }) => status === wanted) ?? []);
   const shown = findings.slice(0, max);
@@ -106,8 +108,9 @@ export function findingsOfRuns(
 type Violations = readonly Pick<NamedReason, 'name' | 'cause'>[];
 
 /**
- * Moves each missed SLO on a count of failures under the violation that explains it in all the runs that `violationsOf` returns for it.
- * That is the violation of its own property, or the cause of that; unless it counts data, also a member that crashed or hung.
+ * Moves each missed SLO on a count of failures under the violation that explains it in all the runs that `violationsOf`
+ * returns for it. That is the violation of its own property, or the cause of that; unless it counts data, also a member
+ * that crashed or hung.
  */
 function withCountsUnderCauses(
   findings: readonly Finding[],

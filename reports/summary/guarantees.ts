@@ -31,8 +31,8 @@ export function partlyCheckedText(result: Pick<RunVerdict, 'properties' | 'unpro
 }
 
 /**
- * Returns why failure detection was not checked although members crashed, such as a plan outside the fault model (`beyondClaims`).
- * Undefined if it was, or if none crashed.
+ * Returns why failure detection was not checked although members crashed, such as a plan outside the fault model
+ * (`beyondClaims`). Undefined if it was, or if none crashed.
  */
 export function whyDetectionUnchecked(result: Pick<RunVerdict, 'properties' | 'metrics'>): string | undefined {
   const { properties, metrics } = result;

@@ -5,8 +5,8 @@ import { formatDuration, formatNumber, plural } from '../../harness/util/format.
 type MemberSummaryInput = Pick<RunVerdict, 'properties' | 'members' | 'unpromised'>;
 
 /**
- * Describes unplanned exits and false positives that no guarantee covers (`unpromised`: protocols without guarantees). Each text is lower
- * case, without a full stop.
+ * Describes unplanned exits and false positives that no guarantee covers (`unpromised`: protocols without guarantees).
+ * Each text is lower case, without a full stop.
  */
 export function memberAnomalyTexts({ properties, members, unpromised = [] }: MemberSummaryInput): string[] {
   const { wronglyDead: falsePositive, stopped = 0, of: memberCount = 0 } = members ?? {};
@@ -28,7 +28,10 @@ export function memberAnomalyTexts({ properties, members, unpromised = [] }: Mem
   return texts;
 }
 
-/** Describes the longest crash that some members never detected: `n1 was down for 30 s: all 5 others suspected it, none ...`. */
+/**
+ * Describes the longest crash that some members never detected: `n1 was down for 30 s: all 5 others suspected it, none
+ * ...`.
+ */
 export function undetectedCrashText(result: Pick<RunVerdict, 'members' | 'properties'>): string | undefined {
   const { undeclared: crash } = result.members ?? {};
   if (crash === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * What a run, or several, amount to, independent of any format. The terminal, the pages, Markdown, JSON and JUnit only lay this out, so they
- * show the same counts and values. Texts are lower case and have no full stop.
+ * What a run, or several, amount to, independent of any format. The terminal, the pages, Markdown, JSON and JUnit only
+ * lay this out, so they show the same counts and values. Texts are lower case and have no full stop.
  */
 import type { ExpectationResult } from '../../harness/model/results/expectation.ts';
 import type { Harm } from '../../harness/model/results/harm.ts';
@@ -54,8 +54,9 @@ export interface FaultRow {
 }
 
 /**
- * `allowed`: violated outside the fault model, which is no defect, or only as expected. A row also has it if the property is valid but was
- * only partly checked; that still counts as `valid`. `unchecked`: does not apply, or could not be checked.
+ * `allowed`: violated outside the fault model, which is no defect, or only as expected. A row also has it if the
+ * property is valid but was only partly checked; that still counts as `valid`. `unchecked`: does not apply, or could
+ * not be checked.
  */
 export type PropertyStatus = Exclude<Verdict, 'not-applicable'> | 'allowed' | 'unchecked';
 
@@ -222,7 +223,10 @@ export interface RunsSummary extends CommonSummary {
   readonly verdicts: Readonly<Record<'valid' | 'invalid' | 'unknown', number>>;
   /** How many runs the latency and bandwidth rows rest on. */
   readonly pooledRuns: number;
-  /** How many properties held wherever they applied, and the names of those that no run checked. Undefined for older summaries. */
+  /**
+   * How many properties held wherever they applied, and the names of those that no run checked. Undefined for older
+   * summaries.
+   */
   readonly properties: { readonly held: number; readonly unchecked: readonly string[] } | undefined;
   readonly expectations?: readonly ExpectationResult[] | undefined;
 }

@@ -1,4 +1,7 @@
-/** What a reader should know about a run although it violates no property: data loss, outages, false positives, an overloaded host. */
+/**
+ * What a reader should know about a run although it violates no property: data loss, outages, false positives, an
+ * overloaded host.
+ */
 
 import { blocksLinks } from '../../harness/facts/membership/separations.ts';
 import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
@@ -53,7 +56,10 @@ export function notes(kind: Note['kind'], ...texts: readonly (string | false | u
   return texts.flatMap((text) => (text ? [{ kind, text }] : []));
 }
 
-/** Names the outages that certainly occurred, with their bounds. The longest of all is left out if it is that of reads or writes. */
+/**
+ * Names the outages that certainly occurred, with their bounds. The longest of all is left out if it is that of reads
+ * or writes.
+ */
 export function outagesText(
   measurements: Measurements & Pick<RunVerdict, 'clients'>,
   workloads: Workloads = [],
@@ -154,7 +160,10 @@ function excusedDetectionsText({ verdict, details }: RunVerdict['properties'][nu
 /** Gossip is expected to have stale reads and missed deliveries, which the latency table shows. */
 const SHOWN_AMOUNTS = ['lost_keys', 'unreadable_keys', 'diverged_keys', 'duplicate_deliveries'];
 
-/** Names the data that was lost or wrong in all these runs. `reported` are the properties that already state their violations. */
+/**
+ * Names the data that was lost or wrong in all these runs. `reported` are the properties that already state their
+ * violations.
+ */
 export function amountsText(
   runs: readonly Pick<Measurements, 'amounts'>[],
   reported: readonly string[] = [],

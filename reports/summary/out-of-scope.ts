@@ -1,4 +1,7 @@
-/** For a property whose plan is outside the claimed fault model, separates the reason from the finding, so that neither repeats. */
+/**
+ * For a property whose plan is outside the claimed fault model, separates the reason from the finding, so that neither
+ * repeats.
+ */
 
 import { outOfModelText, withCurrentPrefix } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';

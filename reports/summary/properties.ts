@@ -62,7 +62,10 @@ export function worstFirst(properties: readonly PropertyRow[]): PropertyRow[] {
 /** Longer reasons for not checking a property are left to the full list. */
 const MAX_INLINE_REASON = 30;
 
-/** Groups the names of properties by status, worst first, and then by protocol. Those of no protocol belong to the `run`. */
+/**
+ * Groups the names of properties by status, worst first, and then by protocol. Those of no protocol belong to the
+ * `run`.
+ */
 export function propertyGroups(properties: readonly PropertyRow[]) {
   return STATUSES.flatMap((status) => {
     const byLabel = new Map<string, string[]>();

@@ -42,7 +42,9 @@ export function inBrackets(all: readonly string[], detail: Detail): string {
   return ` (${detail === 'name' && unique.length > 1 ? `${unique[0]}, ...` : names(unique, MAX_NAMES)})`;
 }
 
-/** `14 properties hold`, with what that leaves out. If the subject guarantees none of them, they are hearsay's defaults. */
+/**
+ * `14 properties hold`, with what that leaves out. If the subject guarantees none of them, they are hearsay's defaults.
+ */
 function heldText(counts: PropertyCounts, detail: Detail): string {
   const kind = counts.guaranteed === 0 ? 'default ' : '';
   const held = plural(counts.valid, `${kind}property holds`, `${kind}properties hold`);
@@ -56,7 +58,10 @@ export const excusedPhrase = (count: number, detail: Detail): string[] =>
 export const withWarning = (result: Result, isNeeded: boolean): Result =>
   isNeeded && result.word === 'valid' ? { ...result, hasWarning: true } : result;
 
-/** Returns a phrase for each status that SLOs have, worst first. Those that were met are only mentioned if none is missed or unknown. */
+/**
+ * Returns a phrase for each status that SLOs have, worst first. Those that were met are only mentioned if none is
+ * missed or unknown.
+ */
 export function sloPhrases(slos: readonly SloRow[], detail: Detail): string[] {
   const having = (wanted: SloRow['status']) => slos.filter(({ status }) => status === wanted);
   const [missed, unknown, met, notDue] = [having('missed'), having('unknown'), having('met'), having('not-due')];

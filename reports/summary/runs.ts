@@ -1,4 +1,7 @@
-/** Builds the summary of several runs. Latency samples are pooled; a mean bandwidth is the median of the runs, and a peak their maximum. */
+/**
+ * Builds the summary of several runs. Latency samples are pooled; a mean bandwidth is the median of the runs, and a
+ * peak their maximum.
+ */
 
 import { formatReading } from '../../harness/facts/metrics/format-metric.ts';
 import { worstExit } from '../../harness/model/results/exit-code.ts';

@@ -25,7 +25,10 @@ export function setupFacts({ subject, version, conditions }: Setup): (string | u
   return [version?.startsWith(`${subject} `) ? undefined : subject, version, ...conditions];
 }
 
-/** A row of the `fault-effect` checker's details. `met` counts what the fault saw, `hit` what it affected; `found` has a role's holders. */
+/**
+ * A row of the `fault-effect` checker's details. `met` counts what the fault saw, `hit` what it affected; `found` has a
+ * role's holders.
+ */
 interface StoredEffect {
   readonly fault: string;
   readonly what: string;

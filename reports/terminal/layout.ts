@@ -1,4 +1,7 @@
-/** Lays out text and tables for a terminal. Colour is only added to marks and whole lines, so widths are those of the plain text. */
+/**
+ * Lays out text and tables for a terminal. Colour is only added to marks and whole lines, so widths are those of the
+ * plain text.
+ */
 import { MAX_COLUMNS } from '../summary/result.ts';
 import type { Status, Table, TableRow } from '../table.ts';
 
@@ -40,7 +43,9 @@ export function printable(text: string): string {
   return text.replace(/[\u0000-\u0009\u000b-\u001f\u007f-\u009f]/g, ' ');
 }
 
-/** Wraps `text` at spaces. The first line starts with `prefix`, the others with `indent` spaces. A word is never split. */
+/**
+ * Wraps `text` at spaces. The first line starts with `prefix`, the others with `indent` spaces. A word is never split.
+ */
 export function wrap(prefix: string, text: string, terminal: Terminal, indent = prefix.length): string[] {
   const lines: string[] = [];
   for (const paragraph of printable(text).split('\n')) {
@@ -80,7 +85,10 @@ const GAP = '  ';
 /** A row with its full label, and the short one that is used if any full label is too long. */
 type LabelledRow = readonly [full: string, short: string, cells: readonly string[]];
 
-/** Returns the lines of the head and of each row, with right-aligned cells. A label that is still too long gets a line of its own. */
+/**
+ * Returns the lines of the head and of each row, with right-aligned cells. A label that is still too long gets a line
+ * of its own.
+ */
 export function alignRows(head: LabelledRow, rows: readonly LabelledRow[], terminal: Terminal, indent = 0): string[][] {
   const all = [head, ...rows];
   const widths = head[2].map((_, column) => Math.max(...all.map(([, , cells]) => cells[column]?.length ?? 0)));

@@ -1,4 +1,7 @@
-/** Compares the benchmarks with those of another checkout, in alternating pairs, so that the machine's drift affects both alike. */
+/**
+ * Compares the benchmarks with those of another checkout, in alternating pairs, so that the machine's drift affects
+ * both alike.
+ */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { UserError } from '../../harness/model/errors.ts';

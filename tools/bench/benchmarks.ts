@@ -1,4 +1,6 @@
-/** The benchmarks and their targets. Checkouts are compared by name, so a benchmark whose work changes needs a new one. */
+/**
+ * The benchmarks and their targets. Checkouts are compared by name, so a benchmark whose work changes needs a new one.
+ */
 
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';

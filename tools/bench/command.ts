@@ -1,7 +1,7 @@
 /**
- * `npm run bench` prints a table of performance benchmarks, in about three minutes. Each result is shown as a ratio to its target, or to
- * another checkout, but not asserted; the exit code only says whether all could be measured. CPU-bound work is measured in CPU time, which
- * is least sensitive to other load.
+ * `npm run bench` prints a table of performance benchmarks, in about three minutes. Each result is shown as a ratio to
+ * its target, or to another checkout, but not asserted; the exit code only says whether all could be measured.
+ * CPU-bound work is measured in CPU time, which is least sensitive to other load.
  */
 
 import { arch, availableParallelism, cpus, loadavg, platform } from 'node:os';
@@ -117,7 +117,10 @@ try {
   process.exitCode = reportError(error, IO);
 }
 
-/** Runs a benchmark of this `bench.js` in a separate process, so that other benchmarks affect neither its JIT state nor its memory. */
+/**
+ * Runs a benchmark of this `bench.js` in a separate process, so that other benchmarks affect neither its JIT state nor
+ * its memory.
+ */
 async function measureInSubprocess(
   program: string,
   { name, nodeFlags = [] }: PerfBenchmark,

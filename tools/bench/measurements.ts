@@ -41,8 +41,8 @@ export async function withTempDirectory<T>(use: (directory: string) => Promise<T
 }
 
 /**
- * Returns the median CPU seconds of a simulated run with all checkers and metrics, but no output. `warmUp` runs are discarded, since V8
- * keeps optimizing for the first hundred short runs.
+ * Returns the median CPU seconds of a simulated run with all checkers and metrics, but no output. `warmUp` runs are
+ * discarded, since V8 keeps optimizing for the first hundred short runs.
  */
 export function simulate(plan: Plan, runs: number, warmUp = 0): number {
   const seconds = Array.from({ length: warmUp + runs }, () => {
@@ -93,7 +93,10 @@ export async function trialMs(
   }
 }
 
-/** Returns the CPU time per trial of a search with a fixed seed, in ms. Go's builds are child processes, and do not count. */
+/**
+ * Returns the CPU time per trial of a search with a fixed seed, in ms. Go's builds are child processes, and do not
+ * count.
+ */
 export function searchCommandMs(protocol: string, trials: number, cli = programPath('cli.js')): Promise<number> {
   return withTempDirectory(async (directory) => {
     const [usage, preload] = [join(directory, 'usage.json'), join(directory, 'usage.cjs')];
@@ -109,7 +112,9 @@ export function searchCommandMs(protocol: string, trials: number, cli = programP
   });
 }
 
-/** Starts members as processes and reads from each as soon as it is up. Returns the seconds until all have responded. */
+/**
+ * Starts members as processes and reads from each as soon as it is up. Returns the seconds until all have responded.
+ */
 export async function startMembers(count: number): Promise<number> {
   const plan = defaultPlan({ nodes: count });
   const started = performance.now();

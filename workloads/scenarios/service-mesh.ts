@@ -1,7 +1,7 @@
 /**
- * Services and a control plane. Each service writes its own health and the control plane writes the configuration; both are replicated in
- * one map by anti-entropy. Services know only the control plane, so health flows up to it and configuration down from it. A membership
- * protocol runs alongside, so that failed members are detected and skipped.
+ * Services and a control plane. Each service writes its own health and the control plane writes the configuration; both
+ * are replicated in one map by anti-entropy. Services know only the control plane, so health flows up to it and
+ * configuration down from it. A membership protocol runs alongside, so that failed members are detected and skipped.
  */
 import type { Scenario } from '../../harness/model/plans/scenario.ts';
 import type { WorkloadContext, WorkloadOperation } from '../../harness/model/workload.ts';

@@ -1,6 +1,6 @@
 /**
- * The faults and plan fields that `--attach` accepts. They are listed by name, whatever capabilities they need, so that a new one is never
- * applied to a user's cluster unreviewed.
+ * The faults and plan fields that `--attach` accepts. They are listed by name, whatever capabilities they need, so that
+ * a new one is never applied to a user's cluster unreviewed.
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';

@@ -1,6 +1,6 @@
 /**
- * Backend for a running cluster that belongs to the user. It creates no members: it kills, pauses and restarts the existing ones, or has
- * the platform replace them, and injects packet faults in their network namespaces.
+ * Backend for a running cluster that belongs to the user. It creates no members: it kills, pauses and restarts the
+ * existing ones, or has the platform replace them, and injects packet faults in their network namespaces.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { type EnteredNetwork, enterNetwork, QUEUE_COMMAND } from '../../../harness/clusters/agents/injector-client.ts';
@@ -48,7 +48,10 @@ interface AttachedSlot {
   wasStopped?: boolean;
   namespace: EnteredNetwork | undefined;
   bootCount: number;
-  /** Delays `ready` until an exit would be detected, so the run cannot start earlier. Undefined after a restart: no delay then. */
+  /**
+   * Delays `ready` until an exit would be detected, so the run cannot start earlier. Undefined after a restart: no
+   * delay then.
+   */
   reportReady?: ((report: MemberReport) => void) | undefined;
 }
 
@@ -126,7 +129,10 @@ export class AttachedBackend implements Backend {
     return { host: address, port: 0, remote };
   }
 
-  /** Batches simultaneous replacements, as in an upgrade. If the platform refuses, the run reports a fault without effect. */
+  /**
+   * Batches simultaneous replacements, as in an upgrade. If the platform refuses, the run reports a fault without
+   * effect.
+   */
   replace(member: string): void {
     const slot = this.#slot(member);
     // Deleting it again would shorten the grace period of its other containers, or hit its successor.
@@ -140,8 +146,8 @@ export class AttachedBackend implements Backend {
   }
 
   /**
-   * Waits for members that were replaced or changed address, refreshes their addresses, and returns whether there were any. A member that
-   * fails to restart is ignored.
+   * Waits for members that were replaced or changed address, refreshes their addresses, and returns whether there were
+   * any. A member that fails to restart is ignored.
    */
   async awaitMoved(): Promise<boolean> {
     const { session, control } = this.#setup;

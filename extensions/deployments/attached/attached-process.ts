@@ -25,7 +25,10 @@ export class AttachedProcess implements MemberHandle {
   /** Serializes signals, and delays them until the process is running. */
   #signalQueue: Promise<void>;
 
-  /** Appends the container's output to the file `log`. `acquire` resolves once the member is running and ready for faults. */
+  /**
+   * Appends the container's output to the file `log`. `acquire` resolves once the member is running and ready for
+   * faults.
+   */
   constructor(
     platform: Platform,
     server: Server,

@@ -1,6 +1,7 @@
 /**
- * Finds traffic between members that packet faults would miss, because it does not go from one member's address to another's. Addresses
- * cannot tell a proxy from a client, so all other payloads are hashed: one that leaves a member and arrives at another is a bypass.
+ * Finds traffic between members that packet faults would miss, because it does not go from one member's address to
+ * another's. Addresses cannot tell a proxy from a client, so all other payloads are hashed: one that leaves a member
+ * and arrives at another is a bypass.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
@@ -20,7 +21,10 @@ function recordRule(set: string, ip: string, peer: string, bytes: number): strin
   return `meta l4proto { udp${bytes < 16 ? '' : ', tcp'} } add @${set} { ${hash} . meta length . meta l4proto . ${ip} ${peer} } accept;`;
 }
 
-/** The kernel removes an `owner` table when nft exits. Tunnels are skipped: their own packets may go between the members' addresses. */
+/**
+ * The kernel removes an `owner` table when nft exits. Tunnels are skipped: their own packets may go between the
+ * members' addresses.
+ */
 function rulesOf(members: readonly string[], driver: readonly string[]): string {
   const set = (name: string, key: string) => `set ${name} { typeof ${key}; flags dynamic; size 16384; };`;
   const perFamily = (text: (ip: string) => string) => `${text('ip')} ${text('ip6')}`;
@@ -47,7 +51,10 @@ async function read([name, shell]: readonly [string, NamespaceShell]) {
   return { name, sent: payloadsIn('sent'), received: payloadsIn('received'), hasHeard };
 }
 
-/** Records in the members' network namespaces until `stop`. `find` describes one bypass; on a kernel before 5.16 it finds none. */
+/**
+ * Records in the members' network namespaces until `stop`. `find` describes one bypass; on a kernel before 5.16 it
+ * finds none.
+ */
 export function detectBypass(shells: ReadonlyMap<string, NamespaceShell>, ...addresses: Parameters<typeof rulesOf>) {
   const programs = [...shells.values()].map((shell) => shell.start(['nft', '--interactive']));
   for (const program of programs) program.write(rulesOf(...addresses).replaceAll('\n', ' '));

@@ -18,8 +18,8 @@ export const IPV4_ONLY_FLAG = '--ipv4-only';
 type Members = readonly AttachedMember[];
 
 /**
- * Returns the plan with each `restart` marked as a replacement if the platform stops members by recreating them, so that the other checks
- * treat it as one. Throws a UserError if the platform cannot do the restart as planned.
+ * Returns the plan with each `restart` marked as a replacement if the platform stops members by recreating them, so
+ * that the other checks treat it as one. Throws a UserError if the platform cannot do the restart as planned.
  */
 export function withRecreations(platform: Platform, plan: Plan, members: Members): Plan {
   if (platform.replace === undefined) return plan;
@@ -83,7 +83,10 @@ function whyIrreversible(fault: PlannedFault, { operatorSteps }: SystemWith<'ste
   return isIrreversible === true ? `the operator step ${fault.step} could not be undone after the run` : undefined;
 }
 
-/** Throws a UserError for packet faults that would hit a shared network namespace, or that members could bypass over IPv6. */
+/**
+ * Throws a UserError for packet faults that would hit a shared network namespace, or that members could bypass over
+ * IPv6.
+ */
 export function checkPacketFaults({ faults }: Plan, endpoints: readonly AttachedEndpoint[], ipv4Only: boolean): void {
   const fault = faults.find(isPacketFault);
   if (fault === undefined) return;

@@ -1,4 +1,7 @@
-/** Refuses kills and replacements that could destroy the user's data. A volume counts only if it contains the data directory. */
+/**
+ * Refuses kills and replacements that could destroy the user's data. A volume counts only if it contains the data
+ * directory.
+ */
 import { normalize } from 'node:path/posix';
 import { UserError } from '../../../harness/model/errors.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
@@ -39,7 +42,10 @@ function mountAtRisk({ mounts }: Storage, fault: PlannedFault): Mount | undefine
   return mounts.find(({ survives }) => (changesAddress(fault) ? survives !== 'replacement' : survives === 'nothing'));
 }
 
-/** Throws a UserError if a replace fault's restart mode (`back`) contradicts whether the disks survive. `storages` is keyed by member. */
+/**
+ * Throws a UserError if a replace fault's restart mode (`back`) contradicts whether the disks survive. `storages` is
+ * keyed by member.
+ */
 export function checkExpectedState({ faults }: Plan, storages: ReadonlyMap<string, Storage>): void {
   const [persistentMember] = [...storages].find(([, storage]) => !isVolatile(storage)) ?? [];
   for (const fault of faults.filter(changesAddress)) {
@@ -53,8 +59,8 @@ export function checkExpectedState({ faults }: Plan, storages: ReadonlyMap<strin
 }
 
 /**
- * Whether `fault` may start before the members of `other` have their data back. A gated fault has no fixed time, and readiness does not
- * show that a member has copied its data again.
+ * Whether `fault` may start before the members of `other` have their data back. A gated fault has no fixed time, and
+ * readiness does not show that a member has copied its data again.
  */
 function mayStartDuring(fault: PlannedFault, other: PlannedFault): boolean {
   if (fault.after !== undefined || other.after !== undefined) return true;
@@ -63,8 +69,8 @@ function mayStartDuring(fault: PlannedFault, other: PlannedFault): boolean {
 }
 
 /**
- * Throws a UserError if the plan may destroy unreplicated data, the data of several members at once, or that of a member that would not
- * rejoin. `storages` is keyed by member.
+ * Throws a UserError if the plan may destroy unreplicated data, the data of several members at once, or that of a
+ * member that would not rejoin. `storages` is keyed by member.
  */
 export function checkDataLoss(
   plan: Plan,

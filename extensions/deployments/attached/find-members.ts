@@ -18,8 +18,8 @@ export interface AttachedMember
     Pick<Endpoint, 'port' | 'prefix' | 'dataDirectory' | 'settings'>,
     Pick<Container, 'lifecycle' | 'isReady' | 'aliases'> {
   /**
-   * The service name, plus a number if the service has several containers; without a service, the container name. The port is appended if
-   * the container has several members.
+   * The service name, plus a number if the service has several containers; without a service, the container name. The
+   * port is appended if the container has several members.
    */
   readonly name: string;
   readonly image?: string | undefined;
@@ -147,8 +147,9 @@ function observedServers(listing: ProcessListing, system: Findable, container: C
 }
 
 /**
- * Infers the server's container where processes cannot be listed: the one whose command names the program, else one that declares the
- * client port or is named after the system, else the first. The driver and the injector later verify the guess.
+ * Infers the server's container where processes cannot be listed: the one whose command names the program, else one
+ * that declares the client port or is named after the system, else the first. The driver and the injector later verify
+ * the guess.
  */
 function declaredServer(listings: readonly ProcessListing[], system: Findable): FoundServer[] {
   const programs = programsOf(system);
@@ -179,7 +180,10 @@ function declaredServer(listings: readonly ProcessListing[], system: Findable): 
   ];
 }
 
-/** Detects a flag's value, as in `--storage.path=/alertmanager`. What follows `--` or a shell's `-c` is a command instead. */
+/**
+ * Detects a flag's value, as in `--storage.path=/alertmanager`. What follows `--` or a shell's `-c` is a command
+ * instead.
+ */
 const isFlagValue = (args: readonly string[], index: number): boolean =>
   args[index]?.includes('=') === true || /^-(?!-$|[a-z]*c$)/.test(args[index - 1] ?? '');
 
@@ -195,7 +199,8 @@ function readEndpoint(system: Findable, command: string): Endpoint | undefined {
 function endpointOf(system: Findable, command: string, { service }: Container): Endpoint | undefined {
   const executable = basename(command.split(/[\s:]/)[0] ?? '');
   const { process } = system;
-  // A fat jar's command line does not identify the system, so any matching runtime counts if the user named the container.
+  // A fat jar's command line does not identify the system, so any matching runtime counts if the user named the
+  // container.
   const isRuntime = executable === process?.program && (service === undefined || process.contains.test(command));
   return isRuntime || programsOf(system).includes(executable) ? readEndpoint(system, command) : undefined;
 }

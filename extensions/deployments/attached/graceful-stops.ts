@@ -1,4 +1,6 @@
-/** Stops a user's containers as a deployment does, through their platform, so that their hooks and stop signals apply. */
+/**
+ * Stops a user's containers as a deployment does, through their platform, so that their hooks and stop signals apply.
+ */
 
 import type { Termination } from '../../../harness/model/cluster.ts';
 import type { RolloutDefaults } from '../../../harness/model/nemesis.ts';
@@ -16,7 +18,10 @@ export class GracefulStops {
     this.#platform = platform;
   }
 
-  /** Stops the container, together with the others that are stopped at the same time. Rejects if the platform refuses, or a hook fails. */
+  /**
+   * Stops the container, together with the others that are stopped at the same time. Rejects if the platform refuses,
+   * or a hook fails.
+   */
   stop(id: string, graceMs: number, suspendGrace?: Termination['suspendGrace']): Promise<void> {
     const { hooks } = this.#platform;
     const restartGrace = hooks && suspendGrace?.();
@@ -31,7 +36,10 @@ export class GracefulStops {
     return done;
   }
 
-  /** Resolves once the platform has responded to the requests for this container, or for all. Until then it may still look running. */
+  /**
+   * Resolves once the platform has responded to the requests for this container, or for all. Until then it may still
+   * look running.
+   */
   async settled(id?: string): Promise<void> {
     await (id === undefined ? Promise.all(this.#requests.values()) : this.#requests.get(id));
   }
@@ -47,7 +55,10 @@ export class GracefulStops {
   }
 }
 
-/** Returns how the platform would roll out these members. Where they differ, the longest time counts, so that none is cut short. */
+/**
+ * Returns how the platform would roll out these members. Where they differ, the longest time counts, so that none is
+ * cut short.
+ */
 export function rolloutDefaultsOf(members: readonly Pick<Container, 'name' | 'lifecycle'>[]): RolloutDefaults {
   const all = members.flatMap(({ lifecycle }) => lifecycle ?? []);
   const longest = (timeOf: (lifecycle: Lifecycle) => number | undefined): number =>

@@ -26,7 +26,10 @@ export class InjectorPool {
     return this.#hasLost;
   }
 
-  /** Returns the injector on the container's host, for read-only use. Undefined if the container is gone or has no host yet. */
+  /**
+   * Returns the injector on the container's host, for read-only use. Undefined if the container is gone or has no host
+   * yet.
+   */
   async targetOf(id: string): Promise<(InjectionTarget & ContainerLocation) | undefined> {
     const location = await this.#platform.locate(id);
     return location && { ...location, injector: await this.#injectorOn(location.host) };
@@ -37,7 +40,10 @@ export class InjectorPool {
     return target === undefined ? [] : target.injector.call('processes', { scope: target.scope });
   }
 
-  /** Like `targetOf`, and registers the container with the injector, which may then inject faults and restores it on exit. */
+  /**
+   * Like `targetOf`, and registers the container with the injector, which may then inject faults and restores it on
+   * exit.
+   */
   async target(id: string): Promise<InjectionTarget | undefined> {
     const target = await this.targetOf(id);
     if (target === undefined) return undefined;

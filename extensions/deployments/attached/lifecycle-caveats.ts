@@ -7,7 +7,10 @@ type Members = readonly Pick<AttachedMember, 'name' | 'lifecycle'>[];
 
 const MAX_NAMES = 6;
 
-/** Says where these faults stop or start members otherwise than their platform would. Without `faults`, any member may be restarted. */
+/**
+ * Says where these faults stop or start members otherwise than their platform would. Without `faults`, any member may
+ * be restarted.
+ */
 export function lifecycleCaveats(members: Members, faults?: readonly PlannedFault[]): string[] {
   const hitBy = (fault: PlannedFault): Members => members.filter(({ name }) => targetsOf(fault).includes(name));
   const list = (some: Members): string => names([...new Set(some.map(({ name }) => name))].sort(), MAX_NAMES);

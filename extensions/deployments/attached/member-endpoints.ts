@@ -35,8 +35,8 @@ interface Networked {
 }
 
 /**
- * Resolves the addresses of members and neighbouring containers; `chosen` are the dynamically assigned ones. Throws a UserError if the
- * members have no common network.
+ * Resolves the addresses of members and neighbouring containers; `chosen` are the dynamically assigned ones. Throws a
+ * UserError if the members have no common network.
  */
 export function resolveEndpoints<Other extends Networked = never>(
   members: readonly AttachedMember[],

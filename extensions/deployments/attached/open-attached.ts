@@ -135,7 +135,8 @@ async function open(
     // Only a step-by-step run has a proxy socket. It may never inject a packet fault, and checks each step.
     if (proxySocket === undefined) await options.checkFaults(plan);
   };
-  // Check before the views are compared, which may list a proxy's address, and again after any warm-up has made quiet members talk.
+  // Check before the views are compared, which may list a proxy's address, and again after any warm-up has made quiet
+  // members talk.
   await checkBypass().catch((error: unknown) => backend.close().then(() => Promise.reject(error)));
   return Object.assign(backend, { beforeRun: () => checkBypass().finally(detector.stop) });
 }
@@ -149,7 +150,10 @@ async function refreshMember(platform: Platform, member: AttachedMember): Promis
   throw new UserError('a member is not running', member.name, hint);
 }
 
-/** Throws a UserError unless the injector sees every member's server running. Returns other processes that are already stopped. */
+/**
+ * Throws a UserError unless the injector sees every member's server running. Returns other processes that are already
+ * stopped.
+ */
 async function checkProcesses(
   injectors: InjectorPool,
   system: SystemWith<'description'>,

@@ -1,6 +1,6 @@
 /**
- * Contract for a platform that hosts the user's cluster: Docker or Kubernetes. hearsay uses it to discover members, inject faults and
- * restore them.
+ * Contract for a platform that hosts the user's cluster: Docker or Kubernetes. hearsay uses it to discover members,
+ * inject faults and restore them.
  */
 import type { Writable } from 'node:stream';
 import type { ProcessId, Scope } from '../../../harness/clusters/agents/container-processes.ts';
@@ -140,8 +140,8 @@ export interface Driver {
 export type DriverNetworks = readonly [string, ...string[]];
 
 /**
- * Lists the containers that a run may inject faults into. Stored on the platform before the first fault and removed after a verified
- * restoration, so that another process can restore the cluster and no other run uses the same members.
+ * Lists the containers that a run may inject faults into. Stored on the platform before the first fault and removed
+ * after a verified restoration, so that another process can restore the cluster and no other run uses the same members.
  */
 export interface RunRecord {
   readonly members: readonly MemberContainer[];
@@ -149,7 +149,9 @@ export interface RunRecord {
   readonly clients?: readonly string[] | undefined;
   /** Processes in these containers that were already stopped before the run. */
   readonly alreadyStopped?: readonly ProcessId[] | undefined;
-  /** The longest grace period of the run's graceful stops, if the platform does not restart the containers after them. */
+  /**
+   * The longest grace period of the run's graceful stops, if the platform does not restart the containers after them.
+   */
   readonly graceMs?: number | undefined;
 }
 
@@ -174,26 +176,40 @@ export interface Platform {
   /** Returns why the container may be down even though the platform reports it as running, or undefined. */
   whyUnverified?(id: string): Promise<string | undefined>;
   /**
-   * Stops containers gracefully; the platform kills them after the grace period. If it has `replace`, it recreates them. Otherwise they stay
-   * down, and this resolves only once they are.
+   * Stops containers gracefully; the platform kills them after the grace period. If it has `replace`, it recreates
+   * them. Otherwise they stay down, and this resolves only once they are.
    */
   stop(ids: readonly string[], graceSeconds: number): Promise<void>;
-  /** Deletes containers immediately, so that the platform recreates them under the same names. Undefined if unsupported. */
+  /**
+   * Deletes containers immediately, so that the platform recreates them under the same names. Undefined if unsupported.
+   */
   replace?(ids: readonly string[]): Promise<void>;
   /** Returns why the platform would not recreate this container, or undefined if it would. */
   whyNotReplaceable?(id: string): Promise<string | undefined>;
-  /** Kills the container so that it stays down. If undefined, the injector kills its processes and the platform restarts it. */
+  /**
+   * Kills the container so that it stays down. If undefined, the injector kills its processes and the platform restarts
+   * it.
+   */
   kill?(id: string): Promise<void>;
-  /** Resolves to the container's exit reason; never rejects. Undefined if the platform reports exits too late to be useful. */
+  /**
+   * Resolves to the container's exit reason; never rejects. Undefined if the platform reports exits too late to be
+   * useful.
+   */
   awaitExit?(id: string, signal: AbortSignal): Promise<string>;
-  /** Starts a container that `needsStart`, at its previous addresses if possible. Undefined if containers never need that. */
+  /**
+   * Starts a container that `needsStart`, at its previous addresses if possible. Undefined if containers never need
+   * that.
+   */
   start?(member: MemberContainer): Promise<void>;
   /** Streams the new output of the server's container to `log`. Never rejects, since some logs are unreadable. */
   followLogs(server: Server, log: Writable, until: AbortSignal): Promise<void>;
   /** Returns undefined if the container does not exist or has no host yet. */
   locate(id: string): Promise<ContainerLocation | undefined>;
   startInjector(host: ContainerLocation['host']): Promise<Injector>;
-  /** `system` is the value of `--system`. `anyway` (`--allow-unconverged`) starts even if the members' views disagree. `members` are names. */
+  /**
+   * `system` is the value of `--system`. `anyway` (`--allow-unconverged`) starts even if the members' views disagree.
+   * `members` are names.
+   */
   startDriver(system: string, networks: DriverNetworks, anyway: boolean, members: readonly string[]): Promise<Driver>;
   storeRecord(record: RunRecord): Promise<void>;
   /** Returns the records of all runs on this platform, keyed by run id. */

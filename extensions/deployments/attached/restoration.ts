@@ -48,7 +48,10 @@ export class Restoration {
     this.#setup = setup;
   }
 
-  /** Call before the first fault, and only once no other run can be using these containers: restoring would heal its faults. */
+  /**
+   * Call before the first fault, and only once no other run can be using these containers: restoring would heal its
+   * faults.
+   */
   setTargets(targets: RestorationTargets): void {
     if (this.#result !== undefined) throw new Error('the run has ended');
     this.#targets = targets;
@@ -59,7 +62,9 @@ export class Restoration {
     this.#problems.push(problem);
   }
 
-  /** Delays the restoration until this request has ended, since a container that is being stopped still looks running. */
+  /**
+   * Delays the restoration until this request has ended, since a container that is being stopped still looks running.
+   */
   waitFor(request: Promise<unknown>): void {
     this.#requests.push(request.catch(() => undefined));
   }
@@ -94,7 +99,10 @@ export class Restoration {
     };
   }
 
-  /** Verifies that the member's server is running, is healthy if it was before, and has kept its dynamically assigned (`chosen`) addresses. */
+  /**
+   * Verifies that the member's server is running, is healthy if it was before, and has kept its dynamically assigned
+   * (`chosen`) addresses.
+   */
   async #verify(member: AttachedEndpoint): Promise<Leftover[]> {
     const { session, control } = this.#setup;
     const { platform } = session;

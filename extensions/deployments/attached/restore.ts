@@ -1,4 +1,7 @@
-/** Restores the containers in a run's record and reads their state back. Works from the run itself or from any later process. */
+/**
+ * Restores the containers in a run's record and reads their state back. Works from the run itself or from any later
+ * process.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { InjectorPool } from './injector-pool.ts';
 import type { Platform, RunRecord } from './platform.ts';
@@ -18,7 +21,10 @@ const RETRY_INTERVAL_MS = 1000;
 /** Allows for killing a container after its grace period, which is rounded up to seconds. */
 const KILL_MS = 3000;
 
-/** Never rejects. `started` counts containers that were down; `verified`, those that were read back clean or no longer exist. */
+/**
+ * Never rejects. `started` counts containers that were down; `verified`, those that were read back clean or no longer
+ * exist.
+ */
 export async function restoreContainers(platform: Platform, injectors: InjectorPool, record: RunRecord) {
   injectors.alreadyStopped = record.alreadyStopped ?? [];
   const deadline = performance.now() + RETRY_TIMEOUT_MS;
@@ -44,8 +50,8 @@ export async function restoreContainers(platform: Platform, injectors: InjectorP
 }
 
 /**
- * Like `restoreContainers`, for a run that died. A graceful stop that it requested may still be under way, and the platform does not show
- * that, so this watches the members for the grace period and restores them again.
+ * Like `restoreContainers`, for a run that died. A graceful stop that it requested may still be under way, and the
+ * platform does not show that, so this watches the members for the grace period and restores them again.
  */
 export async function restoreAbandoned(platform: Platform, injectors: InjectorPool, record: RunRecord) {
   const result = await restoreAfterGrace(platform, injectors, record);

@@ -9,7 +9,10 @@ import type { RunVerdict } from '../../../harness/model/verdict.ts';
 export const stepsOf = (members: readonly string[]): string[] =>
   members.flatMap((member) => ['terminate', 'stop', 'up', 'ready'].map((event) => `${event} ${member}`));
 
-/** `lines` and `events` are the member events from the first `terminate` until the final read. `verdicts` is keyed by property. */
+/**
+ * `lines` and `events` are the member events from the first `terminate` until the final read. `verdicts` is keyed by
+ * property.
+ */
 export function rolloutOf(directory: string) {
   const read = (file: string): string => readFileSync(join(directory, file), 'utf8');
   const history = read('history.jsonl')

@@ -17,8 +17,9 @@ const findServerProcess = (processes: readonly HostProcess[], server: Server): H
   processes.find(({ command }) => server.isServer(command));
 
 /**
- * Returns the processes to stop for a pause, parents first: the server, its descendants, and its ancestors in the container. A start script
- * with job control (`fg`, as in Bitnami's images) would exit on seeing the server stop, taking the container down.
+ * Returns the processes to stop for a pause, parents first: the server, its descendants, and its ancestors in the
+ * container. A start script with job control (`fg`, as in Bitnami's images) would exit on seeing the server stop,
+ * taking the container down.
  */
 export function processesToPause(all: readonly HostProcess[], server: HostProcess, withAncestors: boolean) {
   const parentOf = ({ parent }: HostProcess) =>
@@ -130,7 +131,10 @@ export async function startIfNeeded(platform: Platform, member: MemberContainer)
   return true;
 }
 
-/** Waits for the server to run; start scripts can be slow. Rejects on timeout, if it cannot come back, or if `shouldGiveUp`. */
+/**
+ * Waits for the server to run; start scripts can be slow. Rejects on timeout, if it cannot come back, or if
+ * `shouldGiveUp`.
+ */
 export async function awaitServer(
   platform: Platform,
   control: ServerControl,

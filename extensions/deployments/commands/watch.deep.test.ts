@@ -13,7 +13,10 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close().closeAllConnections();
 });
 
-/** Starts mock Consul agents, which list no members without the token. The agent `silent` accepts requests but never responds. */
+/**
+ * Starts mock Consul agents, which list no members without the token. The agent `silent` accepts requests but never
+ * responds.
+ */
 async function startAgents(silent?: string): Promise<void> {
   const listed = AGENTS.map((Addr, i) => ({ Name: `host-${i}`, Addr, Status: 1, Tags: { role: 'consul' } }));
   for (const agent of AGENTS) {

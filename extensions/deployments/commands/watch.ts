@@ -215,7 +215,10 @@ const RESULT_TEXTS: Readonly<Record<number, string>> = {
   [EXIT.invalid]: 'members disagree for longer than the convergence bound',
 };
 
-/** Returns the members' settings and the convergence bound that the system claims for them, unless it rests on an unread setting. */
+/**
+ * Returns the members' settings and the convergence bound that the system claims for them, unless it rests on an unread
+ * setting.
+ */
 function settingsAndBound(
   system: AnySystem,
   nodes: number,

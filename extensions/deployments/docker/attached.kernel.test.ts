@@ -1,6 +1,7 @@
 /**
- * Tests against a real Redis Cluster in containers that hearsay did not start. Each server runs under a start script with job control,
- * which exits if it sees the server stop. Member state is read from the host, independently of hearsay's code.
+ * Tests against a real Redis Cluster in containers that hearsay did not start. Each server runs under a start script
+ * with job control, which exits if it sees the server stop. Member state is read from the host, independently of
+ * hearsay's code.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -211,7 +212,8 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
     expect([await state(), await leftoversOf(server.host)]).toEqual([before, []]);
   });
 
-  // Only the first member announces the host's address. Its own connections are direct, so every pair also has direct traffic.
+  // Only the first member announces the host's address. Its own connections are direct, so every pair also has direct
+  // traffic.
   it('refuses packet faults if a member is reached through a published port, in the library only when asked for one', async () => {
     const host = `${SUBNET}.1`;
     const announced = [host, `${SUBNET}.22`, `${SUBNET}.23`];

@@ -1,4 +1,6 @@
-/** Members whose traffic does not go between their own addresses, and healthy ones whose other traffic looks similar. */
+/**
+ * Members whose traffic does not go between their own addresses, and healthy ones whose other traffic looks similar.
+ */
 import { execa } from 'execa';
 import { describe, it } from 'vitest';
 import { skipLoudly, whyNoPrivateEngine } from '../../../harness/clusters/docker/engine.testkit.ts';
@@ -8,7 +10,10 @@ import { detectBypass } from '../attached/bypass-detector.ts';
 const SUBNET = '198.18.174';
 const WAIT_MS = 90_000;
 
-/** Starts the programs of the hosts a, b and `other`, which is no member. All traffic stays on their bridge, and ends with stdin. */
+/**
+ * Starts the programs of the hosts a, b and `other`, which is no member. All traffic stays on their bridge, and ends
+ * with stdin.
+ */
 const PRELUDE = `
 const [net, dgram] = [require('node:net'), require('node:dgram')];
 const [a, b, other] = [2, 3, 4].map((host) => '${SUBNET}.' + host);

@@ -1,4 +1,7 @@
-/** Reads the lifecycle hooks of a Compose project. The engine does not know them: they are only in the files that its labels name. */
+/**
+ * Reads the lifecycle hooks of a Compose project. The engine does not know them: they are only in the files that its
+ * labels name.
+ */
 import { readFile, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { execa } from 'execa';

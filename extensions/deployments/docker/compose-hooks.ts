@@ -1,4 +1,7 @@
-/** Runs Compose's hooks in one container, as docker/compose does (`pkg/compose/hook.go`). Compose itself can only restart whole services. */
+/**
+ * Runs Compose's hooks in one container, as docker/compose does (`pkg/compose/hook.go`). Compose itself can only
+ * restart whole services.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { statusOf } from '../../../harness/clusters/docker/engine/engine.ts';
@@ -45,7 +48,10 @@ export class ComposeHooks implements LifecycleHooks {
       throw new Error(failure);
   }
 
-  /** Runs `post_start` once the container has `started`. No other start waits for it, since it may wait for other members. */
+  /**
+   * Runs `post_start` once the container has `started`. No other start waits for it, since it may wait for other
+   * members.
+   */
   afterStart(id: string, started: Promise<void>): void {
     const failure = started.then(
       () => this.#run(id, 'post_start'),

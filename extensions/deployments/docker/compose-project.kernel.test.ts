@@ -1,4 +1,7 @@
-/** Attaches to a project that the real Compose started in the current Docker context, and compares with what Compose does. */
+/**
+ * Attaches to a project that the real Compose started in the current Docker context, and compares with what Compose
+ * does.
+ */
 // @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,6 @@
-/** Several servers in one container, as in development images. Each is a member, and all share one network namespace. */
+/**
+ * Several servers in one container, as in development images. Each is a member, and all share one network namespace.
+ */
 // @module-tag slow
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Restarts a user's container at its previous addresses. The engine assigns the lowest free address to a starting container, so placeholder
- * containers temporarily occupy all lower ones.
+ * Restarts a user's container at its previous addresses. The engine assigns the lowest free address to a starting
+ * container, so placeholder containers temporarily occupy all lower ones.
  */
 import type Docker from 'dockerode';
 import { statusOf } from '../../../harness/clusters/docker/engine/engine.ts';
@@ -13,7 +13,10 @@ const MAX_PLACEHOLDERS = 30;
 
 type StartPlaceholder = (network: string) => Promise<Helper>;
 
-/** `startPlaceholder` starts a helper container in the given network. `chosen` has the dynamically assigned addresses to get back. */
+/**
+ * `startPlaceholder` starts a helper container in the given network. `chosen` has the dynamically assigned addresses to
+ * get back.
+ */
 export async function restartAtSameAddresses(
   engine: Docker,
   startPlaceholder: StartPlaceholder,

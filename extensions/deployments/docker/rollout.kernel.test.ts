@@ -1,4 +1,7 @@
-/** Rolls out a Serf cluster in containers that hearsay did not start. Their start script shuts down slowly, and only on its stop signal. */
+/**
+ * Rolls out a Serf cluster in containers that hearsay did not start. Their start script shuts down slowly, and only on
+ * its stop signal.
+ */
 // @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -19,8 +19,9 @@ const labelValues = (containers: Containers, label: string): string[] =>
 const splitNames = (list: string): string[] => list.split(',').map((name) => name.trim());
 
 /**
- * Returns the containers of a Compose project's services. Excludes two other kinds that carry the project label: `compose run` containers,
- * and `docker run` containers of a Compose-built image, which inherit its labels but have no config hash.
+ * Returns the containers of a Compose project's services. Excludes two other kinds that carry the project label:
+ * `compose run` containers, and `docker run` containers of a Compose-built image, which inherit its labels but have no
+ * config hash.
  */
 function servicesOf(project: string, all: readonly Docker.ContainerInfo[]): Docker.ContainerInfo[] {
   const labelled = all.filter(
@@ -69,7 +70,10 @@ function selectServices(project: string, names: readonly string[], all: Containe
   return { containers: [...new Set(containers)], areServices: true };
 }
 
-/** Returns `attachSpec` with its project, if it is a list of services. Throws a UserError if several projects have them all. */
+/**
+ * Returns `attachSpec` with its project, if it is a list of services. Throws a UserError if several projects have them
+ * all.
+ */
 export function qualifyServices(attachSpec: string, all: Containers): string {
   const names = splitNames(attachSpec);
   if (servicesOf(attachSpec, all).length > 0 || names.every((name) => findContainer(name, all))) return attachSpec;
@@ -84,7 +88,9 @@ export function qualifyServices(attachSpec: string, all: Containers): string {
   );
 }
 
-/** `attachSpec` is `PROJECT`, `PROJECT:SERVICE,...` or `CONTAINER,...`. Throws a UserError if a name matches nothing. */
+/**
+ * `attachSpec` is `PROJECT`, `PROJECT:SERVICE,...` or `CONTAINER,...`. Throws a UserError if a name matches nothing.
+ */
 export function selectContainers(attachSpec: string, all: Containers): Selection {
   const [, project, list = ''] = /^([^:]*):(.*)$/.exec(attachSpec) ?? [];
   if (project !== undefined) return selectServices(project, splitNames(list), all);

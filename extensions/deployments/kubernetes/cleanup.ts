@@ -1,4 +1,6 @@
-/** Cleans up after Kubernetes runs: restores the pods in their records, then removes the runs' own pods and the records. */
+/**
+ * Cleans up after Kubernetes runs: restores the pods in their records, then removes the runs' own pods and the records.
+ */
 
 import type { RunSelector } from '../../../harness/clusters/docker/cleanup.ts';
 import { RUN_LABEL } from '../../../harness/clusters/docker/engine/labels.ts';
@@ -28,7 +30,8 @@ export async function cleanRuns(
   filter = (_: PodRecord) => true,
 ): Promise<KubernetesCleanupResult> {
   const hearsayKubectl = kubectl.in(HEARSAY_NAMESPACE);
-  // Read records first: a run starts its injectors before writing its record, so a starting run is never mistaken for dead.
+  // Read records first: a run starts its injectors before writing its record, so a starting run is never mistaken for
+  // dead.
   const records = await readRecords(hearsayKubectl);
   const alive = runs === 'orphans' ? await liveRuns(hearsayKubectl) : new Set<string>();
   // Remove the injectors first, so that a surviving controller cannot inject further faults.

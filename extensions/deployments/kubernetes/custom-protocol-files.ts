@@ -2,7 +2,10 @@
 import { bundleAdapter } from '../../../harness/clusters/common/bundle-adapter.ts';
 import { protocolsVariable } from '../../../harness/clusters/common/protocols-variable.ts';
 
-/** Returns one bundle per protocol, keyed by file name, and the environment that makes a member in the same directory load them. */
+/**
+ * Returns one bundle per protocol, keyed by file name, and the environment that makes a member in the same directory
+ * load them.
+ */
 export async function bundleCustomProtocols(paths: readonly string[]): Promise<{
   readonly files: Readonly<Record<string, string>>;
   readonly environment: Readonly<Record<string, string>>;

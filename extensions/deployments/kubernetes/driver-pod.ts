@@ -12,7 +12,10 @@ const ADAPTER_DIRECTORY = '/adapter';
 interface DriverPodOptions extends Pick<ManagedPodSpec, 'image' | 'run'> {
   /** The value of `--system`. */
   readonly systemSpec: string;
-  /** `remote`: a cluster that hearsay starts. `attached`: an existing one. `anyway`: an existing one whose views may disagree at the start. */
+  /**
+   * `remote`: a cluster that hearsay starts. `attached`: an existing one. `anyway`: an existing one whose views may
+   * disagree at the start.
+   */
   readonly mode: 'remote' | 'attached' | 'anyway';
   /** Member names. */
   readonly members: readonly string[];

@@ -5,7 +5,10 @@ import { excerpt, UnavailableError } from '../../../harness/model/errors.ts';
 import { type NamespaceShell, prefixShell, type RunningProgram } from '../../../nemesis/linux/shell.ts';
 
 const CALL_TIMEOUT_MS = 60_000;
-/** Shell wrapper that kills its process group when stdin closes. Unlike the guardian, this works however hearsay is SIGKILLed. */
+/**
+ * Shell wrapper that kills its process group when stdin closes. Unlike the guardian, this works however hearsay is
+ * SIGKILLed.
+ */
 const UNTIL_STDIN_CLOSES = 'exec 3<&0; (read -r _ <&3; kill 0) >/dev/null 2>&1 & exec "$@" </dev/null 3<&-';
 
 /** A failed kubectl call. The message is kubectl's own, reduced to one line. */
@@ -50,7 +53,9 @@ const environmentOf = ({ kubeconfig, kuberc }: LocalFiles) => ({
   KUBERNETES_MASTER: '',
 });
 
-/** Returns kubectl's stdout, or rejects with a KubectlError. Passing `signal` replaces the timeout with cancellation. */
+/**
+ * Returns kubectl's stdout, or rejects with a KubectlError. Passing `signal` replaces the timeout with cancellation.
+ */
 export async function runKubectl(args: readonly string[], files: LocalFiles, input = '', signal?: AbortSignal) {
   const { failed, stdout, stderr, code, shortMessage } = await execa('kubectl', args, {
     input,
@@ -118,7 +123,10 @@ export class Kubectl {
     return (await this.run(['auth', 'can-i', verb, resource]).catch(() => 'no')) === 'yes';
   }
 
-  /** Starts a long-running call, such as a watch. It exits when its stdin closes, which also happens if this process dies. */
+  /**
+   * Starts a long-running call, such as a watch. It exits when its stdin closes, which also happens if this process
+   * dies.
+   */
   stream(kubectlArgs: readonly string[]) {
     const { file, args, env } = this.#command(kubectlArgs);
     const options = {

@@ -1,4 +1,7 @@
-/** The Kubernetes implementation of `Platform`. Members are the pods of a StatefulSet or other workload, identified by name. */
+/**
+ * The Kubernetes implementation of `Platform`. Members are the pods of a StatefulSet or other workload, identified by
+ * name.
+ */
 import type { Writable } from 'node:stream';
 import { AgentClient } from '../../../harness/clusters/agents/agent-client.ts';
 import {
@@ -77,7 +80,9 @@ export class KubernetesPlatform implements Contract.Platform {
     return 'Kubernetes would not restart this member (restartPolicy: Never)';
   }
 
-  /** Pods on a lost node still show as running. Fetching a log exposes that, because only the node itself serves logs. */
+  /**
+   * Pods on a lost node still show as running. Fetching a log exposes that, because only the node itself serves logs.
+   */
   async whyUnverified(id: string): Promise<string | undefined> {
     const failure = await this.#membersKubectl.run(['logs', id, '--tail=1']).then(
       () => '',
@@ -95,7 +100,10 @@ export class KubernetesPlatform implements Contract.Platform {
     return mayDelete ? undefined : 'missing permission to delete this pod (delete pods)';
   }
 
-  /** Deletes the pods as a rolling update does. A grace period of 0 would force that, and let two pods of one name run together. */
+  /**
+   * Deletes the pods as a rolling update does. A grace period of 0 would force that, and let two pods of one name run
+   * together.
+   */
   async stop(ids: readonly string[], graceSeconds: number): Promise<void> {
     const deletions = ids.map((id) => this.#pods?.untilDeleted(id));
     await this.#membersKubectl.delete('pod', ...ids, `--grace-period=${Math.max(1, graceSeconds)}`);
@@ -103,7 +111,10 @@ export class KubernetesPlatform implements Contract.Platform {
     await withTimeout(Promise.all(deletions), CACHE_DELAY_MS, undefined);
   }
 
-  /** Deletes all pods in one call, with a 1 s grace period: given longer, a member would tell its peers that it is moving. */
+  /**
+   * Deletes all pods in one call, with a 1 s grace period: given longer, a member would tell its peers that it is
+   * moving.
+   */
   async replace(ids: readonly string[]): Promise<void> {
     await this.#membersKubectl.delete('pod', ...ids, '--now');
   }
@@ -170,7 +181,10 @@ export class KubernetesPlatform implements Contract.Platform {
 /** A record separator, because command lines may contain newlines. */
 const SEPARATOR = '\u001e';
 
-/** Prints every command line, using only sh and cat. With the argument `shared`, skips other containers' processes by cgroup. */
+/**
+ * Prints every command line, using only sh and cat. With the argument `shared`, skips other containers' processes by
+ * cgroup.
+ */
 const LIST_COMMANDS = [
   'read -r own < /proc/$$/cgroup',
   'for process in /proc/[0-9]*; do',

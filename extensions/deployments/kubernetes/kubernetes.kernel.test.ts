@@ -1,6 +1,7 @@
 /**
- * Tests a six-pod Redis Cluster in a real Kubernetes (`npm run test:kernel -- kubernetes`). examples/kubernetes/redis.yaml and rights.yaml must be
- * applied there, and HEARSAY_TEST_KUBERNETES must name hearsay's image as the nodes know it.
+ * Tests a six-pod Redis Cluster in a real Kubernetes (`npm run test:kernel -- kubernetes`).
+ * examples/kubernetes/redis.yaml and rights.yaml must be applied there, and HEARSAY_TEST_KUBERNETES must name hearsay's
+ * image as the nodes know it.
  */
 // @module-tag host
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -129,7 +129,9 @@ export async function liveRuns(kubectl: Kubectl): Promise<ReadonlySet<string>> {
   return new Set(alive.flatMap(({ metadata }) => metadata.labels?.[RUN_LABEL] ?? []));
 }
 
-/** Removes the pods of dead runs and returns their count. Run records stay until the members are restored (cleanup.ts). */
+/**
+ * Removes the pods of dead runs and returns their count. Run records stay until the members are restored (cleanup.ts).
+ */
 export async function removeOrphans(kubectl: Kubectl): Promise<number> {
   const alive = [...(await liveRuns(kubectl))].join(',');
   return removeObjects(kubectl, 'pods', alive === '' ? RUN_LABEL : `${RUN_LABEL},${RUN_LABEL} notin (${alive})`);

@@ -1,4 +1,6 @@
-/** A hearsay pod on one node that runs several members as processes (agents/member-host.ts). Its image needs only Node. */
+/**
+ * A hearsay pod on one node that runs several members as processes (agents/member-host.ts). Its image needs only Node.
+ */
 import { createWriteStream } from 'node:fs';
 import { AgentClient, agentArguments } from '../../../harness/clusters/agents/agent-client.ts';
 import type { MeasuredClockOffset } from '../../../harness/clusters/agents/clock-comparison.ts';

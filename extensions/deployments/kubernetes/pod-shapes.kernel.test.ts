@@ -1,6 +1,6 @@
 /**
- * Tests Redis Clusters with pod layouts that are common in Helm charts, each in its own namespace. Needs cluster-admin and the Kubernetes
- * setup of kubernetes.kernel.test.ts, whose StatefulSet provides the image.
+ * Tests Redis Clusters with pod layouts that are common in Helm charts, each in its own namespace. Needs cluster-admin
+ * and the Kubernetes setup of kubernetes.kernel.test.ts, whose StatefulSet provides the image.
  */
 // @module-tag host
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

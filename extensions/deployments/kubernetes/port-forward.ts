@@ -1,4 +1,6 @@
-/** Polls members from this machine through one `kubectl port-forward` per pod. hearsay runs nothing inside the cluster. */
+/**
+ * Polls members from this machine through one `kubectl port-forward` per pod. hearsay runs nothing inside the cluster.
+ */
 
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
@@ -19,7 +21,10 @@ export interface PortForwardOptions {
   readonly port: number | undefined;
 }
 
-/** Forwards a port to each member and starts a local driver. In mode `anyway`, the members' views may disagree at the start. */
+/**
+ * Forwards a port to each member and starts a local driver. In mode `anyway`, the members' views may disagree at the
+ * start.
+ */
 export async function watchPods(
   kubectl: Kubectl,
   { systemSpec, members, port }: PortForwardOptions,

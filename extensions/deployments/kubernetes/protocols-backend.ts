@@ -1,6 +1,6 @@
 /**
- * The `kubernetes` backend for protocols: members are processes in hearsay's pods, one pod per node. As on `local`, members inject faults
- * in-process, so the pods need no privileges.
+ * The `kubernetes` backend for protocols: members are processes in hearsay's pods, one pod per node. As on `local`,
+ * members inject faults in-process, so the pods need no privileges.
  */
 
 import { readFileSync } from 'node:fs';

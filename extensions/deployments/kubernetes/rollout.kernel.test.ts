@@ -1,4 +1,7 @@
-/** Compares a rollout of a StatefulSet with two oracles: the same plan on `netns`, and Kubernetes' own. Setup: kubernetes.kernel.test.ts. */
+/**
+ * Compares a rollout of a StatefulSet with two oracles: the same plan on `netns`, and Kubernetes' own. Setup:
+ * kubernetes.kernel.test.ts.
+ */
 // @module-tag host
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,7 +36,10 @@ async function nemesis(name: string, hearsayImage: string | undefined, ...flags:
   return { output: all, ...rollout, events: withoutRecoveries(rollout.events) };
 }
 
-/** A replica may fail its probe while its master restarts. Omits that, if it is ready again before the next pod is stopped. */
+/**
+ * A replica may fail its probe while its master restarts. Omits that, if it is ready again before the next pod is
+ * stopped.
+ */
 function withoutRecoveries(events: readonly string[]): string[] {
   const omitted = events.flatMap((event, index) => {
     if (!event.startsWith('unready ')) return [];
@@ -44,7 +50,10 @@ function withoutRecoveries(events: readonly string[]): string[] {
   return events.filter((_, index) => !omitted.includes(index));
 }
 
-/** Returns what the API server reported during `action`: when each pod was first seen deleted, and its successor created and ready. */
+/**
+ * Returns what the API server reported during `action`: when each pod was first seen deleted, and its successor created
+ * and ready.
+ */
 async function podEventsDuring<T>(action: () => Promise<T>): Promise<{ result: T; podEvents: string[] }> {
   const oldUids = (await kubectl('get', 'pods', '--output', 'jsonpath={.items[*].metadata.uid}')).stdout.split(' ');
   const args = ['--namespace', 'shop', 'get', 'pods', '--watch', '--output', POD_STATE];

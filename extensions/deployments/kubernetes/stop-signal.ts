@@ -1,4 +1,7 @@
-/** Finds an image's STOPSIGNAL. Kubernetes does not report it, so this deletes a pod of that image and sees which signal arrives. */
+/**
+ * Finds an image's STOPSIGNAL. Kubernetes does not report it, so this deletes a pod of that image and sees which signal
+ * arrives.
+ */
 
 import { withTimeout } from '../../../harness/clusters/common/timeout.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';

@@ -1,6 +1,7 @@
 /**
- * A hearsay pod with a real system's image. A shell in it reads commands, starts the member's program and reports its exit status, so a
- * killed member stays down until its planned restart and keeps its files. The shell, and thus the pod, exits with the controller.
+ * A hearsay pod with a real system's image. A shell in it reads commands, starts the member's program and reports its
+ * exit status, so a killed member stays down until its planned restart and keeps its files. The shell, and thus the
+ * pod, exits with the controller.
  */
 import { createWriteStream, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -15,7 +16,10 @@ import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, startPod } from './managed-pod.ts';
 import type { StopSignal } from './stop-signal.ts';
 
-/** The shell's working directory. Each life (incarnation with its own state) gets a subdirectory, so one without state starts empty. */
+/**
+ * The shell's working directory. Each life (incarnation with its own state) gets a subdirectory, so one without state
+ * starts empty.
+ */
 const STATE_DIRECTORY = '/hearsay-state';
 /** Prefix that distinguishes the shell's status lines from the system's output. */
 const STATUS_PREFIX = 'hearsay:';
@@ -143,7 +147,10 @@ export class SystemPod {
   }
 }
 
-/** Returns a shell command that prints a status line. It starts with a newline, since the system may have left a partial line. */
+/**
+ * Returns a shell command that prints a status line. It starts with a newline, since the system may have left a partial
+ * line.
+ */
 const printStatus = (key: string, text: string): string => `printf '\n${STATUS_PREFIX} %s %s\n' ${key} ${text}`;
 
 function parseStatusLine(line: string): readonly [key: string, text: string] | undefined {
@@ -153,7 +160,10 @@ function parseStatusLine(line: string): readonly [key: string, text: string] | u
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** Returns a script that writes the member's files and starts its program in a background subshell, which reports the exit. */
+/**
+ * Returns a script that writes the member's files and starts its program in a background subshell, which reports the
+ * exit.
+ */
 function launchScript(program: string, dir: string, command: MemberCommand): string {
   const { args, files = {}, copies = {}, environment = {} } = command;
   const contents = [

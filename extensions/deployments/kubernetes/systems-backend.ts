@@ -1,6 +1,6 @@
 /**
- * The `kubernetes` backend for a real system that hearsay starts, with one pod per member. Faults are injected and members are polled the
- * same way as with `--attach`.
+ * The `kubernetes` backend for a real system that hearsay starts, with one pod per member. Faults are injected and
+ * members are polled the same way as with `--attach`.
  */
 
 import {

@@ -34,8 +34,8 @@ function readOrEmpty(path: string): string {
 }
 
 /**
- * Returns the KUBERC value to use. A kuberc can change any command's defaults and make `delete` prompt, so it is disabled, unless it
- * restricts credential plugins, which is a security control.
+ * Returns the KUBERC value to use. A kuberc can change any command's defaults and make `delete` prompt, so it is
+ * disabled, unless it restricts credential plugins, which is a security control.
  */
 function kubercOf(environment: NodeJS.ProcessEnv): string {
   const path = resolve(environment.KUBERC || join(homedir(), '.kube', 'kuberc'));

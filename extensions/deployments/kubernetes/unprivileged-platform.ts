@@ -1,6 +1,6 @@
 /**
- * Kubernetes platform for developer permissions only: reading and deleting pods, and forwarding ports. hearsay runs nothing in the cluster,
- * so members can only be replaced.
+ * Kubernetes platform for developer permissions only: reading and deleting pods, and forwarding ports. hearsay runs
+ * nothing in the cluster, so members can only be replaced.
  */
 
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';

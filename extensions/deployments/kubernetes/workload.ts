@@ -9,7 +9,9 @@ export interface KubernetesWorkload {
   /** Label selector for `--selector`. Only a prefilter: other workloads' pods may match it too. */
   readonly selector: string;
   readonly minReadySeconds?: number | undefined;
-  /** A StatefulSet creates pods from the revision `update`, or from `current` if their ordinal is below `firstUpdated`. */
+  /**
+   * A StatefulSet creates pods from the revision `update`, or from `current` if their ordinal is below `firstUpdated`.
+   */
   readonly revisions?: { readonly current: string; readonly update: string; readonly firstUpdated: number } | undefined;
 }
 
@@ -54,8 +56,8 @@ export const controllerOf = ({ metadata }: Pod) =>
   metadata.ownerReferences?.find(({ controller }) => controller === true);
 
 /**
- * Whether the workload controls the pod. A Deployment does so through a ReplicaSet named after it and the pod template hash; comparing that
- * name avoids needing permission to read ReplicaSets.
+ * Whether the workload controls the pod. A Deployment does so through a ReplicaSet named after it and the pod template
+ * hash; comparing that name avoids needing permission to read ReplicaSets.
  */
 export function owns({ name, uid }: KubernetesWorkload, pod: Pod): boolean {
   const owner = controllerOf(pod);

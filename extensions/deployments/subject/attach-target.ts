@@ -1,4 +1,7 @@
-/** Where the user's cluster runs: a Docker engine or Kubernetes. The target is resolved once, and all later calls use that result. */
+/**
+ * Where the user's cluster runs: a Docker engine or Kubernetes. The target is resolved once, and all later calls use
+ * that result.
+ */
 
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import type { WatchedCluster } from '../../../harness/clusters/common/backend.ts';
@@ -26,8 +29,8 @@ export interface AttachTarget {
   readonly kubernetes?: KubernetesTarget;
   readonly connect: ConnectPlatform;
   /**
-   * Observes the members without deploying anything to the target. If undefined, a driver (the process that runs the adapter) is started on
-   * the platform instead.
+   * Observes the members without deploying anything to the target. If undefined, a driver (the process that runs the
+   * adapter) is started on the platform instead.
    */
   watch?(systemSpec: string, members: readonly AttachedMember[]): Promise<WatchedCluster>;
 }
@@ -65,7 +68,10 @@ export function resolveAttachTarget(selector: string, run: string, flags: Attach
 
 const imageFromEnv = (): string | undefined => process.env.HEARSAY_IMAGE || undefined;
 
-/** Returns the image for hearsay's pods: `named` (from a flag), or else HEARSAY_IMAGE. Throws a UserError if neither is set. */
+/**
+ * Returns the image for hearsay's pods: `named` (from a flag), or else HEARSAY_IMAGE. Throws a UserError if neither is
+ * set.
+ */
 export function requireHearsayImage(named = imageFromEnv()): string {
   if (named !== undefined) return named;
   const hint =
@@ -125,7 +131,8 @@ async function kubernetesTarget(selector: string, run: string, flags: AttachTarg
       const needsNoInjector = faults.every(
         (fault) => changesAddress(fault) || isGraceful(fault) || operatorStepOf(fault) !== undefined,
       );
-      // Use the fault-injector pods whenever an image is available: they count traffic, and members rejoin even if this host goes away.
+      // Use the fault-injector pods whenever an image is available: they count traffic, and members rejoin even if this
+      // host goes away.
       return needsNoInjector && hearsayImage === undefined
         ? connectUnprivileged(request)
         : connectKubernetes(request, requireHearsayImage(hearsayImage));

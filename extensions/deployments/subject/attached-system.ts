@@ -232,8 +232,8 @@ export async function attachedSystem(
 }
 
 /**
- * The final output line of a command that injected faults into an attached cluster. Summarizes the `results` of all runs, given in order.
- * Returns undefined if no run touched the cluster.
+ * The final output line of a command that injected faults into an attached cluster. Summarizes the `results` of all
+ * runs, given in order. Returns undefined if no run touched the cluster.
  */
 export function summarizeRestoration(
   results: readonly RestorationResult[],

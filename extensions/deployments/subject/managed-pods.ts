@@ -1,4 +1,7 @@
-/** `--cluster kubernetes`: members run in pods that hearsay manages. All runs of a command use the cluster resolved for the first. */
+/**
+ * `--cluster kubernetes`: members run in pods that hearsay manages. All runs of a command use the cluster resolved for
+ * the first.
+ */
 
 import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { adapterInputs, containerInputs, pulledImage } from '../../../harness/app/subjects/identity/build-inputs.ts';

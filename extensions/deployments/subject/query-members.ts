@@ -20,8 +20,8 @@ const DIRECTORIES_TIMEOUT_MS = 15_000;
 const SETTINGS_TIMEOUT_MS = 120_000;
 
 /**
- * Sends a command to the driver process, which runs the adapter. `key` identifies its response among late responses to earlier commands.
- * Resolves to undefined on timeout, or if the driver exits.
+ * Sends a command to the driver process, which runs the adapter. `key` identifies its response among late responses to
+ * earlier commands. Resolves to undefined on timeout, or if the driver exits.
  */
 async function query<Response extends object>(
   { driver }: WatchedCluster,

@@ -42,8 +42,8 @@ export async function rejoinPods(request: RejoinRequest): Promise<void> {
 }
 
 /**
- * Polls until `count` members match the selector `wanted` and are running, and resolves to them with their current addresses. Tolerates API
- * errors.
+ * Polls until `count` members match the selector `wanted` and are running, and resolves to them with their current
+ * addresses. Tolerates API errors.
  */
 export async function waitUntilAllRunning(
   platform: Platform,

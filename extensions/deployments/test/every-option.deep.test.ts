@@ -1,6 +1,7 @@
 /**
- * Every option changes what a call would execute, or is rejected, for each kind of subject. The tables are typed by the public options, so a
- * new option does not compile without a sample. `compare` and `signal` need real calls, and are tested with those.
+ * Every option changes what a call would execute, or is rejected, for each kind of subject. The tables are typed by the
+ * public options, so a new option does not compile without a sample. `compare` and `signal` need real calls, and are
+ * tested with those.
  * The credentials are tested in credential-options.test.ts.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -104,7 +104,10 @@ export class Agreement {
     }
   }
 
-  /** Updates the disagreement state. `tookMs` is how long it lasted, or 0 if it ended only because a member stopped responding. */
+  /**
+   * Updates the disagreement state. `tookMs` is how long it lasted, or 0 if it ended only because a member stopped
+   * responding.
+   */
   #compare(atMs: number): { readonly dispute: ViewDisagreement | undefined; readonly tookMs: number } {
     const responding = this.#responses.membersIn('usable', atMs);
     const dispute = findDisagreement(this.#responses.views(atMs));
@@ -123,8 +126,8 @@ export class Agreement {
   }
 
   /**
-   * Returns the text if it is about other members than the last report, or if an ongoing disagreement changed and `REPEAT_INTERVAL_MS` has
-   * passed.
+   * Returns the text if it is about other members than the last report, or if an ongoing disagreement changed and
+   * `REPEAT_INTERVAL_MS` has passed.
    */
   #report({ about: subject, text }: ViewDisagreement, atMs: number): string | undefined {
     const last = this.#lastReport;
@@ -150,7 +153,10 @@ export class Agreement {
     return `${others.length === 0 ? `only ${first.member} responds` : who}: ${parts.join('; ')}`;
   }
 
-  /** Returns members that appear in views but are not polled. If no listed name matches a polled member, returns only their count. */
+  /**
+   * Returns members that appear in views but are not polled. If no listed name matches a polled member, returns only
+   * their count.
+   */
   #unpolled(atMs: number): string[] {
     const { members } = this.#responses;
     const views = this.#responses.views(atMs).map(({ view }) => Object.entries(view));
@@ -159,7 +165,10 @@ export class Agreement {
     return listed.size > members.length ? [plural(listed.size - members.length, 'more member')] : [];
   }
 
-  /** Returns the evidence that is missing to conclude that all members agree. `unlisted` members respond, but are absent from their own view. */
+  /**
+   * Returns the evidence that is missing to conclude that all members agree. `unlisted` members respond, but are absent
+   * from their own view.
+   */
   #missingEvidence(atMs: number, describe: (member: string) => string = (member) => member): string | undefined {
     const { members } = this.#responses;
     const [silent, unlisted] = (['silent', 'unlisted'] as const).map((state) => this.#responses.membersIn(state, atMs));

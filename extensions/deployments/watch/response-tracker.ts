@@ -1,4 +1,6 @@
-/** Tracks the evidence behind `watch`: which members responded and how often, and how long the others were unresponsive. */
+/**
+ * Tracks the evidence behind `watch`: which members responded and how often, and how long the others were unresponsive.
+ */
 import type { MemberView } from '../../../harness/model/system.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';
 import type { ReportedView } from '../../systems/driver/view-disagreement.ts';
@@ -89,8 +91,8 @@ export class ResponseTracker {
   }
 
   /**
-   * A view that lacks its own member may omit others too, so it is unusable. If none of the listed names is known, as when members share an
-   * address, the view is accepted: one of the names may be the member's.
+   * A view that lacks its own member may omit others too, so it is unusable. If none of the listed names is known, as
+   * when members share an address, the view is accepted: one of the names may be the member's.
    */
   #isUsable({ member, view }: { readonly member: string; readonly view?: MemberView | undefined }): boolean {
     if (view === undefined) return false;

@@ -5,7 +5,9 @@ import { RoleTracker } from './role-tracker.ts';
 
 const MEMBERS = ['c', 'a', 'b'];
 
-/** Feeds the tracker one round of responses per second. Returns the lines reported in each round, and the final summary. */
+/**
+ * Feeds the tracker one round of responses per second. Returns the lines reported in each round, and the final summary.
+ */
 function track(...rounds: readonly ((member: string) => Omit<MemberPollResult, 'member' | 'view'> | undefined)[]) {
   const responses = new ResponseTracker(MEMBERS, 0);
   const tracker = new RoleTracker(responses, 'redis');

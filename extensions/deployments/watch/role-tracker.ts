@@ -78,7 +78,10 @@ export class RoleTracker {
     return this.#roles.isNew(text) && text !== '' ? [text] : [];
   }
 
-  /** Reports changes of data ownership. The majority decides, since a member that was disconnected may have a stale owner. */
+  /**
+   * Reports changes of data ownership. The majority decides, since a member that was disconnected may have a stale
+   * owner.
+   */
   #ownerChanges(views: readonly MemberPollResult[]): string[] {
     const ranges = new Set(views.flatMap(({ owners = {} }) => Object.keys(owners)));
     const before = this.#owners;

@@ -1,6 +1,6 @@
 /**
- * TCP-like connections between simulated members: bytes arrive in order and are retransmitted until they do. A running member accepts a
- * connection immediately, even while paused; one that is down refuses it, unless its host has failed.
+ * TCP-like connections between simulated members: bytes arrive in order and are retransmitted until they do. A running
+ * member accepts a connection immediately, even while paused; one that is down refuses it, unless its host has failed.
  */
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
 

@@ -1,4 +1,7 @@
-/** Makes a protocol of a user's program, from the declaration of its claims: a Go service (`go`) or a library with frames (`program`). */
+/**
+ * Makes a protocol of a user's program, from the declaration of its claims: a Go service (`go`) or a library with
+ * frames (`program`).
+ */
 import { dirname, resolve } from 'node:path';
 import type { ProgramProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { UserError } from '../../../harness/model/errors.ts';

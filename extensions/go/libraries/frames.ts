@@ -1,6 +1,6 @@
 /**
- * Framing between hearsay and a library's program, over its stdin and stdout: a length (4 bytes, little endian), a kind (1 byte), and the
- * content. The program's side is in examples/libraries/sim and examples/libraries/foca/src/sim.rs.
+ * Framing between hearsay and a library's program, over its stdin and stdout: a length (4 bytes, little endian), a kind
+ * (1 byte), and the content. The program's side is in examples/libraries/sim and examples/libraries/foca/src/sim.rs.
  */
 
 export const KIND = {
@@ -16,7 +16,10 @@ export const KIND = {
   refused: 5,
   /** The content is JSON. */
   event: 6,
-  /** To a program with `hasAddresses`, once addresses have changed: that of each member (2 bytes each), in the order of `members`. */
+  /**
+   * To a program with `hasAddresses`, once addresses have changed: that of each member (2 bytes each), in the order of
+   * `members`.
+   */
   addresses: 7,
   /** To a program that has looked up its seeds: their indexes as JSON, or null if the lookup failed. */
   seeds: 8,

@@ -1,4 +1,7 @@
-/** A simulated member that runs a gossip library's program in this thread, in virtual time, wired to the simulator's network and clients. */
+/**
+ * A simulated member that runs a gossip library's program in this thread, in virtual time, wired to the simulator's
+ * network and clients.
+ */
 
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
 import { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
@@ -14,8 +17,8 @@ import { encodeUint, eventFrame, FrameReader, frameOf, KIND, type LibraryFrame }
 
 const NS_PER_MS = 1e6;
 /**
- * Start jitter. Real processes never start simultaneously, and libraries rely on that: memberlist's timers tick from its start, so all
- * members would otherwise probe in lockstep.
+ * Start jitter. Real processes never start simultaneously, and libraries rely on that: memberlist's timers tick from
+ * its start, so all members would otherwise probe in lockstep.
  */
 export const MAX_START_DELAY_MS = 1000;
 /** How often a program's pending lookup of its seeds is checked for a response. */

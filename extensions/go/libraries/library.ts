@@ -12,7 +12,9 @@ export type Library<Settings> = Omit<Declaration<Settings>, 'byzantineBehaviours
 
 type LibraryProtocol = AnyProtocol & { prepare(): StartProgram };
 
-/** Wraps a library as a protocol. `load` builds or locates the program, and is called once, when the first run starts. */
+/**
+ * Wraps a library as a protocol. `load` builds or locates the program, and is called once, when the first run starts.
+ */
 export function createLibrary<Settings>(library: Library<Settings>, load: () => StartProgram): ProgramProtocol {
   const protocol: AnyProtocol = {
     ...library,

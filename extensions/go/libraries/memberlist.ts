@@ -1,5 +1,6 @@
 /**
- * HashiCorp's real memberlist and Serf as simulator protocols. Both run unmodified, inside the program in go/memberlist.
+ * HashiCorp's real memberlist and Serf as simulator protocols. Both run unmodified, inside the program in
+ * go/memberlist.
  * `consul` is hearsay's built-in model of them, with the same settings and time bounds.
  */
 import { consulBounds } from '../../../impl/consul/bounds.ts';
@@ -194,7 +195,10 @@ function ignoredSettings(given: LibrarySettings): IgnoredSettings {
   };
 }
 
-/** Returns the time bounds of the `consul` model, allowing each exchange to first hit the TCP timeout on a partitioned member. */
+/**
+ * Returns the time bounds of the `consul` model, allowing each exchange to first hit the TCP timeout on a partitioned
+ * member.
+ */
 function boundsOf(given: LibrarySettings, conditions: Conditions): Bounds {
   const resolved = effectiveSettings(given);
   const { tcpTimeoutMs } = resolved;
@@ -226,7 +230,10 @@ const lostMembers: NonNullable<Claim<LibrarySettings>['exemptions']> = (given, c
   ...(rejoins(given) ? seedlessExemptions(conditions, run) : []),
 ];
 
-/** memberlist removes dead members each time it has probed all members, and a degraded member probes more slowly (`resetNodes`). */
+/**
+ * memberlist removes dead members each time it has probed all members, and a degraded member probes more slowly
+ * (`resetNodes`).
+ */
 function memberlistRetentionMs(given: LibrarySettings, _: unknown, { n }: Conditions): number {
   const { gossipToTheDeadMs, probeIntervalMs, awarenessMax } = effectiveSettings(given);
   return gossipToTheDeadMs + n * awarenessMax * probeIntervalMs;
@@ -267,7 +274,10 @@ const claims: readonly Claim<LibrarySettings>[] = [
   }),
 ];
 
-/** An encrypted packet starts with version 0 or 1, which are also types. Those are followed by a MessagePack map, and not by a nonce. */
+/**
+ * An encrypted packet starts with version 0 or 1, which are also types. Those are followed by a MessagePack map, and
+ * not by a nonce.
+ */
 function isEncrypted([first = 0, map = 0, key = 0, initial = 0]: Uint8Array): boolean {
   return first <= 1 && !(map >> 4 === 0x8 && key >> 4 === 0xa && /[A-Z]/.test(String.fromCharCode(initial)));
 }

@@ -29,7 +29,10 @@ const READ_MEMBERS = `var state State
 		}
 	}
 	return view`;
-/** The `store` of the template's example. Members do not share it, so it is linearizable only if all clients use the same one. */
+/**
+ * The `store` of the template's example. Members do not share it, so it is linearizable only if all clients use the
+ * same one.
+ */
 const STORE = `
 type localStore map[string]json.RawMessage
 

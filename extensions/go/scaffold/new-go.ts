@@ -1,4 +1,6 @@
-/** `hearsay new protocol --go` and `hearsay new system --go`: the files that run a user's Go package in the simulator. */
+/**
+ * `hearsay new protocol --go` and `hearsay new system --go`: the files that run a user's Go package in the simulator.
+ */
 import { writeFileSync } from 'node:fs';
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { shellQuote } from '../../../harness/app/execution/self-command.ts';
@@ -74,8 +76,8 @@ export function inspect(
 }
 
 /**
- * Builds the program, and adds its flags to the declaration. Returns why it ends without arguments, if it does. The declaration exists
- * by now, because the way out of a refusal is often a change to its `go`.
+ * Builds the program, and adds its flags to the declaration. Returns why it ends without arguments, if it does. The
+ * declaration exists by now, because the way out of a refusal is often a change to its `go`.
  */
 function tryAndAddHelp(template: GoTemplate, values: TemplateValues, source: GoSource): string | undefined {
   const { help, exit } = tryProgram(values.name, source);

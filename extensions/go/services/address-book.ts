@@ -28,7 +28,10 @@ export class AddressBook {
     return this.#addresses.holderOf(address) ?? this.#earlier.get(address);
   }
 
-  /** Adds the system call behind `NameOf` to a program. Unlike a message to the glue, it changes nothing for programs that do not use it. */
+  /**
+   * Adds the system call behind `NameOf` to a program. Unlike a message to the glue, it changes nothing for programs
+   * that do not use it.
+   */
   offerTo(start: StartProgram): StartProgram {
     return (machine) => {
       const process = machine.process as ProcessInterface;

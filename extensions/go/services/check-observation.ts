@@ -1,4 +1,7 @@
-/** Refuses what glue must not pass to `hearsay.Observe` or return to `hearsay.Watch`. A checker would blame the service for it. */
+/**
+ * Refuses what glue must not pass to `hearsay.Observe` or return to `hearsay.Watch`. A checker would blame the service
+ * for it.
+ */
 
 import { isRecord } from '../../../harness/facts/data-fields.ts';
 import { UserError } from '../../../harness/model/errors.ts';

@@ -1,4 +1,7 @@
-/** Reads the coverage counters of a Go program from the memory of its processes, so that killed and crashed ones count too. */
+/**
+ * Reads the coverage counters of a Go program from the memory of its processes, so that killed and crashed ones count
+ * too.
+ */
 import { createHash } from 'node:crypto';
 import type { CoveredFile } from '../../../harness/model/systems/code-coverage.ts';
 import type { WatchedGuest } from '../../sandbox/wasm/guest.ts';

@@ -6,7 +6,10 @@ import { ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
 import { UdpSocket } from './network/udp-socket.ts';
 
-/** The control pipe, which the pipe for signals follows. Files have lower numbers. go/hearsay and go/overlay/signal.go.in rely on both. */
+/**
+ * The control pipe, which the pipe for signals follows. Files have lower numbers. go/hearsay and
+ * go/overlay/signal.go.in rely on both.
+ */
 export const CONTROL_FD = 2 ** 20;
 const PIPES = 2;
 

@@ -1,4 +1,7 @@
-/** Exits that are no crash of the program: it has given up on something that the simulator lacks. Many programs try and carry on. */
+/**
+ * Exits that are no crash of the program: it has given up on something that the simulator lacks. Many programs try and
+ * carry on.
+ */
 import { excerpt, UserError } from '../../../harness/model/errors.ts';
 import { cgoError } from './build/package-refusals.ts';
 
@@ -16,8 +19,8 @@ export interface SpawnAttempt {
 }
 
 /**
- * Returns the refusal of a program that has exited at `exitMs`, if its latest attempt to start a process explains that. It quotes the
- * log, because the exit may have another cause.
+ * Returns the refusal of a program that has exited at `exitMs`, if its latest attempt to start a process explains that.
+ * It quotes the log, because the exit may have another cause.
  */
 export function childProcessRefusal(
   attempt: SpawnAttempt | undefined,

@@ -1,4 +1,7 @@
-/** Tells a service that cannot start at all, as with a wrong flag, from one that crashes: the first is a usage error, and no finding. */
+/**
+ * Tells a service that cannot start at all, as with a wrong flag, from one that crashes: the first is a usage error,
+ * and no finding.
+ */
 import type { ProgramRunContext } from '../../../harness/clusters/sim/program-environment.ts';
 import { SetupError } from '../../../harness/model/errors.ts';
 import { describeExitReason } from '../../../harness/model/recorded/exit-reason.ts';
@@ -24,7 +27,10 @@ export class FirstStarts {
     this.#hasWorked = true;
   }
 
-  /** Call when a process has exited by itself. Throws a SetupError once all have, during their startup and before any fault. */
+  /**
+   * Call when a process has exited by itself. Throws a SetupError once all have, during their startup and before any
+   * fault.
+   */
   exited(member: string, reason: string): void {
     const nowMs = this.#env.now() / 1e6;
     if (this.#hasWorked || nowMs > STARTUP_MS || this.#env.plan.faults.some(({ atMs }) => atMs <= nowMs)) return;

@@ -1,4 +1,7 @@
-/** Limits the garbage that a cluster of Go services keeps. Each member fills its minimum heap (build/overlay.ts), which GOGC scales. */
+/**
+ * Limits the garbage that a cluster of Go services keeps. Each member fills its minimum heap (build/overlay.ts), which
+ * GOGC scales.
+ */
 
 /** So many members get the entire minimum heap; more share that much. */
 const FULL_HEAPS = 8;

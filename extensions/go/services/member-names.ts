@@ -20,7 +20,10 @@ export class MemberNames {
     this.#addressOf = addressOf;
   }
 
-  /** Resolves a member's name, `members`, `seeds`, an adapter's `seedName`, or a member's address in reverse, for the member `asker`. */
+  /**
+   * Resolves a member's name, `members`, `seeds`, an adapter's `seedName`, or a member's address in reverse, for the
+   * member `asker`.
+   */
   resolve(fullName: string, asker: string, discovery: Discovery): DnsRecord {
     // A member of another cluster knows none of ours.
     if (!this.#names.includes(asker)) return UNKNOWN;

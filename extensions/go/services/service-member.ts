@@ -1,4 +1,7 @@
-/** A member of a protocol that is a Go service. It relays between the simulator and the glue in the program (go/hearsay). */
+/**
+ * A member of a protocol that is a Go service. It relays between the simulator and the glue in the program
+ * (go/hearsay).
+ */
 
 import { ProgramExit } from '../../../harness/clusters/sim/program-environment.ts';
 import { foreignNamesOf } from '../../../harness/model/plans/foreign-members.ts';

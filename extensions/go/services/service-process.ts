@@ -1,4 +1,7 @@
-/** One process of a Go service in the simulator: its command, files, descriptors and signals. It runs only in its member's timer events. */
+/**
+ * One process of a Go service in the simulator: its command, files, descriptors and signals. It runs only in its
+ * member's timer events.
+ */
 
 import { readFileSync } from 'node:fs';
 import { errorLineOf } from '../../../harness/clusters/common/member-process.ts';
@@ -110,7 +113,10 @@ export class ServiceProcess {
     this.#running?.program.dispose?.();
   }
 
-  /** Runs the program until it blocks. Throws ProgramExit if it has ended, or a UserError if it cannot run in the simulator. */
+  /**
+   * Runs the program until it blocks. Throws ProgramExit if it has ended, or a UserError if it cannot run in the
+   * simulator.
+   */
   onTimer(timer: Data): void {
     if (timer === WAKE) this.#isAwake = false;
     else if (timer === this.#wakeAt) this.#wakeAt = Number.POSITIVE_INFINITY;
@@ -244,7 +250,10 @@ export class ServiceProcess {
   }
 }
 
-/** In views and replies, integers beyond 53 bits become strings of digits. Rounding them would hide differences between members. */
+/**
+ * In views and replies, integers beyond 53 bits become strings of digits. Rounding them would hide differences between
+ * members.
+ */
 function parseGlueMessage(line: string): object {
   const message = JSON.parse(line) as object;
   const mayBeRounded = ('view' in message || 'reply' in message) && /[:,[]-?\d{16}/.test(line);

@@ -32,8 +32,8 @@ type AnyService = Service<any>;
 type ServiceProtocol = AnyProtocol & AnyService & { prepare(): StartProgram };
 
 /**
- * The program is built when the first run starts. `source` is called only then. With `mustStart`, a run in which no member can start
- * throws a SetupError.
+ * The program is built when the first run starts. `source` is called only then. With `mustStart`, a run in which no
+ * member can start throws a SetupError.
  */
 export function createService<Settings>(
   service: Service<Settings>,

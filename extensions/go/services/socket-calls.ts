@@ -1,4 +1,7 @@
-/** The system calls behind go/overlay/net.go.in, and WASI's calls on descriptors that are sockets or pipes. Each returns an errno. */
+/**
+ * The system calls behind go/overlay/net.go.in, and WASI's calls on descriptors that are sockets or pipes. Each returns
+ * an errno.
+ */
 
 import type { SocketCall } from '../../../nemesis/syscall-error.ts';
 import { ALL_RIGHTS, EBADF, OK } from '../../sandbox/wasm/files.ts';

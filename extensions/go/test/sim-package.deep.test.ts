@@ -1,4 +1,6 @@
-/** Connections, lookups of seeds, addresses, leaves and refusals, as a library sees them through examples/libraries/sim. */
+/**
+ * Connections, lookups of seeds, addresses, leaves and refusals, as a library sees them through examples/libraries/sim.
+ */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';

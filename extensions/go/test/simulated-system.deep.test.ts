@@ -40,7 +40,10 @@ function variant(fields: string): string {
   return path;
 }
 
-/** Runs as `nemesis` does, with the program that is already loaded. With `traffic`, the idle check is left out, since it counts traffic. */
+/**
+ * Runs as `nemesis` does, with the program that is already loaded. With `traffic`, the idle check is left out, since it
+ * counts traffic.
+ */
 async function simulate(given: RunOptions, traffic?: boolean) {
   const options = { system: ADAPTER, cluster: 'sim', members: 3, time: '10s', seed: 's', ...given } as const;
   const request = toRunRequest(readOptions(options));

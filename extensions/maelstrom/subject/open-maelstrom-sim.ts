@@ -13,7 +13,9 @@ import { createSimNode } from '../sim-node.ts';
 
 const MAX_RECORDED_MESSAGES = 200_000;
 
-/** `path` is the `--program` argument. `onMessages` receives each run's message list, which grows as the run proceeds. */
+/**
+ * `path` is the `--program` argument. `onMessages` receives each run's message list, which grows as the run proceeds.
+ */
 export function createOpenSimNodes(path: string, onMessages: (recorded: RecordedMessages) => void): OpenCluster {
   const protocols = new Map([[nodes.name, createSimNode(loadProgram(readProgram(path), path))]]);
   return (options) => {

@@ -15,7 +15,10 @@ import { nodes } from '../declaration.ts';
 import { programVersion } from '../program-version.ts';
 import type { MessageRecording } from '../router.ts';
 
-/** Validates `--program` up front, rather than letting every member fail. A shell looks up a name without a slash only on the PATH. */
+/**
+ * Validates `--program` up front, rather than letting every member fail. A shell looks up a name without a slash only
+ * on the PATH.
+ */
 export function checkNode(command: string, flag = '--program'): void {
   if (languageOf(command) !== undefined) return;
   const [program = '', ...args] = command.trim().split(/\s+/);

@@ -1,4 +1,7 @@
-/** Thirty Maelstrom programs with one defect each: every run must name the defect in one line. See also flooding-node.deep.test.ts. */
+/**
+ * Thirty Maelstrom programs with one defect each: every run must name the defect in one line. See also
+ * flooding-node.deep.test.ts.
+ */
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** A program that floods its peers is stopped, and the report says why. In a file of its own, because it starves concurrent runs of CPU. */
+/**
+ * A program that floods its peers is stopped, and the report says why. In a file of its own, because it starves
+ * concurrent runs of CPU.
+ */
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';

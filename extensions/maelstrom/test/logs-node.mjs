@@ -1,4 +1,5 @@
-// Test support: logs in Maelstrom's protocol (workload kafka). Each key belongs to one node, and the others forward requests to it.
+// Test support: logs in Maelstrom's protocol (workload kafka). Each key belongs to one node, and the others forward
+// requests to it.
 import { createInterface } from 'node:readline';
 
 let me;

@@ -1,4 +1,7 @@
-/** Every fault that Maelstrom programs support takes effect on a real process, and a correct program tolerates those that it should. */
+/**
+ * Every fault that Maelstrom programs support takes effect on a real process, and a correct program tolerates those
+ * that it should.
+ */
 import { expect, it } from 'vitest';
 import { checkNodes, exampleNode, nodesPlan } from './nodes.testkit.ts';
 

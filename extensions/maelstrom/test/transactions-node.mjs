@@ -1,5 +1,5 @@
-// Test support: transactions in Maelstrom's protocol (workload txn-rw-register). A node executes them locally, and resends their writes to its peers until
-// those acknowledge them. For each key the last write wins.
+// Test support: transactions in Maelstrom's protocol (workload txn-rw-register). A node executes them locally, and
+// resends their writes to its peers until those acknowledge them. For each key the last write wins.
 import { createInterface } from 'node:readline';
 
 let me;

@@ -1,4 +1,7 @@
-/** Node's Buffer for browsers. Adds base64url, which the polyfill lacks; it differs from base64 in two characters and the padding. */
+/**
+ * Node's Buffer for browsers. Adds base64url, which the polyfill lacks; it differs from base64 in two characters and
+ * the padding.
+ */
 import { Buffer } from 'buffer/index.js';
 
 const { from } = Buffer as { from: (...values: unknown[]) => Buffer };

@@ -1,4 +1,7 @@
-/** Renders a simulated run as a CSS-animated SVG file, for pages that allow no scripts. It is static under reduced motion. */
+/**
+ * Renders a simulated run as a CSS-animated SVG file, for pages that allow no scripts. It is static under reduced
+ * motion.
+ */
 import { plural } from '../../../harness/util/format.ts';
 import { at } from '../../../reports/circle/at.ts';
 import { type PartitionLine, sideOf } from '../../../reports/circle/circle.ts';

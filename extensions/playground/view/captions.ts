@@ -1,4 +1,6 @@
-/** Captions for the current playback time. Every sentence is computed from the recording; none is scripted for a scene. */
+/**
+ * Captions for the current playback time. Every sentence is computed from the recording; none is scripted for a scene.
+ */
 import { capitalize, formatNumber } from '../../../harness/util/format.ts';
 import { at } from '../../../reports/circle/at.ts';
 import type { PartitionLine } from '../../../reports/circle/circle.ts';

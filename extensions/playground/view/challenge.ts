@@ -9,7 +9,10 @@ import { CHALLENGE } from './scenes.ts';
 
 const MAX_PARTITION_MS = 2000;
 
-/** Enforces the challenge's rules: the cluster is fixed, and only the last partition (`cut`) counts, capped at `MAX_PARTITION_MS`. */
+/**
+ * Enforces the challenge's rules: the cluster is fixed, and only the last partition (`cut`) counts, capped at
+ * `MAX_PARTITION_MS`.
+ */
 export function applyChallengeRules({ actions, seed }: ScenarioSpec): ScenarioSpec {
   const partitions = actions.filter(({ type }) => type === 'cut').slice(-1);
   const short = partitions.map((partition) => ({

@@ -42,8 +42,8 @@ export function clockText(errorMs: number): string {
 }
 
 /**
- * Converts a user action (`cut`: partition; `lie`: Byzantine) to a fault interval. A member that is still Byzantine at the end of the load
- * stays Byzantine.
+ * Converts a user action (`cut`: partition; `lie`: Byzantine) to a fault interval. A member that is still Byzantine at
+ * the end of the load stays Byzantine.
  */
 export function intervalOfAction(action: UserAction, positions: readonly Position[], loadMs: number): PlaybackFault {
   const { atMs } = action;

@@ -1,4 +1,6 @@
-/** Encodes the scene, settings, user actions and playback time in the URL, so that a shared link shows the same thing. */
+/**
+ * Encodes the scene, settings, user actions and playback time in the URL, so that a shared link shows the same thing.
+ */
 
 import { TICKS_PER_TURN } from '../../../reports/circle/circle.ts';
 import { applyChallengeRules } from './challenge.ts';
@@ -24,7 +26,10 @@ const MAX_LATENCY_MS = 1000;
 const MAX_SEED_LENGTH = 20;
 const MAX_MS = 1e9;
 
-/** Encodes the playback time and the selected observer and subject (`about`), which is all that a link to a stored run needs. */
+/**
+ * Encodes the playback time and the selected observer and subject (`about`), which is all that a link to a stored run
+ * needs.
+ */
 export function momentLink({ ms, selected, about }: LinkedMoment): string {
   const selection = selected < 0 ? '' : `&see=${selected + 1}${about < 0 ? '' : `-${about + 1}`}`;
   return `at=${Math.round(ms)}${selection}`;
@@ -38,7 +43,9 @@ export function linkOf(state: LinkState): string {
   return `#scene=${state.scene.key}&${settings}&do=${encodedActions}&${momentLink(state)}`;
 }
 
-/** Encodes an action, such as `kill:2500-7500:5`; a `cut` is a partition. An omitted end time means "until the heal". */
+/**
+ * Encodes an action, such as `kill:2500-7500:5`; a `cut` is a partition. An omitted end time means "until the heal".
+ */
 function encodeAction(action: UserAction, timeMs: number): string {
   const window = `${action.atMs}-${action.untilMs >= timeMs ? '' : action.untilMs}`;
   if (action.type !== 'cut') return `${action.type}:${window}:${action.member + 1}`;

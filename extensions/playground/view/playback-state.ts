@@ -6,7 +6,10 @@ import type { Recording } from './recording.ts';
 export class PlaybackState {
   readonly run: Recording;
   readonly n: number;
-  /** The view matrix, row-major: the status that each observer (row) has for each subject (column). One column for a rumor. */
+  /**
+   * The view matrix, row-major: the status that each observer (row) has for each subject (column). One column for a
+   * rumor.
+   */
   readonly views: Uint8Array;
   /** Indexed by status, then subject: the number of other members that have this status for the subject. */
   readonly statusCounts: readonly Uint16Array[];

@@ -1,4 +1,6 @@
-/** Turns history lines and the simulator's messages into a columnar recording that can be played forwards and backwards. */
+/**
+ * Turns history lines and the simulator's messages into a columnar recording that can be played forwards and backwards.
+ */
 import type { HistoryLine, MemberLine, ObserveLine } from '../../../harness/model/history.ts';
 import { at } from '../../../reports/circle/at.ts';
 import { ALIVE, DOWN, PAUSED, RUNNING, STATES, UNKNOWN } from '../../../reports/circle/states.ts';
@@ -26,7 +28,10 @@ interface RecorderOptions {
 /** How long playback continues after the last change. */
 const TAIL_MS = { views: 1500, rumor: 200 } as const;
 
-/** Caps the recording at this multiple of the load's duration, because members that never converge are polled for a long time. */
+/**
+ * Caps the recording at this multiple of the load's duration, because members that never converge are polled for a long
+ * time.
+ */
 const MAX_LOAD_MULTIPLE = 2;
 
 /** Returns an id for the broadcast or write that a line delivers, or undefined for other lines. */
@@ -179,7 +184,10 @@ export class Recorder {
     this.#tally.onStateChange(ms, member, now);
   }
 
-  /** Returns the recorded columns, lasting at least `minEndMs`. A delayed stream message is drawn for at most `flightMs`. */
+  /**
+   * Returns the recorded columns, lasting at least `minEndMs`. A delayed stream message is drawn for at most
+   * `flightMs`.
+   */
   columns(loadMs: number, flightMs: number, minEndMs = 0): RecordingColumns {
     const { sent, arrived, from, to, kind } = this.#messages;
     const { changedAt, observer, subject, state, was, cause } = this.#changes;

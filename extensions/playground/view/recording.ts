@@ -1,4 +1,7 @@
-/** A run in columnar form, which can be played forwards and backwards. Times are in ms; members are indexes into `members`. */
+/**
+ * A run in columnar form, which can be played forwards and backwards. Times are in ms; members are indexes into
+ * `members`.
+ */
 
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import type { PartitionLine } from '../../../reports/circle/circle.ts';
@@ -52,7 +55,9 @@ export interface ChangeColumns {
 
 export interface RecordingColumns extends MessageColumns, ChangeColumns {
   readonly truth: readonly StateTransition[];
-  /** Fractions of all pairs over time: false positives, suspicions, detected crashes. For a rumor: the informed members. */
+  /**
+   * Fractions of all pairs over time: false positives, suspicions, detected crashes. For a rumor: the informed members.
+   */
   readonly curves: readonly Float32Array[];
   readonly moments: readonly KeyMoment[];
   /** The kind of item whose dissemination is tracked, if any. */
@@ -88,7 +93,10 @@ export interface Recording extends RecordingColumns {
   readonly faults: readonly PlaybackFault[];
   /** For a stored run: a description of what ran, and where. */
   readonly description?: string | undefined;
-  /** The editable scenario, or undefined for a stored run. Its actions are the first entries of `faults`, in the same order. */
+  /**
+   * The editable scenario, or undefined for a stored run. Its actions are the first entries of `faults`, in the same
+   * order.
+   */
   readonly scenario?: ScenarioSpec | undefined;
   /** The protocol's effective settings, for a simulated run. */
   readonly settings?: Readonly<Record<string, unknown>> | undefined;

@@ -2,8 +2,8 @@
 import type { TimeWindow } from '../../../harness/model/nemesis.ts';
 
 /**
- * A fault that lasts until `untilMs` or the heal. A `cut` is a partition along the chord from `a` to `b`, in 1/3600 turns; `lie` makes a
- * member Byzantine.
+ * A fault that lasts until `untilMs` or the heal. A `cut` is a partition along the chord from `a` to `b`, in 1/3600
+ * turns; `lie` makes a member Byzantine.
  */
 export type UserAction =
   | { type: 'cut'; atMs: number; untilMs: number; a: number; b: number; oneWay: boolean }
@@ -37,8 +37,8 @@ const matches = (action: UserAction, type: MemberActionType, member: number): bo
   action.type !== 'cut' && action.type === type && action.member === member;
 
 /**
- * Adds a fault on `member` from `ms` on, and ends or drops its other faults from then. Clock faults and partitions (`cut`) are independent
- * of the rest.
+ * Adds a fault on `member` from `ms` on, and ends or drops its other faults from then. Clock faults and partitions
+ * (`cut`) are independent of the rest.
  */
 export function startAction(scenario: ScenarioSpec, type: MemberActionType, member: number, ms: number): UserAction[] {
   const others = scenario.actions.flatMap((action): UserAction[] => {

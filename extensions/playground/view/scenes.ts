@@ -1,4 +1,6 @@
-/** Preset scenes. Their text explains why something happens; what happens is computed from the recording (captions.ts). */
+/**
+ * Preset scenes. Their text explains why something happens; what happens is computed from the recording (captions.ts).
+ */
 import type { ScenarioSpec } from './scenario-spec.ts';
 
 export interface PresetScene {

@@ -1,4 +1,6 @@
-/** Counts false positives, suspicions and informed members over time, and records the key moments at which they change. */
+/**
+ * Counts false positives, suspicions and informed members over time, and records the key moments at which they change.
+ */
 import { at } from '../../../reports/circle/at.ts';
 import { ALIVE, DEAD, DOWN, STATES, SUSPECT } from '../../../reports/circle/states.ts';
 import { Curve } from './curve.ts';

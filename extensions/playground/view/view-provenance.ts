@@ -22,7 +22,10 @@ const PAST_PHRASES = [
   (name: string) => `listed ${name} as left`,
 ] as const;
 
-/** Where the backward search continues: at the last view change of `observer` with an index below `before` and a time up to `ms`. */
+/**
+ * Where the backward search continues: at the last view change of `observer` with an index below `before` and a time up
+ * to `ms`.
+ */
 interface TraceCursor {
   readonly observer: number;
   readonly ms: number;
@@ -129,7 +132,9 @@ function explainSuspicion(playback: PlaybackState, observer: number, subject: nu
   return { ms: at(run.sent, message), message, text };
 }
 
-/** Returns when `observer` last sent to `subject`, if known. A member that is marked dead may never be contacted again. */
+/**
+ * Returns when `observer` last sent to `subject`, if known. A member that is marked dead may never be contacted again.
+ */
 export function lastContactMs(playback: PlaybackState, observer: number, subject: number): number | undefined {
   return playback.run.sent[lastMessage(playback, playback.ms, observer, subject)];
 }

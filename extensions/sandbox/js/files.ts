@@ -1,4 +1,7 @@
-/** The node:fs functions available to a JavaScript program, backed by its in-memory disk. Their names omit the `Sync` suffix. */
+/**
+ * The node:fs functions available to a JavaScript program, backed by its in-memory disk. Their names omit the `Sync`
+ * suffix.
+ */
 import { posix } from 'node:path';
 import { DiskError, type DiskFile, isDir, type MemoryDisk, type OpenFlags } from '../memory-disk.ts';
 

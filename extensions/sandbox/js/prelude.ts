@@ -1,6 +1,7 @@
 /**
- * The runtime environment of a JavaScript program. It is evaluated inside the program's own VM context, so that all promises and errors
- * belong to that realm. `host` is the only way out. It replaces the Node APIs that use time, randomness or I/O.
+ * The runtime environment of a JavaScript program. It is evaluated inside the program's own VM context, so that all
+ * promises and errors belong to that realm. `host` is the only way out. It replaces the Node APIs that use time,
+ * randomness or I/O.
  */
 export const PRELUDE = `(host) => {
   'use strict';

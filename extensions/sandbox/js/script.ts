@@ -1,6 +1,7 @@
 /**
- * A JavaScript program in its own VM context. Each event runs there as a script and drains the microtask queue, so nothing is pending when
- * `run` returns. This isolates time and randomness but not memory: it is not a security boundary.
+ * A JavaScript program in its own VM context. Each event runs there as a script and drains the microtask queue, so
+ * nothing is pending when `run` returns. This isolates time and randomness but not memory: it is not a security
+ * boundary.
  */
 import * as assert from 'node:assert';
 import * as buffer from 'node:buffer';

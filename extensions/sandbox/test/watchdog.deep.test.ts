@@ -8,7 +8,10 @@ import { MemoryDisk } from '../memory-disk.ts';
 
 const CPU_LIMIT_MS = 100;
 
-/** Runs four events, of which the second is `event`. Returns those that completed, and how many were terminated as loops. */
+/**
+ * Runs four events, of which the second is `event`. Returns those that completed, and how many were terminated as
+ * loops.
+ */
 function simulate(event: () => void) {
   return rerunIfStalled(() => {
     const completed: number[] = [];

@@ -1,6 +1,6 @@
 /**
- * Makes Rust, C and Zig programs suspendable with Binaryen's Asyncify, which unwinds the stack into memory when the program blocks and
- * rewinds it on resume: https://kripken.github.io/blog/wasm/2019/07/16/asyncify.html
+ * Makes Rust, C and Zig programs suspendable with Binaryen's Asyncify, which unwinds the stack into memory when the
+ * program blocks and rewinds it on resume: https://kripken.github.io/blog/wasm/2019/07/16/asyncify.html
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -33,7 +33,10 @@ const FLAGS = [
   ...FEATURES.map((name) => `--enable-${name}`),
 ];
 
-/** Applies Asyncify to a module. The result is cached, because this takes seconds per MB. `file` names the program in errors. */
+/**
+ * Applies Asyncify to a module. The result is cached, because this takes seconds per MB. `file` names the program in
+ * errors.
+ */
 export function asyncify(module: Uint8Array, file: string): Uint8Array {
   const hash = createHash('sha256').update(FLAGS.join()).update(module).digest('hex');
   return cachedBuild(hash, () => runWasmOpt(module, file));

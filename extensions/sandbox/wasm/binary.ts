@@ -71,7 +71,10 @@ export function readText(bytes: Uint8Array, at: number): readonly [text: string,
   return [Buffer.from(bytes.subarray(start, start + length)).toString(), start + length];
 }
 
-/** Returns the names of the imported functions (import kind 0), possibly with duplicates. Undefined if anything else is imported. */
+/**
+ * Returns the names of the imported functions (import kind 0), possibly with duplicates. Undefined if anything else is
+ * imported.
+ */
 export function importedFunctions(bytes: Uint8Array, { start }: Section): readonly string[] | undefined {
   const names: string[] = [];
   let [count, at] = readLeb128(bytes, start);

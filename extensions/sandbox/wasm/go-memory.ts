@@ -1,6 +1,7 @@
 /**
- * What it takes to reuse the memory of a Go program. Memory cannot shrink, so the size that the program sees is a global, which can be
- * reset. The memory itself grows in large steps: V8 counts all of it as newly allocated at each step, and collects garbage.
+ * What it takes to reuse the memory of a Go program. Memory cannot shrink, so the size that the program sees is a
+ * global, which can be reset. The memory itself grows in large steps: V8 counts all of it as newly allocated at each
+ * step, and collects garbage.
  */
 import { firstInstruction, OPCODE, skipInstruction, TYPE } from './optimize/instructions.ts';
 
@@ -40,7 +41,10 @@ function grow(pages: number): number[] {
   ].flat();
 }
 
-/** The start of Go's table of functions: its magic number, the size of an instruction, and that of a pointer (runtime/symtab.go). */
+/**
+ * The start of Go's table of functions: its magic number, the size of an instruction, and that of a pointer
+ * (runtime/symtab.go).
+ */
 const PC_HEADER = Buffer.from([0xf1, 0xff, 0xff, 0xff, 0, 0, 1, 8]);
 const WORD = 8;
 /** In `runtime.moduledata`, the index of the word `noptrdata`. The bounds of four writable sections start there. */
@@ -48,8 +52,9 @@ const FIRST_BOUND = 24;
 const BOUNDS = 8;
 
 /**
- * Returns where a Go program's variables start, or 0 if its layout is unknown. Below are constants, types and tables, which are most of a
- * large program's memory. An operating system maps them read-only, so no program that works writes there.
+ * Returns where a Go program's variables start, or 0 if its layout is unknown. Below are constants, types and tables,
+ * which are most of a large program's memory. An operating system maps them read-only, so no program that works writes
+ * there.
  */
 export function writableFrom(memory: Buffer): number {
   const pointer = Buffer.alloc(WORD);

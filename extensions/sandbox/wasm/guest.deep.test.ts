@@ -1,4 +1,7 @@
-/** A Go program on a reused instance behaves as on a new one, however its previous owner ended. Uses the standard library only. */
+/**
+ * A Go program on a reused instance behaves as on a new one, however its previous owner ended. Uses the standard
+ * library only.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +16,10 @@ import type { WasmExports } from './web-assembly.ts';
 
 const hasGo = spawnSync('go', ['version']).status === 0;
 
-/** `report` prints what depends on the runtime's state: a global, a heap address, map order, the RNG, and the memory's size. */
+/**
+ * `report` prints what depends on the runtime's state: a global, a heap address, map order, the RNG, and the memory's
+ * size.
+ */
 const SOURCE = `package main
 
 import (

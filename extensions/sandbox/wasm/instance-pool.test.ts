@@ -12,7 +12,10 @@ interface Exports {
   callHost(): number;
 }
 
-/** A module with two pages of memory that start with `data`, two mutable globals initialized to 5 and 6, and one with its size. */
+/**
+ * A module with two pages of memory that start with `data`, two mutable globals initialized to 5 and 6, and one with
+ * its size.
+ */
 const module = new Module(
   assemble({
     1: [[0x60, 0, 1, I32]],

@@ -1,13 +1,17 @@
 /**
- * Reuses the instances of one WebAssembly module. Instantiating a Go program is slow: V8 fills its table and memory, and the kernel
- * zeroes every page. Resetting an instance is equivalent, provided that all its mutable state is in its memory and exported globals.
+ * Reuses the instances of one WebAssembly module. Instantiating a Go program is slow: V8 fills its table and memory,
+ * and the kernel zeroes every page. Resetting an instance is equivalent, provided that all its mutable state is in its
+ * memory and exported globals.
  */
 import { InvariantError } from '../../../harness/model/errors.ts';
 import { type ImportResolver, instantiate, type WasmExports, type WasmFunction } from './web-assembly.ts';
 
 /** Memory is compared and restored in chunks of this size. It divides WebAssembly's page size. */
 const CHUNK_BYTES = 32_768;
-/** Enough for the default cluster sizes of generated plans. Each idle instance holds several MB while the program is loaded. */
+/**
+ * Enough for the default cluster sizes of generated plans. Each idle instance holds several MB while the program is
+ * loaded.
+ */
 const MAX_IDLE = 16;
 /** A larger instance is not kept. */
 const MAX_IDLE_BYTES = 256 * 2 ** 20;
@@ -37,7 +41,9 @@ interface Snapshot {
 
 export interface Lease {
   readonly exports: WasmExports;
-  /** Returns the instance to the pool. None of its functions may be on the stack, or be called afterwards. Idempotent. */
+  /**
+   * Returns the instance to the pool. None of its functions may be on the stack, or be called afterwards. Idempotent.
+   */
   release(): void;
 }
 

@@ -1,8 +1,8 @@
 /**
- * Makes a Go program suspendable. On a goroutine switch each function returns 1 up the call chain, leaving all state in Go's own stacks in
- * memory and nothing on the WebAssembly stack. Only the wrapper of `poll_oneoff`, where Go blocks, always returns 0. It is patched to
- * return Go's PAUSE global, which the host sets when the program must block. Go's main loop then exits, and the host calls it again when
- * the program is runnable.
+ * Makes a Go program suspendable. On a goroutine switch each function returns 1 up the call chain, leaving all state in
+ * Go's own stacks in memory and nothing on the WebAssembly stack. Only the wrapper of `poll_oneoff`, where Go blocks,
+ * always returns 0. It is patched to return Go's PAUSE global, which the host sets when the program must block. Go's
+ * main loop then exits, and the host calls it again when the program is runnable.
  */
 import {
   encodeConstant,
@@ -31,7 +31,10 @@ const MAX_WRAPPER_BYTES = 400;
 export const PAGES = 'go_pages';
 /** The export names of all globals of a prepared module. */
 export const GLOBALS = [...REGISTERS, PAGES];
-/** Extra initial memory (8 MiB). The program grows into it, and until then it costs nothing, not even when the instance is reset. */
+/**
+ * Extra initial memory (8 MiB). The program grows into it, and until then it costs nothing, not even when the instance
+ * is reset.
+ */
 const EXTRA_PAGES = 128;
 const MUTABLE = 1;
 const EXPORT_KIND = { function: 0, global: 3 };

@@ -43,12 +43,18 @@ interface AsyncifyExports extends WasmExports {
   readonly asyncify_stop_rewind: () => void;
 }
 
-/** Address of the region that Asyncify unwinds the stack into. It is borrowed from the program, and restored immediately. */
+/**
+ * Address of the region that Asyncify unwinds the stack into. It is borrowed from the program, and restored
+ * immediately.
+ */
 const SCRATCH = 1024;
 const SCRATCH_BYTES = 65_536;
 const HEADER_BYTES = 8;
 
-/** Suspends through Asyncify (asyncify.ts): on resume the program re-enters `_start` and rewinds to the call that blocked. */
+/**
+ * Suspends through Asyncify (asyncify.ts): on resume the program re-enters `_start` and rewinds to the call that
+ * blocked.
+ */
 export function asyncifySuspension(exported: () => WasmExports, memory: GuestMemory): Suspension {
   const wasm = exported as () => AsyncifyExports;
   const scratch = (length = SCRATCH_BYTES): Uint8Array => memory.bytes(SCRATCH, length);

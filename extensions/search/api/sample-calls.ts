@@ -20,12 +20,18 @@ const API_P = 0.7;
 const OPTION_PS = [0.03, 0.1, 0.25, 0.5];
 const ACTION_PS = [0.1, 0.25, 0.5];
 const MAX_CALLS_PER_ACTION = 4;
-/** A race needs certain calls at one member at once. So a plan with preemption has more actions, and calls them in bursts. */
+/**
+ * A race needs certain calls at one member at once. So a plan with preemption has more actions, and calls them in
+ * bursts.
+ */
 const BURSTS = { count: 4, spreadMs: 50, actionPs: [0.15, 0.3, 0.6] };
 /** Limits the product of a call's count and size, unless the count is 1. */
 const MAX_CALL_BYTES = 128 * 1024;
 
-/** Most plans begin with a healthy cluster, on which calls must succeed. Their messages have the rest of the lead to arrive. */
+/**
+ * Most plans begin with a healthy cluster, on which calls must succeed. Their messages have the rest of the lead to
+ * arrive.
+ */
 const LEAD_P = 0.7;
 const LEAD_MS = 25_000;
 const HEALTHY_CALLS = { rangeMs: [5000, 10_000], p: 0.55 } as const;
@@ -136,7 +142,10 @@ function sampleCalls(plan: Plan, actions: Actions, window: CallWindow | undefine
   return calls;
 }
 
-/** A call comes on a healthy cluster, together with another, around the start or end of a fault, during start-up, or at any time. */
+/**
+ * A call comes on a healthy cluster, together with another, around the start or end of a fault, during start-up, or at
+ * any time.
+ */
 function sampleMoment(
   plan: Plan,
   earlier: readonly PlannedOperation[],

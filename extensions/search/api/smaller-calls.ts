@@ -1,7 +1,10 @@
 import type { PlannedOperation } from '../../../harness/model/plan.ts';
 import { argumentsOf } from '../../../harness/model/systems/api.ts';
 
-/** Returns shrink candidates of an API call, best first. Taking the first that fails, again and again, finds a threshold exactly. */
+/**
+ * Returns shrink candidates of an API call, best first. Taking the first that fails, again and again, finds a threshold
+ * exactly.
+ */
 export function smallerCalls(operation: PlannedOperation): PlannedOperation[] {
   const call = argumentsOf(operation);
   if (call === undefined) return [];

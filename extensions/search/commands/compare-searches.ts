@@ -1,4 +1,6 @@
-/** `hearsay compare` for two searches: how a change to a protocol's code affected its verdicts and its typical metrics. */
+/**
+ * `hearsay compare` for two searches: how a change to a protocol's code affected its verdicts and its typical metrics.
+ */
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -159,7 +161,10 @@ function cellsOf(row: PairedRow): string[] {
   ];
 }
 
-/** Formats `1.3 times` or `1.9 times, never in 12 trials`. `lost` counts the trials in which the measured event no longer occurs. */
+/**
+ * Formats `1.3 times` or `1.9 times, never in 12 trials`. `lost` counts the trials in which the measured event no
+ * longer occurs.
+ */
 function ratioText({ ratio, trials, lost }: PairedRow): string {
   if (lost === trials) return 'never';
   return `${formatNumber(ratio)} times${lost === 0 ? '' : `, never in ${plural(lost, 'trial')}`}`;

@@ -45,7 +45,8 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
   const largest = requestFor(resolved, { members: flags.members?.[1], time: flags.time?.[1], rate: flags.rate });
   checkPlacement({}, cluster, largest.nodes);
   checkLoadSize(largest, catalog);
-  // Short timeouts allow several times as many plans per hour. Failures are then retried with the system's default timeouts.
+  // Short timeouts allow several times as many plans per hour. Failures are then retried with the system's default
+  // timeouts.
   const profile = (flags.profile && parseProfile(flags.profile)) ?? profileOfSearch(flags.out) ?? 'quick';
   const space = await searchSpaceOf(resolved, cluster, profile, flags);
   const budgetMs = flags.for ?? DEFAULT_BUDGET_MS;
@@ -141,7 +142,9 @@ export async function exploreSystem(system: string, flags: SystemSearchFlags, io
 /** Number of plans sampled before a search to check that the requested faults occur at all. */
 export const SAMPLED_PLANS = 20;
 
-/** Throws a UserError if the system supports none of the requested faults here, which would make every plan fault-free. */
+/**
+ * Throws a UserError if the system supports none of the requested faults here, which would make every plan fault-free.
+ */
 export function rejectFaultFreeSearch(space: SystemSpace, seed: string, catalog: PlanCatalog): void {
   const { kinds = [] } = space;
   const plans = Array.from({ length: SAMPLED_PLANS }, (_, i) => generateSystemPlan(space, `${seed}-${i + 1}`, catalog));

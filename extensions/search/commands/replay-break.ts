@@ -27,7 +27,9 @@ const STEP_HEADINGS: Readonly<Record<ViolatingStep['role'], string>> = {
   'last-change': 'No single message violates it. After this step, these views never changed again:',
 };
 
-/** Simulates the plan, prints the step that violates the property, and returns the exit code. Rejects with a UserError. */
+/**
+ * Simulates the plan, prints the step that violates the property, and returns the exit code. Rejects with a UserError.
+ */
 export async function replayBreak(
   path: string,
   flags: BreakFlags,

@@ -137,7 +137,10 @@ function notSimulatedError(name: string, path: string): UserError {
   );
 }
 
-/** Returns the expected failures of the search that stored this plan. A plan can be shrunk without an intact search result. */
+/**
+ * Returns the expected failures of the search that stored this plan. A plan can be shrunk without an intact search
+ * result.
+ */
 export async function expectationsBeside(planPath: string): Promise<ShrinkTargetFlags['expect']> {
   const path = join(dirname(planPath), EXPLORE_FILE);
   if (!/\.(plan|shrunk)\.json$/.test(planPath)) return undefined;

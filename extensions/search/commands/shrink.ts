@@ -1,4 +1,7 @@
-/** `hearsay shrink`: reduces a plan to the smallest found that violates the same property, and reruns it for a report with a diagram. */
+/**
+ * `hearsay shrink`: reduces a plan to the smallest found that violates the same property, and reruns it for a report
+ * with a diagram.
+ */
 
 import { dirname, join } from 'node:path';
 import type { Command } from '@commander-js/extra-typings';
@@ -118,8 +121,8 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
         isRequested(each) && (expect === undefined || isSameForm(original, each));
       // Runs end early only if that does not hide the violation.
       const isFull = !target.violationsBy(plan, false).some(isTargetViolation);
-      // Validate the directory up front, but create it only once there is a plan to store: shrinking blocks the event loop, so Ctrl-C ends
-      // the process without any cleanup.
+      // Validate the directory up front, but create it only once there is a plan to store: shrinking blocks the event
+      // loop, so Ctrl-C ends the process without any cleanup.
       createRunDirectory(options.out, plan.seed, new Date()).discard();
       let outDir: OutputDirectory | undefined;
       const savePlan = (smaller: Plan): string => {
@@ -211,7 +214,10 @@ interface ShrinkConfirmation {
   readonly endAt: number;
 }
 
-/** Returns the smallest shrink step that reproduces on a real cluster, searching back from the last step with doubling strides. */
+/**
+ * Returns the smallest shrink step that reproduces on a real cluster, searching back from the last step with doubling
+ * strides.
+ */
 async function smallestReproducing(
   steps: readonly Plan[],
   { property, cluster, subject, endAt }: ShrinkConfirmation,
@@ -241,7 +247,10 @@ function parseWitness(text: string): string {
   return text;
 }
 
-/** A timing-sensitive failure may vanish when almost any part of a long plan is removed; thousands of slow runs then gain little. */
+/**
+ * A timing-sensitive failure may vanish when almost any part of a long plan is removed; thousands of slow runs then
+ * gain little.
+ */
 const DEFAULT_TIMEOUT_MS = 120_000;
 
 function describeSize(plan: Plan): string {
@@ -270,7 +279,8 @@ async function storeRun(
     if (property === undefined) throw new Error(`the shrunk plan does not violate ${name}`);
     return { plan, property, messages, lines };
   };
-  // The run needs an empty directory and rewrites the same plan. `force`: the file is already gone on a rerun after a stall.
+  // The run needs an empty directory and rewrites the same plan. `force`: the file is already gone on a rerun after a
+  // stall.
   removeFile(planPath);
   await runAndStore({
     plan,

@@ -1,4 +1,7 @@
-/** Searches for what a change broke: it runs plans with both builds, and repeats suspect ones. The caller supplies threads and the clock. */
+/**
+ * Searches for what a change broke: it runs plans with both builds, and repeats suspect ones. The caller supplies
+ * threads and the clock.
+ */
 
 import type { Plan } from '../../../harness/model/plan.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
@@ -24,7 +27,10 @@ const MAX_SUSPECT_FRACTION = 0.2;
 const TRIALS_BEFORE_CONFIRMATION = 4;
 /** After the budget, open suspicions are followed for half of it, or for this long if it is more. */
 const MIN_OVERTIME_MS = 30_000;
-/** A metric is confirmed on a smaller plan if that has at most this fraction of the cost, and at least this fraction of the effect. */
+/**
+ * A metric is confirmed on a smaller plan if that has at most this fraction of the cost, and at least this fraction of
+ * the effect.
+ */
 const SMALLER = { cost: 0.6, effect: 0.5 };
 
 export interface DifferentialOptions
@@ -171,7 +177,10 @@ class Search {
     this.#count(compared);
   }
 
-  /** A plan that has not shown the failure yet is only probed: the old build runs if the new one fails, and that is no evidence. */
+  /**
+   * A plan that has not shown the failure yet is only probed: the old build runs if the new one fails, and that is no
+   * evidence.
+   */
   async #repeat(name: string, first: Pair): Promise<void> {
     const { trial } = first;
     const repeats = entryOf(

@@ -1,6 +1,7 @@
 /**
- * Compares how often the builds show each failure, over all pairs. If they are alike, a failure in one run of a pair is as likely on either
- * side, whichever plan was chosen and why. So the plans that showed it can be repeated until the test decides.
+ * Compares how often the builds show each failure, over all pairs. If they are alike, a failure in one run of a pair is
+ * as likely on either side, whichever plan was chosen and why. So the plans that showed it can be repeated until the
+ * test decides.
  */
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { alphaSpending, newFailureFactor, sequentialSignP } from './error-rates.ts';
@@ -35,7 +36,10 @@ interface FailureRecord {
   readonly hits: Map<number, { readonly first: Pair; count: number }>;
   /** The significance levels for "only the new build has it" and "it is more frequent". */
   readonly levels: { readonly isNew: number; readonly rate: number };
-  /** The e-value of "only the new build has it". Undefined before the first occurrence, which raises the suspicion and so is no evidence. */
+  /**
+   * The e-value of "only the new build has it". Undefined before the first occurrence, which raises the suspicion and
+   * so is no evidence.
+   */
   evidence: number | undefined;
   /** The failures that preceded it in every run that only the new build had it in. */
   precededBy: readonly string[] | undefined;
@@ -76,8 +80,8 @@ export class FailureRates {
   }
 
   /**
-   * A probe is no evidence against the new build, since the old one ran only because the new one failed. It counts if the old build has the
-   * failure `name`, and as the first occurrence of another failure, which is no evidence either.
+   * A probe is no evidence against the new build, since the old one ran only because the new one failed. It counts if
+   * the old build has the failure `name`, and as the first occurrence of another failure, which is no evidence either.
    */
   addProbe(pair: Pair, differences: Differences, name: string): void {
     const [record, sign] = [this.#records.get(name), differences.get(name)?.sign];
@@ -96,7 +100,10 @@ export class FailureRates {
     return precededBy.find((other) => this.#isDecided(other) || this.#records.get(other)?.sums.old === 0);
   }
 
-  /** Returns a failure to repeat now, and a pair that showed it. A rare failure's share of the search doubles with each occurrence. */
+  /**
+   * Returns a failure to repeat now, and a pair that showed it. A rare failure's share of the search doubles with each
+   * occurrence.
+   */
   takeRepeat(phase: Phase): { readonly name: string; readonly first: Pair } | undefined {
     let best: { name: string; first: Pair; priority: number } | undefined;
     for (const [name, { sums, hits }] of this.#records) {

@@ -4,7 +4,10 @@ import { estimatedCost } from './smaller-plans.ts';
 
 export interface Repeat {
   readonly plan: Plan;
-  /** The probability of the failure on this plan, estimated from the runs so far. Undefined if it has not occurred on it. */
+  /**
+   * The probability of the failure on this plan, estimated from the runs so far. Undefined if it has not occurred on
+   * it.
+   */
   readonly rate: number | undefined;
   /** `hasFailed` is undefined if the plan turned out to be invalid. */
   end(hasFailed: boolean | undefined): void;

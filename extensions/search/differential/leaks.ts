@@ -42,7 +42,10 @@ function leaksOf(member: string, own: Growth, other: Growth | undefined): Leak[]
   return leaks;
 }
 
-/** Returns a violation for each level that ended clearly higher than with the other build, if both stored equally much data. */
+/**
+ * Returns a violation for each level that ended clearly higher than with the other build, if both stored equally much
+ * data.
+ */
 export function leaksAgainst(
   properties: readonly PropertyResult[],
   others: readonly PropertyResult[],

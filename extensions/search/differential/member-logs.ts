@@ -27,7 +27,9 @@ interface Panic {
   isComplete?: boolean;
 }
 
-/** A deferred function that panics again is on top of the stack. The original panic is the lowest one of that goroutine. */
+/**
+ * A deferred function that panics again is on top of the stack. The original panic is the lowest one of that goroutine.
+ */
 function readFrame(panic: Panic, line: string): void {
   if (line.startsWith('panic(')) panic.frame = undefined;
   else if (line === '') panic.isComplete = panic.frame !== undefined;

@@ -1,4 +1,7 @@
-/** Compares each metric over the first pairs of all trials, and of those that share a kind of fault or an option. This takes no further runs. */
+/**
+ * Compares each metric over the first pairs of all trials, and of those that share a kind of fault or an option. This
+ * takes no further runs.
+ */
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { alphaSpending, sequentialSignP } from './error-rates.ts';
 import { ALL_PLANS, type Example, exampleOf, type Finding, type Pair } from './pair.ts';

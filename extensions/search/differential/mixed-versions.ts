@@ -11,7 +11,10 @@ const UPGRADE_P = 0.6;
 /** The second of this many trials is mixed from the start. An incompatibility shows under almost any plan. */
 const MIXED_EVERY = 7;
 
-/** `changed` names the protocols whose builds differ. Returns undefined if all members of this trial are to run one build. */
+/**
+ * `changed` names the protocols whose builds differ. Returns undefined if all members of this trial are to run one
+ * build.
+ */
 export function withMixedVersions(plan: Plan, trial: number, changed: readonly string[]): Plan | undefined {
   if (changed.length === 0 || plan.members.length < 2 || startsNewVersion(plan)) return undefined;
   const random = split(plan.seed, 'mixed versions');

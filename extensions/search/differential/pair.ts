@@ -70,7 +70,9 @@ export interface PairTask {
 }
 
 export interface Pair extends Pick<PairTask, 'trial' | 'schedule'>, Sides<RunOutcome> {
-  /** They differ in the settings of a new module, in versions if the new side runs both builds, or in independent seeds. */
+  /**
+   * They differ in the settings of a new module, in versions if the new side runs both builds, or in independent seeds.
+   */
   readonly plans: Sides<Plan>;
   readonly isMixed: boolean;
   /** The plan's kinds of fault and its options, by which trials are stratified. */

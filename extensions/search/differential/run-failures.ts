@@ -1,4 +1,7 @@
-/** The failures of one run, by signatures that are fine enough that a known failure hides no other, and that survive edits of the code. */
+/**
+ * The failures of one run, by signatures that are fine enough that a known failure hides no other, and that survive
+ * edits of the code.
+ */
 
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { describeExitReason, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';

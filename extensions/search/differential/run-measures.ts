@@ -1,6 +1,6 @@
 /**
- * What a differential search compares between two runs: declared metrics, and counts from the history and the logs. Traffic and logs are
- * counted until the heal, because a run's length after it depends on the build.
+ * What a differential search compares between two runs: declared metrics, and counts from the history and the logs.
+ * Traffic and logs are counted until the heal, because a run's length after it depends on the build.
  */
 import { metricSpec } from '../../../harness/facts/metrics/catalogue.ts';
 import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amounts.ts';

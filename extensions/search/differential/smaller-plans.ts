@@ -1,4 +1,6 @@
-/** Cheaper plans that may show the same as a given one, guessed from when it happened and which calls were in progress. */
+/**
+ * Cheaper plans that may show the same as a given one, guessed from when it happened and which calls were in progress.
+ */
 
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
@@ -31,7 +33,10 @@ export const actionsOf = ({ operations }: Plan): string[] => [
   ...new Set(operations.flatMap((operation) => argumentsOf(operation)?.action ?? [])),
 ];
 
-/** Returns the kinds of a plan's faults, each with the variant that its text fields name, such as the system call that fails. */
+/**
+ * Returns the kinds of a plan's faults, each with the variant that its text fields name, such as the system call that
+ * fails.
+ */
 export function faultFeaturesOf({ faults }: Plan): string[] {
   const variantOf = ({ id: _, after: __, ...fields }: PlannedFault) =>
     Object.values(fields).filter((value) => typeof value === 'string');
@@ -74,7 +79,10 @@ export function smallerPlans(original: Plan, name: string, clue: Clue): Plan[] {
     .sort((a, b) => estimatedCost(a) - estimatedCost(b));
 }
 
-/** Returns a plan of few members for each fault that was active at this time, the latest first. It keeps all windows of that kind. */
+/**
+ * Returns a plan of few members for each fault that was active at this time, the latest first. It keeps all windows of
+ * that kind.
+ */
 export function singleFaults(plan: Plan, atMs: number): Plan[] {
   const active = plan.faults.filter((fault) => fault.atMs <= atMs && atMs <= fault.untilMs + SPREAD_MS);
   const latest = active.filter(({ type }) => type !== preempt.type).sort((a, b) => b.atMs - a.atMs);

@@ -1,6 +1,6 @@
 /**
- * The trials in whose first pair the new build was worse. Once histories differ most pairs are, in some metric, so they have to be
- * ranked.
+ * The trials in whose first pair the new build was worse. Once histories differ most pairs are, in some metric, so they
+ * have to be ranked.
  */
 import type { Differences } from './differences.ts';
 import type { MetricTrends } from './metric-trends.ts';
@@ -30,7 +30,10 @@ export class SuspectPlans {
     if (worse.size > 0) this.#plans.push({ pair, worse, isMinimal });
   }
 
-  /** Removes the plan that is most suspect for its cost, and returns it. A minimal one waits while it costs more than `maxCost`. */
+  /**
+   * Removes the plan that is most suspect for its cost, and returns it. A minimal one waits while it costs more than
+   * `maxCost`.
+   */
   take(isSettled: (name: string) => boolean, maxCost: number): SuspectPlan | undefined {
     const ranked = this.#plans.flatMap((plan) => {
       const suspects = [...plan.worse]

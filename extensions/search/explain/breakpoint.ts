@@ -1,4 +1,7 @@
-/** Replays a plan up to the step that violates a property, and prints the member's state and the event it is about to handle. */
+/**
+ * Replays a plan up to the step that violates a property, and prints the member's state and the event it is about to
+ * handle.
+ */
 import { inspect } from 'node:util';
 import { OpaqueMessage } from '../../../harness/clusters/sim/opaque-message.ts';
 import { isProgramProtocol, isRunProtocol } from '../../../harness/clusters/sim/program-environment.ts';
@@ -22,7 +25,9 @@ interface MemberOutput extends TimedText {
   readonly member: string;
 }
 
-/** Appends log output as lines, joining it to the member's unterminated last line: Rust writes a line in several chunks. */
+/**
+ * Appends log output as lines, joining it to the member's unterminated last line: Rust writes a line in several chunks.
+ */
 function appendOutput(output: MemberOutput[], { time, member, text }: MemberOutput): void {
   const last = output.findLastIndex((entry) => entry.member === member);
   const isOpen = last >= 0 && output[last]?.text.endsWith('\n') === false;

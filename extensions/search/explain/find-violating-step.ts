@@ -1,6 +1,7 @@
 /**
- * Finds the step of a simulated run that violates a property, by bisecting for the shortest history prefix that fails the check. Liveness
- * properties such as convergence have no violating step; for those it finds the last step that contributed to the violation.
+ * Finds the step of a simulated run that violates a property, by bisecting for the shortest history prefix that fails
+ * the check. Liveness properties such as convergence have no violating step; for those it finds the last step that
+ * contributed to the violation.
  */
 
 import { witnessOf } from '../../../harness/app/explain/failure-cause.ts';
@@ -24,8 +25,8 @@ export interface LocatedViolation {
 
 export interface ViolatingStep {
   /**
-   * `violates` if the step itself causes the violation. Otherwise it is the last step that sent the value, is in the witness, or changed a
-   * view.
+   * `violates` if the step itself causes the violation. Otherwise it is the last step that sent the value, is in the
+   * witness, or changed a view.
    */
   readonly role: 'violates' | 'last-send' | 'last-witnessed' | 'last-change';
   readonly index: number;
@@ -67,8 +68,8 @@ function findIndex<T>(items: readonly T[], predicate: (item: T) => boolean): num
 }
 
 /**
- * Bisects for the first history line at which the property is violated. `isLate` means that a deadline had already expired before that
- * line. Undefined if only the complete run shows the violation.
+ * Bisects for the first history line at which the property is violated. `isLate` means that a deadline had already
+ * expired before that line. Undefined if only the complete run shows the violation.
  */
 function firstViolatingLine(
   plan: Plan,
@@ -97,7 +98,10 @@ function firstViolatingLine(
   return property && { line, property, isLate: checkPrefix(line, timeOf(lines[line])) !== undefined };
 }
 
-/** Returns the index of the last step that appears in the witness, matching its lines to history lines by type, time and member. */
+/**
+ * Returns the index of the last step that appears in the witness, matching its lines to history lines by type, time and
+ * member.
+ */
 function lastWitnessedStep(property: PropertyResult, { lines, stepOfLine, steps }: TracedRun): number | undefined {
   for (const { type, time, member, op } of witnessOf(property).toReversed()) {
     const line = lines.findIndex(

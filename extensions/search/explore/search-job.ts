@@ -23,7 +23,10 @@ export const isJob = (path: string): boolean => path.startsWith(JOB_PREFIX) && !
 export const jobName = (seed: string): string =>
   `${JOB_PREFIX}explore-${seed.toLowerCase().replace(/[^a-z0-9]+/g, '-')}`.slice(0, 50).replace(/-$/, '');
 
-/** Returns the manifest for `kubectl create`. The image needs only Node, because the search program is shipped in a ConfigMap. */
+/**
+ * Returns the manifest for `kubectl create`. The image needs only Node, because the search program is shipped in a
+ * ConfigMap.
+ */
 export async function jobManifest(search: ShardedSearch, image: string, protocols: ProtocolSet): Promise<string> {
   const library = protocols.catalog.protocols.find(
     (protocol) => search.space.protocols.includes(protocol.name) && isProgramProtocol(protocol),
@@ -74,7 +77,10 @@ interface Job {
   readonly status: { readonly succeeded?: number };
 }
 
-/** Returns each pod's results for the Job at `path` (`job/NAME`). Rejects with a UserError if any pod is still searching. */
+/**
+ * Returns each pod's results for the Job at `path` (`job/NAME`). Rejects with a UserError if any pod is still
+ * searching.
+ */
 export async function readJob(path: string): Promise<{ readonly path: string; readonly file: ExploreFile }[]> {
   const kubectl = await resolveKubectl({});
   const { spec, status } = await kubectl.get<Job>(path).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 /**
- * Runs one shard of a search in a pod of an Indexed Job, which assigns the shard index. Takes the search as a JSON argument and prints the
- * content of explore.json. Entry point of dist/part.js.
+ * Runs one shard of a search in a pod of an Indexed Job, which assigns the shard index. Takes the search as a JSON
+ * argument and prints the content of explore.json. Entry point of dist/part.js.
  */
 
 import { protocolFilesIn } from '../../../harness/clusters/common/protocols-variable.ts';

@@ -32,8 +32,9 @@ import { searchedBuildLines } from './searched-builds.ts';
 import { isConfirmable, runCommand, type ShrunkFailure, systemFlagsFor } from './systems/shrunk-failures.ts';
 
 /**
- * Formats the progress line: `1,240/10,000 trials  103/s  2 invalid  faults 14/15  pairs 80/105  sometimes 9/12`. The last three are
- * coverage: of fault types, of overlapping pairs of them, and of conditions in protocol code that should sometimes occur.
+ * Formats the progress line: `1,240/10,000 trials 103/s 2 invalid faults 14/15 pairs 80/105 sometimes 9/12`. The last
+ * three are coverage: of fault types, of overlapping pairs of them, and of conditions in protocol code that should
+ * sometimes occur.
  */
 export function formatTrialProgress(
   tally: SearchTally,
@@ -84,8 +85,8 @@ function coverageOf(tally: SearchTally, space: TrialSpace, protocols: ProtocolSe
 const MAX_LISTED = 12;
 
 /**
- * Formats the final summary. `planPath` returns where a failure's plan was written, or undefined if it was not. `tally.unclear` has the
- * reasons for unknown verdicts, and `brokenBeyond` counts violations outside the fault model.
+ * Formats the final summary. `planPath` returns where a failure's plan was written, or undefined if it was not.
+ * `tally.unclear` has the reasons for unknown verdicts, and `brokenBeyond` counts violations outside the fault model.
  */
 export function searchSummary(
   file: ExploreFile,

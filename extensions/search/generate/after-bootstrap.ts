@@ -1,6 +1,6 @@
 /**
- * With production timeouts, a cluster takes longer to form than most plans last. Nobody has to detect the crash of a member that never
- * joined, and a cluster that loses its founder never forms.
+ * With production timeouts, a cluster takes longer to form than most plans last. Nobody has to detect the crash of a
+ * member that never joined, and a cluster that loses its founder never forms.
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';

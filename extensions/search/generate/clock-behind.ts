@@ -1,7 +1,7 @@
 /**
- * Restarts a member with its clock set back, as on a machine without a clock battery or a VM restored from a snapshot. A client then
- * repeats the member's last write with a new value. The member's timestamps must continue from its persisted state. Independently generated
- * faults rarely coincide like this, and almost never with a client operation.
+ * Restarts a member with its clock set back, as on a machine without a clock battery or a VM restored from a snapshot.
+ * A client then repeats the member's last write with a new value. The member's timestamps must continue from its
+ * persisted state. Independently generated faults rarely coincide like this, and almost never with a client operation.
  */
 
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
@@ -17,7 +17,10 @@ const MAX_SKEWED_MS = 3000;
 /** Maximum delay from the restart to the repeated write, so that the member has often not yet heard from its peers. */
 const MAX_WRITE_DELAY_MS = 100;
 
-/** Sets a member's clock back at one of the plan's restarts with state. A plan without such a restart is returned unchanged. */
+/**
+ * Sets a member's clock back at one of the plan's restarts with state. A plan without such a restart is returned
+ * unchanged.
+ */
 export function withClockBehind(plan: Plan, catalog: PlanCatalog, seed: string): Plan {
   const random = split(seed, 'clock behind');
   const { healAtMs } = plan.closing;
@@ -38,8 +41,8 @@ export function withClockBehind(plan: Plan, catalog: PlanCatalog, seed: string):
 }
 
 /**
- * Returns the last write sent to one of the fault's targets before the fault, with a new value because written values must be unique. Skips
- * Byzantine members, whose state is not checked.
+ * Returns the last write sent to one of the fault's targets before the fault, with a new value because written values
+ * must be unique. Skips Byzantine members, whose state is not checked.
  */
 function lastWrite({ faults, operations }: Plan, fault: PlannedFault): PlannedOperation | undefined {
   const targets = 'targets' in fault ? fault.targets : [];

@@ -1,4 +1,7 @@
-/** Samples the deployments of a trial: rollouts, scaling, wrong seeds, foreign members, and operator steps that repeat or race. */
+/**
+ * Samples the deployments of a trial: rollouts, scaling, wrong seeds, foreign members, and operator steps that repeat
+ * or race.
+ */
 
 import { hasAddresses, isGoService, isSystem, usesSeeds } from '../../../harness/model/claims/declarations.ts';
 import type { RequestedNemesis } from '../../../harness/model/nemesis.ts';
@@ -37,7 +40,10 @@ const flagValue = (parts: readonly string[]): string | true => parts.filter((par
 const hasQuorums = (subjects: readonly AnyDeclaration[]): boolean =>
   subjects.some(({ role }) => role === 'reliable-broadcast' || role === 'consensus');
 
-/** Whether members of a real system have roles, such as master. Removing them without a handover loses a shard or a quorum by design. */
+/**
+ * Whether members of a real system have roles, such as master. Removing them without a handover loses a shard or a
+ * quorum by design.
+ */
 const needsHandover = (subjects: readonly AnyDeclaration[]): boolean =>
   subjects.some((subject) => isSystem(subject) && subject.memberRoles !== undefined);
 
@@ -137,12 +143,15 @@ export const DEPLOYMENT_FLAGS: readonly string[] = SAMPLERS.map(({ nemesis }) =>
 /** The fraction of a search's trials that have a deployment, unless `--faults` names one. */
 const DEPLOYMENT_FRACTION = 0.25;
 
-/** Whether the trial with this seed has a deployment by default. It has its own random stream, so other trials are unaffected. */
+/**
+ * Whether the trial with this seed has a deployment by default. It has its own random stream, so other trials are
+ * unaffected.
+ */
 export const isDeploymentTrial = (seed: string): boolean => split(seed, 'deploys').next() < DEPLOYMENT_FRACTION;
 
 /**
- * Returns no deployment, or at least one. `kinds` are the fault kinds that the user chose; by default all. Each `attempt` is another
- * sample for the same trial.
+ * Returns no deployment, or at least one. `kinds` are the fault kinds that the user chose; by default all. Each
+ * `attempt` is another sample for the same trial.
  */
 export function sampleDeployments(
   seed: string,

@@ -1,4 +1,7 @@
-/** The last step of every generated plan, whatever its subject and strategy: what a search adds once the faults are chosen. */
+/**
+ * The last step of every generated plan, whatever its subject and strategy: what a search adds once the faults are
+ * chosen.
+ */
 
 import { isProgram, isSystem } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -38,8 +41,9 @@ const AFTER_DETECTION_MS = 12_000;
 const FULL_WAIT_FRACTION = 0.1;
 
 /**
- * Shortens most trials of a service. With production timeouts the detection bound is minutes, and waiting it out after all members have
- * detected a crash would be most of a search. The plan records this, so that `nemesis` and `shrink` end the run at the same time.
+ * Shortens most trials of a service. With production timeouts the detection bound is minutes, and waiting it out after
+ * all members have detected a crash would be most of a search. The plan records this, so that `nemesis` and `shrink`
+ * end the run at the same time.
  */
 function withEndAfterDetection(plan: Plan): Plan {
   if (split(plan.seed, 'full wait').next() < FULL_WAIT_FRACTION) return plan;

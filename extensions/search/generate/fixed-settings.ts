@@ -6,8 +6,8 @@ import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import type { AnyDeclaration, Setting } from '../../../impl/protocol.ts';
 
 /**
- * Returns a catalog whose quick profile, which all generators start from, has the chosen values. No trial varies a setting that is
- * overridden.
+ * Returns a catalog whose quick profile, which all generators start from, has the chosen values. No trial varies a
+ * setting that is overridden.
  */
 export function withFixedSettings(
   catalog: PlanCatalog,

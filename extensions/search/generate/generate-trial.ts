@@ -16,7 +16,10 @@ import type { TrialSpace } from './trial-space.ts';
 /** The default search space. */
 export const DEFAULT_SPACE = { nodes: [4, 9], timeMs: DEFAULT_TIME_MS, settings: 'drawn' } as const;
 
-/** Returns the space's smallest plan, which has no faults. Throws a UserError if there is none, or if the largest exceeds the size limits. */
+/**
+ * Returns the space's smallest plan, which has no faults. Throws a UserError if there is none, or if the largest
+ * exceeds the size limits.
+ */
 export function checkSpace(space: TrialSpace, catalog: PlanCatalog): Plan {
   const [[nodes], [timeMs], { protocols, ratePerSecond }] = [space.nodes, space.timeMs, space];
   const { firstNumber, workloads, overrides: ofProgram } = programRequest(space.program);
@@ -62,7 +65,10 @@ export function targetOf(space: TrialSpace, given: PlanCatalog, nemeses: readonl
   };
 }
 
-/** Generates a trial's plan. Undefined if it could not be checked, or if the sampled options are infeasible, such as churn of less than one event. */
+/**
+ * Generates a trial's plan. Undefined if it could not be checked, or if the sampled options are infeasible, such as
+ * churn of less than one event.
+ */
 export function generateTrial(
   space: TrialSpace,
   seed: string,

@@ -27,8 +27,8 @@ const MAX_IN_TURN = 0.8;
 const EARLY_TRIALS = 50;
 
 /**
- * A trial's seed ends with its number. Multiples of the golden ratio cover [0, 1) evenly however few they are, so that even a short search
- * has each strategy in proportion to its weight.
+ * A trial's seed ends with its number. Multiples of the golden ratio cover [0, 1) evenly however few they are, so that
+ * even a short search has each strategy in proportion to its weight.
  */
 export function drawOf(seed: string): Draw {
   const [, search = seed, trial = '0'] = /^(.*)-(\d+)$/s.exec(seed) ?? [];
@@ -59,7 +59,10 @@ export function ifFeasible(generate: () => Plan | undefined): Plan | undefined {
   }
 }
 
-/** The same target and seed yield the same plan. Throws a UserError if it is infeasible. Check the result with `isUsable`. */
+/**
+ * The same target and seed yield the same plan. Throws a UserError if it is infeasible. Check the result with
+ * `isUsable`.
+ */
 export function generatePlan(target: Target, seed: string): Plan {
   const draw = drawOf(seed);
   for (const [strategy, own] of chosenStrategies(target, draw)) {
@@ -78,7 +81,10 @@ export function planBy(strategy: Strategy, target: Target, draw: Draw): Plan | u
   return plan !== undefined && isUsable(plan, target) && plan.faults.every(target.supports) ? plan : undefined;
 }
 
-/** Whether the plan can be checked, and has only faults that the subjects are made for and that the user has not excluded. */
+/**
+ * Whether the plan can be checked, and has only faults that the subjects are made for and that the user has not
+ * excluded.
+ */
 export function isUsable(plan: Plan, { subjects, excluded }: Target): boolean {
   const isFixed = subjects.some(({ hasFixedMembers }) => hasFixedMembers);
   if (isFixed && plan.faults.some(({ type }) => type === 'add' || type === 'remove')) return false;

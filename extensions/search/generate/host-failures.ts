@@ -1,4 +1,7 @@
-/** A search samples host failures by converting the kills of some plans, so that they get all timings and combinations that kills have. */
+/**
+ * A search samples host failures by converting the kills of some plans, so that they get all timings and combinations
+ * that kills have.
+ */
 
 import { isProgram } from '../../../harness/model/claims/declarations.ts';
 import { originOf } from '../../../harness/model/fault.ts';
@@ -17,7 +20,10 @@ type Kinds = readonly string[] | undefined;
 export const withKillsFor = (kinds: Kinds): Kinds =>
   kinds && [...new Set(kinds.map((kind) => (kind === hostFailure.type ? kill.type : kind)))];
 
-/** Of protocols, only libraries and services have connections, and so can tell a host failure from a kill. Others get it on request. */
+/**
+ * Of protocols, only libraries and services have connections, and so can tell a host failure from a kill. Others get it
+ * on request.
+ */
 export const samplesHostFailures = (
   space: { readonly faults?: Kinds; readonly program?: unknown },
   searched: readonly AnyDeclaration[],

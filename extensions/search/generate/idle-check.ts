@@ -1,4 +1,7 @@
-/** Gives some trials a quiet lead, in which the idle level is measured, and a tail that outlasts the subject's retention times. */
+/**
+ * Gives some trials a quiet lead, in which the idle level is measured, and a tail that outlasts the subject's retention
+ * times.
+ */
 
 import { MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
 import { declarationOf } from '../../../harness/model/claims/declarations.ts';

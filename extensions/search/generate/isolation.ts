@@ -1,4 +1,6 @@
-/** A merge with a foreign member is always a violation, so a search starts one only if the subject is protected from it. */
+/**
+ * A merge with a foreign member is always a violation, so a search starts one only if the subject is protected from it.
+ */
 
 import { isSystem } from '../../../harness/model/claims/declarations.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
@@ -20,7 +22,10 @@ const CONDITIONS: Conditions = {
   load: new Map(),
 };
 
-/** Returns the settings that keep other clusters out, such as a label. Empty if it needs none, and undefined if nothing does. */
+/**
+ * Returns the settings that keep other clusters out, such as a label. Empty if it needs none, and undefined if nothing
+ * does.
+ */
 export function isolationOf(subject: AnyDeclaration): SettingOverride[] | undefined {
   const claim = subject.claims.find(({ property }) => property === 'cluster-isolation');
   // hearsay itself drops other clusters' messages to a protocol, but not to a system or a library.

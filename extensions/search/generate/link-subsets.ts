@@ -1,6 +1,6 @@
 /**
- * Restricts link faults to a subset of links. Faults from flags affect all links, but a protocol's behaviour depends on which members it
- * hears from, so losing, delaying or duplicating only one member's messages is a distinct case.
+ * Restricts link faults to a subset of links. Faults from flags affect all links, but a protocol's behaviour depends on
+ * which members it hears from, so losing, delaying or duplicating only one member's messages is a distinct case.
  */
 
 import { type LinkBlock, linksOf, withLinks } from '../../../harness/model/fault.ts';
@@ -13,7 +13,9 @@ import { withFaults } from '../shrink/smaller-plan.ts';
 const NARROW_P = 0.35;
 const SHAPES = ['from one', 'to one', 'from some', 'between'] as const;
 
-/** Narrows some link faults at random. Each fault has its own random stream, so removing one does not change the others. */
+/**
+ * Narrows some link faults at random. Each fault has its own random stream, so removing one does not change the others.
+ */
 export function withLinkSubsets(plan: Plan, seed: string): Plan {
   const names = plan.members.map(({ name }) => name);
   if (names.length < 3) return plan;

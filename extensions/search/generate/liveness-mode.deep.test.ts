@@ -1,6 +1,6 @@
 /**
- * Liveness mode, in which only a core is healed: correct protocols keep their claims, and bugs that need this mode are found. HEARSAY_SEEDS
- * sets the number of generated plans per protocol.
+ * Liveness mode, in which only a core is healed: correct protocols keep their claims, and bugs that need this mode are
+ * found. HEARSAY_SEEDS sets the number of generated plans per protocol.
  */
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';

@@ -1,6 +1,6 @@
 /**
- * Liveness mode, as in TigerBeetle's simulator: only a random core of the members is healed. During the load all others are permanently
- * killed, paused or partitioned. The claims must then hold for the core alone.
+ * Liveness mode, as in TigerBeetle's simulator: only a random core of the members is healed. During the load all others
+ * are permanently killed, paused or partitioned. The claims must then hold for the core alone.
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -18,7 +18,10 @@ const EARLIEST_MS = 900;
 
 const ISOLATION_TYPES = ['kill', 'pause', 'partition'] as const;
 
-/** Switches a plan to liveness mode: a core of at least two members is healed, and at least one stays isolated. Needs three or more members. */
+/**
+ * Switches a plan to liveness mode: a core of at least two members is healed, and at least one stays isolated. Needs
+ * three or more members.
+ */
 export function withLivenessMode(plan: Plan, catalog: PlanCatalog, seed: string): Plan {
   const random = split(seed, 'core');
   const names = plan.members.map((member) => member.name);

@@ -1,6 +1,6 @@
 /**
- * Bursty load: the full rate around faults that need operations in flight, and elsewhere short bursts that average to the base rate.
- * Messages dominate a trial's run time, so this drops those that no fault would affect.
+ * Bursty load: the full rate around faults that need operations in flight, and elsewhere short bursts that average to
+ * the base rate. Messages dominate a trial's run time, so this drops those that no fault would affect.
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -14,16 +14,16 @@ const AFTER_MS = 1000;
 /** A longer fault gets the full rate only for this long. If it has had no effect by then, it never will. */
 const MAX_BUSY_MS = 3000;
 /**
- * Long enough to keep conflicting operations, which are milliseconds apart, in one burst. Short enough that a fault-free second has several
- * bursts.
+ * Long enough to keep conflicting operations, which are milliseconds apart, in one burst. Short enough that a
+ * fault-free second has several bursts.
  */
 const BURST_MS = 50;
 
 const needsFullRate = (fault: PlannedFault): boolean => needsLoad(fault.type) || isStormFault(fault);
 
 /**
- * Thins each workload to its rate in `baseRates` (operations per second over all members, by workload name), except around faults that need
- * load.
+ * Thins each workload to its rate in `baseRates` (operations per second over all members, by workload name), except
+ * around faults that need load.
  */
 export function withLoadBursts(plan: Plan, baseRates: ReadonlyMap<string, number>, seed: string): Plan {
   const windows = plan.faults

@@ -15,12 +15,18 @@ import type { FaultChoice } from './weighted-faults.ts';
 /** How often deployments are sampled again if they do not fit the system, its backend or each other. */
 const MAX_ATTEMPTS = 20;
 
-/** In the simulator a process starts at once, so a step is given this fraction of the system's `restartMs`. Later steps still wait for it. */
+/**
+ * In the simulator a process starts at once, so a step is given this fraction of the system's `restartMs`. Later steps
+ * still wait for it.
+ */
 const SIMULATED_STEP_FRACTION = 1 / 3;
 
 export interface DeploymentChoice extends FaultChoice {
   readonly system: AnyDeclaration;
-  /** Plans are for the simulator, where each virtual second costs CPU time, and are kept short. Real processes accept them too. */
+  /**
+   * Plans are for the simulator, where each virtual second costs CPU time, and are kept short. Real processes accept
+   * them too.
+   */
   readonly isSimulated?: boolean | undefined;
   /** Every plan has a rollout to a new version. */
   readonly isUpgrade?: boolean | undefined;
@@ -61,7 +67,10 @@ function targetsRemovedMember(faults: readonly PlannedFault[]): boolean {
     );
 }
 
-/** Drops the fault `founder` if that member leaves, may be removed by an operator, or loses its state or address: without seeds it is then alone by design. */
+/**
+ * Drops the fault `founder` if that member leaves, may be removed by an operator, or loses its state or address:
+ * without seeds it is then alone by design.
+ */
 export function withoutLostFounder(faults: readonly PlannedFault[]): readonly PlannedFault[] {
   const isLost = (name: string): boolean =>
     faults.some((fault) => {

@@ -1,4 +1,7 @@
-/** A search preempts goroutines throughout some plans, so that this meets all their starts, stops, calls and other faults. */
+/**
+ * A search preempts goroutines throughout some plans, so that this meets all their starts, stops, calls and other
+ * faults.
+ */
 
 import { isGoService } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';

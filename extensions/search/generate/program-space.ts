@@ -13,8 +13,8 @@ export interface ProgramSpace {
 }
 
 /**
- * Programs have no disk in the simulator, and tolerate Byzantine members only if the user says so. Maelstrom's challenges kill no nodes, so
- * many programs never resend old values to a restarted node.
+ * Programs have no disk in the simulator, and tolerate Byzantine members only if the user says so. Maelstrom's
+ * challenges kill no nodes, so many programs never resend old values to a restarted node.
  */
 const NOT_FOR_PROGRAMS: readonly Capability[] = ['disk', 'system-calls', 'byzantine', 'kill'];
 
@@ -38,7 +38,9 @@ export function programRequest(
   return { firstNumber: 0, workloads: [program.workload], overrides: program.overrides ?? [] };
 }
 
-/** In liveness mode, makes the topology a full mesh: a program may send only to its neighbours, and some stay isolated. */
+/**
+ * In liveness mode, makes the topology a full mesh: a program may send only to its neighbours, and some stay isolated.
+ */
 export function withAllNeighbours(plan: Plan): Plan {
   if (plan.closing.core === undefined) return plan;
   const channels = plan.channels.map((channel) => ({

@@ -1,4 +1,7 @@
-/** Reject routes matter only beside a crash or a partition, and excuse nothing, so a search adds them to some plans that have one. */
+/**
+ * Reject routes matter only beside a crash or a partition, and excuse nothing, so a search adds them to some plans that
+ * have one.
+ */
 
 import { isGoService } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';

@@ -1,7 +1,8 @@
 /**
- * Restart storms: during part of the load, members are repeatedly killed for a moment, with or without their state. Sometimes one member
- * survives: just before the kill only it hears from the others, and then its outgoing messages are dropped. Other faults leave a majority
- * up and last for seconds. Storms expose state that is persisted too late or incompletely, because all members that had it crash together.
+ * Restart storms: during part of the load, members are repeatedly killed for a moment, with or without their state.
+ * Sometimes one member survives: just before the kill only it hears from the others, and then its outgoing messages are
+ * dropped. Other faults leave a majority up and last for seconds. Storms expose state that is persisted too late or
+ * incompletely, because all members that had it crash together.
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -15,8 +16,8 @@ import type { PlannedFault } from '../../../nemesis/registry.ts';
 const PERIODS_MS = [250, 500, 1000, 3000] as const;
 const MIN_DOWN_MS = 50;
 /**
- * Probability of the most effective storm: all members but one restart, at the shortest period. Only then must every promise that they made
- * to each other be in their persisted state, or never be made again.
+ * Probability of the most effective storm: all members but one restart, at the shortest period. Only then must every
+ * promise that they made to each other be in their persisted state, or never be made again.
  */
 const HARSHEST_P = 0.7;
 /** Probability that members keep their state in the harshest storm. */
@@ -25,8 +26,8 @@ const MAX_KILLS = 40;
 /** By this time every member has joined, or tried to. */
 const EARLIEST_MS = 900;
 /**
- * Probability that one member survives but is muted (its outgoing messages are dropped). That partition extends up to MUTE_BEFORE_MS and
- * MUTE_AFTER_MS around the kill.
+ * Probability that one member survives but is muted (its outgoing messages are dropped). That partition extends up to
+ * MUTE_BEFORE_MS and MUTE_AFTER_MS around the kill.
  */
 const MUTE_P = 0.65;
 const MUTE_BEFORE_MS = 40;
@@ -85,7 +86,10 @@ export function withRestartStorm(plan: Plan, catalog: PlanCatalog, seed: string)
   return withDeadline({ ...plan, faults: [...plan.faults, ...faultsOf(storm, plan, random)] }, catalog.protocols);
 }
 
-/** Returns the faults of one restart-storm cycle at `atMs`: a restart of all members except one, whose outgoing messages are dropped. */
+/**
+ * Returns the faults of one restart-storm cycle at `atMs`: a restart of all members except one, whose outgoing messages
+ * are dropped.
+ */
 export function stormCycleAt(
   atMs: number,
   plan: Plan,

@@ -45,7 +45,9 @@ export function sampleSettings(
   return overrides;
 }
 
-/** Returns the key of a boolean setting, such as signatures, that makes the protocol tolerate more Byzantine behaviours. */
+/**
+ * Returns the key of a boolean setting, such as signatures, that makes the protocol tolerate more Byzantine behaviours.
+ */
 function defenceOf(
   protocol: AnyDeclaration,
   settings: Readonly<Record<string, unknown>>,
@@ -56,7 +58,10 @@ function defenceOf(
   );
 }
 
-/** Returns an alternative value for a setting, selected by the random integer `roll`. Undefined if there is no valid one. */
+/**
+ * Returns an alternative value for a setting, selected by the random integer `roll`. Undefined if there is no valid
+ * one.
+ */
 function sampleValue(setting: Setting<unknown>, before: unknown, roll: number): unknown {
   if (setting.values !== undefined) return setting.values[roll % setting.values.length];
   if (typeof before === 'boolean') return !before;

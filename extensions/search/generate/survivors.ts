@@ -5,7 +5,10 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import { isPermanent, type PlannedFault } from '../../../nemesis/registry.ts';
 
-/** Returns the members that never return. A fault that targets a role lists all members but removes one, for which its id stands. */
+/**
+ * Returns the members that never return. A fault that targets a role lists all members but removes one, for which its
+ * id stands.
+ */
 export const lostBy = (faults: readonly PlannedFault[]): Set<string> =>
   new Set(faults.filter(isPermanent).flatMap((fault) => (fault.role === undefined ? targetsOf(fault) : fault.id)));
 

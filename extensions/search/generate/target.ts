@@ -68,8 +68,8 @@ export const isUnrestricted = ({ kinds, isUpgrade, deploys }: Target, seed: stri
   kinds === undefined && isUpgrade !== true && !(deploys && isDeploymentTrial(seed));
 
 /**
- * Returns a weight that services get in full. A protocol runs many times as many trials, so that a part of it suffices. Real processes run
- * too few to spread them, and a Maelstrom program need not survive changes of membership.
+ * Returns a weight that services get in full. A protocol runs many times as many trials, so that a part of it suffices.
+ * Real processes run too few to spread them, and a Maelstrom program need not survive changes of membership.
  */
 export const serviceWeight =
   (weight: number) =>
@@ -81,7 +81,10 @@ export const serviceWeight =
 
 const PRODUCTION_P = 0.25;
 
-/** Gives some trials of a service its own defaults, unless the user chose a profile. For strategies whose durations follow the settings. */
+/**
+ * Gives some trials of a service its own defaults, unless the user chose a profile. For strategies whose durations
+ * follow the settings.
+ */
 export function withSampledProfile(target: Target, seed: string): Target {
   const { settings, omitted = [], overrides = target.overrides } = target.space;
   const mayVary = isService(target) && (settings === 'drawn' || omitted.includes('profile'));
@@ -89,7 +92,10 @@ export function withSampledProfile(target: Target, seed: string): Target {
   return { ...target, profile: 'default', overrides, timeMs: omitted.includes('time') ? undefined : target.timeMs };
 }
 
-/** Starting a process is a large part of a trial's cost, and three members have all parts: two that act, and one that watches. */
+/**
+ * Starting a process is a large part of a trial's cost, and three members have all parts: two that act, and one that
+ * watches.
+ */
 const CHEAP_SIZES = [3, 4] as const;
 
 /** Returns the smallest sizes that the search allows and that show most failures. */

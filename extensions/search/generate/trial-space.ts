@@ -12,7 +12,10 @@ export interface TrialSpace {
   readonly nodes: readonly [number, number];
   /** Inclusive range of the load's duration. */
   readonly timeMs: readonly [number, number];
-  /** `quick`: the settings of `--profile quick`; `drawn`: the same, with some changed at random; `production`: the defaults. */
+  /**
+   * `quick`: the settings of `--profile quick`; `drawn`: the same, with some changed at random; `production`: the
+   * defaults.
+   */
   readonly settings: 'quick' | 'drawn' | 'production';
   /** The flags that the user left out. Some trials of a service then go beyond `nodes`, `timeMs` or `settings`. */
   readonly omitted?: readonly ('members' | 'time' | 'profile')[] | undefined;
@@ -32,7 +35,10 @@ export interface TrialSpace {
   readonly upgradeTo?: string | undefined;
   /** Set if the subject is a user's program. Otherwise trials use all workloads that the protocols support. */
   readonly program?: ProgramSpace | undefined;
-  /** Set if the subject is a system. Its plans then come from `generateSystemPlan`, and `timeMs` is their phase of random faults. */
+  /**
+   * Set if the subject is a system. Its plans then come from `generateSystemPlan`, and `timeMs` is their phase of
+   * random faults.
+   */
   readonly system?: SearchedSystem | undefined;
   /** What the subject's glue or adapter declares. */
   readonly api?: Api | undefined;

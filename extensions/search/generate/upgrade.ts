@@ -1,4 +1,7 @@
-/** Turns the rollout of some trials into an upgrade: the new version has another value for one timer of the membership protocol. */
+/**
+ * Turns the rollout of some trials into an upgrade: the new version has another value for one timer of the membership
+ * protocol.
+ */
 
 import { declarationOf, hasNewVersion } from '../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';

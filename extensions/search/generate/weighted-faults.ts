@@ -270,7 +270,9 @@ export interface FaultChoice {
   supports(fault: SampledFault): boolean;
 }
 
-/** Samples `count` generators and returns the faults of each; fewer if the system supports none of the requested kinds. */
+/**
+ * Samples `count` generators and returns the faults of each; fewer if the system supports none of the requested kinds.
+ */
 export function sampleFaults(
   random: Random,
   context: FaultSamplingContext,
@@ -307,8 +309,8 @@ function pickWeighted(random: Random, generators: readonly FaultGenerator[]): Fa
 const REPLACEMENT_FRACTION = 1 / 6;
 
 /**
- * May generate a fault that restarts one member at a new address, or all of them as in a careless upgrade. Pass a separate `random` stream,
- * so that plans without this fault are unaffected.
+ * May generate a fault that restarts one member at a new address, or all of them as in a careless upgrade. Pass a
+ * separate `random` stream, so that plans without this fault are unaffected.
  */
 export function sampleReplacement(
   random: Random,

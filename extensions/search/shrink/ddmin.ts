@@ -1,8 +1,8 @@
 /** Delta debugging (Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", TSE 2002, figure 5). */
 
 /**
- * Returns a 1-minimal subsequence of `items` that still satisfies `test`: no single item can be removed. `items` itself must satisfy it.
- * Deterministic. `maxPieces` limits the granularity; the result is then minimal only in whole chunks.
+ * Returns a 1-minimal subsequence of `items` that still satisfies `test`: no single item can be removed. `items` itself
+ * must satisfy it. Deterministic. `maxPieces` limits the granularity; the result is then minimal only in whole chunks.
  */
 export function ddmin<T>(
   items: readonly T[],

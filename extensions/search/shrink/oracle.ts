@@ -13,7 +13,10 @@ export function violatedBy(plan: Plan, deps: TrialDependencies, catalog: PlanCat
   return [...new Set(violationsBy(plan, deps, catalog).map((property) => property.name))];
 }
 
-/** Returns the violated properties with their witnesses; none if the plan is malformed. `isFull`: the run has no early exit. */
+/**
+ * Returns the violated properties with their witnesses; none if the plan is malformed. `isFull`: the run has no early
+ * exit.
+ */
 export function violationsBy(
   plan: Plan,
   deps: AnyTrialDependencies,

@@ -1,7 +1,7 @@
 /**
- * Generates small plans from parts of a large one. If a failure needs rare timing, many operations and faults merely give it more
- * opportunities, and removing any of them shifts the random choices of the rest, so stepwise shrinking fails. The failure itself needs
- * little and small plans run fast, so this samples many of them.
+ * Generates small plans from parts of a large one. If a failure needs rare timing, many operations and faults merely
+ * give it more opportunities, and removing any of them shifts the random choices of the rest, so stepwise shrinking
+ * fails. The failure itself needs little and small plans run fast, so this samples many of them.
  */
 
 import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
@@ -21,11 +21,13 @@ const BEGIN_MS = 1500;
 const MIN_MEMBERS = 3;
 /** Faults within this distance of the main fault may be part of the cause. */
 const NEAR_MS = 1000;
-/** Maximum time between the last operation and the main fault that follows it. The time is log-uniform, down to 1 ms. */
+/**
+ * Maximum time between the last operation and the main fault that follows it. The time is log-uniform, down to 1 ms.
+ */
 const MAX_BEFORE_MS = 512;
 /**
- * Probability of replacing a kill with a restart-storm cycle, which adds partitions, and the maximum time from the last operation to the
- * fault in that case.
+ * Probability of replacing a kill with a restart-storm cycle, which adds partitions, and the maximum time from the last
+ * operation to the fault in that case.
  */
 const STORM_CYCLE_P = 0.5;
 const MAX_BEFORE_STORM_MS = 128;
@@ -38,9 +40,10 @@ export function isReadable(plan: Plan, factor = 1): boolean {
 }
 
 /**
- * Deterministically yields up to `max` smaller plans. Each has a run of consecutive operations, a subset of the members, a main fault and
- * up to two nearby faults. If the main fault is a kill, the survivors may have been separated by chance, so some plans add partitions that
- * always separate them. Everything is moved to the start of the run, and a new seed changes the links' random choices.
+ * Deterministically yields up to `max` smaller plans. Each has a run of consecutive operations, a subset of the
+ * members, a main fault and up to two nearby faults. If the main fault is a kill, the survivors may have been separated
+ * by chance, so some plans add partitions that always separate them. Everything is moved to the start of the run, and a
+ * new seed changes the links' random choices.
  */
 export function* regeneratedPlans(plan: Plan, max: number): Generator<Plan> {
   const random = split(plan.seed, 'redrawn');

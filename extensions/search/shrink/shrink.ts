@@ -1,7 +1,8 @@
 /**
- * Shrinks a failing plan to a small one that violates the same property: fewer protocols, members, faults and operations, a shorter load,
- * shorter and weaker faults, default settings. If many faults or operations remain, it tries fewer but larger ones. Deterministic, and
- * idempotent on a fully shrunk plan: every step leaves fewer items, or as many with one of them smaller.
+ * Shrinks a failing plan to a small one that violates the same property: fewer protocols, members, faults and
+ * operations, a shorter load, shorter and weaker faults, default settings. If many faults or operations remain, it
+ * tries fewer but larger ones. Deterministic, and idempotent on a fully shrunk plan: every step leaves fewer items, or
+ * as many with one of them smaller.
  */
 
 import { digestOf } from '../../../harness/model/canonical-json.ts';
@@ -52,7 +53,9 @@ const MIN_MEMBERS = 2;
 const MIN_LOAD_MS = 1000;
 /** Nobody reads more operations than this, so their times are not worth rounding. */
 const MAX_ROUNDED_OPERATIONS = 20;
-/** Granularity of the first, coarse ddmin pass over faults and operations, before small plans are sampled from the rest. */
+/**
+ * Granularity of the first, coarse ddmin pass over faults and operations, before small plans are sampled from the rest.
+ */
 const COARSE_PIECES = 8;
 /** Maximum number of small plans sampled from the current one per attempt. They are cheap to run. */
 const MAX_REGENERATED = 1000;
@@ -128,7 +131,9 @@ class Shrinker {
     return true;
   }
 
-  /** Minimizes `items` with ddmin. `build` makes the candidate plan for a subset, or returns undefined if there is none. */
+  /**
+   * Minimizes `items` with ddmin. `build` makes the candidate plan for a subset, or returns undefined if there is none.
+   */
   #minimize<T>(
     what: string,
     items: readonly T[],
@@ -151,7 +156,10 @@ class Shrinker {
     );
   }
 
-  /** If only a core of the members is healed (liveness mode), tries healing all, or else adding the others to the core one at a time. */
+  /**
+   * If only a core of the members is healed (liveness mode), tries healing all, or else adding the others to the core
+   * one at a time.
+   */
   #largerCore(): void {
     const { core } = this.plan.closing;
     if (core === undefined) return;
@@ -351,9 +359,9 @@ function isSortedByTime(operations: readonly PlannedOperation[]): boolean {
 }
 
 /**
- * Shrinking of members that can only be removed from a plan together. Returns all pairs, and the triples that include a Byzantine member,
- * last members first. Quorums depend on ratios: a plan that fails with 7 members (2 Byzantine) may pass with 6 and fail again with 5 (1
- * Byzantine).
+ * Shrinking of members that can only be removed from a plan together. Returns all pairs, and the triples that include a
+ * Byzantine member, last members first. Quorums depend on ratios: a plan that fails with 7 members (2 Byzantine) may
+ * pass with 6 and fail again with 5 (1 Byzantine).
  */
 function groupsToDrop(plan: Plan): readonly (readonly string[])[] {
   const names = plan.members.map(({ name }) => name).reverse();
@@ -379,8 +387,8 @@ function busiestMember({ members, operations }: Plan, names: ReadonlySet<string>
 }
 
 /**
- * Shrinking step that merges two faults of the same kind into one. Returns candidates that span both faults' windows, on the targets of the
- * first, of the second, or of both. Empty if the faults differ in kind or intensity.
+ * Shrinking step that merges two faults of the same kind into one. Returns candidates that span both faults' windows,
+ * on the targets of the first, of the second, or of both. Empty if the faults differ in kind or intensity.
  */
 function mergedFaults(a: PlannedFault, b: PlannedFault): readonly PlannedFault[] {
   if (JSON.stringify(intensityOf(a)) !== JSON.stringify(intensityOf(b))) return [];

@@ -13,8 +13,8 @@ const ROUNDING_UNITS_MS = [1000, 500, 100] as const;
 const HIGH_PROBABILITIES = [0.5, 0.9] as const;
 
 /**
- * Returns strictly simpler variants of the fault, so shrinking terminates. `members` lists all members of the plan, to expand a fault on
- * all links.
+ * Returns strictly simpler variants of the fault, so shrinking terminates. `members` lists all members of the plan, to
+ * expand a fault on all links.
  */
 export function simplerFaults(fault: PlannedFault, members: readonly string[]): readonly PlannedFault[] {
   return [

@@ -8,8 +8,8 @@ import { addedBy, byzantineBehaviourOf, type PlannedFault } from '../../../nemes
 export const HEAL_STEP_MS = 500;
 
 /**
- * Replaces the faults. A fault whose gate is gone waits for what that one waited for, if anything. A member that is added starts with its
- * fault, or else with the run.
+ * Replaces the faults. A fault whose gate is gone waits for what that one waited for, if anything. A member that is
+ * added starts with its fault, or else with the run.
  */
 export function withFaults(plan: Plan, faults: readonly PlannedFault[]): Plan {
   const kept = new Set(faults.map(({ id }) => id));
@@ -44,7 +44,10 @@ export function withChannels(plan: Plan, names: ReadonlySet<string>): Plan {
   };
 }
 
-/** Keeps only these members, and drops faults left without targets. `successor`, if given, takes over the removed members' operations. */
+/**
+ * Keeps only these members, and drops faults left without targets. `successor`, if given, takes over the removed
+ * members' operations.
+ */
 export function withMembers(plan: Plan, names: ReadonlySet<string>, successor?: string): Plan {
   const restricted = withFaults(
     plan,
@@ -62,7 +65,9 @@ export function withMembers(plan: Plan, names: ReadonlySet<string>, successor?: 
   };
 }
 
-/** Restricts the overlay and the static links to these members. A member left without neighbours makes the plan invalid. */
+/**
+ * Restricts the overlay and the static links to these members. A member left without neighbours makes the plan invalid.
+ */
 function restrictTopology({ overlay, network }: Plan, names: ReadonlySet<string>): Pick<Plan, 'network' | 'overlay'> {
   const { links, ...defaults } = network;
   const blocks = (links ?? []).flatMap((link) => {
@@ -83,8 +88,8 @@ function restrictBlock({ from, to }: LinkBlock, names: ReadonlySet<string>): Lin
 }
 
 /**
- * Restricts the quiescence options (`closing`) to these members. Drops the liveness core (the healed subset) if it would contain all of
- * them.
+ * Restricts the quiescence options (`closing`) to these members. Drops the liveness core (the healed subset) if it
+ * would contain all of them.
  */
 function restrictQuiescence({ members, closing }: Plan, names: ReadonlySet<string>): QuiescenceOptions {
   if (closing.core === undefined) return closing;

@@ -18,7 +18,10 @@ export interface SystemSpace extends DeploymentChoice, PlanChoices {
 /** The shortest fault phase in the simulator. */
 const MIN_SIMULATED_PHASE_MS = 3000;
 
-/** Returns the default range of the fault phase in the simulator: up to the detection bound, of which a typical detection needs a part. */
+/**
+ * Returns the default range of the fault phase in the simulator: up to the detection bound, of which a typical
+ * detection needs a part.
+ */
 export function simulatedPhaseMs(space: SystemSpace, catalog: PlanCatalog): readonly [number, number] {
   const { planOf, boundsOf } = planner(space.system, space, catalog);
   const { detectionMs = MIN_PHASE_MS } = boundsOf(planOf('phase', space.nodes[0], MIN_PHASE_MS));
@@ -54,8 +57,8 @@ export const generateSystemPlan = (space: SystemSpace, seed: string, catalog: Pl
 const MAX_UNSCALED_MS = 1000;
 
 /**
- * Adapts a plan generated for short timeouts to the settings of `space`, scaling fault times and durations by the ratio of the detection
- * bounds. Undefined if the settings are the same.
+ * Adapts a plan generated for short timeouts to the settings of `space`, scaling fault times and durations by the ratio
+ * of the detection bounds. Undefined if the settings are the same.
  */
 export function rescalePlan(space: SystemSpace, plan: Plan, catalog: PlanCatalog): Plan | undefined {
   const { planOf, boundsOf, planWith } = planner(space.system, space, catalog);

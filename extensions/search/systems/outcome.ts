@@ -48,8 +48,8 @@ export function occurrenceIn(run: SystemRun, property: string): ViolationOccurre
 }
 
 /**
- * `broken`: a property was violated. `held`: all held. `void`: the run is discarded, because the host was overloaded or the members did not
- * start.
+ * `broken`: a property was violated. `held`: all held. `void`: the run is discarded, because the host was overloaded or
+ * the members did not start.
  */
 export type SystemRunOutcome = 'broken' | 'held' | 'unknown' | 'void';
 
@@ -57,7 +57,10 @@ export function violatedIn({ properties }: Pick<SystemRun, 'properties'>): reado
   return properties.filter(({ verdict }) => verdict === 'invalid');
 }
 
-/** Classifies a run as violated (`broken`), passed (`held`), unknown or discarded (`void`), considering only `property` if given. */
+/**
+ * Classifies a run as violated (`broken`), passed (`held`), unknown or discarded (`void`), considering only `property`
+ * if given.
+ */
 export function outcomeOf(run: SystemRun | 'not started', property?: string): SystemRunOutcome {
   if (run === 'not started') return 'void';
   if (hasViolation(run.properties, property)) return 'broken';

@@ -19,8 +19,9 @@ export const addRates = (one: Rate, other: Rate): Rate => ({
 export const failureRateOf = ({ broken: failures, runs }: Rate): number => (runs === 0 ? 0 : failures / runs);
 
 /**
- * Returns a binomial test of whether a smaller plan still fails at least half as often: of `runs` runs, `needed` must fail. A plan with an
- * unchanged failure rate is rejected with a probability of at most 5%, provided that 24 runs suffice.
+ * Returns a binomial test of whether a smaller plan still fails at least half as often: of `runs` runs, `needed` must
+ * fail. A plan with an unchanged failure rate is rejected with a probability of at most 5%, provided that 24 runs
+ * suffice.
  */
 export function binomialTestFor(rate: number): { readonly runs: number; readonly needed: number } {
   for (let runs = 1; runs < MAX_RUNS; runs++) {

@@ -29,7 +29,10 @@ export interface SearchFinding {
   readonly control?: ControlResult | undefined;
   /** The failure was reproduced, though possibly only with a larger plan than this one. */
   readonly hasRepeated?: true | undefined;
-  /** The result at the system's default settings. Undefined if the plans already use them, or the search ended before the retry. */
+  /**
+   * The result at the system's default settings. Undefined if the plans already use them, or the search ended before
+   * the retry.
+   */
   readonly atDefaults?: ResultAtDefaults | undefined;
   /** `new`: not yet triaged; `once`: did not reproduce; `sure`: confirmed, with a measured rate and control. */
   readonly state: 'new' | 'once' | 'sure';
@@ -43,7 +46,10 @@ export interface SearchRecord {
   readonly seed: string;
   /** The number of the next plan. */
   next: number;
-  /** Counts of generated plans by outcome: passed (`held`), violated a property (`broken`), unknown, or discarded (`void`). */
+  /**
+   * Counts of generated plans by outcome: passed (`held`), violated a property (`broken`), unknown, or discarded
+   * (`void`).
+   */
   held: number;
   broken: number;
   unknown: number;

@@ -10,7 +10,10 @@ import { searchSystem } from './search-system.ts';
 const plain = { members: [], operations: [], faults: [] } as unknown as Plan;
 const ofType = (type: string, atMs: number) => ({ id: `${type}-1`, type, targets: ['n1'], atMs, untilMs: atMs + 100 });
 
-/** Creates a fake search environment. Each of `failures` names a property, the faults needed to violate it, and its failure rate. */
+/**
+ * Creates a fake search environment. Each of `failures` names a property, the faults needed to violate it, and its
+ * failure rate.
+ */
 function fakeEnv(
   failures: readonly { readonly property: string; readonly needs: readonly string[]; readonly rate: number }[],
   more: { readonly forRuns?: number; readonly overloaded?: (run: number) => boolean } = {},

@@ -1,7 +1,7 @@
 /**
- * Searches a real system for failures: runs random plans, and triages each new kind of failure until its rate is known and a control shows
- * which fault it needs. If plans use shortened timeouts, each failure is also retried at the system's defaults. The caller supplies the
- * clock and the clusters.
+ * Searches a real system for failures: runs random plans, and triages each new kind of failure until its rate is known
+ * and a control shows which fault it needs. If plans use shortened timeouts, each failure is also retried at the
+ * system's defaults. The caller supplies the clock and the clusters.
  */
 
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -20,8 +20,8 @@ const MAX_UNKNOWN_REASONS = 20;
 const MAX_NOT_STARTED = 10;
 
 /**
- * Runs the search, updating `record` and its findings (`finds`) in place. Unless `all` is set, it stops at the first newly confirmed
- * (`sure`) failure. Returns the reason if it had to give up, and otherwise undefined.
+ * Runs the search, updating `record` and its findings (`finds`) in place. Unless `all` is set, it stops at the first
+ * newly confirmed (`sure`) failure. Returns the reason if it had to give up, and otherwise undefined.
  */
 export async function searchSystem(
   env: SystemSearchEnv,
@@ -99,7 +99,8 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
   record.finds = record.finds.map((finding) =>
     known.includes(finding) ? { ...finding, count: finding.count + 1 } : finding,
   );
-  // A finding that did not reproduce (state `once`) does not count as known: now that it has recurred, it is worth triaging.
+  // A finding that did not reproduce (state `once`) does not count as known: now that it has recurred, it is worth
+  // triaging.
   const property = violated.find((name) =>
     known.every((finding) => finding.property !== name || finding.state === 'once'),
   );
@@ -123,14 +124,20 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
   });
 }
 
-/** Whether `plan` has all fault kinds of the finding's plan, so that the finding can explain a violation of the same property. */
+/**
+ * Whether `plan` has all fault kinds of the finding's plan, so that the finding can explain a violation of the same
+ * property.
+ */
 function explains({ plan: small }: SearchFinding, plan: Plan): boolean {
   const kinds = kindsOf(plan);
   // A host failure includes a kill.
   return kindsOf(small).every((kind) => kinds.includes(kind) || withKillsFor(kinds)?.includes(kind));
 }
 
-/** Merges findings of one property if the fault kinds of a confirmed (`sure`) one are a subset of the other's. The confirmed one is kept. */
+/**
+ * Merges findings of one property if the fault kinds of a confirmed (`sure`) one are a subset of the other's. The
+ * confirmed one is kept.
+ */
 function mergeDuplicates(record: SearchRecord, env: SystemSearchEnv): void {
   const covers = (one: SearchFinding, other: SearchFinding): boolean =>
     one.state === 'sure' && one.property === other.property && explains(one, other.plan);

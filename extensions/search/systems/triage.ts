@@ -1,4 +1,7 @@
-/** Triages a failure: reproduces it on fresh clusters, removes unnecessary faults, and measures its rate against a control plan. */
+/**
+ * Triages a failure: reproduces it on fresh clusters, removes unnecessary faults, and measures its rate against a
+ * control plan.
+ */
 
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
@@ -23,8 +26,8 @@ const MAX_REPRODUCE_RUNS = 12;
 const MIN_REPRODUCTIONS = 2;
 
 /**
- * Returns the finding with a smaller plan, its failure rate (`broken` of `runs`) and a control. Its state becomes `sure` if confirmed and
- * `once` if it does not reproduce; if time runs out, it stays `new`.
+ * Returns the finding with a smaller plan, its failure rate (`broken` of `runs`) and a control. Its state becomes
+ * `sure` if confirmed and `once` if it does not reproduce; if time runs out, it stays `new`.
  */
 export async function triage(finding: SearchFinding, context: TriageContext): Promise<SearchFinding> {
   const { property } = finding;
@@ -86,8 +89,8 @@ export async function triage(finding: SearchFinding, context: TriageContext): Pr
 const MAX_RUNS_AT_DEFAULTS = 6;
 
 /**
- * Reruns the finding's plan at the system's default settings until it fails twice. These runs are long, so there are few. Returns the
- * finding unchanged if the plan already has these settings or no time is left.
+ * Reruns the finding's plan at the system's default settings until it fails twice. These runs are long, so there are
+ * few. Returns the finding unchanged if the plan already has these settings or no time is left.
  */
 export async function retryAtDefaults(finding: SearchFinding, context: TriageContext): Promise<SearchFinding> {
   const { property } = finding;
@@ -103,7 +106,10 @@ export async function retryAtDefaults(finding: SearchFinding, context: TriageCon
 
 const idsOf = ({ faults }: Plan): string => faults.map(({ id }) => id).join();
 
-/** Returns the sets of faults to try without, each with a name: every deployment as a whole, which saves many long runs, then each fault. */
+/**
+ * Returns the sets of faults to try without, each with a name: every deployment as a whole, which saves many long runs,
+ * then each fault.
+ */
 function removalsOf({ faults }: Plan): [name: string, ids: string[]][] {
   const deployments = [...new Set(faults.flatMap((fault) => deploymentOf(fault) ?? []))].map(
     (name): [string, string[]] => [name, faults.filter((fault) => deploymentOf(fault) === name).map(({ id }) => id)],
@@ -129,7 +135,10 @@ function withoutUnfreedAddresses(fault: PlannedFault, _: number, all: readonly P
   return rest;
 }
 
-/** Picks the fault that the control omits. All are needed, so it avoids the last: the ordinary crash that a healthy cluster survives. */
+/**
+ * Picks the fault that the control omits. All are needed, so it avoids the last: the ordinary crash that a healthy
+ * cluster survives.
+ */
 function faultToOmit({ faults }: Plan): PlannedFault | undefined {
   const [last] = faults.toSorted((a, b) => b.atMs - a.atMs);
   return faults.find((fault) => fault !== last) ?? last;
@@ -151,8 +160,8 @@ interface RerunRequest {
 }
 
 /**
- * Reruns a plan until it is decided whether `needed` runs fail (`broken`). Discarded (`void`) runs, as on an overloaded host, are retried,
- * up to twice `runs` in all.
+ * Reruns a plan until it is decided whether `needed` runs fail (`broken`). Discarded (`void`) runs, as on an overloaded
+ * host, are retried, up to twice `runs` in all.
  */
 async function countRuns({ env, record, limiter }: TriageContext, request: RerunRequest): Promise<RerunResult> {
   const { plan, property, runs, needed, step } = request;

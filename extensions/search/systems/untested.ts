@@ -1,7 +1,7 @@
 /**
- * A short random plan may give a property no chance to be tested: every crashed member is back before it must be detected, or every write
- * goes to a member that is down. A single run is then unknown, since its user planned that test. In a search, other trials make it,
- * and the search is unknown if none does.
+ * A short random plan may give a property no chance to be tested: every crashed member is back before it must be
+ * detected, or every write goes to a member that is down. A single run is then unknown, since its user planned that
+ * test. In a search, other trials make it, and the search is unknown if none does.
  */
 import { type HistoryLine, MEMBER_DOWN } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';

@@ -1,7 +1,7 @@
 /**
- * `hearsay compare` as a release gate. Identical builds rarely show a regression. Mutants that only add latency or traffic are detected
- * with 20 runs per side, and between two searches over the same plans. HEARSAY_SEEDS sets the number of self-comparisons, and makes the
- * searches cover all such mutants instead of three.
+ * `hearsay compare` as a release gate. Identical builds rarely show a regression. Mutants that only add latency or
+ * traffic are detected with 20 runs per side, and between two searches over the same plans. HEARSAY_SEEDS sets the
+ * number of self-comparisons, and makes the searches cover all such mutants instead of three.
  */
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
@@ -22,7 +22,10 @@ import { withSwaps } from '../trial.ts';
 const MIN_EFFECT = 0.1;
 const RUNS = 20;
 
-/** Returns the metrics of `runs` runs of one protocol with partitions, packet loss and crashes, each with a different seed. */
+/**
+ * Returns the metrics of `runs` runs of one protocol with partitions, packet loss and crashes, each with a different
+ * seed.
+ */
 function metricsOf(protocol: string, side: string, runs: number, swapped = protocols) {
   return Array.from({ length: runs }, (_, run) => {
     const faults = { partition: true, loss: '0.05', kill: 'one' } as const;
@@ -70,7 +73,9 @@ it.each(SLOW_MUTANTS.filter(({ of }) => of === 'swim'))('detects $name by compar
   expect(regressions.length).toBeGreaterThan(0);
 });
 
-/** Trials of `hybrid` take ten times as long because of what members store and send, and its regressions show up sooner. */
+/**
+ * Trials of `hybrid` take ten times as long because of what members store and send, and its regressions show up sooner.
+ */
 const maxTrialsOf = (protocol: string): number => (protocol === 'hybrid' ? 25 : 200);
 /** Trials between comparisons. Most regressions show up long before the last trial, so the search can stop early. */
 const TRIALS_PER_STEP = 10;

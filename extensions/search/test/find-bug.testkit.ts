@@ -20,7 +20,9 @@ export interface MutantFinding {
   readonly trials: number;
 }
 
-/** Returns the first of up to `maxTrials` random plans that exposes the mutant. The same seed generates the same plans. */
+/**
+ * Returns the first of up to `maxTrials` random plans that exposes the mutant. The same seed generates the same plans.
+ */
 export async function findBug(
   { name, of }: Mutant,
   seed: string,

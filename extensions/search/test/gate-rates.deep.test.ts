@@ -1,4 +1,7 @@
-/** A small, seeded version of `npm run tool -- gate-rates`. It also verifies that each seeded regression has its stated size. */
+/**
+ * A small, seeded version of `npm run tool -- gate-rates`. It also verifies that each seeded regression has its stated
+ * size.
+ */
 // @module-tag slow
 import { expect, it } from 'vitest';
 import { GATE_SUBJECTS, gateRates, sizeOf } from './gate-rates.testkit.ts';

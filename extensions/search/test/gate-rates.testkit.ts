@@ -1,4 +1,7 @@
-/** Test support: measures how often `compare --gate` fails identical builds, and how often it catches seeded regressions. */
+/**
+ * Test support: measures how often `compare --gate` fails identical builds, and how often it catches seeded
+ * regressions.
+ */
 
 import { ANALYZER_DEPENDENCIES } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';
@@ -148,8 +151,9 @@ function errorsOf({ caughtBy }: Regression, comparison: ComparedRuns, after: rea
 }
 
 /**
- * Returns a function that makes one more comparison of identical builds and of each regression, from new runs, and returns the rates so
- * far. The runs of a pair have different seeds, since a real system does not take ours. With one seed, identical builds would always pass.
+ * Returns a function that makes one more comparison of identical builds and of each regression, from new runs, and
+ * returns the rates so far. The runs of a pair have different seeds, since a real system does not take ours. With one
+ * seed, identical builds would always pass.
  */
 export function gateRates(subject: GateSubject, seed: string): () => readonly GateRate[] {
   const pilot = Array.from({ length: 2 * RUNS }, (_, index) => runOf(subject, {}, `${seed} pilot`, index));

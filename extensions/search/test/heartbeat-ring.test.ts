@@ -1,4 +1,7 @@
-/** `detection`, `ghosts` and the search on a protocol without lives: they pass the correct one, and find each seeded bug. */
+/**
+ * `detection`, `ghosts` and the search on a protocol without lives: they pass the correct one, and find each seeded
+ * bug.
+ */
 import { describe, expect, it } from 'vitest';
 import { createProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import type { Plan } from '../../../harness/model/plan.ts';

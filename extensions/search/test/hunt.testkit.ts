@@ -1,7 +1,7 @@
 /**
- * Test support: random plans must expose each mutant. The failing plan must shrink to a readable size, and shrinking it again must change
- * nothing. By default three mutants are tested; HEARSAY_SEEDS tests all, with up to that many trials each. HEARSAY_PREFIX selects other
- * seeds, since the generator may be overfitted to the default ones.
+ * Test support: random plans must expose each mutant. The failing plan must shrink to a readable size, and shrinking it
+ * again must change nothing. By default three mutants are tested; HEARSAY_SEEDS tests all, with up to that many trials
+ * each. HEARSAY_PREFIX selects other seeds, since the generator may be overfitted to the default ones.
  */
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';

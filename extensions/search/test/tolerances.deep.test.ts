@@ -1,7 +1,7 @@
 /**
- * Byzantine tolerance: each claim holds with as many Byzantine members as it allows, and unclaimed behaviours do cause violations. For
- * bracha, see byzantine.deep.test.ts. HEARSAY_SEEDS sets the number of plans per entry of a protocol's `tolerates`, and HEARSAY_PREFIX
- * selects other seeds. The plans rotate through:
+ * Byzantine tolerance: each claim holds with as many Byzantine members as it allows, and unclaimed behaviours do cause
+ * violations. For bracha, see byzantine.deep.test.ts. HEARSAY_SEEDS sets the number of plans per entry of a protocol's
+ * `tolerates`, and HEARSAY_PREFIX selects other seeds. The plans rotate through:
  * - each behaviour alone and all mixed; signed and unsigned if both are claimed
  * - 7, 4, 10 and 13 members; the claimed number of Byzantine members and half of it
  * - no other fault, packet loss, and a crash
@@ -140,7 +140,8 @@ describe.each(CLAIMED)(
         const { properties: checked } = seen.has('coverage') ? runOnSim(plan) : runTrial(plan, ANALYZER_DEPENDENCIES);
         for (const [wanted, count] of seen) {
           const property = propertyOf(checked, wanted);
-          // With only one correct member there may be nothing to check, so `valid` is required of some plan, not of each.
+          // With only one correct member there may be nothing to check, so `valid` is required of some plan, not of
+          // each.
           const holds = property.verdict !== 'invalid' && property.violations === 0;
           if (!holds || property.beyondClaims?.startsWith(TOLERANCE_EXCEEDED) === true) {
             const what = property.beyondClaims ?? property.witness?.summary ?? property.reason;
@@ -206,15 +207,16 @@ describe.each(UNTOLERATED)('%s against Byzantine members that %s', (name, behavi
 });
 
 /**
- * Unlike for bracha (byzantine.deep.test.ts), f + 1 Byzantine members violate none of these claims. They do not rely on quorums, so a
- * correct member is as safe among Byzantine members as among correct ones.
+ * Unlike for bracha (byzantine.deep.test.ts), f + 1 Byzantine members violate none of these claims. They do not rely on
+ * quorums, so a correct member is as safe among Byzantine members as among correct ones.
  *
  * | claims | f | with f + 1 |
  * |---|---|---|
  * | about views and dissemination | n - 2 | one correct member is left, so there is no pair to check |
  * | about each member by itself | n - 1 | no correct member is left, so the plan is rejected |
  *
- * The unclaimed behaviours above, and the mutants of the defences (mutant-detection.deep.test.ts), show that the properties can fail.
+ * The unclaimed behaviours above, and the mutants of the defences (mutant-detection.deep.test.ts), show that the
+ * properties can fail.
  */
 describe.each(CLAIMED)(
   '$name with one more Byzantine member than it tolerates ($byzantineBehaviours)',

@@ -1,4 +1,7 @@
-/** Builds the plan of one benchmark run. All systems get the same members and faults; each run has its own seed and fault times. */
+/**
+ * Builds the plan of one benchmark run. All systems get the same members and faults; each run has its own seed and
+ * fault times.
+ */
 
 import { type PlanOptions, planFromOptions, sharedWindowMs } from '../../../harness/app/options/plan-from-options.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
@@ -16,7 +19,10 @@ import { type BenchmarkCell, type Column, columnsOf, settingsOf, systemRoleOf } 
 import { ORDINARY } from './definitions.ts';
 import { isDissemination, measureOf } from './measures.ts';
 
-/** Operations per second if lost writes are counted or dissemination is timed. About half are writes, and each is read back at every member. */
+/**
+ * Operations per second if lost writes are counted or dissemination is timed. About half are writes, and each is read
+ * back at every member.
+ */
 const COUNTED_RATE = 2;
 /** Views need no fine resolution where only bandwidth is shown, and polling them is most of an idle run's CPU time. */
 const SLOW_VIEW_EVERY_MS = 1000;
@@ -83,7 +89,10 @@ function withOwnKey(operation: PlannedOperation): PlannedOperation[] {
   return f === 'write' ? [{ ...operation, value: { ...(value as DataFields), key: `k${id}` } }] : [];
 }
 
-/** Replaces the scenario's role by the system's name for it. In a system without roles, any of the fault's targets is ordinary. */
+/**
+ * Replaces the scenario's role by the system's name for it. In a system without roles, any of the fault's targets is
+ * ordinary.
+ */
 function withSystemRole(fault: PlannedFault, { contender }: BenchmarkCell, seed: string): PlannedFault {
   const { role, howMany, ...rest } = fault;
   if (role === undefined) return fault;

@@ -12,7 +12,10 @@ import { escapeMarkdown } from './tables.ts';
 
 export type BuildPair = readonly [before: Contender, after: Contender];
 
-/** Returns the old and new build as two systems to benchmark. `against` is the old binary; `binary` defaults to the system's standard one. */
+/**
+ * Returns the old and new build as two systems to benchmark. `against` is the old binary; `binary` defaults to the
+ * system's standard one.
+ */
 export function buildsToCompare(
   contenders: readonly Contender[] | undefined,
   against: string,

@@ -12,7 +12,10 @@ import { resolveSystem } from '../../systems/subject/real-system.ts';
 import type { ContenderSetup } from './cells.ts';
 import type { Contender } from './definitions.ts';
 
-/** Returns how to run a benchmarked system, or why it cannot run here. Rejects with a UserError if its definition file has an unknown name. */
+/**
+ * Returns how to run a benchmarked system, or why it cannot run here. Rejects with a UserError if its definition file
+ * has an unknown name.
+ */
 export async function resolveSetup(contender: Contender, protocols: ProtocolSet): Promise<ContenderSetup | string> {
   const { file, system, program } = contender;
   if (system === undefined) {

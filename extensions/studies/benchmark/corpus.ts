@@ -1,4 +1,6 @@
-/** Loads the benchmark's scenarios from `corpus/benchmark/scenarios/` and its systems from `corpus/benchmark/systems/`. */
+/**
+ * Loads the benchmark's scenarios from `corpus/benchmark/scenarios/` and its systems from `corpus/benchmark/systems/`.
+ */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readText } from '../../../harness/app/execution/files.ts';
@@ -19,13 +21,19 @@ type DefinitionKind = 'scenarios' | 'systems';
 const FLAGS: Readonly<Record<DefinitionKind, string>> = { scenarios: '--cases', systems: '--system' };
 const BUILTIN_CORPUS = join(dirname(programPath('cli.js')), '..', 'corpus', 'benchmark');
 
-/** A benchmark that is being resumed. It keeps the built-in definitions that it began with, which a release may have changed since. */
+/**
+ * A benchmark that is being resumed. It keeps the built-in definitions that it began with, which a release may have
+ * changed since.
+ */
 export interface Resumed {
   readonly out: string;
   log(line: string): void;
 }
 
-/** Reads the named scenarios, or the built-in ones that are not optional. A name may also be a path. Rejects with a UserError. */
+/**
+ * Reads the named scenarios, or the built-in ones that are not optional. A name may also be a path. Rejects with a
+ * UserError.
+ */
 export async function readScenarios(wanted?: readonly string[], resumed?: Resumed): Promise<BenchmarkScenario[]> {
   const all = await readAll('scenarios', readScenario, wanted, resumed);
   return all.filter(({ optional }) => wanted !== undefined || optional !== true);
@@ -66,7 +74,9 @@ export async function readStoredDefinitions(
   };
 }
 
-/** Appends the file name to duplicate titles, which copied files often have. Tables and charts have one row per title. */
+/**
+ * Appends the file name to duplicate titles, which copied files often have. Tables and charts have one row per title.
+ */
 function withDistinctTitles(all: readonly Contender[]): Contender[] {
   return all.map((contender) => {
     const isDuplicate = all.some((other) => other !== contender && other.title === contender.title);
@@ -74,7 +84,9 @@ function withDistinctTitles(all: readonly Contender[]): Contender[] {
   });
 }
 
-/** Copies the definitions into the benchmark's directory. Throws a UserError if earlier runs there used different ones. */
+/**
+ * Copies the definitions into the benchmark's directory. Throws a UserError if earlier runs there used different ones.
+ */
 export function storeDefinitions(out: string, kind: DefinitionKind, all: readonly NamedDefinition[]): void {
   const dir = join(out, kind);
   for (const definition of all) {

@@ -8,7 +8,10 @@ export interface NamedDefinition {
   readonly file: string;
 }
 
-/** The roles that a scenario's faults can target in every system: a member that accepts writes for others, and one with no such duty. */
+/**
+ * The roles that a scenario's faults can target in every system: a member that accepts writes for others, and one with
+ * no such duty.
+ */
 export const LEADER = 'leader';
 export const ORDINARY = 'ordinary';
 

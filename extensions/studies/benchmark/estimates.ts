@@ -1,4 +1,7 @@
-/** One column over the runs of a cell: the median of a time or a bandwidth, or the mean of a count, with its 95% confidence interval. */
+/**
+ * One column over the runs of a cell: the median of a time or a bandwidth, or the mean of a count, with its 95%
+ * confidence interval.
+ */
 import { type Interval, median, medianInterval } from '../../../harness/slo/rank-tests.ts';
 import { type RunValues, rankOf } from '../../../harness/slo/run-values.ts';
 import { studentT } from '../../../harness/slo/student-t.ts';
@@ -42,8 +45,8 @@ export function estimateOf(name: MeasureName, all: readonly SummarizedRun[]): Es
 const UNSEEN_EVENTS = 3.7;
 
 /**
- * Returns Student's interval of the mean, because mistakes come in bursts and vary more than Poisson counts. It is widened to allow for
- * events too rare to have shown in these runs, so that equal counts never look certain.
+ * Returns Student's interval of the mean, because mistakes come in bursts and vary more than Poisson counts. It is
+ * widened to allow for events too rare to have shown in these runs, so that equal counts never look certain.
  */
 export function countInterval(counts: readonly number[]): Interval | undefined {
   const n = counts.length;
@@ -60,7 +63,10 @@ export function valueText(value: number, { name, atLeast }: Estimate): string {
   return formatNumber(isCount(name) ? Math.round(10 * value) / 10 : value);
 }
 
-/** Formats as `5.6 s (5.2 to 6.1)`, or `3 of 900, in 2 runs`. Runs that never completed are counted unless the value shows them. */
+/**
+ * Formats as `5.6 s (5.2 to 6.1)`, or `3 of 900, in 2 runs`. Runs that never completed are counted unless the value
+ * shows them.
+ */
 export function formatEstimate(estimate: Estimate): string {
   const { name, values, value, interval } = estimate;
   const { unit, outOf } = measureOf(name);

@@ -1,4 +1,7 @@
-/** Schemas of scenario and system files. Each error text is the hint shown to the user. zod is passed in because it is slow to load. */
+/**
+ * Schemas of scenario and system files. Each error text is the hint shown to the user. zod is passed in because it is
+ * slow to load.
+ */
 import type * as Zod from 'zod';
 import { PLAN_LIMITS } from '../../../harness/model/plans/plan-limits.ts';
 import { LEADER, ORDINARY } from './definitions.ts';

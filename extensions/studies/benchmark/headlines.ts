@@ -1,4 +1,7 @@
-/** The benchmark's three headline results, with default settings: failure detection time, idle bandwidth and false positives. */
+/**
+ * The benchmark's three headline results, with default settings: failure detection time, idle bandwidth and false
+ * positives.
+ */
 import { listed } from '../../../harness/util/format.ts';
 import { type Estimate, formatEstimate, valueText } from './estimates.ts';
 import { type MeasureName, measureOf } from './measures.ts';
@@ -43,7 +46,9 @@ export function headlinesOf(results: readonly ScenarioResult[]): Headline[] {
   ].filter(({ text }) => text !== '');
 }
 
-/** Names the best and the worst, each with those that do not differ from it significantly: `Serf 5.9 s ~ Consul 6.1 s`. */
+/**
+ * Names the best and the worst, each with those that do not differ from it significantly: `Serf 5.9 s ~ Consul 6.1 s`.
+ */
 function extremesText(sorted: readonly SystemEstimate[], bestLabel: string, worstLabel: string): string {
   if (sorted.length < 2) return sorted.map((only) => `${entryText(only)}.`).join('');
   const ranked = sorted.filter(hasEnoughRuns);

@@ -10,9 +10,9 @@ interface ObservedEffect {
 }
 
 /**
- * Returns why the run must be discarded, or undefined if it counts. A repeated fault (same `kind` and `asked`, its strength) may see no
- * messages (`met`) and affect none (`hit`) because the system evicted the member the first time. That is a real result, so such a run is
- * kept.
+ * Returns why the run must be discarded, or undefined if it counts. A repeated fault (same `kind` and `asked`, its
+ * strength) may see no messages (`met`) and affect none (`hit`) because the system evicted the member the first time.
+ * That is a real result, so such a run is kept.
  */
 export function ineffectiveFaultReason(properties: readonly PropertyResult[]): string | undefined {
   const inconclusive = properties.find(({ name, verdict }) => name === 'fault-effect' && verdict === 'unknown');

@@ -1,4 +1,7 @@
-/** The benchmark's columns, each one value of a run. An event that never completed has no upper bound; it is not a missing value. */
+/**
+ * The benchmark's columns, each one value of a run. An event that never completed has no upper bound; it is not a
+ * missing value.
+ */
 import type { Reading } from '../../../harness/model/results/measurements.ts';
 import { type RunValues, readValue } from '../../../harness/slo/run-values.ts';
 import { FIGURES } from './run-figures.ts';
@@ -131,7 +134,10 @@ export function readMeasure(name: MeasureName, run: RunValues): Reading | undefi
   return { value: value / scale, low: low / scale, high: high / scale };
 }
 
-/** A cluster has not recovered while a view lacks a member, even if it is not marked dead: it may be listed as having left. */
+/**
+ * A cluster has not recovered while a view lacks a member, even if it is not marked dead: it may be listed as having
+ * left.
+ */
 function withFinalViews(recovery: Reading, { figures }: RunValues): Reading {
   const isComplete = figures[FIGURES.aliveEntries] === figures[FIGURES.viewEntries];
   const ms = figures[isComplete ? FIGURES.lastAliveMs : FIGURES.watchedMs] ?? 0;

@@ -6,7 +6,10 @@ import { readStoredDefinitions, storeDefinitions } from './corpus.ts';
 
 export const isBenchmark = (dir: string): boolean => existsSync(join(dir, 'scenarios'));
 
-/** Copies and renumbers all finished runs, including those of systems and scenarios unknown to this version. Returns the count. */
+/**
+ * Copies and renumbers all finished runs, including those of systems and scenarios unknown to this version. Returns the
+ * count.
+ */
 export async function mergeBenchmarks(sourceDirs: readonly string[], out: string): Promise<number> {
   /** Runs copied so far, by the directory of their system, settings and scenario. */
   const counts = new Map<string, number>();

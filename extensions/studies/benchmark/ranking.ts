@@ -13,7 +13,10 @@ export class Ranking {
   readonly #all: readonly Estimate[];
   readonly #ordered: readonly (readonly [better: Estimate, worse: Estimate])[];
 
-  /** Each pair gets a two-sided Mann-Whitney test, with Holm's correction, and must differ by more than the margin of `compare`. */
+  /**
+   * Each pair gets a two-sided Mann-Whitney test, with Holm's correction, and must differ by more than the margin of
+   * `compare`.
+   */
   constructor(estimates: readonly Estimate[]) {
     const all = estimates.filter(hasEnoughRuns);
     this.#all = all;
@@ -35,7 +38,10 @@ export class Ranking {
     return this.#ordered.some((pair) => a !== b && pair.includes(a) && pair.includes(b));
   }
 
-  /** Returns the ranks that the system may have, such as `1` or `2-5`. Undefined if it has too few runs, or no two systems differ. */
+  /**
+   * Returns the ranks that the system may have, such as `1` or `2-5`. Undefined if it has too few runs, or no two
+   * systems differ.
+   */
   rankOf(estimate: Estimate): string | undefined {
     if (this.#ordered.length === 0 || !hasEnoughRuns(estimate)) return undefined;
     const best = 1 + this.#ordered.filter(([, worse]) => worse === estimate).length;

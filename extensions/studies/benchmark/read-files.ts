@@ -25,7 +25,10 @@ export async function readScenario(path: string): Promise<BenchmarkScenario> {
   return scenario;
 }
 
-/** Reads the copy stored with finished runs. Its faults are not validated: they are unused and may be from another version. */
+/**
+ * Reads the copy stored with finished runs. Its faults are not validated: they are unused and may be from another
+ * version.
+ */
 export async function readStoredScenario(path: string): Promise<BenchmarkScenario> {
   return readFile<BenchmarkScenario>(path, scenarioSchema(await import('zod')));
 }
@@ -48,7 +51,10 @@ export async function readStoredContender(path: string): Promise<Contender> {
   return readFile<Contender>(path, systemSchema(await import('zod')));
 }
 
-/** Returns the parsed object rather than the schema's copy: stored copies are compared as text, so keys must keep their order. */
+/**
+ * Returns the parsed object rather than the schema's copy: stored copies are compared as text, so keys must keep their
+ * order.
+ */
 function readFile<T extends NamedDefinition>(path: string, schema: ZodObject): T {
   const name = nameOf(path);
   // The name becomes a directory name and part of a seed.

@@ -38,7 +38,10 @@ export async function readResults(out: string, cells: readonly BenchmarkCell[]):
 export const isCurrent = ({ definitions, figures }: BenchmarkRun): boolean =>
   definitions === DEFINITIONS && FIGURES.probedMembers in figures;
 
-/** Measures a run of another version of hearsay again. If that is impossible, drops the values whose definition has changed. */
+/**
+ * Measures a run of another version of hearsay again. If that is impossible, drops the values whose definition has
+ * changed.
+ */
 async function withCurrentValues(
   out: string,
   stored: BenchmarkRun,

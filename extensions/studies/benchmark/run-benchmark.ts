@@ -1,4 +1,7 @@
-/** Executes the missing runs, round-robin over the systems, so that a slow period on the host affects all of them equally. */
+/**
+ * Executes the missing runs, round-robin over the systems, so that a slow period on the host affects all of them
+ * equally.
+ */
 
 import { join } from 'node:path';
 import { storeSummary, summaryOf } from '../../../harness/app/execution/run-summary.ts';
@@ -45,7 +48,10 @@ export interface BenchmarkRuns {
   log(line: string): void;
 }
 
-/** A run's summary stands for it. The stored definitions vouch for its plan, whose fault times may be those of another `--runs`. */
+/**
+ * A run's summary stands for it. The stored definitions vouch for its plan, whose fault times may be those of another
+ * `--runs`.
+ */
 const RECORDS: RunRecords<Summary> = {
   resultIn: summaryIn,
   legacyMarkerIn(directory) {
@@ -55,8 +61,8 @@ const RECORDS: RunRecords<Summary> = {
 };
 
 /**
- * Returns the run numbers in van der Corput order: 1, 9, 5, 3, 7, ... A run's number decides its fault times, so in ascending order a
- * benchmark that stops early would have only the earliest.
+ * Returns the run numbers in van der Corput order: 1, 9, 5, 3, 7, ... A run's number decides its fault times, so in
+ * ascending order a benchmark that stops early would have only the earliest.
  */
 export function spreadOrder(runs: readonly number[]): number[] {
   const reversed = (index: number): number => (index === 0 ? 0 : ((index % 2) + reversed(Math.floor(index / 2))) / 2);
@@ -92,7 +98,10 @@ export async function runBenchmark(benchmark: BenchmarkRuns): Promise<StopReason
   return 'all';
 }
 
-/** The report shows every stored run, so the builds of other cases, settings and run numbers than this call's are checked too. */
+/**
+ * The report shows every stored run, so the builds of other cases, settings and run numbers than this call's are
+ * checked too.
+ */
 async function checkedArms({ cells, setups, runs, out }: BenchmarkRuns): Promise<CellArm[]> {
   const requested = new Set(cells.map(cellDirectory));
   const others = cellsOf([...setups.keys()], (await readStoredDefinitions(out)).scenarios).filter(

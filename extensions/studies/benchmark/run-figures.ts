@@ -58,7 +58,10 @@ export function summarizeForBenchmark(verdict: RunVerdict, context: CheckContext
   return { ...run, figures: { ...run.figures, ...Object.fromEntries(added) }, bounds };
 }
 
-/** Returns how long a rollout took or, if it did not finish or lost a member, for how long it could go on. Undefined without one. */
+/**
+ * Returns how long a rollout took or, if it did not finish or lost a member, for how long it could go on. Undefined
+ * without one.
+ */
 export function rolloutOf({ plan, timeline }: CheckContext): { ms: number; isFinished: boolean } | undefined {
   const steps = plan.faults.filter(isMaintenance);
   const first = timeline.faults.find(({ id }) => steps.some((step) => step.id === id));
@@ -71,7 +74,10 @@ export function rolloutOf({ plan, timeline }: CheckContext): { ms: number; isFin
   return { ms: (isFinished ? Math.max(...readyAt) / MS : plan.closing.healAtMs) - first.from / MS, isFinished };
 }
 
-/** Only outages in a fault count: a cluster may need a moment after it has formed. Without probes, the load's gaps would decide. */
+/**
+ * Only outages in a fault count: a cluster may need a moment after it has formed. Without probes, the load's gaps would
+ * decide.
+ */
 function longestOutage({ clients }: RunVerdict): Outage | undefined {
   if (clients?.probes === undefined) return undefined;
   const outages = clients.faults.flatMap(({ writes }) => writes ?? []);
@@ -96,7 +102,10 @@ function membershipFigures({ facts }: CheckContext): Figures {
   };
 }
 
-/** Counts losses whether or not the system's guarantees allow them. Keys that could not be read back leave the count unknown. */
+/**
+ * Counts losses whether or not the system's guarantees allow them. Keys that could not be read back leave the count
+ * unknown.
+ */
 function writeFigures({ properties }: RunVerdict): Figures {
   const results = properties.filter(({ name }) => name === 'lost-writes');
   const checked = Math.max(0, ...results.map(({ judged }) => judged));

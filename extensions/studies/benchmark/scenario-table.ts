@@ -92,7 +92,9 @@ export const settingsText = (settings: object = {}): string =>
     .map(([key, value]) => `${key} ${value}`)
     .join(', ');
 
-/** Names the system, the role that the faults hit, and the settings. A point of a curve is named by its first setting. */
+/**
+ * Names the system, the role that the faults hit, and the settings. A point of a curve is named by its first setting.
+ */
 function rowTitle(cell: BenchmarkCell): string {
   const { contender, column, scenario } = cell;
   const roles = new Set(scenario.faults.flatMap(({ role = '' }) => systemRoleOf(contender, role) ?? []));

@@ -14,7 +14,9 @@ const COUNT_TICKS = [0, 1, 2, 3, 5, 10, 20, 50, 100, 200, 500, 1000];
 /** A logarithmic axis cannot show 0. */
 const MIN_SECONDS = 0.01;
 
-/** Returns undefined if no row has both values. `idle` is the scenario whose bandwidth stands beside each system's name. */
+/**
+ * Returns undefined if no row has both values. `idle` is the scenario whose bandwidth stands beside each system's name.
+ */
 export function tradeoffChart({ rows }: ScenarioResult, idle: ScenarioResult | undefined): Chart | undefined {
   const systems = [...new Set(rows.map(({ cell }) => titleOf(cell)))];
   const values = rows.flatMap((row) => {
@@ -82,7 +84,10 @@ export function tradeoffChart({ rows }: ScenarioResult, idle: ScenarioResult | u
   return { id: 'tradeoff-chart', label: 'Detection time against false positives', heightPx: HEIGHT_PX, layers };
 }
 
-/** The legend is part of the chart, so that a saved file has it. The curves fall, which leaves the upper right corner free. */
+/**
+ * The legend is part of the chart, so that a saved file has it. The curves fall, which leaves the upper right corner
+ * free.
+ */
 function legendLayers(systems: readonly string[], idle: ScenarioResult | undefined): Layers {
   const bandwidthOf = (system: string): Estimate | undefined => {
     const row = idle?.rows.find(({ cell }) => cell.column === 'default' && titleOf(cell) === system);

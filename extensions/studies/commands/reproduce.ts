@@ -140,8 +140,9 @@ interface ReproduceOptions {
 async function reproduce(failure: KnownFailure, options: ReproduceOptions, io: CliIo): Promise<ReproductionCounts> {
   const { runs, parallel, binary, image, out } = options;
   const { plan, control, remedy: workaround } = failure;
-  // Strict mode checks properties even outside the system's fault model, where the documented failures lie, and so do many control runs.
-  // It would also wait minutes for departed members to be forgotten, which only a failure of `ghosts` needs.
+  // Strict mode checks properties even outside the system's fault model, where the documented failures lie, and so do
+  // many control runs. It would also wait minutes for departed members to be forgotten, which only a failure of
+  // `ghosts` needs.
   const keepsRetention = failure.property !== 'ghosts';
   const subject = await resolveSystem(plan.channels[0]?.protocol ?? '', {
     binary,
@@ -155,7 +156,8 @@ async function reproduce(failure: KnownFailure, options: ReproduceOptions, io: C
   const outDir = createOutDirectory(out);
   const plans = { plan, control, ...(workaround.plan && { remedy: workaround.plan }) };
   const variants = Object.entries(plans) as [ReproductionRunKind, Plan][];
-  // Running the failing plan, its control and any workaround concurrently halves the time, and load on the machine affects them equally.
+  // Running the failing plan, its control and any workaround concurrently halves the time, and load on the machine
+  // affects them equally.
   const concurrency = concurrencyOf(placement, parallel);
   io.stdout.write(
     paragraphs(

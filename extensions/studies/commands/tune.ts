@@ -201,12 +201,18 @@ async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo)
   return exitCode;
 }
 
-/** The output of `--json`. `ran` describes the test conditions, `overloaded` counts discarded runs, and `answers` has a result per candidate. */
+/**
+ * The output of `--json`. `ran` describes the test conditions, `overloaded` counts discarded runs, and `answers` has a
+ * result per candidate.
+ */
 interface TuneOutput {
   readonly hearsay: string;
   readonly ran: string;
   readonly seed: string;
-  /** The minimum and maximum number of runs per setting and condition (faults, or loss only). Runs on an overloaded host are excluded. */
+  /**
+   * The minimum and maximum number of runs per setting and condition (faults, or loss only). Runs on an overloaded host
+   * are excluded.
+   */
   readonly runs: { readonly least: number; readonly most: number };
   readonly ended: TuneRounds['ended'];
   readonly overloaded: number;

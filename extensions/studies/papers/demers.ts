@@ -7,8 +7,8 @@ import type { Paper, PaperCell, PaperOptions, PaperTable } from './cell.ts';
 interface DemersRow {
   readonly k: number;
   /**
-   * As printed in the paper: the fraction never reached (s), updates sent per member (m), and the last and mean arrival cycle (t_last,
-   * t_ave).
+   * As printed in the paper: the fraction never reached (s), updates sent per member (m), and the last and mean arrival
+   * cycle (t_last, t_ave).
    */
   readonly published: readonly [number, number, number, number];
   /** The fraction never reached, updates per member and last arrival cycle, from an independent simulation. */

@@ -62,7 +62,8 @@ describe("SWIM's probes", () => {
 
   it('end in a suspicion under total loss, except in the last period', () => {
     const counts = simulateProbes({ n: 10, arrives: 0, indirect: 3, periods: 50, seed: 'x' });
-    // A reshuffled list may start with the previous list's last member. That probe starts while the member is already suspected.
+    // A reshuffled list may start with the previous list's last member. That probe starts while the member is already
+    // suspected.
     expect(counts.falseSuspicions).toBeGreaterThan(450);
     expect(counts.falseSuspicions).toBeLessThanOrEqual(490);
   });

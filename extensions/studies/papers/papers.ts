@@ -1,4 +1,7 @@
-/** The tables that need no simulated cluster; the `papers` command adds Lifeguard's. To add one, export a `Paper` and list it here. */
+/**
+ * The tables that need no simulated cluster; the `papers` command adds Lifeguard's. To add one, export a `Paper` and
+ * list it here.
+ */
 import { averagingFactors } from './averaging.ts';
 import type { Paper } from './cell.ts';
 import { demersPull, demersTable1, demersTable2 } from './demers.ts';

@@ -1,4 +1,7 @@
-/** Rounds to full coverage with fanout 1 and no stopping rule (Pittel 1987; Karp et al. 2000), against an independent simulation. */
+/**
+ * Rounds to full coverage with fanout 1 and no stopping rule (Pittel 1987; Karp et al. 2000), against an independent
+ * simulation.
+ */
 
 import { simulateDissemination } from '../../../harness/capacity/lockstep/monte-carlo.ts';
 import type { GossipMode } from '../../../impl/theory/dissemination.ts';

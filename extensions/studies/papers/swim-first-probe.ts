@@ -12,7 +12,9 @@ export interface FirstProbe {
   readonly longestGap: number;
 }
 
-/** Averages over a hypothetical crash of every member after every period. The crashed member's own probes do not matter. */
+/**
+ * Averages over a hypothetical crash of every member after every period. The crashed member's own probes do not matter.
+ */
 export function probeRandomTargets(n: number, periods: number, seed: string): FirstProbe {
   const random = new FastRandom(seed, 'swim', 'random targets', n);
   const partners = new CompletePartners(n);

@@ -1,6 +1,7 @@
 /**
- * Runs SWIM's failure detector alone, in lock-step periods. It drives the real `swim` protocol but strips all piggybacked updates, so each
- * probe depends only on its own messages. Suspicions are refuted immediately, so the next probe of that member counts again.
+ * Runs SWIM's failure detector alone, in lock-step periods. It drives the real `swim` protocol but strips all
+ * piggybacked updates, so each probe depends only on its own messages. Suspicions are refuted immediately, so the next
+ * probe of that member counts again.
  */
 
 import { FastRandom } from '../../../harness/capacity/lockstep/fast-random.ts';

@@ -21,7 +21,10 @@ const FALSE_SUSPICIONS: readonly (readonly [deliveryRate: number, k: number, pub
 ];
 /** The simulated group size. The paper's formula assumes a large group. */
 const N = 64;
-/** The target number of suspicions; the relative error falls with its square root. Small values need fewer: their tolerance is wider. */
+/**
+ * The target number of suspicions; the relative error falls with its square root. Small values need fewer: their
+ * tolerance is wider.
+ */
 const TARGET_EVENTS = { full: 3000, quick: 1500 } as const;
 const TARGET_SMALL_EVENTS = 600;
 const MAX_PROBES = { full: 3_000_000, quick: 200_000 } as const;

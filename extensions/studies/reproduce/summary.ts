@@ -1,4 +1,7 @@
-/** Summarizes the runs of a known failure: its reproduction rate, whether the control and workaround passed, and the exit code. */
+/**
+ * Summarizes the runs of a known failure: its reproduction rate, whether the control and workaround passed, and the
+ * exit code.
+ */
 
 import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import type { BatchRunResult } from '../../../harness/app/execution/run-once.ts';
@@ -26,7 +29,10 @@ const OUTCOME_LABELS: Readonly<Record<ReproductionOutcome, string>> = {
   unknown: 'unknown',
 };
 
-/** `remedy` counts the runs with the workaround applied. There are none if the control demonstrates it or the system documents it. */
+/**
+ * `remedy` counts the runs with the workaround applied. There are none if the control demonstrates it or the system
+ * documents it.
+ */
 type ReproductionTally = Readonly<Record<ReproductionRunKind, Record<ReproductionOutcome, number>>>;
 export type ReproductionCounts = ReproductionTally & { readonly interrupted: boolean };
 
@@ -45,8 +51,8 @@ export function countRun(
 }
 
 /**
- * Returns the run's result for the failure's property. A metric threshold is checked like a property, unless the host was overloaded.
- * Exported for tests.
+ * Returns the run's result for the failure's property. A metric threshold is checked like a property, unless the host
+ * was overloaded. Exported for tests.
  */
 export function resultOf({ name, property, plan }: KnownFailure, run: BatchRunResult): PropertyResult | undefined {
   const [metric = '', ...threshold] = property.split(' ');
@@ -61,8 +67,8 @@ export function resultOf({ name, property, plan }: KnownFailure, run: BatchRunRe
 }
 
 /**
- * A violation (`broken`) counts even outside the fault model, where documented failures lie. A control run passes (`held`) only within the
- * fault model.
+ * A violation (`broken`) counts even outside the fault model, where documented failures lie. A control run passes
+ * (`held`) only within the fault model.
  */
 function outcomeOf(kind: ReproductionRunKind, result: PropertyResult | undefined): ReproductionOutcome {
   if (result === undefined) return 'unknown';
@@ -123,7 +129,10 @@ function conclusionOf(counts: ReproductionCounts): string {
   return conclusions[exitCodeOf(counts) as keyof typeof conclusions];
 }
 
-/** Returns 0 if the failure reproduced and the control and workaround runs passed. `broken` counts runs with a violation. Exported for tests. */
+/**
+ * Returns 0 if the failure reproduced and the control and workaround runs passed. `broken` counts runs with a
+ * violation. Exported for tests.
+ */
 export function exitCodeOf({ plan, control, remedy: workaround, interrupted }: ReproductionCounts): number {
   const isMissing = plan.broken === 0;
   const unknown = control.unknown > 0 || workaround.unknown > 0 || (isMissing && plan.unknown > 0);

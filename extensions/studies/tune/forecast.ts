@@ -9,7 +9,10 @@ import { runsToDecide, type TuneResult } from './summary.ts';
 
 export const MAX_RUNS = 100;
 
-/** The number of metrics that typically vary between runs of a real system, per condition (requested faults, or loss only). */
+/**
+ * The number of metrics that typically vary between runs of a real system, per condition (requested faults, or loss
+ * only).
+ */
 const VARYING_METRICS = 3;
 /** Run time relative to the load duration, allowing for bootstrap and convergence. */
 const OVERHEAD_FACTOR = 1.2;
@@ -21,8 +24,8 @@ export function flagsFor(runs: number, neededMs: number, { rounds, budgetMs }: T
 }
 
 /**
- * Estimates in advance whether the time budget suffices. Throws a UserError if it does not allow one run per setting and condition
- * (requested faults, or loss only).
+ * Estimates in advance whether the time budget suffices. Throws a UserError if it does not allow one run per setting
+ * and condition (requested faults, or loss only).
  */
 export function forecast(plan: Plan, configurations: number, concurrency: number, budget: TuneBudget): string {
   const { rounds, budgetMs } = budget;

@@ -1,6 +1,6 @@
 /**
- * Executes the runs of `hearsay tune`. In each round every configuration runs once, with the same seed. Rounds with the requested faults
- * alternate with rounds that have only packet loss.
+ * Executes the runs of `hearsay tune`. In each round every configuration runs once, with the same seed. Rounds with the
+ * requested faults alternate with rounds that have only packet loss.
  */
 import { join } from 'node:path';
 import type { OutputDirectory } from '../../../harness/app/execution/files.ts';
@@ -19,7 +19,10 @@ export type Condition = (typeof CONDITIONS)[number];
 export interface ConfigurationRuns {
   readonly faults: SummarizedRun[];
   readonly loss: SummarizedRun[];
-  /** The number of loss-only runs, excluding discarded ones, in which a running member was marked dead or needlessly failed over. */
+  /**
+   * The number of loss-only runs, excluding discarded ones, in which a running member was marked dead or needlessly
+   * failed over.
+   */
   falsePositiveRuns: number;
 }
 

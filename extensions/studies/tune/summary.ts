@@ -1,4 +1,6 @@
-/** The results of `hearsay tune`: the benefit and cost of each changed setting, as far as the runs support a conclusion. */
+/**
+ * The results of `hearsay tune`: the benefit and cost of each changed setting, as far as the runs support a conclusion.
+ */
 
 import { PLAIN_TERMINAL, wrapped } from '../../../harness/app/text/terminal-text.ts';
 import { formatReading } from '../../../harness/facts/metrics/format-metric.ts';
@@ -61,8 +63,8 @@ interface FrequencyChange {
 }
 
 /**
- * `gains`: a client or membership metric improved. `saves`: less traffic, and nothing regressed. `trades`: some metrics improved and others
- * regressed. `unclear`: inconclusive.
+ * `gains`: a client or membership metric improved. `saves`: less traffic, and nothing regressed. `trades`: some metrics
+ * improved and others regressed. `unclear`: inconclusive.
  */
 type TuneFinding = 'gains' | 'saves' | 'trades' | 'worse' | 'same' | 'unclear';
 
@@ -76,11 +78,17 @@ export interface TuneResult {
   readonly alarms: FrequencyChange;
   /** Runs that violated a property, with the requested faults or with loss only. */
   readonly broken: FrequencyChange;
-  /** Metrics whose event, such as a merge, completed in most baseline runs, but not in most changed runs in which it was due. */
+  /**
+   * Metrics whose event, such as a merge, completed in most baseline runs, but not in most changed runs in which it was
+   * due.
+   */
   readonly missing: readonly string[];
 }
 
-/** Compares each candidate with the current settings. `measured` has the current settings' runs first, then each candidate's. */
+/**
+ * Compares each candidate with the current settings. `measured` has the current settings' runs first, then each
+ * candidate's.
+ */
 export function tuneResultsOf(candidates: readonly Candidate[], measured: readonly ConfigurationRuns[]): TuneResult[] {
   const [current, ...changed] = measured.map(({ faults, loss, falsePositiveRuns }) => {
     return { faults: countedRuns(faults), loss: countedRuns(loss), falsePositiveRuns };
@@ -143,7 +151,9 @@ function violationsOf({ faults, loss }: ConfigurationRuns): RunFrequency {
   return { count: runs.filter(({ verdict }) => verdict === 'invalid').length, runs: runs.length };
 }
 
-/** Returns whether the rate rose. False positives and violations are rare, so any increase counts, significant or not. */
+/**
+ * Returns whether the rate rose. False positives and violations are rare, so any increase counts, significant or not.
+ */
 function hasIncreased({ before, after }: FrequencyChange): boolean {
   return after.count * before.runs > before.count * after.runs;
 }
@@ -171,7 +181,10 @@ const FINDING_LABELS: Readonly<Record<TuneFinding, string>> = {
   same: 'no significant change',
 };
 
-/** Estimates the runs per setting needed for a conclusion about each inconclusive change. Undefined if there is no estimate. */
+/**
+ * Estimates the runs per setting needed for a conclusion about each inconclusive change. Undefined if there is no
+ * estimate.
+ */
 export function runsToDecide(results: readonly TuneResult[]): number | undefined {
   const needed = results
     .filter(({ finding }) => finding === 'unclear')

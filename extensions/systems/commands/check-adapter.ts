@@ -43,7 +43,9 @@ interface Row extends AdapterCheck {
   readonly party: 'adapter' | 'service';
 }
 
-/** Tests an adapter on two of the scenarios that `init` writes, prints a line for each check, and returns the exit code. */
+/**
+ * Tests an adapter on two of the scenarios that `init` writes, prints a line for each check, and returns the exit code.
+ */
 export async function checkSystem(system: SystemSubject, request: AdapterCheckRequest, io: CliIo): Promise<number> {
   const { json, ...given } = request;
   const stream = json ? io.stderr : io.stdout;

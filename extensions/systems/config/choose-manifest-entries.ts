@@ -1,4 +1,7 @@
-/** Selects the entries of a Kubernetes manifest that configure the system under test. An ambiguous choice is an error, never a guess. */
+/**
+ * Selects the entries of a Kubernetes manifest that configure the system under test. An ambiguous choice is an error,
+ * never a guess.
+ */
 import { extname } from 'node:path';
 import { excerpt, UserError } from '../../../harness/model/errors.ts';
 import { isScript } from './manifest-entries.ts';
@@ -68,7 +71,10 @@ function detect(entries: readonly ManifestEntry[], search: EntrySearch): Manifes
   throw ambiguous([...found, ...unreadable], path, `the manifest has several configurations of ${system}`);
 }
 
-/** How well an entry fits. `settings`: it configures members. `readable`: the adapter parses it, but it yields no configuration for members. */
+/**
+ * How well an entry fits. `settings`: it configures members. `readable`: the adapter parses it, but it yields no
+ * configuration for members.
+ */
 type Relevance = 'settings' | 'readable' | 'none';
 
 function relevanceOf(entry: ManifestEntry, { read }: EntrySearch): Relevance {

@@ -1,4 +1,7 @@
-/** Resolves the `--config` argument to configuration texts: a file, the files of a directory, or what a server gets from its command line. */
+/**
+ * Resolves the `--config` argument to configuration texts: a file, the files of a directory, or what a server gets from
+ * its command line.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { fileError, isDirectory, readText } from '../../../harness/app/execution/files.ts';
@@ -49,7 +52,10 @@ export function readConfigSources(argument: string, reader: ConfigReader): Confi
   return [{ label: basename(path), sources, files: filesBeside(directory, 'first'), left: {} }];
 }
 
-/** Lists a directory's files in name order, as Serf and Consul do. Returns `[path]` for a file, or if there are none: that read fails. */
+/**
+ * Lists a directory's files in name order, as Serf and Consul do. Returns `[path]` for a file, or if there are none:
+ * that read fails.
+ */
 function filesOf(path: string, extensions: readonly string[] = ['.json']): string[] {
   try {
     const names = isDirectory(path) ? readdirSync(path).filter((name) => extensions.includes(extname(name))) : [];

@@ -20,7 +20,8 @@ export function importSources({ label, sources, files, left }: ConfigSources, re
   const joined = sources.length > 1 ? reader.server?.join?.(sources.map(({ text }) => text)) : undefined;
   const configs = joined === undefined ? sources.map(({ text, name }) => parse(text, name)) : [parse(joined, label)];
   const lines = configs.flatMap((config) => config.lines);
-  // Reparse multiple sources as one file: the later one wins if two set the same key, and keys may depend on each other.
+  // Reparse multiple sources as one file: the later one wins if two set the same key, and keys may depend on each
+  // other.
   const whole = configs.length > 1 && lines.length > 0 ? parse(lines.join('\n'), label) : { lines };
   const all: ConfigTaken[] = [...configs, whole];
   const imported = {

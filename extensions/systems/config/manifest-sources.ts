@@ -1,4 +1,6 @@
-/** Finds a system's configuration in a Kubernetes manifest: what its container gets, or else the entries of a ConfigMap. */
+/**
+ * Finds a system's configuration in a Kubernetes manifest: what its container gets, or else the entries of a ConfigMap.
+ */
 import { basename } from 'node:path';
 import { UserError } from '../../../harness/model/errors.ts';
 import { NOT_FOUND, type ServerFiles } from '../../../harness/model/systems/command-line.ts';

@@ -1,4 +1,7 @@
-/** Decides which negative controls apply to an adapter, and plans their runs: one with an isolated member, and one with a delay. */
+/**
+ * Decides which negative controls apply to an adapter, and plans their runs: one with an isolated member, and one with
+ * a delay.
+ */
 
 import { planFromOptions } from '../../../harness/app/options/plan-from-options.ts';
 import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';

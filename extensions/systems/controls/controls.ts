@@ -1,6 +1,6 @@
 /**
- * Negative controls: faults whose effect an adapter must report, whatever it claims or exempts. A client may send a value to any member,
- * such as a leader, so only its way from one member to another counts.
+ * Negative controls: faults whose effect an adapter must report, whatever it claims or exempts. A client may send a
+ * value to any member, such as a leader, so only its way from one member to another counts.
  */
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';

@@ -1,4 +1,7 @@
-/** What an adapter reported in a control run: which members got each value and when, and whether their views differ. Times are in ms. */
+/**
+ * What an adapter reported in a control run: which members got each value and when, and whether their views differ.
+ * Times are in ms.
+ */
 
 import type { HistoryLine, InvokeLine, ObserveLine } from '../../../harness/model/history.ts';
 import type { Data } from '../../../impl/protocol.ts';

@@ -70,7 +70,10 @@ async function execute(
   return interrupt.aborted ? undefined : { result: { checks, hasTimedOut, startError }, isOverloaded };
 }
 
-/** Resolves to undefined if interrupted, and rejects if a cluster does not start. A run that times out on an overloaded host is repeated. */
+/**
+ * Resolves to undefined if interrupted, and rejects if a cluster does not start. A run that times out on an overloaded
+ * host is repeated.
+ */
 export async function runControls(
   subject: SystemSubject,
   log: (line: string) => void,

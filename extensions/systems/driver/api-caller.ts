@@ -62,7 +62,8 @@ export class ApiCaller {
     };
     observe({ kind: 'call', call: id, action: name, peer: peer.name, isDisruptive });
     const signal = AbortSignal.timeout(timeoutMs);
-    // From outside, a call that hangs looks like one to a paused member. So it fails, which is a violation only on a healthy cluster.
+    // From outside, a call that hangs looks like one to a paused member. So it fails, which is a violation only on a
+    // healthy cluster.
     const timeout = new Promise((_, reject) =>
       signal.addEventListener('abort', () => reject(new Error(`no return within ${timeoutMs} ms`))),
     );

@@ -1,4 +1,7 @@
-/** Refuses a plan that a system cannot run. The simulator refuses the same, so that real processes can repeat each of its runs. */
+/**
+ * Refuses a plan that a system cannot run. The simulator refuses the same, so that real processes can repeat each of
+ * its runs.
+ */
 
 import { conditionsOf } from '../../../harness/model/claims/conditions.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';

@@ -1,6 +1,7 @@
 /**
- * Tries the operations of the `register` workload before the run, on the keys of probes. One that keeps failing without any fault shows a
- * wrong setup, which would otherwise be measured as an outage. Values are not compared: that is left to the checkers.
+ * Tries the operations of the `register` workload before the run, on the keys of probes. One that keeps failing without
+ * any fault shows a wrong setup, which would otherwise be measured as an outage. Values are not compared: that is left
+ * to the checkers.
  */
 
 import type { MemberClient } from '../../../harness/model/system.ts';

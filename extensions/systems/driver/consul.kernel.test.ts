@@ -1,4 +1,6 @@
-/** Runs real Consul through the CLI: a server crashes, all other members detect it, and no acknowledged write is lost. */
+/**
+ * Runs real Consul through the CLI: a server crashes, all other members detect it, and no acknowledged write is lost.
+ */
 // @module-tag slow
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,13 +1,17 @@
 /**
- * Compares the data that members return in a round of polls. A member of a sharded store may fail the reads of foreign keys, so a digest
- * cannot cover the values themselves. It covers how they differ from the first value that any member returned for each key in that round.
+ * Compares the data that members return in a round of polls. A member of a sharded store may fail the reads of foreign
+ * keys, so a digest cannot cover the values themselves. It covers how they differ from the first value that any member
+ * returned for each key in that round.
  */
 
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 const SWEEP_EVERY_NS = 2e9;
-/** Between two reads of all keys, only this many of those that differed are read: the last written, which tend to converge last. */
+/**
+ * Between two reads of all keys, only this many of those that differed are read: the last written, which tend to
+ * converge last.
+ */
 export const MAX_RECHECKED = 10;
 /** A member that responds later than this many rounds is not waited for. */
 const KEPT_ROUNDS = 100;
@@ -45,7 +49,10 @@ export class DataRounds {
     this.#hasChanged = true;
   }
 
-  /** Returns a round. The first member that is polled in it decides which of `keys`, last written last, all members read. */
+  /**
+   * Returns a round. The first member that is polled in it decides which of `keys`, last written last, all members
+   * read.
+   */
   roundOf(number: number, keys: readonly string[], isFull: boolean, now: number): DataRound {
     const known = this.#rounds.get(number);
     if (known !== undefined) return known;

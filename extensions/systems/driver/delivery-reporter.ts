@@ -1,4 +1,7 @@
-/** Publishes through one process of a member, and reports what that process delivers, by the adapter's callback or its polled list. */
+/**
+ * Publishes through one process of a member, and reports what that process delivers, by the adapter's callback or its
+ * polled list.
+ */
 
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { MemberClient } from '../../../harness/model/system.ts';

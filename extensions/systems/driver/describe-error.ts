@@ -2,7 +2,10 @@
 import { rewordClientError } from '../../../harness/model/recorded/client-error.ts';
 import type { Member } from '../../../harness/model/system.ts';
 
-/** The systems' errors for missing or wrong credentials, each with what to do. Consul and Serf have tokens, but no users. */
+/**
+ * The systems' errors for missing or wrong credentials, each with what to do. Consul and Serf have tokens, but no
+ * users.
+ */
 const ACCESS_HINTS: readonly (readonly [error: RegExp, hint: string])[] = [
   [/\bNOPERM\b|has no \w+ permission/, 'set HEARSAY_USERNAME to a user with this permission'],
   [/^(consul|serf)\b.*(\b40[13]\b|[Aa]uthentication)/, 'set HEARSAY_PASSWORD'],
@@ -21,7 +24,9 @@ export function errorMessageOf(error: unknown): string {
   return rewordClientError(cause instanceof Error ? cause.message : String(cause));
 }
 
-/** Formats an error thrown by an adapter call. `ifRefused` is the message to show instead if the connection was refused. */
+/**
+ * Formats an error thrown by an adapter call. `ifRefused` is the message to show instead if the connection was refused.
+ */
 export function describeMemberError(error: unknown, { ifRefused }: Pick<Member, 'ifRefused'> = {}): string {
   const message = describeCallError(error);
   const hint = accessHintOf(message);
@@ -29,7 +34,9 @@ export function describeMemberError(error: unknown, { ifRefused }: Pick<Member, 
   return ifRefused !== undefined && /ECONNREFUSED|no connection/.test(message) ? ifRefused : message;
 }
 
-/** An error of JavaScript itself arose in the adapter's code, and not in a request. It keeps its name, which says so. */
+/**
+ * An error of JavaScript itself arose in the adapter's code, and not in a request. It keeps its name, which says so.
+ */
 export function describeCallError(error: unknown): string {
   const isOfCode = (error instanceof TypeError || error instanceof SyntaxError) && error.cause === undefined;
   return `${isOfCode ? `${error.name}: ` : ''}${errorMessageOf(error)}`;

@@ -1,9 +1,11 @@
 /**
- * The driver (dist/driver.js): one process in a run's network that talks to all members of a system, from an address that no fault
- * affects. It exchanges JSON lines on stdin and stdout, and exits when stdin closes. Arguments: the system (as in `--system`, or the
- * socket of an in-process adapter) and an optional mode. Without a mode, the cluster ends with the run.
+ * The driver (dist/driver.js): one process in a run's network that talks to all members of a system, from an address
+ * that no fault affects. It exchanges JSON lines on stdin and stdout, and exits when stdin closes. Arguments: the
+ * system (as in `--system`, or the socket of an in-process adapter) and an optional mode. Without a mode, the cluster
+ * ends with the run.
  * - `remote`: members' packets bypass the driver's network, so it cannot count them.
- * - `attached`: like `remote`, for an existing cluster. `anyway`: like `attached`, but the members need not agree at the start.
+ * - `attached`: like `remote`, for an existing cluster. `anyway`: like `attached`, but the members need not agree at
+ *   the start.
  * - `reusable`: later runs will reuse the cluster. `reused`: this is such a later run.
  */
 
@@ -105,7 +107,10 @@ const driver = new RunDriver({
 const nameServer = new NameServer((lookedUp, fault) => send({ lookedUp, fault }));
 let trafficCounter: TrafficCounter | undefined;
 
-/** Returns a 32-bit base for the g-set's elements that no earlier run has reached. A run adds fewer than 1,000 elements per second. */
+/**
+ * Returns a 32-bit base for the g-set's elements that no earlier run has reached. A run adds fewer than 1,000 elements
+ * per second.
+ */
 function firstUnusedNumber(): number {
   return (Math.floor(Date.now() / 1000) % 1_000_000) * 1000;
 }
@@ -126,7 +131,10 @@ function send(
 
 if (isCustomAdapter) process.on('uncaughtException', (error) => driver.reportUncaught(error));
 
-/** Time allowed for `removeKeys` at shutdown. Must be shorter than the time that the controller waits for the driver to exit. */
+/**
+ * Time allowed for `removeKeys` at shutdown. Must be shorter than the time that the controller waits for the driver to
+ * exit.
+ */
 const CLEANUP_TIMEOUT_MS = 1500;
 
 async function reportSettings(all: readonly Member[]): Promise<void> {

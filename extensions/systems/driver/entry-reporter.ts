@@ -1,4 +1,7 @@
-/** Turns the raw entries of a member's view into `entry` observations: one for each entry that appeared, changed or was removed. */
+/**
+ * Turns the raw entries of a member's view into `entry` observations: one for each entry that appeared, changed or was
+ * removed.
+ */
 
 import type { ListedEntry, Member, MemberView } from '../../../harness/model/system.ts';
 import type { Observation } from '../../../impl/protocol.ts';
@@ -9,7 +12,10 @@ export interface EntryReporterOptions {
   readonly member: Pick<Member, 'name' | 'address' | 'among' | 'others'>;
   /** The cluster existed before the run, so it may have members that the plan lacks, and may be behind NAT. */
   readonly isAttached: boolean;
-  /** The member that each id was last known to belong to. Shared by all members: a system may drop what identified an old entry. */
+  /**
+   * The member that each id was last known to belong to. Shared by all members: a system may drop what identified an
+   * old entry.
+   */
   readonly subjects: Map<string, string>;
   /** Members of other clusters, whose entries are left out. */
   readonly foreign?: ReadonlySet<string>;

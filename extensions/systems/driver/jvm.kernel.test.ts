@@ -1,4 +1,7 @@
-/** Runs real Cassandra and Pekko Cluster through the CLI: members detect a crash, converge, and keep all acknowledged writes. */
+/**
+ * Runs real Cassandra and Pekko Cluster through the CLI: members detect a crash, converge, and keep all acknowledged
+ * writes.
+ */
 // @module-tag slow
 import { describe, expect, it } from 'vitest';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';

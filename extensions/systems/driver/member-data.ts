@@ -11,7 +11,10 @@ import { SET, type Write } from './write-tracker.ts';
 /** The poll at the heal may come a little before its planned time. */
 const HEAL_MARGIN_MS = 50;
 
-/** Enough for an adapter to batch reads. All at once would make an HTTP client open a connection for each. A slow read frees its place. */
+/**
+ * Enough for an adapter to batch reads. All at once would make an HTTP client open a connection for each. A slow read
+ * frees its place.
+ */
 const [CONCURRENT_READS, SLOW_READ_MS] = [8, 250];
 
 type Fields = { readonly [field: string]: Data | undefined };
@@ -128,7 +131,10 @@ export class MemberData {
     return ofThisRun?.map((number) => number - written.firstNumber).sort((a, b) => a - b);
   }
 
-  /** Reads the data for a poll. Returns the fields to add to its digest and to its full view, or undefined if it has none. */
+  /**
+   * Reads the data for a poll. Returns the fields to add to its digest and to its full view, or undefined if it has
+   * none.
+   */
   poll(number: number, isFull: boolean): Promise<PolledData> | undefined {
     const { written, checks } = this.#options;
     const ofClients = this.#pollWritten(number, isFull);

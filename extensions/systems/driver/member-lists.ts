@@ -10,12 +10,16 @@ export class MemberLists {
   /** The same members as their clients got them. */
   readonly #forClients = new Map<string, Member>();
 
-  /** Registers a boot, at which the `absent` members do not exist. Returns the member for `connect`, whose `others` include those. */
+  /**
+   * Registers a boot, at which the `absent` members do not exist. Returns the member for `connect`, whose `others`
+   * include those.
+   */
   launched(member: Member, absent: Member['others'] = []): Member {
     const { name, address, others } = member;
     if (member.isForeign === true) {
       this.foreign.add(name);
-      // Its address keeps the name of the member that had it: an entry that only has that address is a stale one, and no merge.
+      // Its address keeps the name of the member that had it: an entry that only has that address is a stale one, and
+      // no merge.
       registerAlias(name, name);
       return member;
     }

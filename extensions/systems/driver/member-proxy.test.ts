@@ -94,7 +94,9 @@ it('an interval with only short TCP packets yields no negative bytes, and takes 
   expect((await counter.take())?.trafficOf('198.18.1.1').received).toEqual({ tcp: [1, 500] });
 });
 
-/** A client whose view the test controls. While `current` is undefined, `view()` hangs until the connection is closed. */
+/**
+ * A client whose view the test controls. While `current` is undefined, `view()` hangs until the connection is closed.
+ */
 class FakeClient implements MemberClient {
   current: MemberView | undefined = { n1: 'alive', n2: 'alive' };
   left = 0;

@@ -1,4 +1,7 @@
-/** Stands in for a member that knows nothing of hearsay: handles the controller's commands, polls its view, and reports changes. */
+/**
+ * Stands in for a member that knows nothing of hearsay: handles the controller's commands, polls its view, and reports
+ * changes.
+ */
 
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
 import { type MemberTraffic, toHistoryCounts } from '../../../harness/clusters/common/member-traffic.ts';
@@ -23,7 +26,9 @@ import type { ProbeKeys } from './probe-keys.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
 const READ_EVERY_MS = 100;
-/** A member is not ready after this many failed reads in a row, which is the default `failureThreshold` of Kubernetes. */
+/**
+ * A member is not ready after this many failed reads in a row, which is the default `failureThreshold` of Kubernetes.
+ */
 const FAILURE_THRESHOLD = 3;
 /** After this long without a response, the connection is closed and the poll is retried on a new one. */
 const READ_TIMEOUT_MS = 2000;
@@ -39,7 +44,10 @@ export interface StatusChange {
   readonly status: MemberStatus;
 }
 
-/** Lists the changes of status between two views. A member that is no longer listed counts as dead, unless it was dead or had left. */
+/**
+ * Lists the changes of status between two views. A member that is no longer listed counts as dead, unless it was dead
+ * or had left.
+ */
 export function changesBetween(before: MemberView, after: MemberView): StatusChange[] {
   const changed = Object.entries(after).filter(([subject, status]) => before[subject] !== status);
   const removed = Object.entries(before)
@@ -56,8 +64,8 @@ export function comparableView(view: MemberView): { readonly [key: string]: Data
 }
 
 /**
- * Returns an error message if a view has an unknown name and lacks `members[0]`, which is usually its `owner`. Anything else is acceptable: other
- * members may appear later, and a view may list nodes outside the plan.
+ * Returns an error message if a view has an unknown name and lacks `members[0]`, which is usually its `owner`. Anything
+ * else is acceptable: other members may appear later, and a view may list nodes outside the plan.
  */
 export function nameProblem(view: MemberView, members: readonly string[], owner = members[0]): string | undefined {
   const unknownName = Object.keys(view).find((name) => !members.includes(name));
@@ -68,8 +76,9 @@ export function nameProblem(view: MemberView, members: readonly string[], owner 
 }
 
 /**
- * Returns the prefix that separates a run's keys from other data in the cluster. In an attached cluster it names hearsay, without a colon:
- * Consul 1.21.5 allows only letters, digits and ,_./-?&= in keys. Otherwise it is alphanumeric, like the keys.
+ * Returns the prefix that separates a run's keys from other data in the cluster. In an attached cluster it names
+ * hearsay, without a colon: Consul 1.21.5 allows only letters, digits and ,_./-?&= in keys. Otherwise it is
+ * alphanumeric, like the keys.
  */
 export function keyPrefixOf(run: string, cluster: 'attached' | 'reused' | 'single-run'): string {
   return { attached: `hearsay-${run}-`, reused: `r${run}`, 'single-run': '' }[cluster];
@@ -82,7 +91,10 @@ export interface MemberProxyOptions {
   readonly life: number;
   readonly channel: string;
   readonly client: MemberClient;
-  /** Overrides the interval between reads of the view. A poll then waits for the next read, so that it does not wake all members at once. */
+  /**
+   * Overrides the interval between reads of the view. A poll then waits for the next read, so that it does not wake all
+   * members at once.
+   */
   readonly viewEveryMs?: number | undefined;
   /** The message to show if the member refuses connections; see `Member.ifRefused`. */
   readonly ifRefused?: string | undefined;
@@ -102,7 +114,10 @@ export interface MemberProxyOptions {
   readonly deliveries?: DeliveryReporter | undefined;
   /** Members of other clusters. Their statuses are reported, but they count neither for agreement nor for readiness. */
   readonly foreign?: ReadonlySet<string> | undefined;
-  /** For a foreign member: the previous holder of its address, which adapters that identify members by address take it for. */
+  /**
+   * For a foreign member: the previous holder of its address, which adapters that identify members by address take it
+   * for.
+   */
   readonly alias?: string | undefined;
 }
 
@@ -199,11 +214,13 @@ export class MemberProxy {
   }
 
   /**
-   * Reports traffic since the last call; `trafficOf` returns it by address. `cpuWaitMs` is how long the driver waited for a CPU in that
-   * time. It is attributed to the member, because all observations of the member pass through the driver.
+   * Reports traffic since the last call; `trafficOf` returns it by address. `cpuWaitMs` is how long the driver waited
+   * for a CPU in that time. It is attributed to the member, because all observations of the member pass through the
+   * driver.
    *
-   * `counted` is the interval of the counts, if the driver takes them itself. A restarted member's traffic is then reported even before
-   * the member is up, because it contacts its peers before it responds. Such lines have no CPU wait.
+   * `counted` is the interval of the counts, if the driver takes them itself. A restarted member's traffic is then
+   * reported even before the member is up, because it contacts its peers before it responds. Such lines have no CPU
+   * wait.
    */
   reportTraffic(
     trafficOf: (address: string) => MemberTraffic,
@@ -220,7 +237,10 @@ export class MemberProxy {
     report({ type: 'traffic', line: { type: 'traffic', time, member, life, since, ...counts, ...clocks } });
   }
 
-  /** Probes the member. Reads that started earlier do not count, because their responses may already have been in flight. */
+  /**
+   * Probes the member. Reads that started earlier do not count, because their responses may already have been in
+   * flight.
+   */
   async isSilent(): Promise<boolean> {
     const earlier = this.#reads;
     this.#wake();
@@ -228,13 +248,19 @@ export class MemberProxy {
     return this.#lastSuccessfulRead <= earlier;
   }
 
-  /** Reports the result of an operator action, such as force-leave, on any member. The counts are [attempted, succeeded]. */
+  /**
+   * Reports the result of an operator action, such as force-leave, on any member. The counts are [attempted,
+   * succeeded].
+   */
   reportStep(result: StepResult): void {
     this.#observe(this.#now(), { kind: 'operator', ...result });
     this.#options.report({ type: 'effects', counts: { [result.fault]: [1, result.refused === undefined ? 1 : 0] } });
   }
 
-  /** Reports a failed leave or join, unless the member no longer responds: a request also fails when its member exits or is killed. */
+  /**
+   * Reports a failed leave or join, unless the member no longer responds: a request also fails when its member exits or
+   * is killed.
+   */
   async reportRefusal(action: 'leave' | 'join', error: unknown): Promise<void> {
     const time = this.#now();
     if ((await this.isSilent()) || this.#isClosed) return;

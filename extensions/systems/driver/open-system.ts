@@ -1,4 +1,7 @@
-/** Opens a cluster that runs an unmodified real system. The run's clock starts when all members list each other as alive. */
+/**
+ * Opens a cluster that runs an unmodified real system. The run's clock starts when all members list each other as
+ * alive.
+ */
 
 import type { Backend, NewBuild, OpenBackend } from '../../../harness/clusters/common/backend.ts';
 import { createOpenReal } from '../../../harness/clusters/common/open-real.ts';
@@ -32,7 +35,10 @@ export interface SystemOptions {
   };
 }
 
-/** `systemArg` is the value of `--system`. The returned function throws a UserError for a plan that the system does not support. */
+/**
+ * `systemArg` is the value of `--system`. The returned function throws a UserError for a plan that the system does not
+ * support.
+ */
 export function createOpenSystem(
   system: AnySystem,
   systemArg: string,

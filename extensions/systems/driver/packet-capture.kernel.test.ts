@@ -22,7 +22,10 @@ interface Packet {
   readonly payload: number;
 }
 
-/** Returns a `--binary` that starts tcpdump first if it runs as a member. The end of the run kills all processes in its namespace. */
+/**
+ * Returns a `--binary` that starts tcpdump first if it runs as a member. The end of the run kills all processes in its
+ * namespace.
+ */
 const wrapperOf = (program: string, directory: string): string => `#!/bin/sh
 PATH=$PATH:/usr/sbin:/sbin
 address=$(ip -4 -o addr show ${DEVICE} 2> /dev/null | grep -o '198\\.18\\.[0-9.]*')
@@ -67,7 +70,10 @@ function packetsOf({ member, since, time }: TrafficLine, capture: Capture, origi
   return packets.slice(indexAt(since), indexAt(time));
 }
 
-/** A history does not have the Unix time of its time 0, so this takes the one at which the counts of sent bytes fit best. */
+/**
+ * A history does not have the Unix time of its time 0, so this takes the one at which the counts of sent bytes fit
+ * best.
+ */
 function findOrigin(lines: readonly TrafficLine[], capture: Capture): number {
   const sent = new Map([...capture].map(([member, packets]) => [member, packets.filter(({ isSent }) => isSent)]));
   const times = [...sent.values()]

@@ -1,4 +1,7 @@
-/** Fills a real system with keys before the run, as a client. No workload uses these keys; only the final reads look for them. */
+/**
+ * Fills a real system with keys before the run, as a client. No workload uses these keys; only the final reads look for
+ * them.
+ */
 import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
@@ -70,8 +73,9 @@ const WRITE_ONCE_BUDGET_MS = 10_000;
 const SPREAD_ATTEMPTS = 10;
 
 /**
- * Writes keys through all members in turn, and through the next ones where a member refuses. Resolves to the number of the first key
- * that was not acknowledged, once the last one has spread: its gossip would otherwise count as the run's bandwidth. Never rejects.
+ * Writes keys through all members in turn, and through the next ones where a member refuses. Resolves to the number of
+ * the first key that was not acknowledged, once the last one has spread: its gossip would otherwise count as the run's
+ * bandwidth. Never rejects.
  */
 export async function writeOnce(
   clients: readonly Pick<MemberClient, 'operate'>[],

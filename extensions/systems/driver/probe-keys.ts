@@ -11,7 +11,10 @@ const FIRST_KEY = 'probe0';
 export const TRIAL_VALUES = Array.from({ length: 8 }, (_, index) => `trial${index}`);
 
 export class ProbeKeys {
-  /** Every member stores every key. One key then stands for all, and more would add to a state that is often gossiped whole. */
+  /**
+   * Every member stores every key. One key then stands for all, and more would add to a state that is often gossiped
+   * whole.
+   */
   isReplicated = false;
   /** The keys that probes may have written, without the run's prefix. */
   readonly written = new Set<string>();
@@ -30,7 +33,10 @@ export class ProbeKeys {
     return this.#byShard[key % this.#byShard.length] ?? `probe${key}`;
   }
 
-  /** A write that at first only its own member returns spreads by gossip. In a sharded store, other members ask the key's owner. */
+  /**
+   * A write that at first only its own member returns spreads by gossip. In a sharded store, other members ask the
+   * key's owner.
+   */
   async detectReplication(clients: readonly MemberClient[]): Promise<void> {
     if (clients.length < 2 || clients.some(({ ownerOf }) => ownerOf !== undefined)) return;
     this.isReplicated = clients.every(({ holdsAllData }) => holdsAllData === true);

@@ -1,4 +1,6 @@
-/** What can be seen of a member's process without its adapter, to tell a failure of the service from one of the adapter. */
+/**
+ * What can be seen of a member's process without its adapter, to tell a failure of the service from one of the adapter.
+ */
 import { readFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import type { ProcessState } from '../../../harness/model/history.ts';

@@ -1,4 +1,7 @@
-/** Maps the values that a run publishes through an adapter to the origins and sequences by which a history identifies broadcasts. */
+/**
+ * Maps the values that a run publishes through an adapter to the origins and sequences by which a history identifies
+ * broadcasts.
+ */
 
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import { UNKNOWN_ORIGIN } from '../../../harness/model/claims/broadcast-claims.ts';
@@ -21,7 +24,10 @@ export class PublishedValues {
   readonly #sequences = new Map<string, number>();
   readonly #reported = new Map<string, Map<string, number>>();
 
-  /** `prefix` keeps the values apart from those of other runs. An attached cluster also carries the messages of its own clients. */
+  /**
+   * `prefix` keeps the values apart from those of other runs. An attached cluster also carries the messages of its own
+   * clients.
+   */
   constructor(prefix: string, isAttached: boolean) {
     this.#prefix = prefix;
     this.#isAttached = isAttached;
@@ -38,7 +44,10 @@ export class PublishedValues {
     this.#ignored.add(canonicalJson(value));
   }
 
-  /** Returns the broadcast that a delivered value belongs to, or undefined if it does not concern this run. `json` is its canonical JSON. */
+  /**
+   * Returns the broadcast that a delivered value belongs to, or undefined if it does not concern this run. `json` is
+   * its canonical JSON.
+   */
   identify(value: Data, json: string): Broadcast | undefined {
     const known = this.#broadcasts.get(json);
     if (known !== undefined) return known;
@@ -48,7 +57,10 @@ export class PublishedValues {
     return isForeign ? undefined : this.#register(json, UNKNOWN_ORIGIN, 1, value);
   }
 
-  /** Returns how often each value was reported as delivered in this life of a member. Its processes share and update the map. */
+  /**
+   * Returns how often each value was reported as delivered in this life of a member. Its processes share and update the
+   * map.
+   */
   reportedBy(member: string, life: number): Map<string, number> {
     return entryOf(this.#reported, `${member} ${life}`, () => new Map());
   }

@@ -1,16 +1,27 @@
-/** Schedules the reads that look for acknowledged writes at each member, within a rate for the whole cluster. Times are in ns. */
+/**
+ * Schedules the reads that look for acknowledged writes at each member, within a rate for the whole cluster. Times are
+ * in ns.
+ */
 import { type Replica, type Write, WriteTracker } from './write-tracker.ts';
 
 const MS = 1e6;
 const TICK_MS = 5;
 const MAX_TICK_MS = 100;
-/** Reads begin at the acknowledgement, or after this time: some systems acknowledge a write only once they have spread it. */
+/**
+ * Reads begin at the acknowledgement, or after this time: some systems acknowledge a write only once they have spread
+ * it.
+ */
 const SLOW_WRITE_MS = 50;
 const MAX_IN_FLIGHT = 4;
-/** About how many reads time one write at one member. If the rate does not allow that for all writes, a sample of them is timed. */
+/**
+ * About how many reads time one write at one member. If the rate does not allow that for all writes, a sample of them
+ * is timed.
+ */
 const READS_PER_ARRIVAL = 10;
 const OLD_MS = 1000;
-/** For an old write, reads are made this much less often if all have failed, or the last returned a concurrent write. */
+/**
+ * For an old write, reads are made this much less often if all have failed, or the last returned a concurrent write.
+ */
 const BACKOFF = 8;
 
 /** A running process. `read` passes its result to the tracker, and never rejects. */
@@ -18,7 +29,10 @@ export interface KeyReader {
   read(key: string): Promise<unknown>;
 }
 
-/** The interval grows with the write's age, so that the error is relative: a quarter up to 400 ms, and a twentieth from 2 s. */
+/**
+ * The interval grows with the write's age, so that the error is relative: a quarter up to 400 ms, and a twentieth from
+ * 2 s.
+ */
 const intervalMsAt = (ageMs: number): number => Math.max(TICK_MS, Math.min(ageMs / 4, Math.max(100, ageMs / 20)));
 
 class TokenBucket {
@@ -118,7 +132,10 @@ export class ReadBack {
     }
   }
 
-  /** Returns the time since the last read, in intervals. Serving the highest first stretches all intervals alike if the rate is too low. */
+  /**
+   * Returns the time since the last read, in intervals. Serving the highest first stretches all intervals alike if the
+   * rate is too low.
+   */
   #urgency(replica: Replica, now: number): number {
     const newest = replica.awaited.at(-1);
     const askedAt = this.#askedAt.get(replica) ?? -Infinity;

@@ -1,4 +1,7 @@
-/** Runs a real Redis Cluster through the CLI: a crashed master fails over, unless all wall clocks were set back; members leave and restart. */
+/**
+ * Runs a real Redis Cluster through the CLI: a crashed master fails over, unless all wall clocks were set back; members
+ * leave and restart.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -20,8 +23,8 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
 
   it.each([
     ['replace a crashed master', [], 'valid'],
-    // Seen in Redis 7.0.15 and 8.2.3, and in Valkey 9.1.2; redis/redis issue 6416 reports the same steps. A member is pinged only once its
-    // last pong is old enough, and that pong's timestamp is now in the future.
+    // Seen in Redis 7.0.15 and 8.2.3, and in Valkey 9.1.2; redis/redis issue 6416 reports the same steps. A member is
+    // pinged only once its last pong is old enough, and that pong's timestamp is now in the future.
     ['do not detect its crash after all wall clocks went back by an hour', ['--clock-skew', '-1h'], 'invalid'],
   ] as const)('%s', async (_, clocks, expected) => {
     const flags = ['--system', 'redis', '--profile', 'quick', '--time', '25s', '--kill', 'n1', ...clocks];

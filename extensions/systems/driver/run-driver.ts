@@ -1,6 +1,7 @@
 /**
- * The driver's part in a run: it connects to each boot through the adapter, decides when members are ready, and runs `form`, `join`,
- * operator steps and the preload. It does no I/O itself, so that it runs both in the driver process and in the simulator.
+ * The driver's part in a run: it connects to each boot through the adapter, decides when members are ready, and runs
+ * `form`, `join`, operator steps and the preload. It does no I/O itself, so that it runs both in the driver process and
+ * in the simulator.
  */
 
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
@@ -29,7 +30,9 @@ import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
 import { findDisagreement } from './view-disagreement.ts';
 import { warmUp } from './warm-up.ts';
 
-/** `boot` identifies one boot of one member. The first command for a boot carries `member`, `life` and `viewEveryMs`. */
+/**
+ * `boot` identifies one boot of one member. The first command for a boot carries `member`, `life` and `viewEveryMs`.
+ */
 export interface DriverCommand {
   readonly boot: string;
   readonly member?: Member | undefined;
@@ -61,7 +64,10 @@ export interface RunDriverOptions {
   readonly system: DrivenSystem;
   readonly isCustomAdapter: boolean;
   send(report: DriverReport | PreloadResponse): void;
-  /** Set if the cluster existed before the run. With `isAnyway`, the members of an attached one need not agree at the start. */
+  /**
+   * Set if the cluster existed before the run. With `isAnyway`, the members of an attached one need not agree at the
+   * start.
+   */
   readonly existing?: { readonly isAttached: boolean; readonly isAnyway: boolean } | undefined;
   /** Keep this run's keys and numbers apart from other data in the cluster. */
   readonly keyPrefix?: string;
@@ -75,7 +81,9 @@ export interface RunDriverOptions {
 /** Each of their clients connects to every shard. */
 const MAX_CHECKED_MEMBERS = 16;
 const FORM_RETRY_MS = 1000;
-/** How long an existing cluster's views may take to agree. It formed long ago, so this only has to cover slow members. */
+/**
+ * How long an existing cluster's views may take to agree. It formed long ago, so this only has to cover slow members.
+ */
 const AGREEMENT_TIMEOUT_MS = 20_000;
 const EXPLAIN_AFTER_MS = 5000;
 /** Grace period for unknown names: a joining member may briefly be listed under another name. */
@@ -395,8 +403,8 @@ export class RunDriver {
   }
 
   /**
-   * Reports members that have become ready. Before the run starts, that requires all started members to list each other as alive. During the
-   * run, or while `form` still waits for more members, a member is ready as soon as it responds.
+   * Reports members that have become ready. Before the run starts, that requires all started members to list each other
+   * as alive. During the run, or while `form` still waits for more members, a member is ready as soon as it responds.
    */
   #reportReady(): void {
     if (this.#unready.size === 0 && this.#formation !== 'pending') return;

@@ -1,6 +1,6 @@
 /**
- * Reads the keys that the system got before the run. The final reads look for all of them at every member. If members disagree, polls
- * read some of those keys until they agree, and the final reads are repeated.
+ * Reads the keys that the system got before the run. The final reads look for all of them at every member. If members
+ * disagree, polls read some of those keys until they agree, and the final reads are repeated.
  */
 import {
   readBudgetMs,

@@ -1,4 +1,7 @@
-/** What a system's members are started with, on a real backend and in the simulator: versions, settings, seeds, peers and commands. */
+/**
+ * What a system's members are started with, on a real backend and in the simulator: versions, settings, seeds, peers
+ * and commands.
+ */
 
 import type { Backend } from '../../../harness/clusters/common/backend.ts';
 import type { Launch } from '../../../harness/clusters/common/deployment.ts';
@@ -29,7 +32,10 @@ type Addresses = Pick<Backend, 'addressOf' | 'replace'>;
 export interface MemberStart {
   readonly member: Member;
   readonly command: MemberCommand;
-  /** The `discovery` fault that changed the member's seeds. It has an effect only if the adapter made another command of them. */
+  /**
+   * The `discovery` fault that changed the member's seeds. It has an effect only if the adapter made another command of
+   * them.
+   */
   readonly seedFault?: { readonly id: string; readonly isAffected: boolean } | undefined;
   /** Returns the driver's first command for this boot, with the addresses that members have by then. */
   registration(): Omit<DriverCommand, 'boot'>;
@@ -150,7 +156,9 @@ export class StartSteps {
   readonly #steps: NonNullable<AnySystem['operatorSteps']>;
   /** Each member's address at its latest start. */
   readonly #addresses = new Map<string, string>();
-  /** By group, or else by fault, and by member: the address of the replaced member, which stays the same for a retry. */
+  /**
+   * By group, or else by fault, and by member: the address of the replaced member, which stays the same for a retry.
+   */
   readonly #replaced = new Map<string, string | undefined>();
 
   constructor({ operatorSteps = {} }: Pick<AnySystem, 'operatorSteps'>) {

@@ -196,7 +196,9 @@ export class SystemLauncher implements Launcher {
     queueMicrotask(() => events?.report({ type: 'effects', counts: { [fault]: [1, Number(isAffected)] } }));
   }
 
-  /** Rejects with an UnavailableError if clients fail before any fault. In a cold start there are no members to try yet. */
+  /**
+   * Rejects with an UnavailableError if clients fail before any fault. In a cold start there are no members to try yet.
+   */
   async #checkClients(): Promise<void> {
     const { plan, system, access } = this.#context;
     if (!plan.workloads.some(({ name }) => name === 'register')) return;
@@ -236,7 +238,10 @@ export class SystemLauncher implements Launcher {
     await this.#driver.stop();
   }
 
-  /** Runs the adapter's rejoin hook (`reunite`) for replaced members, so that their new addresses do not leave an attached cluster broken. */
+  /**
+   * Runs the adapter's rejoin hook (`reunite`) for replaced members, so that their new addresses do not leave an
+   * attached cluster broken.
+   */
   async #rejoin(): Promise<void> {
     const { backend, plan, system } = this.#context;
     if (system.reunite === undefined || (await backend.awaitMoved?.()) !== true) return;

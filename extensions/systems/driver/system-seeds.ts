@@ -37,7 +37,10 @@ export class SystemSeeds {
     this.#launches.unshift({ name, address: this.#addressOf(name) });
   }
 
-  /** Returns the member as the adapter's `command` gets it and, unless its lookups will show that, the fault that changed it. */
+  /**
+   * Returns the member as the adapter's `command` gets it and, unless its lookups will show that, the fault that
+   * changed it.
+   */
   atStart(member: Member): { readonly member: Member; readonly fault?: string } {
     const fault = discoveryFaultOn(this.discovery, member.name);
     const seeds = fault === undefined ? member.others.slice(0, SEEDS) : this.#seedsOf(member.name);

@@ -1,4 +1,7 @@
-/** Runs real Serf agents through the CLI: they form a cluster, are partitioned, heal, are checked, and leave nothing behind. */
+/**
+ * Runs real Serf agents through the CLI: they form a cluster, are partitioned, heal, are checked, and leave nothing
+ * behind.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

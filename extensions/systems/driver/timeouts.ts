@@ -16,8 +16,8 @@ export function formTimeoutMs(system: SystemWith<'startup' | 'settings'>): numbe
 const TICK_MS = 100;
 
 /**
- * Like `setTimeout`, but counts only time in which this process could run. A stall of any length counts as one tick, so a response that
- * arrived during it is read first. Returns a cancel function.
+ * Like `setTimeout`, but counts only time in which this process could run. A stall of any length counts as one tick, so
+ * a response that arrived during it is read first. Returns a cancel function.
  */
 export function setStallAwareTimeout(ms: number, callback: () => void): () => void {
   let ticksLeft = Math.ceil(ms / TICK_MS);

@@ -2,7 +2,10 @@
 import type { DeliveryReporter } from './delivery-reporter.ts';
 
 const ROUND_MS = 500;
-/** The run starts anyway this many rounds after all members accepted a value, so that lost messages are a violation and no failed start. */
+/**
+ * The run starts anyway this many rounds after all members accepted a value, so that lost messages are a violation and
+ * no failed start.
+ */
 const MAX_ROUNDS = 30;
 
 type Publisher = Pick<DeliveryReporter, 'publishUnchecked' | 'hasDelivered'>;

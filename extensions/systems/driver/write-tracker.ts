@@ -1,6 +1,6 @@
 /**
- * Decides from reads when each member has a write. A real system has no versions, so real time orders the writes of a key: a write is newer
- * than those that were acknowledged before it began. Times are in ns.
+ * Decides from reads when each member has a write. A real system has no versions, so real time orders the writes of a
+ * key: a write is newer than those that were acknowledged before it began. Times are in ns.
  */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data, Observation } from '../../../impl/protocol.ts';

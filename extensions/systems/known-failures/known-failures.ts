@@ -14,7 +14,9 @@ export interface Workaround {
   readonly text: string;
   /** Where the system documents the workaround. Undefined if it was verified by experiment instead. */
   readonly source?: string;
-  /** The failing plan with the workaround applied. Undefined if the control demonstrates it or the system documents it. */
+  /**
+   * The failing plan with the workaround applied. Undefined if the control demonstrates it or the system documents it.
+   */
   readonly plan?: Plan;
 }
 
@@ -35,7 +37,10 @@ export interface KnownFailure {
   /** How the control differs from the plan. */
   readonly controlIs: string;
   readonly remedy: Workaround;
-  /** How many generated plans `hearsay explore --system NAME --seed SEED` needed to find the failure. Undefined if not measured. */
+  /**
+   * How many generated plans `hearsay explore --system NAME --seed SEED` needed to find the failure. Undefined if not
+   * measured.
+   */
   readonly found?: { readonly plans: number; readonly seed: string };
 }
 

@@ -19,8 +19,9 @@ export async function knownFailuresOf(system: string): Promise<readonly KnownFai
 }
 
 /**
- * Returns a known failure with the same triggers, preferably of the same property. The property may differ: a missed failover can first
- * show as failed writes. A single trigger can violate many properties, so then it must match. This is only a heuristic.
+ * Returns a known failure with the same triggers, preferably of the same property. The property may differ: a missed
+ * failover can first show as failed writes. A single trigger can violate many properties, so then it must match. This
+ * is only a heuristic.
  */
 export function similarKnownFailure(finding: Violation, known: readonly KnownFailure[]): KnownFailure | undefined {
   const triggers = triggersOf(finding.plan);
@@ -57,7 +58,10 @@ function triggerOf(fault: PlannedFault): string {
 
 const triggersOf = ({ faults }: Plan): string[] => [...new Set(faults.map(triggerOf))].sort();
 
-/** Returns what the plan's restarts change about a member. A failure that needs a change does not explain a plan without it. */
+/**
+ * Returns what the plan's restarts change about a member. A failure that needs a change does not explain a plan without
+ * it.
+ */
 function restartChangesOf({ faults }: Plan): string[] {
   return faults.flatMap((fault) => {
     const end = triggerOf(fault) === 'restart' ? processEndOf(fault) : undefined;
@@ -71,7 +75,9 @@ function restartChangesOf({ faults }: Plan): string[] {
 
 const settingsOf = ({ channels }: Plan) => channels[0]?.settings ?? {};
 
-/** Returns the settings that the control switches off, such as TLS. The failure does not explain a plan without them. */
+/**
+ * Returns the settings that the control switches off, such as TLS. The failure does not explain a plan without them.
+ */
 const requiredFeaturesOf = ({ plan, control }: KnownFailure): string[] =>
   Object.keys(settingsOf(plan)).filter(
     (name) => settingsOf(plan)[name] === true && settingsOf(control)[name] === false,

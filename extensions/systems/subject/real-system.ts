@@ -208,14 +208,20 @@ async function localVersion({ name, program, versionFlag }: Installation): Promi
   return versionIn(stdout ?? '', name);
 }
 
-/** Queries the version of the program in an image. Errors are ignored: a missing program is reported when the run starts. */
+/**
+ * Queries the version of the program in an image. Errors are ignored: a missing program is reported when the run
+ * starts.
+ */
 async function imageVersion(system: Installation, { image, host }: ImageLocation): Promise<string> {
   const { readImageVersion } = await import('../../../harness/clusters/docker/image/system-version.ts');
   const text = await readImageVersion(system, image, host).catch(() => '');
   return withImage(versionIn(text, system.name) ?? system.name, image);
 }
 
-/** Returns the first line of a program's version output, without control characters and truncated, since it is untrusted. */
+/**
+ * Returns the first line of a program's version output, without control characters and truncated, since it is
+ * untrusted.
+ */
 function versionIn(text: string, name: string): string | undefined {
   const [firstLine = ''] = text.split('\n');
   const printable = firstLine.replace(/\p{Cc}/gu, '');
@@ -224,12 +230,18 @@ function versionIn(text: string, name: string): string | undefined {
   return version.toLowerCase().includes(name) ? version : `${name} ${version}`;
 }
 
-/** Overrides some fields of an adapter. Delegates by prototype rather than copying, because the adapter may be a class instance. */
+/**
+ * Overrides some fields of an adapter. Delegates by prototype rather than copying, because the adapter may be a class
+ * instance.
+ */
 function withOverrides(system: AnySystem, overrides: Partial<AnySystem>): AnySystem {
   return Object.assign(Object.create(system), overrides);
 }
 
-/** Returns the system's retention time, but 0 where a run cannot wait for it: such entries must be gone once views have converged. */
+/**
+ * Returns the system's retention time, but 0 where a run cannot wait for it: such entries must be gone once views have
+ * converged.
+ */
 function strictRetention(system: AnySystem): NonNullable<AnySystem['retentionMs']> {
   return (...args) => {
     const retentionMs = retentionOf(system, ...args);

@@ -8,8 +8,9 @@ const LATEST = 'latest';
 const isLink = (path: string): boolean | undefined => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink();
 
 /**
- * Points `ROOT/latest` at a finished output directory, and returns the link's path. Returns undefined and changes nothing if the directory
- * is outside `root`, if a real file or directory has that name, or if the file system has no symbolic links.
+ * Points `ROOT/latest` at a finished output directory, and returns the link's path. Returns undefined and changes
+ * nothing if the directory is outside `root`, if a real file or directory has that name, or if the file system has no
+ * symbolic links.
  */
 export function linkLatest(directory: string, root = 'runs'): string | undefined {
   const link = join(root, LATEST);
@@ -31,7 +32,10 @@ export function linkLatest(directory: string, root = 'runs'): string | undefined
   }
 }
 
-/** Updates the link, and returns the path to print for the directory: the link, unless the user chose the name with `--out`. */
+/**
+ * Updates the link, and returns the path to print for the directory: the link, unless the user chose the name with
+ * `--out`.
+ */
 export function publishDirectory(directory: string, out: string | undefined): string {
   const link = linkLatest(directory);
   return out ?? link ?? directory;

@@ -1,4 +1,7 @@
-/** Removes a stored run or comparison. An earlier command may have written it, so the user may have added files, and these stay. */
+/**
+ * Removes a stored run or comparison. An earlier command may have written it, so the user may have added files, and
+ * these stay.
+ */
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { adoptDirectory, removeDirectory, removeEmptyDirectories, removeFile } from '../../host/directories.ts';

@@ -1,4 +1,7 @@
-/** Every released name of a command, flag or value that another name has replaced. All of them keep working, without a warning. */
+/**
+ * Every released name of a command, flag or value that another name has replaced. All of them keep working, without a
+ * warning.
+ */
 import { UserError } from '../../model/errors.ts';
 
 export interface FlagAlias {

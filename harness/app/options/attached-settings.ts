@@ -41,7 +41,10 @@ export class ReportedSettings {
     return this.#merge(requested).filter((override) => !this.#isDirective(override));
   }
 
-  /** Records the directives and the unread settings. What a saved plan has from an earlier reading or `--set` stays known. */
+  /**
+   * Records the directives and the unread settings. What a saved plan has from an earlier reading or `--set` stays
+   * known.
+   */
   record(plan: Plan, requested: readonly SettingOverride[] = []): Plan {
     const system = this.#system;
     const directives = this.#merge(requested).filter((override) => this.#isDirective(override));

@@ -14,8 +14,8 @@ import type { Subject } from '../subjects/subject.ts';
 import { type PlannedRuns, type PlanSourceOptions, planFromOptions } from './plan-from-options.ts';
 
 /**
- * Throws a UserError if no run could check a claim. Returns a warning instead for a stored plan, which shows what an attack does, and for
- * foreign code, which may crash on what it is sent.
+ * Throws a UserError if no run could check a claim. Returns a warning instead for a stored plan, which shows what an
+ * attack does, and for foreign code, which may crash on what it is sent.
  */
 export function checkByzantineClaims(
   subject: Subject,

@@ -3,7 +3,10 @@ import type { RequestedFault } from '../../plan/plan-request.ts';
 /** By lower-case name. A service with several containers stands for all of them. */
 export type MemberAliases = ReadonlyMap<string, readonly string[]>;
 
-/** The name of a member or of a role keeps its meaning. Names that differ only in case stand for nothing, since a guess could hit the wrong member. */
+/**
+ * The name of a member or of a role keeps its meaning. Names that differ only in case stand for nothing, since a guess
+ * could hit the wrong member.
+ */
 export function aliasesOf(
   members: readonly { readonly name: string; readonly aliases?: readonly string[] | undefined }[],
   roles: readonly string[],

@@ -1,6 +1,9 @@
 /** What the declaration of an option holds, and one constructor for each kind of value. */
 
-/** What an option takes in hearsay.yaml. A `list` is one text or several; a `fault` is a text, or `true` for its default. */
+/**
+ * What an option takes in hearsay.yaml. A `list` is one text or several; a `fault` is a text, or `true` for its
+ * default.
+ */
 export type OptionType = 'text' | 'integer' | 'boolean' | 'list' | 'settings' | 'fault';
 
 export type Tag =
@@ -16,7 +19,8 @@ export type Tag =
   | 'withPlan'
   // The value holds only names, in any case.
   | 'names'
-  // Neither its value nor a refusal names a protocol outside the suite, a system or a program, so these need not be loaded.
+  // Neither its value nor a refusal names a protocol outside the suite, a system or a program, so these need not be
+  // loaded.
   | 'noPreload';
 
 export interface RunOption<Value = unknown, Tags extends Tag = Tag> {

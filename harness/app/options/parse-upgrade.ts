@@ -16,7 +16,10 @@ export interface UpgradeRequest {
 
 const SETTING = /^((?:(?:textbook\/)?[a-z][a-z0-9-]*\.)?[A-Za-z][A-Za-z0-9]*)=(.*)$/is;
 
-/** Whether this is a configuration: a directory without Go files, a file that cannot be executed or has a typical suffix, or `FILE#KEY`. */
+/**
+ * Whether this is a configuration: a directory without Go files, a file that cannot be executed or has a typical
+ * suffix, or `FILE#KEY`.
+ */
 function isConfig(text: string): boolean {
   if (/\.(conf|json|ya?ml)(#.*)?$/.test(text)) return true;
   if (!existsSync(text) || /\.[cm]?[jt]s$/.test(text)) return false;

@@ -1,4 +1,7 @@
-/** Puts the settings and the configuration of `--upgrade-to` into a plan, and checks that a plan and its upgrade fit each other. */
+/**
+ * Puts the settings and the configuration of `--upgrade-to` into a plan, and checks that a plan and its upgrade fit
+ * each other.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { type AnyDeclaration, type Data, type Setting, settingsOf } from '../../../impl/protocol.ts';

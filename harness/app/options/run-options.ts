@@ -1,6 +1,6 @@
 /**
- * Every option of a run, except the faults, which nemesis/registry.ts lists. The flags, the library's options, the keys of hearsay.yaml
- * and the types of the parsed values follow from this table. After changing it, run `npm test -- -u`.
+ * Every option of a run, except the faults, which nemesis/registry.ts lists. The flags, the library's options, the keys
+ * of hearsay.yaml and the types of the parsed values follow from this table. After changing it, run `npm test -- -u`.
  */
 
 import { parsePreload } from '../../model/plans/preload.ts';

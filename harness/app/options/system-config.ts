@@ -1,4 +1,7 @@
-/** `--config`: runs a real system with its native configuration file. The settings read from the file become part of the plan. */
+/**
+ * `--config`: runs a real system with its native configuration file. The settings read from the file become part of the
+ * plan.
+ */
 
 import type { Data, Setting } from '../../../impl/protocol.ts';
 import { UserError } from '../../model/errors.ts';
@@ -58,7 +61,10 @@ export function readSystemConfig(path: string, subject: Subject, version?: strin
   };
 }
 
-/** Returns e.g. `redis.conf: settings applied; set by hearsay: port, bind, dir`. `left` maps each omitted key to the reason. */
+/**
+ * Returns e.g. `redis.conf: settings applied; set by hearsay: port, bind, dir`. `left` maps each omitted key to the
+ * reason.
+ */
 function summarizeConfig(file: string, { settings, lines, left }: Required<ConfigTaken>): string {
   const clauses = keysByReason({ left }).map(([reason, keys]) => `${reason}: ${keys.join(', ')}`);
   const isEmpty = lines.length + Object.keys(settings).length === 0;

@@ -16,7 +16,10 @@ function stubEnvironment(variables: Record<string, string>): void {
 
 const ALLOWS_FILE_URLS = { GIT_CONFIG_PARAMETERS: "'protocol.file.allow=always'" };
 
-/** Calls `use` in a checkout of the repository at `directory`, and asserts that nothing in the project has changed afterwards. */
+/**
+ * Calls `use` in a checkout of the repository at `directory`, and asserts that nothing in the project has changed
+ * afterwards.
+ */
 async function inCheckout<T>(revision: string, directory: string, use: (old: string) => T): Promise<T> {
   const [before, cleanup] = [snapshot('.'), new Cleanup()];
   onTestFinished(async () => void (await cleanup.run()));

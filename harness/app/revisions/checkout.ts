@@ -46,7 +46,10 @@ async function populate(commit: string, source: Repository, clone: GitPlace): Pr
   }
 }
 
-/** Finds the repository of a submodule in the working tree, or that which git keeps of one that has been moved or removed. */
+/**
+ * Finds the repository of a submodule in the working tree, or that which git keeps of one that has been moved or
+ * removed.
+ */
 async function submoduleOf(source: Repository, path: string, clone: GitPlace): Promise<Repository | undefined> {
   if (existsSync(join(source.cwd, path, '.git'))) return repositoryOf(join(source.cwd, path));
   const { stdout } = await tryGit(

@@ -1,6 +1,6 @@
 /**
- * Makes a clone that borrows the objects of the user's repository, and writes nothing into that. `git clone --shared` would do so only for a
- * complete repository, and without its remotes, credentials and filters.
+ * Makes a clone that borrows the objects of the user's repository, and writes nothing into that. `git clone --shared`
+ * would do so only for a complete repository, and without its remotes, credentials and filters.
  */
 import { appendFileSync, copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -72,7 +72,10 @@ function configText(entry: string): string {
   return `[${section}${middle.length > 0 ? ` ${quote(middle.join('.'))}` : ''}]\n\t${name} = ${quote(value)}\n`;
 }
 
-/** Git LFS looks for its files in `lfs` beside each alternate. If the user keeps them elsewhere, returns an empty alternate with a link there. */
+/**
+ * Git LFS looks for its files in `lfs` beside each alternate. If the user keeps them elsewhere, returns an empty
+ * alternate with a link there.
+ */
 function lfsAlternate(settings: readonly string[], commonDir: string, gitDir: string): string[] {
   const storage = settingIn('lfs.storage', settings);
   if (storage === undefined) return [];

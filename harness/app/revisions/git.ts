@@ -46,8 +46,8 @@ async function locate(place: GitPlace) {
 }
 
 /**
- * Finds the repository whose working tree has `directory`. In a hook, GIT_DIR says nothing about other directories, so it counts only for a
- * working tree without a `.git`.
+ * Finds the repository whose working tree has `directory`. In a hook, GIT_DIR says nothing about other directories, so
+ * it counts only for a working tree without a `.git`.
  */
 export async function repositoryOf(directory: string): Promise<Repository | undefined> {
   const { GIT_DIR, GIT_WORK_TREE, GIT_OBJECT_DIRECTORY = '', GIT_ALTERNATE_OBJECT_DIRECTORIES = '' } = process.env;

@@ -1,4 +1,6 @@
-/** Keeps the build of an old revision apart from the next one, which may overwrite an image tag or an installed file. */
+/**
+ * Keeps the build of an old revision apart from the next one, which may overwrite an image tag or an installed file.
+ */
 
 import { randomUUID } from 'node:crypto';
 import { cpSync, existsSync, realpathSync, statSync, symlinkSync, utimesSync } from 'node:fs';
@@ -82,7 +84,10 @@ export function markOutdated(old: BuiltRevision): void {
   }
 }
 
-/** Tags the image, and copies what was built outside the checkout into `directory`. Returns them as values of `--against`. */
+/**
+ * Tags the image, and copies what was built outside the checkout into `directory`. Returns them as values of
+ * `--against`.
+ */
 export async function keepBuild(old: BuiltRevision, directory: string, cleanup: Cleanup): Promise<string[]> {
   const { build, checkout, written = [] } = old;
   const image = build.parts.find(({ kind }) => kind === 'image');

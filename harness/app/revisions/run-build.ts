@@ -16,7 +16,9 @@ export interface BuildOptions {
   readonly output: keyof typeof DESCRIPTORS;
 }
 
-/** Runs the shell command that builds a checkout. Resolves to whether it succeeded, or rejects with an InterruptedError. */
+/**
+ * Runs the shell command that builds a checkout. Resolves to whether it succeeded, or rejects with an InterruptedError.
+ */
 export async function runBuild(
   command: string,
   { cwd, variables, scratch, signal, output }: BuildOptions,

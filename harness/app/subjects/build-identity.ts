@@ -27,7 +27,10 @@ export interface LocatedPart extends BuildPart {
   readonly files?: readonly string[];
 }
 
-/** Rejects only with the UserError of a Go service that does not compile. What is missing or unreadable is left unidentified. */
+/**
+ * Rejects only with the UserError of a Go service that does not compile. What is missing or unreadable is left
+ * unidentified.
+ */
 export async function identifyBuild(subject: Subject, plan: Plan): Promise<Build> {
   const build = await locateBuild(subject, plan);
   return {

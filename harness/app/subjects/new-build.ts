@@ -40,7 +40,10 @@ export function resolveNewBuild(given: string, program: string, image: string | 
   return { program: found };
 }
 
-/** Returns the protocols with the module at `given` as the new version of the custom protocol of its name. Rejects with a UserError. */
+/**
+ * Returns the protocols with the module at `given` as the new version of the custom protocol of its name. Rejects with
+ * a UserError.
+ */
 export async function withNewModule(protocols: ProtocolSet, given: string): Promise<ProtocolSet> {
   if (!isModule(given) || !existsSync(given)) {
     const hint = "pass NAME=VALUE or your protocol's new module, or add --system NAME";

@@ -8,8 +8,9 @@ import { listed } from '../../util/format.ts';
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /**
- * Throws a UserError for a workload that cannot be checked, if it is `requested`, a claim depends on it, or the plan has no other.
- * Returns a warning for each other such workload, which still runs as load, and for claims that no run could check.
+ * Throws a UserError for a workload that cannot be checked, if it is `requested`, a claim depends on it, or the plan
+ * has no other. Returns a warning for each other such workload, which still runs as load, and for claims that no run
+ * could check.
  */
 export function checkAdapterGaps(
   system: AnyDeclaration | undefined,

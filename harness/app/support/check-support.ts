@@ -1,4 +1,7 @@
-/** Refuses a plan that its subject or backend does not support. The refusal names every obstacle, and only fixes that remove them all. */
+/**
+ * Refuses a plan that its subject or backend does not support. The refusal names every obstacle, and only fixes that
+ * remove them all.
+ */
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { fillsDisk } from '../../../nemesis/registry.ts';
 import { originOf } from '../../model/fault.ts';
@@ -60,7 +63,10 @@ export function checkSupport(plan: Plan, subject: Subject, request: SupportReque
   throw new Refusal([...misplaced, ...((here ?? best[0])?.obstacles ?? [])], fixes.join(', or '));
 }
 
-/** Whether the backend is worth suggesting. The simulator accepts a full disk for a program, but gives it no disk to fill. */
+/**
+ * Whether the backend is worth suggesting. The simulator accepts a full disk for a program, but gives it no disk to
+ * fill.
+ */
 function suits(cluster: ClusterName, { members, faults }: Plan, { kind }: Subject): boolean {
   return (
     members.length <= maxMembersOn(cluster) && !(cluster === 'sim' && kind === 'program' && faults.some(fillsDisk))
@@ -77,7 +83,9 @@ function unusedOn(cluster: ClusterName, subject: Subject, { port, dockerHost }: 
   ];
 }
 
-/** Names faults by their IDs. Several of one flag may depend on each other, so they are named together, as `rollout-*`. */
+/**
+ * Names faults by their IDs. Several of one flag may depend on each other, so they are named together, as `rollout-*`.
+ */
 function inPlanFile(obstacles: readonly Obstacle[], { faults }: Plan): Obstacle[] {
   const byOrigin = new Map<string, string[]>();
   for (const fault of faults) addTo(byOrigin, originOf(fault), fault.id);

@@ -33,7 +33,8 @@ export async function supportedOnThisMachine(
   cluster: ClusterName,
 ): Promise<FaultFilter> {
   const isSupported = supportedBy(only, cluster, kind);
-  // Only netns uses this host's kernel. A Docker engine may be remote; faults it cannot inject are rejected when the run starts.
+  // Only netns uses this host's kernel. A Docker engine may be remote; faults it cannot inject are rejected when the
+  // run starts.
   if (cluster !== 'netns') return isSupported;
   const { probeHostKernel, detectPrivilege } = await import('../../clusters/netns/requirements.ts');
   const privilege = await detectPrivilege(process.env);

@@ -6,8 +6,9 @@ import { AdapterSupport, whyUnsupported } from '../../subjects/adapter/adapter-s
 import { isAdapter, isBuiltIn } from '../subjects/builtin-systems.ts';
 
 /**
- * Marks an SLO whose metric the adapter cannot report, which makes it unknown. Nothing can be added to a built-in adapter, so there it only
- * gets a remark. An SLO that is scoped to another protocol or workload belongs to other plans.
+ * Marks an SLO whose metric the adapter cannot report, which makes it unknown. Nothing can be added to a built-in
+ * adapter, so there it only gets a remark. An SLO that is scoped to another protocol or workload belongs to other
+ * plans.
  */
 export function withAdapterGap(slo: Slo, system: AnyDeclaration | undefined, plan: Plan): Slo {
   if (!isAdapter(system) || slo.spec === UNKNOWN_RUNS) return slo;

@@ -1,6 +1,6 @@
 /**
- * Lock-step averaging: how fast the variance of the estimates falls under each pair selection strategy (Jelasity, Montresor and Babaoglu
- * 2005, section 4), and how fast push-sum's potential falls (Kempe, Dobra and Gehrke 2003).
+ * Lock-step averaging: how fast the variance of the estimates falls under each pair selection strategy (Jelasity,
+ * Montresor and Babaoglu 2005, section 4), and how fast push-sum's potential falls (Kempe, Dobra and Gehrke 2003).
  */
 import { FastRandom } from './fast-random.ts';
 import { CompletePartners, type Partners } from './partners.ts';
@@ -98,10 +98,11 @@ function variance(values: Float64Array): number {
 }
 
 /**
- * Push-sum (Kempe, Dobra and Gehrke 2003, section 2): in each cycle every member keeps half of its sum and of its weight and sends the
- * other half to a random partner. The speed of mixing does not depend on the inputs. It is measured by the potential Φ, the sum over
- * members i and origins j of (v_ij - w_i / n)². v_ij is the part of j's input that i holds, and w_i = Σ_j v_ij is i's weight. Returns the
- * factor by which each cycle multiplies the potential Φ. Takes O(n²) memory, and O(n²) time per cycle.
+ * Push-sum (Kempe, Dobra and Gehrke 2003, section 2): in each cycle every member keeps half of its sum and of its
+ * weight and sends the other half to a random partner. The speed of mixing does not depend on the inputs. It is
+ * measured by the potential Φ, the sum over members i and origins j of (v_ij - w_i / n)². v_ij is the part of j's input
+ * that i holds, and w_i = Σ_j v_ij is i's weight. Returns the factor by which each cycle multiplies the potential Φ.
+ * Takes O(n²) memory, and O(n²) time per cycle.
  */
 function pushSumFactors(partners: Partners, cycles: number, random: FastRandom): number[] {
   const { n } = partners;

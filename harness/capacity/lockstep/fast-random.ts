@@ -1,7 +1,7 @@
 /**
- * The PRNG of the lock-step models: sfc32 (Doty-Humphrey, PractRand), with four words of state and a dozen integer operations per sample.
- * The models take hundreds of millions of samples, for which the harness's regular PRNG is too slow. It is seeded the same way, by
- * splitting the seed by name.
+ * The PRNG of the lock-step models: sfc32 (Doty-Humphrey, PractRand), with four words of state and a dozen integer
+ * operations per sample. The models take hundreds of millions of samples, for which the harness's regular PRNG is too
+ * slow. It is seeded the same way, by splitting the seed by name.
  */
 import { hash32 } from '../../util/rng.ts';
 
@@ -37,7 +37,10 @@ export class FastRandom {
     return (this.#nextWord() >>> 0) * INVERSE_2_POW_32;
   }
 
-  /** Returns a uniform integer in [0, bound), with a bias below bound / 2^32. `bound` must be 1 to 2^21 to keep the product exact. */
+  /**
+   * Returns a uniform integer in [0, bound), with a bias below bound / 2^32. `bound` must be 1 to 2^21 to keep the
+   * product exact.
+   */
   int(bound: number): number {
     return ((this.#nextWord() >>> 0) * bound * INVERSE_2_POW_32) | 0;
   }

@@ -1,8 +1,8 @@
 /**
- * Spreads one rumour in lock-step cycles, as defined for the tables of Demers et al. 1987. Members act on the state at the start of the
- * cycle, so a newly infected member spreads from the next cycle on, and two pushes to one susceptible member both count as useful. Partners
- * are chosen uniformly, with no connection limit and no retry with another partner. The protocol's real stopping rule,
- * impl/rumor/stopping.ts, decides when a member loses interest.
+ * Spreads one rumour in lock-step cycles, as defined for the tables of Demers et al. 1987. Members act on the state at
+ * the start of the cycle, so a newly infected member spreads from the next cycle on, and two pushes to one susceptible
+ * member both count as useful. Partners are chosen uniformly, with no connection limit and no retry with another
+ * partner. The protocol's real stopping rule, impl/rumor/stopping.ts, decides when a member loses interest.
  */
 import { afterPullRound, afterPush, outOfRounds, REMOVED } from '../../../impl/rumor/stopping.ts';
 import type { DisseminationModel } from '../../../impl/theory/coverage.ts';
@@ -11,8 +11,9 @@ import type { FastRandom } from './fast-random.ts';
 import type { Partners } from './partners.ts';
 
 /**
- * With `stop: 'rounds'` a member spreads the rumour for k cycles. With `never` it does so until all members are infected, which ends the
- * run. `fanout` is the number of distinct partners of a member per cycle, and `loss` applies to updates, requests and feedback.
+ * With `stop: 'rounds'` a member spreads the rumour for k cycles. With `never` it does so until all members are
+ * infected, which ends the run. `fanout` is the number of distinct partners of a member per cycle, and `loss` applies
+ * to updates, requests and feedback.
  */
 export type LockStepSpec = Omit<DisseminationModel, 'n' | 'absent'>;
 
@@ -114,7 +115,10 @@ export class LockStep {
     if (counter !== REMOVED) this.#counter[member] = afterPush(rule, counter, useful, sample);
   }
 
-  /** Runs one cycle's pulls. In pull mode every member pulls; in push-pull mode hot members, which are spreading the rumour, push instead. */
+  /**
+   * Runs one cycle's pulls. In pull mode every member pulls; in push-pull mode hot members, which are spreading the
+   * rumour, push instead.
+   */
   #pulls(partners: Partners, random: FastRandom, cycle: number): void {
     const { mode, loss, feedback } = this.#spec;
     const rule = this.#rule;
@@ -162,7 +166,10 @@ export class LockStep {
     this.#hot[this.#hotCount + this.#newlyInfected++] = member;
   }
 
-  /** Updates the list of members that spread the rumour: drops those that lost interest and adds those infected in this cycle. */
+  /**
+   * Updates the list of members that spread the rumour: drops those that lost interest and adds those infected in this
+   * cycle.
+   */
   #updateHot(cycle: number): void {
     const { stop, k } = this.#spec;
     const end = this.#hotCount + this.#newlyInfected;

@@ -67,7 +67,8 @@ describe('lock-step', () => {
   it('ignores lost feedback, so loss alone never makes a member stop', () => {
     // With k = 1, a member stops at the first response to a useless push.
     const { summary } = simulate({ n: 2, stop: 'counter', k: 1, loss: 0.9, runs: 2000 });
-    // Push and response both arrive with probability 0.01, so each member makes about 100 useless pushes, plus the earlier ones.
+    // Push and response both arrive with probability 0.01, so each member makes about 100 useless pushes, plus the
+    // earlier ones.
     expect(meanOf(summary.traffic)).toBeGreaterThan(90);
     expect(summary.residue.mean).toBe(0);
   });

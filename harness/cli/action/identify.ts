@@ -1,4 +1,7 @@
-/** Prints the build that `nemesis` would test, or with `--against` its baseline. Node caches modules, so each build needs a new process. */
+/**
+ * Prints the build that `nemesis` would test, or with `--against` its baseline. Node caches modules, so each build
+ * needs a new process.
+ */
 import { planRuns } from '../../app/options/plan-from-options.ts';
 import { type ParsedOptions, toRunRequest } from '../../app/options/run-request.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';

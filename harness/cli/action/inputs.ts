@@ -26,7 +26,10 @@ export function checkName(name = ''): string {
   throw new UserError('invalid input name', name, 'use letters, digits, dots, dashes and underscores');
 }
 
-/** All workflows of a branch share one cache. For a pull request, GITHUB_SHA is the merge commit, so it also changes with the base. */
+/**
+ * All workflows of a branch share one cache. For a pull request, GITHUB_SHA is the merge commit, so it also changes
+ * with the base.
+ */
 const KEY_VARIABLES = [
   ...['GITHUB_SHA', 'GITHUB_WORKFLOW_REF', 'GITHUB_JOB', 'MATRIX'],
   ...['NAME', 'ARGS', 'BUILD', 'SLO', 'RUNS', 'BASELINE', 'SUDO'],

@@ -59,7 +59,9 @@ export class Job {
     return this.#scratch;
   }
 
-  /** Always a new checkout, where no earlier output can make the build skip a step. `directory` corresponds to `cwd`. */
+  /**
+   * Always a new checkout, where no earlier output can make the build skip a step. `directory` corresponds to `cwd`.
+   */
   async checkOut(commit: string, cwd: string) {
     const repository = await repositoryOf(cwd);
     if (repository === undefined) throw new InvariantError('a baseline needs a repository');

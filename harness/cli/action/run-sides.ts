@@ -1,4 +1,7 @@
-/** Builds and runs a commit and its baseline: paired if the builds are shown to be apart, and otherwise each directly after its build. */
+/**
+ * Builds and runs a commit and its baseline: paired if the builds are shown to be apart, and otherwise each directly
+ * after its build.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createOutputDirectory } from '../../app/execution/files.ts';
@@ -41,7 +44,10 @@ function reportBrokenBuild({ job, log }: Sides): number {
 
 const inTurn = (why: string): string => `each side runs directly after its own build, because ${why}`;
 
-/** Returns the exit code of the command that ran this commit. If the baseline does not build or start, only this commit has runs. */
+/**
+ * Returns the exit code of the command that ran this commit. If the baseline does not build or start, only this commit
+ * has runs.
+ */
 export async function runWithBaseline(commit: string, sides: Sides): Promise<number> {
   const { job, cwd, log } = sides;
   const baseline = await buildBaseline(commit, sides);

@@ -1,4 +1,7 @@
-/** `capacity --file` with a custom adapter: in an image that the file's `build` creates, and as Go source in the simulator. */
+/**
+ * `capacity --file` with a custom adapter: in an image that the file's `build` creates, and as Go source in the
+ * simulator.
+ */
 // @module-tag slow
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

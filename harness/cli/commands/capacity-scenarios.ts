@@ -67,7 +67,9 @@ function streamedBytes({ metrics }: Measurements): number {
   return STREAMED_KINDS.reduce((sum, kind) => sum + Number(metrics[`${kind}/${BYTES}`] ?? 0), 0);
 }
 
-/** Returns bytes per member and second sent in datagrams. TCP may carry more than gossip, such as Consul's write log. */
+/**
+ * Returns bytes per member and second sent in datagrams. TCP may carry more than gossip, such as Consul's write log.
+ */
 function datagramBytes({ metrics }: Measurements): number {
   const rate = (scope: string): number => Number(metrics[`${scope}${BYTES}`] ?? 0);
   const systemKey = Object.keys(metrics).find((name) => name.endsWith(`.udp/${BYTES}`));
@@ -104,8 +106,8 @@ export const CRASH: CheckScenario = {
 };
 
 /**
- * Long enough for several full state exchanges in the second half of the run, where traffic is measured. They happen every 30 s, less often
- * in large clusters.
+ * Long enough for several full state exchanges in the second half of the run, where traffic is measured. They happen
+ * every 30 s, less often in large clusters.
  */
 export const streamScenario = (nodes: number): CheckScenario => ({
   untilMs: FULL_STATE_EXCHANGES * 30_000 * pushPullScale(nodes),
@@ -129,7 +131,8 @@ export const LOSS_AND_PARTITION: readonly CheckScenario[] = [
         { from: members.slice(0, half), to: members.slice(half) },
         { from: members.slice(half), to: members.slice(0, half) },
       ];
-      // By then each side has marked the other dead. Members contact dead peers every 30 s, so heal at three phases of that period.
+      // By then each side has marked the other dead. Members contact dead peers every 30 s, so heal at three phases of
+      // that period.
       const untilMs = SETTLE_MS + 40_000 + 10_000 * (run % 3);
       return [{ id: 'partition-1', type: 'partition', shape: 'halves', cuts, atMs: SETTLE_MS, untilMs }];
     },
@@ -138,8 +141,8 @@ export const LOSS_AND_PARTITION: readonly CheckScenario[] = [
 ];
 
 /**
- * The built-in models, with statuses as the real systems' adapters report them. The Akka model marks an unreachable member suspect until it
- * is downed, but users of the real system already treat it as dead.
+ * The built-in models, with statuses as the real systems' adapters report them. The Akka model marks an unreachable
+ * member suspect until it is downed, but users of the real system already treat it as dead.
  */
 const models = () => new Map(builtinProtocols().byName).set('akka', unreachableIsDead(akka));
 

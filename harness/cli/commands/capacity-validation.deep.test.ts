@@ -1,4 +1,7 @@
-/** Simulates again what validation-data.ts stores about the models. If a model has changed, update the figures there and in the manual. */
+/**
+ * Simulates again what validation-data.ts stores about the models. If a model has changed, update the figures there and
+ * in the manual.
+ */
 // @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -104,7 +104,10 @@ export function describeCatalogue({ catalog }: ProtocolSet, adapters: readonly A
 export const KINDS = ['protocols', 'systems', 'workloads', 'scenarios', 'faults', 'properties', 'metrics'] as const;
 export type Kind = (typeof KINDS)[number];
 
-/** Returns the entries with the given names or of the given kinds, or all if none is given. Throws a UserError for an unknown name. */
+/**
+ * Returns the entries with the given names or of the given kinds, or all if none is given. Throws a UserError for an
+ * unknown name.
+ */
 export function filterCatalogue(catalogue: Catalogue, names: readonly string[]): Catalogue {
   if (names.length === 0) return catalogue;
   const nameOf = (entry: Catalogue[Kind][number]): string => ('type' in entry ? entry.type : entry.name);

@@ -166,8 +166,8 @@ function subjectLines(subject: ProtocolEntry, tolerance: readonly string[], term
 }
 
 /**
- * Formats the maximum number of Byzantine members (`most`) by cluster size, as in `1 of 4, 2 of 7 members`, for default settings. Adds the
- * counts with signing if they differ.
+ * Formats the maximum number of Byzantine members (`most`) by cluster size, as in `1 of 4, 2 of 7 members`, for default
+ * settings. Adds the counts with signing if they differ.
  */
 function describeTolerated(byzantineMembers: ProtocolEntry['tolerates'][number]['byzantineMembers']): string {
   const list = (maxOf: (entry: (typeof byzantineMembers)[number]) => number) =>
@@ -180,7 +180,10 @@ function describeTolerated(byzantineMembers: ProtocolEntry['tolerates'][number][
     : `${unsigned}; with signed = true ${signed}`;
 }
 
-/** Describes how many Byzantine members are tolerated for each behaviour, and lists the behaviours that are not tolerated. */
+/**
+ * Describes how many Byzantine members are tolerated for each behaviour, and lists the behaviours that are not
+ * tolerated.
+ */
 function toleranceOf({ byzantineBehaviours, tolerates, floodPerSecondAndPeer }: ProtocolEntry): string[] {
   if (byzantineBehaviours.length === 0) return ['  Byzantine members: not simulated for this protocol'];
   const rate = `flood (${floodPerSecondAndPeer} messages/s to each peer)`;

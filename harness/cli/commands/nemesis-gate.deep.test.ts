@@ -17,7 +17,9 @@ const SWIM = [...SMALL, '--protocol', 'swim'];
 const hearsay = (...args: string[]) => execaNode(programPath('cli.js'), args, { reject: false, cwd: root });
 const summaryIn = (dir: string) => JSON.parse(readFileSync(join(dir, 'summary.json'), 'utf8'));
 
-/** Returns the history of each finished run, by its directory. A header has the start time, so a repeated run differs. */
+/**
+ * Returns the history of each finished run, by its directory. A header has the start time, so a repeated run differs.
+ */
 function finishedRuns(out: string): Record<string, string> {
   const files = existsSync(out) ? readdirSync(out, { recursive: true, encoding: 'utf8' }) : [];
   const runs = files.filter((file) => file.endsWith('finished.txt')).map(dirname);

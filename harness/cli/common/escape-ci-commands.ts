@@ -1,7 +1,8 @@
 /**
- * CI runners execute commands that they find in a job's output: GitHub's `::name::` at the start of a trimmed line, and `##[name]` and
- * Azure's `##vso[name]` anywhere in a line. Output quotes users and members, so the last character of each such prefix is written as a JSON
- * escape. In JSON a prefix can only be inside a string, whose value therefore stays the same.
+ * CI runners execute commands that they find in a job's output: GitHub's `::name::` at the start of a trimmed line, and
+ * `##[name]` and Azure's `##vso[name]` anywhere in a line. Output quotes users and members, so the last character of
+ * each such prefix is written as a JSON escape. In JSON a prefix can only be inside a string, whose value therefore
+ * stays the same.
  */
 
 /** .NET's string comparison skips these, so they neither hide a prefix nor could defuse one. */

@@ -32,7 +32,9 @@ interface WithFile<Options> {
   readonly section?: Section;
 }
 
-/** With `--file`, builds the subject and completes the options. Without it, no file is read. Rejects with a UserError. */
+/**
+ * With `--file`, builds the subject and completes the options. Without it, no file is read. Rejects with a UserError.
+ */
 export async function withFile<Options extends object>(
   command: CommandUnknownOpts,
   given: WithFile<Options>,

@@ -19,8 +19,8 @@ export function writeUnescaped(stream: Stream, text: string, written?: Written):
 }
 
 /**
- * Replaces the stream's `write`, which `console`, worker threads and users' modules call too. Returns a getter for the error that lost
- * output. The run continues after one, because its directory holds the results.
+ * Replaces the stream's `write`, which `console`, worker threads and users' modules call too. Returns a getter for the
+ * error that lost output. The run continues after one, because its directory holds the results.
  */
 function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
   const escapeCommands = createCiCommandEscaper();
@@ -34,7 +34,8 @@ function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
     const [encoding, written] = typeof second === 'function' ? [undefined, second] : [second, third];
     const text = escapeCommands(decoder.write(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk));
     if (!isFile) return writeUnescaped(stream, text, written);
-    // Node's stream for a file ignores a short write, so output that fills the disk would be truncated without an error.
+    // Node's stream for a file ignores a short write, so output that fills the disk would be truncated without an
+    // error.
     try {
       if (failure === undefined) writeFileSync(stream.fd, Buffer.from(text));
     } catch (error) {
@@ -46,7 +47,10 @@ function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
   return () => (!isFile && NO_READER.includes(failure?.code ?? '') ? undefined : failure);
 }
 
-/** At exit Node restores the modes of its terminals, and Node 20 aborts if one has hung up. It skips a closed descriptor. */
+/**
+ * At exit Node restores the modes of its terminals, and Node 20 aborts if one has hung up. It skips a closed
+ * descriptor.
+ */
 function closeLostTerminalsAtExit(): void {
   const terminals = [0, 1, 2].filter(isatty);
   process.on('exit', () => {
@@ -54,7 +58,9 @@ function closeLostTerminalsAtExit(): void {
   });
 }
 
-/** Call once, before any output. Returns the function that flushes stdout and exits, as handles may have been left open. */
+/**
+ * Call once, before any output. Returns the function that flushes stdout and exits, as handles may have been left open.
+ */
 export function guardOutput(): (code: number | undefined) => void {
   const stdoutFailure = guardStream(process.stdout);
   guardStream(process.stderr);

@@ -24,8 +24,8 @@ export function isMultiRunDir(dir: string): boolean {
 }
 
 /**
- * Regenerates the result files. Runs from older versions lack the events table and the exit codes in their summary; both are rebuilt from
- * the histories and stored.
+ * Regenerates the result files. Runs from older versions lack the events table and the exit codes in their summary;
+ * both are rebuilt from the histories and stored.
  */
 export async function regenerateRunsReport(dir: string, options: RecheckOptions): Promise<SeriesSummary> {
   const stored = readSummary(dir);
@@ -35,7 +35,10 @@ export async function regenerateRunsReport(dir: string, options: RecheckOptions)
   return writeSeriesFiles({ ...storedSeries(dir, summary), report: join(dir, FILES.report) });
 }
 
-/** Evaluates `dir` against another SLO file, and stores its summary. If it holds several runs, also rewrites each of them. */
+/**
+ * Evaluates `dir` against another SLO file, and stores its summary. If it holds several runs, also rewrites each of
+ * them.
+ */
 export async function storeOtherSlos(dir: string, slo: string, options: RecheckOptions): Promise<void> {
   // First, because it refuses an invalid file or an incomplete directory before anything is written.
   const summary = (await recheckStoredRuns(dir, { ...options, slo, log: () => undefined })).summary();
@@ -46,7 +49,10 @@ export async function storeOtherSlos(dir: string, slo: string, options: RecheckO
   storeSummary(dir, summary);
 }
 
-/** Replaces a summary whose metrics follow other definitions. If histories are missing, it keeps the summary and says so. */
+/**
+ * Replaces a summary whose metrics follow other definitions. If histories are missing, it keeps the summary and says
+ * so.
+ */
 async function withCurrentValues(dir: string, summary: Summary, options: RecheckOptions): Promise<Summary> {
   if (summary.definitions === DEFINITIONS) return summary;
   if (!hasAllHistories(dir)) {

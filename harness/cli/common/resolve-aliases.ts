@@ -2,7 +2,10 @@
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { bothNamesError, COMMAND_ALIASES, flagAliasesOf, leadingValue } from '../../app/options/aliases.ts';
 
-/** A positional argument, or a flag. Only a required value is read with its flag: an optional one never looks like a flag. */
+/**
+ * A positional argument, or a flag. Only a required value is read with its flag: an optional one never looks like a
+ * flag.
+ */
 interface Token {
   readonly text: string;
   readonly value?: string | undefined;

@@ -18,7 +18,8 @@ export function createCommand(io: CliIo): Command {
   return (
     new Command('hearsay')
       .version(HEARSAY_VERSION)
-      // Inherited by the commands, so it must be set before they are added. All errors are then reported in one place and format.
+      // Inherited by the commands, so it must be set before they are added. All errors are then reported in one place
+      // and format.
       .exitOverride()
       .configureOutput({
         writeOut: (text) => void io.stdout.write(text),
@@ -34,8 +35,8 @@ export function createCommand(io: CliIo): Command {
 const NPM_FLAGS = ['--all', '--cpu', '--json', '--only'];
 
 /**
- * Rejects `npm run nemesis --partition`: without `--`, npm swallows the flag and the run would have no fault. npm then sets
- * `npm_config_partition=true`. It sets such variables for .npmrc entries too, which are ignored.
+ * Rejects `npm run nemesis --partition`: without `--`, npm swallows the flag and the run would have no fault. npm then
+ * sets `npm_config_partition=true`. It sets such variables for .npmrc entries too, which are ignored.
  */
 function rejectFlagsSwallowedByNpm(command: CommandUnknownOpts | undefined, environment: CliIo['environment']): void {
   const files = [
@@ -58,7 +59,10 @@ function rejectFlagsSwallowedByNpm(command: CommandUnknownOpts | undefined, envi
   throw new UserError('npm consumed flags that were meant for hearsay', swallowed.join(' '), hint);
 }
 
-/** Loads the custom protocols in `--protocol ./mine.mjs`, and returns the arguments with these paths replaced by protocol names. */
+/**
+ * Loads the custom protocols in `--protocol ./mine.mjs`, and returns the arguments with these paths replaced by
+ * protocol names.
+ */
 async function loadCustomProtocols(
   argv: readonly string[],
   environment: CliIo['environment'],

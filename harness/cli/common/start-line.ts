@@ -1,4 +1,7 @@
-/** Progress while a real system starts or is attached to, which can take a minute: `waiting for redis: 4 of 6 members respond, 12 s`. */
+/**
+ * Progress while a real system starts or is attached to, which can take a minute:
+ * `waiting for redis: 4 of 6 members respond, 12 s`.
+ */
 import { type CliIo, isInteractive } from './io.ts';
 
 export interface StartLine {

@@ -3,7 +3,10 @@ import { EXIT } from '../../model/verdict.ts';
 import { type CliIo, type FormatFlags, textStreamOf } from './io.ts';
 import { reportError } from './report-error.ts';
 
-/** Returns the exit code of `run`, but never 0 unless the cluster is restored. The cluster's state is printed last, even after an error. */
+/**
+ * Returns the exit code of `run`, but never 0 unless the cluster is restored. The cluster's state is printed last, even
+ * after an error.
+ */
 export async function withRestoration(
   subject: { readonly attached?: Pick<AttachedCluster, 'restoration'> | undefined },
   flags: FormatFlags,

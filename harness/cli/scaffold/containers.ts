@@ -1,4 +1,7 @@
-/** Where `init` runs a real system on a machine without network namespaces: in containers, from a Dockerfile if the service is the user's. */
+/**
+ * Where `init` runs a real system on a machine without network namespaces: in containers, from a Dockerfile if the
+ * service is the user's.
+ */
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { systemsClusterOn } from '../../app/cluster-registry.ts';
@@ -22,7 +25,10 @@ export interface Containers {
   readonly hasOwnCommand?: boolean;
 }
 
-/** Resolves to undefined if the options name an image or another backend, or if containers are not needed or not available. */
+/**
+ * Resolves to undefined if the options name an image or another backend, or if containers are not needed or not
+ * available.
+ */
 export async function chooseContainers(given: Options, name: string): Promise<Containers | undefined> {
   if (given.image !== undefined) return undefined;
   const cluster = (given.cluster ?? 'auto') === 'auto' ? await systemsClusterOn(process.env) : given.cluster;

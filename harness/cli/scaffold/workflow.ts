@@ -28,7 +28,10 @@ export interface Workflow extends NewFile {
 const fromRoot = (path: string): string => relative(repositoryRoot(), path) || '.';
 const expression = (text: string): string => `\${{ ${text} }}`;
 
-/** Formats a user's text as a value on one line. GitHub evaluates `${{` in any YAML string, so an expression has to produce it. */
+/**
+ * Formats a user's text as a value on one line. GitHub evaluates `${{` in any YAML string, so an expression has to
+ * produce it.
+ */
 function scalar(text: string): string {
   const literal = text.replace(/\$\{\{/g, (opening) => expression(`'${opening}'`));
   return /\p{Cc}/u.test(literal) ? JSON.stringify(literal) : stringify(literal, { lineWidth: 0 }).trim();

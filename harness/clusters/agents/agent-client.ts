@@ -11,8 +11,8 @@ const HEARTBEAT_INTERVAL_MS = 1000;
 const HEARTBEAT_RESPONSE_MS = 15_000;
 
 /**
- * Returns the `node` arguments that run an agent. They contain the whole bundle, so the agent always matches the controller regardless of
- * the image version. Linux limits a single argument to 128 KiB.
+ * Returns the `node` arguments that run an agent. They contain the whole bundle, so the agent always matches the
+ * controller regardless of the image version. Linux limits a single argument to 128 KiB.
  */
 export function agentArguments(agent: 'injector' | 'member-host' | 'sidecar', ...args: readonly string[]): string[] {
   return ['-e', readFileSync(programPath(`${agent}.cjs`), 'utf8'), ...args];
@@ -69,7 +69,10 @@ export class AgentClient<M extends Methods> {
     this.call(method, params).catch(() => undefined);
   }
 
-  /** Registers a listener for a new child program and returns its id. The last event is always `exit`, even if the agent is lost. */
+  /**
+   * Registers a listener for a new child program and returns its id. The last event is always `exit`, even if the agent
+   * is lost.
+   */
   addProgram(listener: (event: ProgramEvent) => void): number {
     const program = ++this.#lastId;
     this.#programs.set(program, listener);

@@ -4,7 +4,10 @@ import { expect, test } from 'vitest';
 import { EngineClocks } from '../docker/hosts/engine-clocks.ts';
 import { compareClocks, type HostClockReading, isOtherClock } from './clock-comparison.ts';
 
-/** Fakes a local clock and a remote one that is `aheadNs` ahead. `trips` gives each round trip's [request, response] delay in µs. */
+/**
+ * Fakes a local clock and a remote one that is `aheadNs` ahead. `trips` gives each round trip's [request, response]
+ * delay in µs.
+ */
 function fakeClocks(aheadNs: bigint, trips: readonly (readonly [number, number])[]) {
   let now = 5_000_000_000n;
   let trip = 0;

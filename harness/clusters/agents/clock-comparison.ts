@@ -1,7 +1,7 @@
 /**
- * Estimates a remote clock's offset with Cristian's algorithm (Probabilistic clock synchronization, Distributed Computing 3, 1989). The
- * remote clock is read at some point during a round trip, so the shortest of many round trips is the most accurate: half its duration
- * bounds the error, however asymmetric the delays are.
+ * Estimates a remote clock's offset with Cristian's algorithm (Probabilistic clock synchronization, Distributed
+ * Computing 3, 1989). The remote clock is read at some point during a round trip, so the shortest of many round trips
+ * is the most accurate: half its duration bounds the error, however asymmetric the delays are.
  */
 
 export interface HostClockReading {

@@ -25,10 +25,11 @@ export const scopeKey = (scope: Scope): string => ('pod' in scope ? scope.pod : 
 const CONTAINER_ID = /[0-9a-f]{64}/g;
 
 /**
- * Returns the id of a process's container, or undefined if the process is outside `scope`. `cgroups` is the text of /proc/PID/cgroup.
+ * Returns the id of a process's container, or undefined if the process is outside `scope`. `cgroups` is the text of
+ * /proc/PID/cgroup.
  *
- * CRI-O and Podman run a monitor, conmon, in a cgroup that is named after the container and may be nested in the pod's. conmon uses
- * the host's namespaces, so it must never be mistaken for part of the container.
+ * CRI-O and Podman run a monitor, conmon, in a cgroup that is named after the container and may be nested in the pod's.
+ * conmon uses the host's namespaces, so it must never be mistaken for part of the container.
  */
 export function containerInScope(cgroups: string, scope: Scope): string | undefined {
   if (/conmon-[0-9a-f]{64}/.test(cgroups)) return undefined;

@@ -14,8 +14,8 @@ export interface FaultTargetSpec {
   /** Processes that this injector sent SIGSTOP. Tracked here because a pending stop does not show in /proc yet. */
   readonly paused: ProcessId[];
   /**
-   * Set if an earlier injector was lost, along with its list of paused processes. All stopped processes are then resumed except these,
-   * which were already stopped before the run.
+   * Set if an earlier injector was lost, along with its list of paused processes. All stopped processes are then
+   * resumed except these, which were already stopped before the run.
    */
   readonly alreadyStopped?: readonly ProcessId[] | undefined;
 }
@@ -62,14 +62,17 @@ export class FaultTarget {
     const deadline = performance.now() + STOP_TIMEOUT_MS;
     for (const { pid } of processes.filter((id) => includesProcess(targetProcesses, id))) {
       signalIfAlive(pid, signal);
-      // A shell whose SIGSTOP is still pending can see its child stop, and exits once it is resumed. The wait blocks, so that no
-      // resume or restore runs between two signals.
+      // A shell whose SIGSTOP is still pending can see its child stop, and exits once it is resumed. The wait blocks,
+      // so that no resume or restore runs between two signals.
       while (signal === 'SIGSTOP' && readProcessStat(pid)?.state === 'running' && performance.now() < deadline)
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
     }
   }
 
-  /** Opens the target's network namespace and returns its id. A pod keeps it across restarts; a Docker container gets a new one. */
+  /**
+   * Opens the target's network namespace and returns its id. A pod keeps it across restarts; a Docker container gets a
+   * new one.
+   */
   async enter(): Promise<number> {
     this.#assertNotRestored();
     const previous = this.#network;
@@ -101,7 +104,9 @@ export class FaultTarget {
     return this.#network;
   }
 
-  /** Resumes processes, removes rules and qdiscs, then reads the state back. Can be repeated; later faults are rejected. */
+  /**
+   * Resumes processes, removes rules and qdiscs, then reads the state back. Can be repeated; later faults are rejected.
+   */
   restore(): Promise<RestoredState> {
     const previous = this.#restoring?.catch(() => undefined);
     this.#restoring = Promise.resolve(previous).then(() => this.#restore());
@@ -147,7 +152,8 @@ export class FaultTarget {
 
   #openNetwork(): NetworkNamespace | undefined {
     if (!this.spec.hasOwnNetwork) return undefined;
-    // The oldest process is the container's init or the pod's sandbox. Younger ones may have created their own namespaces.
+    // The oldest process is the container's init or the pod's sandbox. Younger ones may have created their own
+    // namespaces.
     for (const { pid } of listProcesses(this.spec.scope)) {
       try {
         return new NetworkNamespace(pid);

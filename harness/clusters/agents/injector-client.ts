@@ -16,7 +16,10 @@ export interface InjectionTarget {
   readonly scope: Scope;
 }
 
-/** Needed, in order, to enter network namespaces, open those of other users' processes, configure them, and send signals. */
+/**
+ * Needed, in order, to enter network namespaces, open those of other users' processes, configure them, and send
+ * signals.
+ */
 export const INJECTOR_CAPABILITIES = ['SYS_ADMIN', 'SYS_PTRACE', 'NET_ADMIN', 'KILL'] as const;
 /** Must be backed by a volume that survives a restart of the injector's container. */
 export const JOURNAL_DIRECTORY = '/journal';
@@ -47,7 +50,10 @@ export interface EnteredNetwork {
   isGone(): Promise<boolean>;
 }
 
-/** Opens a shell in the target's network namespace. The target must already be registered with the injector (`addTarget`). */
+/**
+ * Opens a shell in the target's network namespace. The target must already be registered with the injector
+ * (`addTarget`).
+ */
 export async function enterNetwork(target: InjectionTarget): Promise<EnteredNetwork> {
   const { injector, scope } = target;
   const network = await injector.call('enter', { scope });

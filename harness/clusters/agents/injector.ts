@@ -1,9 +1,9 @@
 /**
- * The injector is the only privileged agent; one runs on each host that has members. It sees the host's processes, signals those of its
- * targets, and runs commands in their network namespaces.
+ * The injector is the only privileged agent; one runs on each host that has members. It sees the host's processes,
+ * signals those of its targets, and runs commands in their network namespaces.
  *
- * It restores its targets when the controller disappears. If it is killed, the platform restarts it; it then restores the targets in
- * its journal and exits. Its argument is the journal directory. Entry point of dist/injector.cjs.
+ * It restores its targets when the controller disappears. If it is killed, the platform restarts it; it then restores
+ * the targets in its journal and exits. Its argument is the journal directory. Entry point of dist/injector.cjs.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Agent that runs members of built-in and custom protocols as processes in its pod. Entry point of dist/member-host.cjs. */
+/**
+ * Agent that runs members of built-in and custom protocols as processes in its pod. Entry point of
+ * dist/member-host.cjs.
+ */
 import { writeFileSync } from 'node:fs';
 import { ChildPrograms } from './child-programs.ts';
 import { serve } from './rpc.ts';

@@ -22,7 +22,8 @@ function hostNamespace(): number | undefined {
   try {
     return statSync('/proc/1/ns/net').ino;
   } catch {
-    // A security module may deny access. The controller also learns from the platform which members use host networking.
+    // A security module may deny access. The controller also learns from the platform which members use host
+    // networking.
     return undefined;
   }
 }
@@ -35,7 +36,9 @@ export class NetworkNamespace {
   readonly #fd: number;
   readonly #running = new Set<Promise<unknown>>();
 
-  /** Opens a process's network namespace, which stays usable after the process exits. Throws for the host's namespace. */
+  /**
+   * Opens a process's network namespace, which stays usable after the process exits. Throws for the host's namespace.
+   */
   constructor(pid: number) {
     this.#fd = openSync(`/proc/${pid}/ns/net`, 'r');
     this.id = fstatSync(this.#fd).ino;

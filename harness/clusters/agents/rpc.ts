@@ -1,6 +1,7 @@
 /**
- * Agent side of the RPC protocol with the controller: JSON lines on stdin and stdout. An agent is a small program that hearsay runs in its
- * own container or pod. Its bundle is passed to `node -e` (agent-client.ts), so it may import only Node's modules and ours.
+ * Agent side of the RPC protocol with the controller: JSON lines on stdin and stdout. An agent is a small program that
+ * hearsay runs in its own container or pod. Its bundle is passed to `node -e` (agent-client.ts), so it may import only
+ * Node's modules and ours.
  */
 import { createInterface } from 'node:readline';
 
@@ -28,7 +29,10 @@ const BUILTIN = {
 };
 export type BuiltinMethods = typeof BUILTIN;
 
-/** Long, because Kubernetes may be slow to report a pod as running. Finite, because the controller may die before it attaches. */
+/**
+ * Long, because Kubernetes may be slow to report a pod as running. Finite, because the controller may die before it
+ * attaches.
+ */
 const FIRST_CONTACT_TIMEOUT_MS = 180_000;
 /** An agent that expects heartbeats shuts down after this long without one. */
 export const HEARTBEAT_TIMEOUT_MS = 5000;
@@ -36,7 +40,10 @@ export const HEARTBEAT_TIMEOUT_MS = 5000;
 export interface ServeOptions {
   /** Treat the controller as dead after HEARTBEAT_TIMEOUT_MS of silence, even if the connection stays open. */
   readonly expectsHeartbeat: boolean;
-  /** Called once, when the controller disappears or on SIGTERM. No requests are served afterwards. Must exit the process. */
+  /**
+   * Called once, when the controller disappears or on SIGTERM. No requests are served afterwards. Must exit the
+   * process.
+   */
   shutDown(): unknown;
 }
 

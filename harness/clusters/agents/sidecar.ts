@@ -1,6 +1,7 @@
 /**
- * Agent that keeps a helper container or pod alive while the controller execs commands in it, and reports what is only visible from inside.
- * With the argument `linger` it outlives the controller until those commands finish. Entry point of dist/sidecar.cjs.
+ * Agent that keeps a helper container or pod alive while the controller execs commands in it, and reports what is only
+ * visible from inside. With the argument `linger` it outlives the controller until those commands finish. Entry point
+ * of dist/sidecar.cjs.
  */
 
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, statfsSync, unlinkSync, writeSync } from 'node:fs';

@@ -72,7 +72,10 @@ export async function until(
   }
 }
 
-/** Bundles the code into a program and returns its path; the caller removes the file. Imports resolve from this directory. */
+/**
+ * Bundles the code into a program and returns its path; the caller removes the file. Imports resolve from this
+ * directory.
+ */
 export async function bundleProgram(file: string, contents: string): Promise<string> {
   // Inside the package, so that the program can resolve its dependencies and dist/.
   const dir = join(ROOT, 'node_modules', '.cache');

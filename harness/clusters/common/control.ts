@@ -1,6 +1,7 @@
 /**
- * The control protocol between the controller and a member process: JSON lines on the member's stdin and stdout. All times are ns since the
- * run's start, on the monotonic clock of the member's host, relative to the origin that the controller sends.
+ * The control protocol between the controller and a member process: JSON lines on the member's stdin and stdout. All
+ * times are ns since the run's start, on the monotonic clock of the member's host, relative to the origin that the
+ * controller sends.
  */
 import { createHmac } from 'node:crypto';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
@@ -23,7 +24,9 @@ export interface InitCommand {
   readonly hasFormed?: true | undefined;
   /** The members that this one may sample as peers. Defaults to all. */
   readonly neighbours?: readonly string[] | undefined;
-  /** Latencies that the member adds to outgoing datagrams. Undefined if there are none, or if the network applies them. */
+  /**
+   * Latencies that the member adds to outgoing datagrams. Undefined if there are none, or if the network applies them.
+   */
   readonly baseLinks?: readonly BaseLink[] | undefined;
   readonly channels: readonly PlannedChannel[];
   /** The member runs the new version of an upgrade, whose protocols may have settings that the plan lacks. */
@@ -33,7 +36,9 @@ export interface InitCommand {
   readonly cluster: number;
   /** The hex key shared with each peer, for protocols that need authenticated links. */
   readonly keys: { readonly [peer: string]: string };
-  /** Set if the plan uses signing keys: the member's private key and, in `directory`, every member's public key, in hex. */
+  /**
+   * Set if the plan uses signing keys: the member's private key and, in `directory`, every member's public key, in hex.
+   */
   readonly signing?:
     | { readonly privateKey: string; readonly directory: { readonly [member: string]: string } }
     | undefined;
@@ -57,8 +62,9 @@ export type ControllerCommand =
   /** The address of every member of the plan. */
   | { readonly type: 'peers'; readonly peers: readonly PeerAddress[] }
   /**
-   * Boots the protocols. `originNs` and `originWallMs` are the run's start on the member's host (process.hrtime.bigint(), Date.now()).
-   * `sinceNs` (default 0) is when the start was requested. Earlier datagrams and connections are dropped, because the member was down.
+   * Boots the protocols. `originNs` and `originWallMs` are the run's start on the member's host
+   * (process.hrtime.bigint(), Date.now()). `sinceNs` (default 0) is when the start was requested. Earlier datagrams and
+   * connections are dropped, because the member was down.
    */
   | {
       readonly type: 'start';
@@ -75,7 +81,10 @@ export type ControllerCommand =
       readonly value: Data;
     }
   | { readonly type: 'probes'; readonly channel: string; readonly probes: readonly Probe[] }
-  /** The active faults from now on. `elsewhere` has the ids of those that are injected outside the member's process, as by the kernel. */
+  /**
+   * The active faults from now on. `elsewhere` has the ids of those that are injected outside the member's process, as
+   * by the kernel.
+   */
   | { readonly type: 'faults'; readonly active: readonly PlannedFault[]; readonly elsewhere: readonly string[] }
   /** What lookups of seeds return from now on. */
   | { readonly type: 'discovery'; readonly discovery: Discovery }
@@ -97,8 +106,8 @@ export type MemberReport =
   | ProcessReport
   | StepReport
   /**
-   * The reports of event handlers that persisted something. `batch` counts from 1 within a life. If a process may have died before sending
-   * its last batch, the next boot resends it, and the controller drops duplicates.
+   * The reports of event handlers that persisted something. `batch` counts from 1 within a life. If a process may have
+   * died before sending its last batch, the next boot resends it, and the controller drops duplicates.
    */
   | { readonly type: 'batch'; readonly batch: number; readonly reports: readonly StepReport[] }
   | {
@@ -110,7 +119,9 @@ export type MemberReport =
       readonly view?: Data | undefined;
     }
   | { readonly type: 'traffic'; readonly line: TrafficLine }
-  /** How many messages, steps or clock readings each fault saw and affected at the member since the last such report. */
+  /**
+   * How many messages, steps or clock readings each fault saw and affected at the member since the last such report.
+   */
   | { readonly type: 'effects'; readonly counts: EffectCounts }
   /** A fatal error, after which the member exits. `portInUse` is its assigned port, if that is taken. */
   | {

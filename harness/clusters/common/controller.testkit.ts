@@ -66,7 +66,9 @@ export class TestController {
     }
   }
 
-  /** Signals the whole process group, as a terminal does. Reuses the known children, because listing processes is slow. */
+  /**
+   * Signals the whole process group, as a terminal does. Reuses the known children, because listing processes is slow.
+   */
   async signalGroup(signal: NodeJS.Signals): Promise<void> {
     if (this.#children.size === 0) await this.children();
     process.kill(-(this.process.pid ?? 0), signal);

@@ -40,7 +40,8 @@ describe.skipIf(skipReason !== undefined)('a run with CPU quotas', () => {
   it('creates a cgroup per throttled member, and removes it at the end', async () => {
     const controller = start('3s');
     await until(() => newGroups().length > 0, 'there is a group', 30_000);
-    // One cgroup: a third of four members. Exit code 2 is allowed, because the protocol may use too little CPU to be throttled.
+    // One cgroup: a third of four members. Exit code 2 is allowed, because the protocol may use too little CPU to be
+    // throttled.
     expect(newGroups()).toHaveLength(1);
     expect([0, 2], controller.stderr).toContain((await controller.end()).code);
     expect(newGroups()).toEqual([]);

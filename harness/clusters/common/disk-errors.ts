@@ -1,6 +1,9 @@
 /** Recognizes a full disk in the output of a real system. */
 
-/** ENOSPC as libc, Go, Node and SQLite print it, and the two messages of Redis that leave out the error (aof.c, cluster.c). */
+/**
+ * ENOSPC as libc, Go, Node and SQLite print it, and the two messages of Redis that leave out the error (aof.c,
+ * cluster.c).
+ */
 const DISK_ERROR =
   /no space left on device|\bENOSPC\b|disk is full|short write while writing to the AOF|can't update cluster config file/i;
 /** The first line of a panic in Go, or the first two in Rust. */

@@ -7,7 +7,10 @@ import type { MemberReport } from './control.ts';
 /** Far more than the error of a measured offset, and the drift of two clocks during a run. */
 const MAX_CLOCK_ERROR_NS = 1e9;
 
-/** Returns an error if a report is dated before the run or after its own arrival. The verdict would then rest on wrong times. */
+/**
+ * Returns an error if a report is dated before the run or after its own arrival. The verdict would then rest on wrong
+ * times.
+ */
 export function impossibleTime(member: string, report: MemberReport, nowNs: number): UnavailableError | undefined {
   if (report.type !== 'up' && report.type !== 'observe' && report.type !== 'view') return undefined;
   if (report.time >= -MAX_CLOCK_ERROR_NS && report.time <= nowNs + MAX_CLOCK_ERROR_NS) return undefined;

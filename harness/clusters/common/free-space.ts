@@ -1,6 +1,6 @@
 /**
- * Members write their own state and logs. On a full disk they stall or crash, which would be misreported as their failure, so the run
- * checks free space even if none of its own writes has failed.
+ * Members write their own state and logs. On a full disk they stall or crash, which would be misreported as their
+ * failure, so the run checks free space even if none of its own writes has failed.
  */
 import { statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

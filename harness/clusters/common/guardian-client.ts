@@ -35,7 +35,10 @@ export class GuardianClient {
     this.#send({ type: 'release', pid });
   }
 
-  /** Has the guardian kill, at the end, all processes in the network namespaces that process `pid` keeps alive, even ones still starting. */
+  /**
+   * Has the guardian kill, at the end, all processes in the network namespaces that process `pid` keeps alive, even
+   * ones still starting.
+   */
   watchNetworks(pid: number): void {
     this.#send({ type: 'networks', pid });
   }

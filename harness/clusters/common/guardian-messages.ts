@@ -13,7 +13,10 @@ export type GuardianMessage =
   /** The controller has cleaned up by itself. */
   | { readonly type: 'done' };
 
-/** Returns undefined unless the line is a complete, valid message. Strict, because the guardian kills processes and removes cgroups. */
+/**
+ * Returns undefined unless the line is a complete, valid message. Strict, because the guardian kills processes and
+ * removes cgroups.
+ */
 export function parseGuardianMessage(line: string): GuardianMessage | undefined {
   try {
     const message: GuardianMessage | null = JSON.parse(line);

@@ -1,6 +1,6 @@
 /**
- * Host failures of real members. A kernel closes the connections of a killed process, so the member is isolated by the packet filter
- * before it is killed, and until just before its next process starts.
+ * Host failures of real members. A kernel closes the connections of a killed process, so the member is isolated by the
+ * packet filter before it is killed, and until just before its next process starts.
  */
 import type { NamespaceShell } from '../../../nemesis/linux/shell.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -58,7 +58,10 @@ export class HostFailures {
     });
   }
 
-  /** Runs a command for the member once its host's failure or recovery has taken effect, which is immediately if there is none. */
+  /**
+   * Runs a command for the member once its host's failure or recovery has taken effect, which is immediately if there
+   * is none.
+   */
   whenSettled(member: string, command: () => void): void {
     if (this.#pending.has(member)) this.#enqueue(member, command);
     else command();
@@ -80,8 +83,8 @@ export class HostFailures {
 }
 
 /**
- * Drops the TCP connections that a killed member left in its namespace, as a reboot does. A kernel without CONFIG_INET_DIAG_DESTROY keeps
- * them, and may send their FINs after the restart.
+ * Drops the TCP connections that a killed member left in its namespace, as a reboot does. A kernel without
+ * CONFIG_INET_DIAG_DESTROY keeps them, and may send their FINs after the restart.
  */
 export async function dropConnections(shell: NamespaceShell, address: string): Promise<void> {
   await shell.run(['ss', '--kill', '--tcp', 'src', address], '').catch(() => undefined);

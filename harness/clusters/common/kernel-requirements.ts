@@ -17,8 +17,8 @@ export const FEATURE_NAMES: { readonly [feature in KernelFeature]: string } = {
 };
 
 /**
- * Lists kernel features as optional requirements; `brings` lists the faults that one enables. A plan whose faults need a missing one is
- * refused. Containers and real systems can rarely use netem (nemesis/linux/unsupported.ts).
+ * Lists kernel features as optional requirements; `brings` lists the faults that one enables. A plan whose faults need
+ * a missing one is refused. Containers and real systems can rarely use netem (nemesis/linux/unsupported.ts).
  */
 export function kernelRequirements({ features }: KernelCapabilities, mayUseNetem: boolean): Requirement[] {
   const nfqueueFaults = FAULT_KINDS.filter(

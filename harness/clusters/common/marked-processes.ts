@@ -1,7 +1,10 @@
 /** Finds a run's surviving processes by a marker that they inherit in their environment. Linux only. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Returns the pid and command line of each process whose environment contains `mark` (`NAME=VALUE`), except the children of `sparedParent`. */
+/**
+ * Returns the pid and command line of each process whose environment contains `mark` (`NAME=VALUE`), except the
+ * children of `sparedParent`.
+ */
 export function markedProcesses(mark: string, sparedParent?: number): string[] {
   return readdirSync('/proc').flatMap((entry) => {
     if (!/^\d+$/.test(entry)) return [];

@@ -1,6 +1,7 @@
 /**
- * Counts traffic between a system's members with nft, either in the hub (the router namespace that all packets cross) or in each member's
- * network namespace. The driver's own traffic is excluded. Without nft, a run has no traffic metrics.
+ * Counts traffic between a system's members with nft, either in the hub (the router namespace that all packets cross)
+ * or in each member's network namespace. The driver's own traffic is excluded. Without nft, a run has no traffic
+ * metrics.
  */
 import type { NamespaceShell, RunningProgram } from '../../../nemesis/linux/shell.ts';
 import type { MessageCount } from '../../model/history.ts';
@@ -8,13 +9,18 @@ import { HEADER_BYTES } from '../../model/recorded/packet-headers.ts';
 
 const TABLE = 'ip hearsay_traffic';
 const SET = 'type ipv4_addr . inet_proto; size 65536; flags dynamic;';
-/** Netfilter hooks to count at. The hub (router namespace) forwards packets; a member is their source or destination. */
+/**
+ * Netfilter hooks to count at. The hub (router namespace) forwards packets; a member is their source or destination.
+ */
 const HOOKS = {
   hub: { sent: 'prerouting', sentInterface: 'iif', received: 'postrouting', receivedInterface: 'oif' },
   member: { sent: 'output', sentInterface: 'oif', received: 'input', receivedInterface: 'iif' },
 } as const;
 
-/** Returns nft rules that count sent packets before any fault and received packets after all faults. `driver` is the driver's address. */
+/**
+ * Returns nft rules that count sent packets before any fault and received packets after all faults. `driver` is the
+ * driver's address.
+ */
 function rulesOf(location: keyof typeof HOOKS, driver: string): string {
   const { sent, sentInterface, received, receivedInterface } = HOOKS[location];
   // Delete any table left by an earlier run, which would count packets twice.
@@ -50,7 +56,10 @@ export function addTraffic(base: MemberTraffic = NO_TRAFFIC, more: MemberTraffic
   return { sent: addCounts(base.sent, more.sent), received: addCounts(base.received, more.received) };
 }
 
-/** Renames the counts to the history's message kinds: `<channel>.udp` and `<channel>.tcp`, where `channel` is the system's name. */
+/**
+ * Renames the counts to the history's message kinds: `<channel>.udp` and `<channel>.tcp`, where `channel` is the
+ * system's name.
+ */
 export function toHistoryCounts({ sent, received }: MemberTraffic, channel: string): MemberTraffic {
   const prefixed = (counts: MemberTraffic['sent']): MemberTraffic['sent'] =>
     Object.fromEntries(Object.entries(counts).map(([protocol, count]) => [`${channel}.${protocol}`, count]));
@@ -60,7 +69,10 @@ export function toHistoryCounts({ sent, received }: MemberTraffic, channel: stri
 /** Packet count and payload bytes, keyed by direction, address and protocol, such as `sent 198.18.1.1 udp`. */
 type TrafficTotals = ReadonlyMap<string, MessageCount>;
 
-/** Prints the counters for each input line. The loop lasts the whole run, because forking from a large Node process is slow. */
+/**
+ * Prints the counters for each input line. The loop lasts the whole run, because forking from a large Node process is
+ * slow.
+ */
 const QUERY_LOOP = `PATH=$PATH:/usr/sbin:/sbin; while read -r line; do nft -j list table ${TABLE} || exit; done`;
 const QUERY_TIMEOUT_MS = 5000;
 /** Two readings that each took this long give the rate of the second between them to within 8%. */
@@ -95,8 +107,8 @@ export class TrafficCounter {
   }
 
   /**
-   * Returns the traffic since the last call, or undefined if nft does not work here. A slow query leaves the time of its counts uncertain,
-   * so the fastest of up to `maxQueries` is used.
+   * Returns the traffic since the last call, or undefined if nft does not work here. A slow query leaves the time of
+   * its counts uncertain, so the fastest of up to `maxQueries` is used.
    */
   async take(maxQueries = 1): Promise<CountedTraffic | undefined> {
     const shell = this.#shell;

@@ -1,7 +1,10 @@
 /** Finds processes in the members' network namespaces, such as a daemon that a member left behind. Linux only. */
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 
-/** Maps the /proc name of each member's network namespace to its file. `pid` is the process that keeps the namespaces alive. */
+/**
+ * Maps the /proc name of each member's network namespace to its file. `pid` is the process that keeps the namespaces
+ * alive.
+ */
 export function networksOf(pid: number): ReadonlyMap<string, string> {
   const dir = `/proc/${pid}/root/run/netns`;
   try {

@@ -1,4 +1,7 @@
-/** HEARSAY_PROTOCOLS lists the files of custom protocols. Users set it for a command; hearsay sets it for the processes it starts. */
+/**
+ * HEARSAY_PROTOCOLS lists the files of custom protocols. Users set it for a command; hearsay sets it for the processes
+ * it starts.
+ */
 import { delimiter } from 'node:path';
 
 export const PROTOCOLS_VARIABLE = 'HEARSAY_PROTOCOLS';

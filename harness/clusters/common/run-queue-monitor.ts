@@ -1,6 +1,6 @@
 /**
- * Measures how long a program was runnable but waiting for a CPU, from Linux's per-thread schedstat. The thread with the longest wait
- * counts. On other platforms, only the controller's own timer lag reveals an overloaded machine.
+ * Measures how long a program was runnable but waiting for a CPU, from Linux's per-thread schedstat. The thread with
+ * the longest wait counts. On other platforms, only the controller's own timer lag reveals an overloaded machine.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -18,8 +18,8 @@ export class RunQueueMonitor {
   }
 
   /**
-   * Returns the run queue wait within the last `spanMs`, in ms, or undefined if unknown. If the previous call was longer ago, as when a
-   * cluster waits for other members to start, the total wait is prorated to `spanMs`.
+   * Returns the run queue wait within the last `spanMs`, in ms, or undefined if unknown. If the previous call was
+   * longer ago, as when a cluster waits for other members to start, the total wait is prorated to `spanMs`.
    */
   take(spanMs: number): number | undefined {
     const before = this.#waited;
@@ -37,7 +37,10 @@ export class RunQueueMonitor {
   }
 }
 
-/** Returns the cumulative wait of each thread of a process and its descendants, since the command may be a wrapper shell. */
+/**
+ * Returns the cumulative wait of each thread of a process and its descendants, since the command may be a wrapper
+ * shell.
+ */
 function waitsOf(pid: string): [string, number][] {
   return readOrEmpty(() => readdirSync(`/proc/${pid}/task`)).flatMap((thread) =>
     readOrEmpty(() => {

@@ -1,6 +1,6 @@
 /**
- * Measures scheduling delay, the time that a process was runnable but not running: how late its ticks fire, minus the CPU time that it used
- * meanwhile. Delays caused by a fault are included.
+ * Measures scheduling delay, the time that a process was runnable but not running: how late its ticks fire, minus the
+ * CPU time that it used meanwhile. Delays caused by a fault are included.
  */
 const TICK_MS = 100;
 /** Timers are 1 to 2 ms late even on an idle machine, so delays below this threshold are ignored. */

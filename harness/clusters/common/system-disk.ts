@@ -1,4 +1,7 @@
-/** The state disk of a real system's member: keeps it full during a fault, and counts the writes that the member tried and that failed. */
+/**
+ * The state disk of a real system's member: keeps it full during a fault, and counts the writes that the member tried
+ * and that failed.
+ */
 import { createReadStream, statSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import type { DiskUsage } from '../../../nemesis/linux/disk-usage.ts';

@@ -1,4 +1,7 @@
-/** CPU quotas and full disks for a real system. Unlike hearsay's own members it does not count their effects, so they are sampled here. */
+/**
+ * CPU quotas and full disks for a real system. Unlike hearsay's own members it does not count their effects, so they
+ * are sampled here.
+ */
 import { cpuQuotaOf, fillsDisk, fullDisksOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { targetsOf } from '../../model/fault.ts';
 import { type EffectCounts, Effects } from '../../model/recorded/effects.ts';

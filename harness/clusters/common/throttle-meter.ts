@@ -1,4 +1,6 @@
-/** Counts, from outside, the periods in which a CPU quota throttled a member, and the CPU that the member used under it. */
+/**
+ * Counts, from outside, the periods in which a CPU quota throttled a member, and the CPU that the member used under it.
+ */
 import type { CpuUsage } from '../../../nemesis/linux/cpu.ts';
 import type { cpuQuotaOf } from '../../../nemesis/registry.ts';
 import { Effects } from '../../model/recorded/effects.ts';

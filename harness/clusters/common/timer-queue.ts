@@ -1,4 +1,7 @@
-/** A timer queue: one real timer over a binary heap. Callbacks fire in time order, ties in insertion order, and never early. */
+/**
+ * A timer queue: one real timer over a binary heap. Callbacks fire in time order, ties in insertion order, and never
+ * early.
+ */
 interface TimerEntry {
   readonly time: number;
   readonly order: number;
@@ -61,9 +64,10 @@ export class TimerQueue {
   }
 
   #fire(): void {
-    // The real timer may fire early by this clock; entries that are not due yet are rearmed. An entry that a callback adds for the current
-    // time waits for the next round, so that socket I/O can run. One added for an earlier time runs in this round: otherwise a lagging
-    // process would advance a chain by only one timer per round, and might never catch up.
+    // The real timer may fire early by this clock; entries that are not due yet are rearmed. An entry that a callback
+    // adds for the current time waits for the next round, so that socket I/O can run. One added for an earlier time
+    // runs in this round: otherwise a lagging process would advance a chain by only one timer per round, and might
+    // never catch up.
     const roundStart = this.#now();
     const firstNewOrder = this.#order;
     this.#armedFor = Number.NEGATIVE_INFINITY;

@@ -15,7 +15,10 @@ export class SystemTrafficMeter {
   readonly #reported = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
-  /** `driver` is the driver's address, or an nft set such as `{ A, B }`. `addresses` lists every address that each member may have. */
+  /**
+   * `driver` is the driver's address, or an nft set such as `{ A, B }`. `addresses` lists every address that each
+   * member may have.
+   */
   constructor(channel: string, driver: string, addresses: ReadonlyMap<string, readonly string[]>) {
     this.#channel = channel;
     this.#driver = driver;
@@ -29,7 +32,10 @@ export class SystemTrafficMeter {
     this.#counters.set(member, new TrafficCounter(shell, 'member', this.#driver));
   }
 
-  /** Adds the counts to a traffic report of the driver. Returns undefined, which drops the report, if nothing was counted. */
+  /**
+   * Adds the counts to a traffic report of the driver. Returns undefined, which drops the report, if nothing was
+   * counted.
+   */
   enrichReport(member: string, report: MemberReport): MemberReport | undefined {
     if (report.type !== 'traffic') return report;
     const counted = this.#traffic.get(member);

@@ -17,7 +17,10 @@ export function resourceConformance(runScenario: RunScenario): void {
     const starve: PlannedFault = { type: 'cpu', id: 'f1', targets: ['n1'], share: 0.01, ...WINDOW };
     let starvedFrom = Number.POSITIVE_INFINITY;
     let freedAt = Number.POSITIVE_INFINITY;
-    /** Returns a member's messages per second over the traffic lines entirely within the interval, or undefined if there are none. */
+    /**
+     * Returns a member's messages per second over the traffic lines entirely within the interval, or undefined if there
+     * are none.
+     */
     const rate = (fixture: ClusterFixture, member: string, from: number, until: number): number | undefined => {
       const lines = fixture
         .trafficOf(member)

@@ -1,6 +1,6 @@
 /**
- * Conformance scenarios for link faults. One member sends the same values to eight others, each link with a different fault. The effects
- * are measured from what arrives and when, and must match the cluster's own effect counts.
+ * Conformance scenarios for link faults. One member sends the same values to eight others, each link with a different
+ * fault. The effects are measured from what arrives and when, and must match the cluster's own effect counts.
  */
 import { type ExpectStatic, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

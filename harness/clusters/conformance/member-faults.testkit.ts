@@ -1,6 +1,6 @@
 /**
- * Conformance scenarios for faults of a single member: slowness, clocks, Byzantine behaviour. The cluster's effect counts must match what
- * is observable from outside.
+ * Conformance scenarios for faults of a single member: slowness, clocks, Byzantine behaviour. The cluster's effect
+ * counts must match what is observable from outside.
  */
 import { type ExpectStatic, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -1,4 +1,7 @@
-/** Conformance scenarios for the member lifecycle (start, invoke, poll, kill, pause, leave, stop) and the cluster's clock. */
+/**
+ * Conformance scenarios for the member lifecycle (start, invoke, poll, kill, pause, leave, stop) and the cluster's
+ * clock.
+ */
 import { it } from 'vitest';
 import type { ClusterFixture } from './cluster-fixture.testkit.ts';
 import { MS, PAIR, planOf, type RunScenario } from './plans.testkit.ts';

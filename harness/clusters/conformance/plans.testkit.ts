@@ -1,6 +1,6 @@
 /**
- * Plans for the conformance suite: members, channels, and the faults that a deployment may need to prepare for. Each scenario schedules its
- * own events.
+ * Plans for the conformance suite: members, channels, and the faults that a deployment may need to prepare for. Each
+ * scenario schedules its own events.
  */
 import { type Data, settingsOf } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
@@ -13,7 +13,10 @@ export const MS = 1e6;
 
 export const PAIR = ['n1', 'n2'];
 
-/** `rumor` settings that push each value once to each of the sender's neighbours. Members without neighbours send nothing. */
+/**
+ * `rumor` settings that push each value once to each of the sender's neighbours. Members without neighbours send
+ * nothing.
+ */
 export const PUSH_ONCE = {
   mode: 'push',
   feedback: 'blind',

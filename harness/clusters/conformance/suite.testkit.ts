@@ -1,7 +1,7 @@
 /**
- * The conformance suite that every cluster backend must pass. Scenarios are scheduled with `cluster.at` before `run` and checked against
- * the cluster's reports. They rely only on order, counts and planned times, not on speed. Fault effects are measured from outside and must
- * match the cluster's own counts.
+ * The conformance suite that every cluster backend must pass. Scenarios are scheduled with `cluster.at` before `run`
+ * and checked against the cluster's reports. They rely only on order, counts and planned times, not on speed. Fault
+ * effects are measured from outside and must match the cluster's own counts.
  */
 import { describe } from 'vitest';
 import type { OpenCluster } from '../../model/cluster.ts';

@@ -1,9 +1,9 @@
 /**
- * Test support: private Docker engines. Each has its own network and mount namespaces and keeps its files in a temporary directory, so the
- * host is left unchanged. They exit with the process that started them, however it dies.
+ * Test support: private Docker engines. Each has its own network and mount namespaces and keeps its files in a
+ * temporary directory, so the host is left unchanged. They exit with the process that started them, however it dies.
  *
- * HEARSAY_TEST_ENGINE names a directory with an alternative dockerd and, if needed, runc. An engine.json there holds the daemon's
- * settings, in the format of /etc/docker/daemon.json.
+ * HEARSAY_TEST_ENGINE names a directory with an alternative dockerd and, if needed, runc. An engine.json there holds
+ * the daemon's settings, in the format of /etc/docker/daemon.json.
  */
 import {
   accessSync,
@@ -29,8 +29,8 @@ export interface TestEngine {
 }
 
 /**
- * Command prefix that runs the controller in a new pid namespace. It cannot see members' processes there, so it uses only the Engine API,
- * as it would with a remote engine.
+ * Command prefix that runs the controller in a new pid namespace. It cannot see members' processes there, so it uses
+ * only the Engine API, as it would with a remote engine.
  */
 export const AS_IF_REMOTE = ['unshare', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
@@ -70,7 +70,9 @@ export function skipLoudly(what: string, why = whyNoEngine()): boolean {
   return why !== undefined;
 }
 
-/** Returns why tests cannot start a Swarm of private engines, or undefined if they can. DOCKER_HOST does not help here. */
+/**
+ * Returns why tests cannot start a Swarm of private engines, or undefined if they can. DOCKER_HOST does not help here.
+ */
 export function whyNoSwarm(): string | undefined {
   const missing = missingPrograms([...PROGRAMS, 'nsenter']);
   if (missing.length > 0) return `no ${missing.join(', ')} (Debian: apt-get install docker.io)`;
@@ -186,8 +188,8 @@ export async function leftoversOf(host: string): Promise<string[]> {
 }
 
 /**
- * Runs dockerd until stdin closes; remaining containers stop with it, and mounts vanish with the mount namespace. With `--bridge=none` and
- * no iptables, only the networks that runs create exist.
+ * Runs dockerd until stdin closes; remaining containers stop with it, and mounts vanish with the mount namespace. With
+ * `--bridge=none` and no iptables, only the networks that runs create exist.
  */
 const SCRIPT = `
 ip link set lo up

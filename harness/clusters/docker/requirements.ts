@@ -15,7 +15,10 @@ import { ENGINE_FEATURES, type EngineFeature, featuresAmong } from './hosts/engi
 import { probeAccess } from './hosts/namespace-access.ts';
 import { ensureImage } from './image/image.ts';
 
-/** Starts a container as a run does, and so leaves the member image on the engine. Throws UserError if DOCKER_HOST is invalid. */
+/**
+ * Starts a container as a run does, and so leaves the member image on the engine. Throws UserError if DOCKER_HOST is
+ * invalid.
+ */
 export async function dockerRequirements(
   environment: EnvironmentVariables,
   kind?: SubjectKind,

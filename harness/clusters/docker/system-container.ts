@@ -1,6 +1,6 @@
 /**
- * A member's container for a real system. It has Docker's default capabilities, the image's user, and its own volume. The adapter's command
- * replaces the image's, unless the image starts the system itself.
+ * A member's container for a real system. It has Docker's default capabilities, the image's user, and its own volume.
+ * The adapter's command replaces the image's, unless the image starts the system itself.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,10 @@ import type { SystemImage } from './image/system-image.ts';
 import { type TarEntry, tarOf } from './image/tar.ts';
 import { type Placement, withStaticAddress } from './member-container.ts';
 
-/** Mount point of the volume. Each life (incarnation with its own state) gets a subdirectory, so one without state starts empty. */
+/**
+ * Mount point of the volume. Each life (incarnation with its own state) gets a subdirectory, so one without state
+ * starts empty.
+ */
 const STATE_DIRECTORY = '/hearsay-state';
 
 export interface SystemContainerSpec extends Placement, SystemImage {

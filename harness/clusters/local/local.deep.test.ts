@@ -25,7 +25,10 @@ import { ClusterFixture } from '../conformance/cluster-fixture.testkit.ts';
 
 const planOf = (n: number): Plan => kvPlan(n, 'kv', antiEntropy);
 
-/** Picks three free consecutive ports above the members' range and the ephemeral range, where no other program allocates. */
+/**
+ * Picks three free consecutive ports above the members' range and the ephemeral range, where no other program
+ * allocates.
+ */
 async function pickBasePort(): Promise<number> {
   for (let tries = 0; tries < 100; tries++) {
     const base = 61_000 + 10 * Math.floor(Math.random() * 450);

@@ -1,6 +1,6 @@
 /**
- * The addresses of a real system's members. A member that moves alternates between the two addresses that are routed to it from the start.
- * Once it has lost one to another member, it gets unused ones.
+ * The addresses of a real system's members. A member that moves alternates between the two addresses that are routed to
+ * it from the start. Once it has lost one to another member, it gets unused ones.
  */
 import { addressOf, extraAddressOf, moveTo, routeBatch, spareAddressOf } from './star-topology.ts';
 
@@ -56,7 +56,10 @@ export class MemberAddresses {
     return configured === undefined ? [] : moveTo(this.of(member), [...configured]);
   }
 
-  /** Returns the `ip -batch` input that routes the member's address to it, or undefined if it is routed there already. Call once a start. */
+  /**
+   * Returns the `ip -batch` input that routes the member's address to it, or undefined if it is routed there already.
+   * Call once a start.
+   */
   reroute(member: string): string | undefined {
     const address = this.of(member);
     const previous = this.#routes.get(address);

@@ -1,7 +1,8 @@
 /**
- * Builds the `ip -batch` input for a routed star. Each member has a namespace and a veth pair to the hub, the holder's namespace, which
- * forwards packets. There is no bridge and all neighbour entries are static, so there is no ARP: the neighbour table that all namespaces
- * share cannot overflow, and the counters see only member traffic. Addresses are from 198.18.0.0/15 (RFC 2544); no route leads outside.
+ * Builds the `ip -batch` input for a routed star. Each member has a namespace and a veth pair to the hub, the holder's
+ * namespace, which forwards packets. There is no bridge and all neighbour entries are static, so there is no ARP: the
+ * neighbour table that all namespaces share cannot overflow, and the counters see only member traffic. Addresses are
+ * from 198.18.0.0/15 (RFC 2544); no route leads outside.
  */
 
 /** Address of programs that run in the hub (the router namespace), such as a real system's driver. */
@@ -40,7 +41,10 @@ function hardwareAddress(side: 1 | 2, index: number): string {
   return `02:00:00:0${side}:${hex(index >> 8)}:${hex(index & 255)}`;
 }
 
-/** Returns the `ip -batch` commands for the hub (the router namespace), which create the members' namespaces and veth pairs. */
+/**
+ * Returns the `ip -batch` commands for the hub (the router namespace), which create the members' namespaces and veth
+ * pairs.
+ */
 export function hubBatch(count: number): string {
   const lines = ['link set lo up', `addr add ${HUB}/32 dev lo`];
   for (let i = 0; i < count; i++) {
@@ -73,7 +77,8 @@ export function memberBatch(index: number): string {
   const lines = [
     'link set lo up',
     `link set ${DEVICE} addrgenmode none`,
-    // One segment per packet, as on a physical link. With segmentation offload, counters and faults would see up to 64 kB as one packet.
+    // One segment per packet, as on a physical link. With segmentation offload, counters and faults would see up to 64
+    // kB as one packet.
     `link set ${DEVICE} gso_max_segs 1`,
     `link set ${DEVICE} up`,
     `addr add ${addressOf(index)}/32 dev ${DEVICE}`,
@@ -85,7 +90,10 @@ export function memberBatch(index: number): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Returns a command prefix that first switches the member's namespace to `address` and removes the others of `configured`. */
+/**
+ * Returns a command prefix that first switches the member's namespace to `address` and removes the others of
+ * `configured`.
+ */
 export function moveTo(address: string, configured: readonly string[]): string[] {
   const removed = configured.filter((candidate) => candidate !== address);
   const script = `(
@@ -98,7 +106,10 @@ exec "$@"`;
   return ['sh', '-c', script, 'sh'];
 }
 
-/** Returns a shell script for the router namespace that runs each member's `ip -batch` commands in that member's namespace. */
+/**
+ * Returns a shell script for the router namespace that runs each member's `ip -batch` commands in that member's
+ * namespace.
+ */
 export function membersScript(count: number): string {
   const lines = ['set -e'];
   for (let i = 0; i < count; i++) lines.push(`ip -n ${namespaceOf(i)} -batch - <<'END'\n${memberBatch(i)}END`);

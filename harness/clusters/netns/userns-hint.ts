@@ -29,7 +29,9 @@ const RESTRICTIONS: readonly UsernsRestriction[] = [
   { setting: 'user/max_user_namespaces', blockingValue: '0', hint: 'sudo sysctl user.max_user_namespaces=10000' },
 ];
 
-/** Returns a hint on how to enable namespaces. `read` returns a sysctl's value, or undefined if this kernel lacks it. */
+/**
+ * Returns a hint on how to enable namespaces. `read` returns a sysctl's value, or undefined if this kernel lacks it.
+ */
 export function namespacesHint(read: (setting: string) => string | undefined = readSetting): string {
   const blocking = RESTRICTIONS.filter(({ setting, blockingValue }) => read(setting) === blockingValue);
   const hints = blocking.map(({ hint }) => hint);

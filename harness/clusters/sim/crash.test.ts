@@ -1,6 +1,6 @@
 /**
- * A protocol that throws crashes only its member, and messages to itself or to unknown members are counted as dropped. An error in the
- * harness aborts the run.
+ * A protocol that throws crashes only its member, and messages to itself or to unknown members are counted as dropped.
+ * An error in the harness aborts the run.
  */
 import { describe, expect, it } from 'vitest';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
@@ -61,7 +61,9 @@ function simulate(protocol: AnyProtocol, overrides: Partial<ClusterEvents> = {},
   return { downs, ups, views };
 }
 
-/** Returns a protocol that throws in the given method: only at `n2` for `init` and `handle`, otherwise at every member. */
+/**
+ * Returns a protocol that throws in the given method: only at `n2` for `init` and `handle`, otherwise at every member.
+ */
 function throwing(where: 'init' | 'handle' | 'view' | 'decode' | 'kindOf', error: unknown): AnyProtocol {
   const fail = (): never => {
     throw error;

@@ -4,8 +4,8 @@ import type { Data } from '../../../impl/protocol.ts';
 const DATA_DESCRIPTOR = { enumerable: true, configurable: true, writable: true } as const;
 
 /**
- * Deep-copies with the semantics of a JSON round trip, as on a real cluster, but several times faster: undefined is omitted from objects
- * and becomes null in arrays, and non-finite numbers become null.
+ * Deep-copies with the semantics of a JSON round trip, as on a real cluster, but several times faster: undefined is
+ * omitted from objects and becomes null in arrays, and non-finite numbers become null.
  */
 export function durableCopy(data: Data): Data {
   if (typeof data === 'number') return Number.isFinite(data) ? data + 0 : null;

@@ -1,13 +1,13 @@
 /**
- * The simulator's event queue: a 4-ary heap on typed arrays, ordered by (time, sequence). Events with equal times fire in scheduling order,
- * which keeps runs deterministic.
+ * The simulator's event queue: a 4-ary heap on typed arrays, ordered by (time, sequence). Events with equal times fire
+ * in scheduling order, which keeps runs deterministic.
  */
 export class EventQueue<T> {
   #times = new Float64Array(1024);
   #sequences = new Float64Array(1024);
   /**
-   * Each event's index in `#items`, followed by the free indexes. Events stay in place, because every move of a reference passes the
-   * garbage collector's write barrier.
+   * Each event's index in `#items`, followed by the free indexes. Events stay in place, because every move of a
+   * reference passes the garbage collector's write barrier.
    */
   #slots = new Int32Array(1024);
   readonly #items: (T | undefined)[] = [];

@@ -1,6 +1,7 @@
 /**
- * Caches encoded message sizes within a protocol step (the handling of one event), so that a message sent to many peers is measured once.
- * This is safe because a sent message must not be mutated, and no other step at the same virtual time reuses the object.
+ * Caches encoded message sizes within a protocol step (the handling of one event), so that a message sent to many peers
+ * is measured once. This is safe because a sent message must not be mutated, and no other step at the same virtual time
+ * reuses the object.
  */
 import { type ListSizeCache, messageBytes } from '../../../impl/wire/frame.ts';
 
@@ -14,7 +15,10 @@ export class MessageSizes {
   #large: Map<unknown, number> | undefined;
   #at = 0;
 
-  /** Returns the encoded size in bytes, without the frame. `now` is virtual time in ns; `listCache` is the sender's, for this protocol. */
+  /**
+   * Returns the encoded size in bytes, without the frame. `now` is virtual time in ns; `listCache` is the sender's, for
+   * this protocol.
+   */
   of(message: unknown, now: number, listCache?: ListSizeCache): number {
     if (now !== this.#at) {
       this.#at = now;

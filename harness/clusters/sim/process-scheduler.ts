@@ -1,4 +1,6 @@
-/** Decides when a simulated member's process runs. While it is paused or out of CPU quota, its actions wait, in order. */
+/**
+ * Decides when a simulated member's process runs. While it is paused or out of CPU quota, its actions wait, in order.
+ */
 import type { cpuQuotaOf } from '../../../nemesis/registry.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { Effects } from '../../model/recorded/effects.ts';

@@ -1,6 +1,6 @@
 /**
- * What the simulator offers to users' programs in addition to the protocol contract, because their runs also have clients and services that
- * are not members.
+ * What the simulator offers to users' programs in addition to the protocol contract, because their runs also have
+ * clients and services that are not members.
  */
 
 import type { AnyProtocol } from '../../../impl/protocol.ts';
@@ -32,8 +32,8 @@ export interface ProgramRunContext extends Pick<Cluster, 'now' | 'at'> {
   /** Undefined if programs' stderr is discarded. */
   readonly log: StderrLogger | undefined;
   /**
-   * Sends between a member and a non-member (client or service), subject to link faults. Calls `arrive` once per delivered copy, or never
-   * if the message is lost.
+   * Sends between a member and a non-member (client or service), subject to link faults. Calls `arrive` once per
+   * delivered copy, or never if the message is lost.
    */
   pass(from: string, to: string, bytes: number, arrive: () => void): void;
   /** Sends a packet over the link between two members, whether or not their processes run. */
@@ -57,12 +57,15 @@ export interface ProgramProtocol extends AnyProtocol {
 }
 
 /**
- * A ProgramProtocol's instance in one run. Unless `sendsDatagrams` is set, its messages have no size limit and are buffered without bound
- * for a paused member. An undefined view means that it cannot respond yet, and is polled again shortly.
+ * A ProgramProtocol's instance in one run. Unless `sendsDatagrams` is set, its messages have no size limit and are
+ * buffered without bound for a paused member. An undefined view means that it cannot respond yet, and is polled again
+ * shortly.
  */
 export interface RunProtocol extends AnyProtocol {
   readonly sendsDatagrams?: true;
-  /** Calls `next`, which runs one simulation event, until it returns false. Aborts an event that would never terminate. */
+  /**
+   * Calls `next`, which runs one simulation event, until it returns false. Aborts an event that would never terminate.
+   */
   drive(next: () => boolean): void;
   /** Called when a member's process has exited or was killed. */
   onExit?(member: string): void;

@@ -1,6 +1,7 @@
 /**
- * A simulated member's disk. While it is full, records are buffered, and so are the reports of the protocol steps (event handlers) that
- * wrote them. The messages of those steps are dropped, because they would otherwise go out in one burst later.
+ * A simulated member's disk. While it is full, records are buffered, and so are the reports of the protocol steps
+ * (event handlers) that wrote them. The messages of those steps are dropped, because they would otherwise go out in one
+ * burst later.
  */
 
 import type { RecordsByChannel } from '../../../impl/member/member.ts';
@@ -60,7 +61,9 @@ export class SimDisk {
     this.#deferredSends = [];
   }
 
-  /** Sets the active `disk-full` faults. If there are none, buffered records are stored and their reports become due. */
+  /**
+   * Sets the active `disk-full` faults. If there are none, buffered records are stored and their reports become due.
+   */
   setFull(faultIds: readonly string[]): void {
     this.#faultIds = faultIds;
     for (const fault of faultIds) this.#effects.enforce(fault);
@@ -97,7 +100,10 @@ export class SimDisk {
     else action();
   }
 
-  /** Defers a send to the end of the step, where it happens only if all records are stored. Used only while the disk is full. */
+  /**
+   * Defers a send to the end of the step, where it happens only if all records are stored. Used only while the disk is
+   * full.
+   */
   deferSend(action: Action): void {
     this.#deferredSends.push(action);
   }

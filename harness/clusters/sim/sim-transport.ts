@@ -1,4 +1,7 @@
-/** Carries datagrams and streams between simulated members: their links, latency, faults and traffic counts, and optionally the codec. */
+/**
+ * Carries datagrams and streams between simulated members: their links, latency, faults and traffic counts, and
+ * optionally the codec.
+ */
 import type { MemberChannel } from '../../../impl/member/member.ts';
 import {
   decodeFrame,
@@ -281,7 +284,10 @@ export class SimTransport {
     host.receive(packet, message);
   };
 
-  /** Passes a protocol's message between two clusters through the frame codec, as on a real network. Counts it if that drops it. */
+  /**
+   * Passes a protocol's message between two clusters through the frame codec, as on a real network. Counts it if that
+   * drops it.
+   */
   #isRejected(host: SimMember, { from, fromLife, channel, message }: SimPacket): boolean {
     if (message instanceof OpaqueMessage) return false;
     const clusterOf = ({ isForeign, name }: SimMember) =>

@@ -1,4 +1,7 @@
-/** The comparison of final levels with idle levels. The director uses it to end the run, and the checker for its verdict. */
+/**
+ * The comparison of final levels with idle levels. The director uses it to end the run, and the checker for its
+ * verdict.
+ */
 
 import type { Data } from '../../../impl/protocol.ts';
 import { effectOf } from '../../../nemesis/registry.ts';
@@ -33,7 +36,10 @@ export const unchecked = (whyUnchecked: string): Assessment => ({ checked: 0, ex
 export const idlingChannels = ({ channels }: CheckContext): CheckContext['channels'] =>
   channels.filter(({ claims }) => !claims.some((one) => one.property === RETURN_TO_IDLE && one.strength === 'none'));
 
-/** Returns the first whole second of the baseline at which the initial members knew each other, in ms; Infinity if there is none. */
+/**
+ * Returns the first whole second of the baseline at which the initial members knew each other, in ms; Infinity if there
+ * is none.
+ */
 export function formedAtMs({ facts: { peers }, plan }: CheckContext, { fromMs, untilMs }: IdleBaseline): number {
   const initial = plan.members.filter(({ startAtMs }) => startAtMs < untilMs).map(({ name }) => name);
   for (let ms = fromMs; ms < untilMs; ms += 1000)

@@ -1,11 +1,17 @@
-/** Whether the goroutines, descriptors and heap of each Go process have returned to their idle level, and its locks were released. */
+/**
+ * Whether the goroutines, descriptors and heap of each Go process have returned to their idle level, and its locks were
+ * released.
+ */
 import type { ResourcesLine } from '../../model/history.ts';
 import { type Counts, goroutinesOf, type ResourceUsage, totalOf } from '../../model/plans/idle.ts';
 import { formatDuration, formatNumber, listed, plural } from '../../util/format.ts';
 import type { CheckContext } from '../checker.ts';
 import { type Assessment, baselineOf, type Excess, overdueAt, peerGrowth, unchecked } from './assessment.ts';
 
-/** A function's goroutines, or a kind of descriptor, may grow by so many, and by so many for each member: pools and idle connections. */
+/**
+ * A function's goroutines, or a kind of descriptor, may grow by so many, and by so many for each member: pools and idle
+ * connections.
+ */
 const [SLACK, SLACK_PER_MEMBER] = [4, 2];
 /** The heap may grow by this factor and these bytes: caches that fill on first use, and maps, which never shrink. */
 const [HEAP_FACTOR, HEAP_SLACK_BYTES] = [1.5, 2 * 2 ** 20];
@@ -86,7 +92,10 @@ export function assessUsage(context: CheckContext): Assessment {
 /** A busy process reads its clock a little after the time of the report. */
 const RESOLUTION_MS = 100;
 
-/** A goroutine is stuck if it has not run between the first report and the last. Those that take turns at a busy lock are not. */
+/**
+ * A goroutine is stuck if it has not run between the first report and the last. Those that take turns at a busy lock
+ * are not.
+ */
 export function assessLocks(context: CheckContext): Assessment {
   const { final } = context.facts.resources;
   const excesses = [...final].flatMap(([member, lines]) => {

@@ -1,4 +1,7 @@
-/** Three members, whose idle level is measured from 1 s to 5 s. The heal is at 10 s, the final read at 11 s, and the timeout at 15 s. */
+/**
+ * Three members, whose idle level is measured from 1 s to 5 s. The heal is at 10 s, the final read at 11 s, and the
+ * timeout at 15 s.
+ */
 import { describe, expect, it } from 'vitest';
 import { plannedEffects } from '../../../impl/protocol.testkit.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -12,7 +15,9 @@ import { assessTraffic, finalWindows } from './traffic-level.ts';
 type Counts = TrafficLine['sent'];
 
 interface Run extends Pick<TestOptions, 'faults' | 'conditions'> {
-  /** What each member sends in each second before 5 s, and from then on. By default the second is far above the first. */
+  /**
+   * What each member sends in each second before 5 s, and from then on. By default the second is far above the first.
+   */
   readonly idle?: Counts;
   readonly final?: Counts;
   /** What it sends in single seconds instead; null for no line. */

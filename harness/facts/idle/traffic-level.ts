@@ -1,6 +1,6 @@
 /**
- * Whether each protocol's traffic has returned to its idle level. One window within the limit is enough, so that a periodic full sync
- * does not count. The level is in messages: their size grows with the data that members store.
+ * Whether each protocol's traffic has returned to its idle level. One window within the limit is enough, so that a
+ * periodic full sync does not count. The level is in messages: their size grows with the data that members store.
  */
 import { changesAddress, isPermanent } from '../../../nemesis/registry.ts';
 import type { CheckedChannel } from '../../model/claims/channel-claims.ts';
@@ -22,7 +22,10 @@ import {
   unchecked,
 } from './assessment.ts';
 
-/** The limit is this multiple of the idle level, plus so many messages per member and second for timers that did not fire in it. */
+/**
+ * The limit is this multiple of the idle level, plus so many messages per member and second for timers that did not
+ * fire in it.
+ */
 const [FACTOR, SLACK] = [2, 3];
 /** The same allowance for the payload of TCP. */
 const SLACK_BYTES = 1000;
@@ -37,7 +40,10 @@ type Buckets = readonly [first: number, end: number];
 /** Per member and second. */
 type Rate = TrafficTotal & { readonly kind: string };
 
-/** Returns the rate of each kind of a protocol's messages. Without `countsBulk`, full TCP segments and their acknowledgements are left out. */
+/**
+ * Returns the rate of each kind of a protocol's messages. Without `countsBulk`, full TCP segments and their
+ * acknowledgements are left out.
+ */
 function ratesOf(
   traffic: Traffic,
   channel: string,
@@ -64,7 +70,10 @@ const tcpBytesOf: Level = (rates) =>
   rates.reduce((total, { kind, bytes }) => total + (TCP_PACKETS.test(kind) ? bytes : 0), 0);
 const byKind = (rates: readonly Rate[]) => Object.fromEntries(rates.map(({ kind, messages }) => [kind, messages]));
 
-/** Returns the windows of `width` buckets, from just before the final read on, of which the members' counts cover at least `coverage`. */
+/**
+ * Returns the windows of `width` buckets, from just before the final read on, of which the members' counts cover at
+ * least `coverage`.
+ */
 export function finalWindows(context: CheckContext, width: number, coverage: number, isAmongLive = true): Buckets[] {
   const {
     facts: { traffic },
@@ -93,7 +102,10 @@ const hasVacantAddress = ({ plan, timeline }: CheckContext): boolean =>
   upAtEnd(timeline).size < plan.members.length ||
   plan.faults.some((one) => changesAddress(one) && timeline.faults.some(({ id }) => id === one.id));
 
-/** Returns the exemption of a plan without `isAmongLive`. Its run did not wait for such traffic to fall, and must keep its history. */
+/**
+ * Returns the exemption of a plan without `isAmongLive`. Its run did not wait for such traffic to fall, and must keep
+ * its history.
+ */
 function whyExemptInOlderPlan(context: CheckContext, { isSystem, plan }: CheckedChannel): string | undefined {
   const { livesLost, effects } = context.conditions;
   if (hasVacantAddress(context) || context.plan.faults.some(isPermanent))

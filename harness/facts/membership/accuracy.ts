@@ -26,7 +26,9 @@ export interface Accuracy {
   readonly mistakenObservers: number;
   /** How often an observer marked a running member dead because of a separation. */
   readonly separatedObservers: number;
-  /** The longest time for which a running member stayed marked dead while the two were connected, whatever the cause. */
+  /**
+   * The longest time for which a running member stayed marked dead while the two were connected, whatever the cause.
+   */
   readonly longestMarkedDead: { readonly mark: Mark; readonly forNs: number } | undefined;
   readonly refutations: Durations;
   readonly recoveries: readonly PartitionRecovery[];

@@ -57,8 +57,9 @@ export class Addresses {
   }
 
   /**
-   * Returns the right address if `listed` is wrong. Behind NAT a member advertises another address than it runs at, so that alone is no
-   * error. An address that it has given up is one, even if it advertises it, and so is a loopback address that a fault brought about.
+   * Returns the right address if `listed` is wrong. Behind NAT a member advertises another address than it runs at, so
+   * that alone is no error. An address that it has given up is one, even if it advertises it, and so is a loopback
+   * address that a fault brought about.
    */
   #expectedInstead(listed: string, subject: string, advertised: string | undefined): string | undefined {
     if (advertised !== undefined && listed !== advertised) return advertised;

@@ -14,7 +14,10 @@ export interface CrashDetection {
   /** From the crash until that restart or end. */
   readonly watchedNs: number;
   readonly hasRestarted: boolean;
-  /** Detections that are left out because the link was blocked: the observer would have marked the member dead without the crash. */
+  /**
+   * Detections that are left out because the link was blocked: the observer would have marked the member dead without
+   * the crash.
+   */
   readonly acrossPartition: number;
 }
 

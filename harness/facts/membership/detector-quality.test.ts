@@ -1,4 +1,7 @@
-/** Detections, rejoins, suspicions and accuracy. Members know each other from 100 ms on. The heal is at 15 s, and the end at 20 s. */
+/**
+ * Detections, rejoins, suspicions and accuracy. Members know each other from 100 ms on. The heal is at 15 s, and the
+ * end at 20 s.
+ */
 import { describe, expect, it } from 'vitest';
 import type { MemberStatus } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -1,6 +1,6 @@
 /**
- * The quality of service of one membership protocol in a finished run. Metrics, anomalies, checkers and reports all read it here. Each part
- * is computed when it is first read.
+ * The quality of service of one membership protocol in a finished run. Metrics, anomalies, checkers and reports all
+ * read it here. Each part is computed when it is first read.
  */
 
 import { type Accuracy, accuracyOf, healedPartitions, type PartitionRecovery } from './accuracy.ts';

@@ -19,8 +19,8 @@ export class DurationLog {
   }
 
   /**
-   * A crash can interrupt any wait, however fast the protocol is, and a censored sample would leave the maximum unknown by chance. So an
-   * interrupted wait counts only if it was already far slower than all that completed.
+   * A crash can interrupt any wait, however fast the protocol is, and a censored sample would leave the maximum unknown
+   * by chance. So an interrupted wait counts only if it was already far slower than all that completed.
    */
   end(): Durations {
     const { completed, never, interrupted } = this.#byOutcome;
@@ -38,7 +38,10 @@ export function downAt(uptime: UptimeInterval): number {
   return Math.min(uptime.leftAt ?? end, end === Number.POSITIVE_INFINITY ? end : (uptime.killedAt ?? end));
 }
 
-/** Returns when and how an observer's wait for an update about a subject ended, given when it corrected its view, if ever. */
+/**
+ * Returns when and how an observer's wait for an update about a subject ended, given when it corrected its view, if
+ * ever.
+ */
 export function endOfWait(
   observer: UptimeInterval,
   subject: UptimeInterval,

@@ -1,6 +1,6 @@
 /**
- * The raw entries of membership views, whatever their status: how many each view had, and which belong to no running member. Times are in
- * ns.
+ * The raw entries of membership views, whatever their status: how many each view had, and which belong to no running
+ * member. Times are in ns.
  */
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
 import type { MemberStatus } from '../../../impl/protocol.ts';
@@ -17,7 +17,10 @@ export interface Entry {
   readonly time: number;
 }
 
-/** An entry that belongs to no running member: that of a departed member or an old incarnation, or one that matches no member. */
+/**
+ * An entry that belongs to no running member: that of a departed member or an old incarnation, or one that matches no
+ * member.
+ */
 export interface Ghost extends Entry {
   readonly observer: string;
 }

@@ -18,7 +18,10 @@ export class EntryHistory {
   readonly #lifecycle: ReportedEntries;
   readonly #statuses: StatusEntries;
   readonly #views: ViewHistory;
-  /** Whether status lines account for all entries. A real system's do not, nor do those of a protocol whose removals go unrecorded. */
+  /**
+   * Whether status lines account for all entries. A real system's do not, nor do those of a protocol whose removals go
+   * unrecorded.
+   */
   readonly #areStatusesComplete: boolean;
 
   constructor(plan: PlanWithoutOps, channel: CheckedChannel, views: ViewHistory, timeline: Timeline) {

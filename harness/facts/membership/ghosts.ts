@@ -1,4 +1,7 @@
-/** Which entries of departed members and old incarnations remain in views, and by when each must be gone. Times are in ns. */
+/**
+ * Which entries of departed members and old incarnations remain in views, and by when each must be gone. Times are in
+ * ns.
+ */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { DepartedEntry } from '../../../impl/protocol.ts';
 import { drainMs, operatorStepOf } from '../../../nemesis/registry.ts';
@@ -13,17 +16,26 @@ const MS = 1e6;
 export interface RetainedGhost extends Ghost, DepartedEntry {
   /** How long the system keeps such an entry. Infinity if forever, or if it does not say. */
   readonly retentionMs: number;
-  /** The time allowed after `quietSince`: for all views to agree that the member is gone, and for the retention. Infinity if too long to wait. */
+  /**
+   * The time allowed after `quietSince`: for all views to agree that the member is gone, and for the retention.
+   * Infinity if too long to wait.
+   */
   readonly boundMs: number;
 }
 
-/** Whether the run records the removal of entries, and waits for it. Plans for the simulator that predate this keep their histories. */
+/**
+ * Whether the run records the removal of entries, and waits for it. Plans for the simulator that predate this keep
+ * their histories.
+ */
 export function tracksGhosts({ plan, facts }: CheckContext, channel: CheckedChannel): boolean {
   const entries = facts.entries.get(channel.name);
   return entries?.source !== undefined && (plan.tracksRetention === true || !entries.reported.isEmpty);
 }
 
-/** Returns the ghosts in the views of the correct, running members. `time` must not be before the last start or exit of a member. */
+/**
+ * Returns the ghosts in the views of the correct, running members. `time` must not be before the last start or exit of
+ * a member.
+ */
 export function* ghostsAt(context: CheckContext, channel: CheckedChannel, time: number): Iterable<RetainedGhost> {
   const entries = context.facts.entries.get(channel.name);
   if (entries?.source === undefined) return;
@@ -44,8 +56,8 @@ export function* ghostsAt(context: CheckContext, channel: CheckedChannel, time: 
 }
 
 /**
- * Whether the last process of the entry's member left gracefully, and the current process of an observer saw that. If none did, the cluster
- * cannot tell the leave from a crash.
+ * Whether the last process of the entry's member left gracefully, and the current process of an observer saw that. If
+ * none did, the cluster cannot tell the leave from a crash.
  */
 function isKnownToHaveLeft(
   { subject = '' }: Ghost,
@@ -62,7 +74,10 @@ function isKnownToHaveLeft(
   });
 }
 
-/** Returns the last operator step that was applied to the entry's member while it was down, unless the member has used that id since. */
+/**
+ * Returns the last operator step that was applied to the entry's member while it was down, unless the member has used
+ * that id since.
+ */
 function lastStepOn({ id, subject = '' }: Ghost, entries: EntryHistory, { plan, timeline }: CheckContext) {
   const { reported, steps } = entries;
   const wasNewest = (time: number): boolean => reported.isEmpty || reported.newestIdAt(subject, time) === id;
@@ -78,7 +93,10 @@ function lastStepOn({ id, subject = '' }: Ghost, entries: EntryHistory, { plan, 
   return fault && operatorStepOf(fault);
 }
 
-/** Returns when the clock of retention starts: at the heal, or when a member last started or exited. Infinity before the heal. */
+/**
+ * Returns when the clock of retention starts: at the heal, or when a member last started or exited. Infinity before the
+ * heal.
+ */
 export function quietSince({ plan, timeline, conditions }: CheckContext): number {
   const drainedMs = plan.faults.reduce((max, fault) => Math.max(max, drainMs(fault)), 0);
   let since = (timeline.healedAt ?? Infinity) + drainedMs * MS;

@@ -6,7 +6,10 @@ import type { Change } from './reported-entries.ts';
 import type { MembershipSource } from './source.ts';
 
 export interface Rejoins extends Durations {
-  /** For each boot after a member's first: when the last observer listed it as alive, at any address, or stopped waiting. */
+  /**
+   * For each boot after a member's first: when the last observer listed it as alive, at any address, or stopped
+   * waiting.
+   */
   readonly rejoinedAt: ReadonlyMap<UptimeInterval, number>;
 }
 
@@ -49,7 +52,10 @@ export function rejoinsOf({ views, entries, timeline, separations, byzantine }: 
   return { ...durations.end(), rejoinedAt };
 }
 
-/** Returns a test for entries with an id or an address that a member has given up, from its own entries in this boot and in earlier ones. */
+/**
+ * Returns a test for entries with an id or an address that a member has given up, from its own entries in this boot and
+ * in earlier ones.
+ */
 function stalenessOf(current: readonly Change[], earlier: readonly Change[]): (entry: Change) => boolean {
   const givenUp = (keyOf: (own: Change) => string | undefined): ReadonlySet<string | undefined> => {
     const kept = current.flatMap((own) => keyOf(own) ?? []);

@@ -1,4 +1,7 @@
-/** The entries of a subject that reports each under an id of its own, so that one member can have several. Times are in ns. */
+/**
+ * The entries of a subject that reports each under an id of its own, so that one member can have several. Times are in
+ * ns.
+ */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { LifecycleStatus, MemberStatus } from '../../../impl/protocol.ts';
 import type { ObserveLine } from '../../model/history.ts';
@@ -73,7 +76,10 @@ export class ReportedEntries implements EntrySource {
     return [...(this.#ids.get(member) ?? [])].map((id) => view?.get(id)).filter((changes) => changes !== undefined);
   }
 
-  /** Returns the entry under which a member lists its current incarnation: of its entries about itself, the newest that is alive. */
+  /**
+   * Returns the entry under which a member lists its current incarnation: of its entries about itself, the newest that
+   * is alive.
+   */
   selfAt(member: string, time: number): Entry | undefined {
     const rank = ({ status }: Entry): number => Number(status === 'alive');
     const firstSeen = ({ id }: Entry): number => this.#firstSeen.get(id) ?? 0;

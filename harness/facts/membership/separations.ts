@@ -1,4 +1,7 @@
-/** When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times are in ns. */
+/**
+ * When two members could not hear each other, so that even a perfect failure detector would suspect one of them. Times
+ * are in ns.
+ */
 import { isPartitionFault, lossRateOf, type PlannedFault } from '../../../nemesis/registry.ts';
 import { type LinkBlock, linkMatcher, linksOf } from '../../model/fault.ts';
 import type { PlanWithoutOps } from '../../model/plan.ts';
@@ -8,7 +11,10 @@ import type { Timeline } from '../timeline.ts';
 /** Up to this rate, packet loss is what a failure detector must tolerate. A link that loses more counts as blocked. */
 const MAX_CONNECTED_LOSS = 0.5;
 
-/** How long a separation can still cause suspicions after its end: a probe that it dropped times out, or an update is in flight. */
+/**
+ * How long a separation can still cause suspicions after its end: a probe that it dropped times out, or an update is in
+ * flight.
+ */
 export const GRACE_NS = 1e9;
 
 /** The window of a link fault, a pause, or the downtime before a restart. Compared by identity. */
@@ -52,7 +58,10 @@ export class Separations {
     }
   }
 
-  /** Returns a key that is equal for members whose outgoing links every fault blocks alike, such as one side of a partition. */
+  /**
+   * Returns a key that is equal for members whose outgoing links every fault blocks alike, such as one side of a
+   * partition.
+   */
   groupOf(sender: string): string {
     return this.#groups.get(sender) ?? '';
   }
@@ -92,8 +101,8 @@ export class Separations {
   }
 
   /**
-   * Returns the parts of [from, until] in which the two were not separated. `after` starts the last one, and is undefined if they were
-   * still separated at `until`.
+   * Returns the parts of [from, until] in which the two were not separated. `after` starts the last one, and is
+   * undefined if they were still separated at `until`.
    */
   connected(a: string, b: string, from: number, until: number): { lengths: number[]; after: number | undefined } {
     const all = this.between(a, b, from, until);

@@ -1,6 +1,6 @@
 /**
- * The entries of a protocol that has one for each member: a `status` or `recall` line lists the member, until a `forget` line. They are read
- * from the view logs, so nothing more is stored for each pair of members.
+ * The entries of a protocol that has one for each member: a `status` or `recall` line lists the member, until a
+ * `forget` line. They are read from the view logs, so nothing more is stored for each pair of members.
  */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { ObserveLine } from '../../model/history.ts';

@@ -1,6 +1,7 @@
 /**
- * Finds the cause of each suspicion of a member that was up. A suspicion that no separation explains is a mistake of the failure detector
- * (Chen, Toueg and Aguilera, "On the Quality of Service of Failure Detectors", 2002). Times are in ns.
+ * Finds the cause of each suspicion of a member that was up. A suspicion that no separation explains is a mistake of
+ * the failure detector (Chen, Toueg and Aguilera, "On the Quality of Service of Failure Detectors", 2002). Times are in
+ * ns.
  */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import { type UptimeInterval, uptimeAt } from '../timeline/uptimes.ts';
@@ -39,7 +40,10 @@ export function* marksBySubject(source: MembershipSource, rejoins: Rejoins): Gen
 
 type OpenMark = Mark & { causes: Separation[] };
 
-/** Adds no marks for a period that is about a crash or a leave. Updates about a crash circulate until the member has rejoined. */
+/**
+ * Adds no marks for a period that is about a crash or a leave. Updates about a crash circulate until the member has
+ * rejoined.
+ */
 function addMarks(marks: OpenMark[], { timeline }: MembershipSource, { rejoinedAt }: Rejoins, period: SuspicionPeriod) {
   const { log, first, dead, end } = period;
   const subject = uptimeAt(timeline, log.subject, first.time);
@@ -57,8 +61,8 @@ function addMarks(marks: OpenMark[], { timeline }: MembershipSource, { rejoinedA
 const upUntil = (uptime: UptimeInterval): number => Math.min(uptime.until, downAt(uptime));
 
 /**
- * A separation explains a mark if it separated observer and subject, or if the observer may have learned the mark by gossip from a member
- * whose own mark it explains.
+ * A separation explains a mark if it separated observer and subject, or if the observer may have learned the mark by
+ * gossip from a member whose own mark it explains.
  */
 function addCauses({ separations }: MembershipSource, marks: readonly OpenMark[]): void {
   const explained = new Map<Separation, MarksByGroup>();
@@ -81,7 +85,9 @@ function addCauses({ separations }: MembershipSource, marks: readonly OpenMark[]
 /** By the group of their observers (`Separations.groupOf`). */
 type MarksByGroup = Map<string, Set<Mark>>;
 
-/** Whether the observer can hear a member that has one of the earlier marks. Removes the expired marks that it finds. */
+/**
+ * Whether the observer can hear a member that has one of the earlier marks. Removes the expired marks that it finds.
+ */
 function mayHaveLearned(separations: Separations, log: ViewLog, time: number, earlier: MarksByGroup): boolean {
   for (const { 0: group, 1: marks } of earlier) {
     for (const other of marks) {

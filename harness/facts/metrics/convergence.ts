@@ -74,7 +74,10 @@ function whyNoneConverges({ plan }: CheckContext): string {
   return plan.members.length < 2 ? 'the plan has one member' : 'convergence is not claimed';
 }
 
-/** Returns a clock for each end of a fault and for the end of the load. No clock starts while a blocking fault is active. */
+/**
+ * Returns a clock for each end of a fault and for the end of the load. No clock starts while a blocking fault is
+ * active.
+ */
 function clocksOf({ plan, timeline }: CheckContext): Clock[] {
   const planned = new Map(plan.faults.map((fault) => [fault.id, fault]));
   const ended = timeline.faults

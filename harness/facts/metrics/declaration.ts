@@ -1,11 +1,15 @@
-/** What a metric declares about itself. The terminal, reports, SLOs, comparisons, the library and the reference all read this. */
+/**
+ * What a metric declares about itself. The terminal, reports, SLOs, comparisons, the library and the reference all read
+ * this.
+ */
 import type { Statistic } from '../../model/results/measurements.ts';
 
 /**
- * What a metric can be broken down by. `workload`: `register/operation_ms`. `channel`: a protocol, `swim/bytes_per_member_second`. `kind`:
- * one kind of message of a protocol, `swim.ping/bytes_per_member_second`. `during`: operations that began during a fault of that type,
- * `during:partition/delivery_ms`. `after`: what began at the end of a fault of that type or of the load, `after:load/convergence_ms`.
- * `phase`: the time without faults, with or without client operations, `load/bytes_per_member_second` and `idle/bytes_per_member_second`.
+ * What a metric can be broken down by. `workload`: `register/operation_ms`. `channel`: a protocol,
+ * `swim/bytes_per_member_second`. `kind`: one kind of message of a protocol, `swim.ping/bytes_per_member_second`.
+ * `during`: operations that began during a fault of that type, `during:partition/delivery_ms`. `after`: what began at
+ * the end of a fault of that type or of the load, `after:load/convergence_ms`. `phase`: the time without faults, with
+ * or without client operations, `load/bytes_per_member_second` and `idle/bytes_per_member_second`.
  */
 export type ScopeKind = 'workload' | 'channel' | 'kind' | 'during' | 'after' | 'phase';
 
@@ -18,28 +22,42 @@ export interface MetricSpec {
   /** A distribution with percentiles, or a single number. */
   readonly shape: 'distribution' | 'number';
   readonly scopes: readonly ScopeKind[];
-  /** The operations (by `f`) that the metric is measured on, if it needs any. An SLO on it is not due if none of them is planned. */
+  /**
+   * The operations (by `f`) that the metric is measured on, if it needs any. An SLO on it is not due if none of them is
+   * planned.
+   */
   readonly operations?: 'any' | readonly string[];
   /** One sentence for lists. */
   readonly doc: string;
-  /** What one sample is; for a single number, what is counted and over which population. A phrase without a full stop. */
+  /**
+   * What one sample is; for a single number, what is counted and over which population. A phrase without a full stop.
+   */
   readonly sample: string;
   /** For a time: when the clock starts and stops, and how a sample that never completed is counted. */
   readonly clock?: { readonly from: string; readonly until: string; readonly never: string };
-  /** How exact a value is: in words, and as the largest error on a real cluster, in the metric's unit or as a share of the value. */
+  /**
+   * How exact a value is: in words, and as the largest error on a real cluster, in the metric's unit or as a share of
+   * the value.
+   */
   readonly resolution: { readonly text: string; readonly absolute?: number; readonly relative?: number };
-  /** How the definition differs from that of version 0.3, if it does. Stored values of that release are then not comparable. */
+  /**
+   * How the definition differs from that of version 0.3, if it does. Stored values of that release are then not
+   * comparable.
+   */
   readonly changed?: string;
   /** The statistics by which releases are compared. Undefined if the metric is not compared. */
   readonly compared?: readonly ComparisonSpec[];
 }
 
-/** Beside the statistics, a distribution can be compared by the share of its samples that never completed: `delivery_ms.never_share`. */
+/**
+ * Beside the statistics, a distribution can be compared by the share of its samples that never completed:
+ * `delivery_ms.never_share`.
+ */
 export const NEVER_SHARE = 'never_share';
 
 /**
- * The smallest change that counts in a time which is spent mostly waiting for the next round of a timer, such as a recovery. Between
- * identical builds, these times differ by tens of ms.
+ * The smallest change that counts in a time which is spent mostly waiting for the next round of a timer, such as a
+ * recovery. Between identical builds, these times differ by tens of ms.
  */
 export const LEAST_RECOVERY_MS = 50;
 

@@ -8,13 +8,19 @@ import type { MetricSink } from './sink.ts';
 
 const MS = 1e6;
 
-/** Some operations exceed any percentile of the baseline by chance. So a slow one must take this many times as long, plus an allowance. */
+/**
+ * Some operations exceed any percentile of the baseline by chance. So a slow one must take this many times as long,
+ * plus an allowance.
+ */
 const SLOW_FACTOR = 2;
 const SIM_ALLOWANCE_MS = 1;
 /** Covers the scheduling of the controller and of the member. */
 const REAL_ALLOWANCE_MS = 100;
 
-/** Fewer operations before the first fault do not show what is normal. Faults of the network often last for the whole load. */
+/**
+ * Fewer operations before the first fault do not show what is normal. Faults of the network often last for the whole
+ * load.
+ */
 const MIN_BASELINE_OPERATIONS = 5;
 
 /** The normal latency of one kind of operation, as a range in ms. */
@@ -85,8 +91,8 @@ function classifier({ facts: { operations }, timeline, cluster }: CheckContext):
 }
 
 /**
- * Returns the p99 before the first fault, by kind of operation: later operations may suffer from a fault that has ended. If there were too
- * few, normal may be as slow as the median of the whole run.
+ * Returns the p99 before the first fault, by kind of operation: later operations may suffer from a fault that has
+ * ended. If there were too few, normal may be as slow as the median of the whole run.
  */
 function baselinesOf(operations: Operations, { faults }: Timeline): Baseline[] {
   const firstFaultAt = faults[0]?.from ?? 0;

@@ -1,7 +1,7 @@
 /**
- * The samples of one metric. A sample is exact, or known only between two bounds; one that never completed has no upper bound
- * (right-censored). Every statistic is monotonic in each sample, so computing it once with all lower bounds and once with all upper bounds
- * encloses its true value.
+ * The samples of one metric. A sample is exact, or known only between two bounds; one that never completed has no upper
+ * bound (right-censored). Every statistic is monotonic in each sample, so computing it once with all lower bounds and
+ * once with all upper bounds encloses its true value.
  */
 import {
   type Bounds,
@@ -130,7 +130,10 @@ export class Distribution {
     return new Samples().add(this.#exact).add(bounds);
   }
 
-  /** The completed samples at their upper bounds and, unless all are exact, at their lower bounds; and those that never completed. */
+  /**
+   * The completed samples at their upper bounds and, unless all are exact, at their lower bounds; and those that never
+   * completed.
+   */
   parts(): { readonly highs: Samples; readonly lows: Samples | undefined; readonly censored: Samples } {
     const lows = this.#lows.count === 0 ? undefined : this.#withExact(this.#lows);
     return { highs: this.#atBounds()[1], lows, censored: this.#censored };
@@ -157,8 +160,8 @@ export class Distribution {
 }
 
 /**
- * Computes a statistic of `count` samples, of which those missing from `finite` are infinite. Percentiles are by nearest rank, except that
- * the median of an even number is the mean of the middle two.
+ * Computes a statistic of `count` samples, of which those missing from `finite` are infinite. Percentiles are by
+ * nearest rank, except that the median of an even number is the mean of the middle two.
  */
 function statisticOf(finite: Samples, count: number, statistic: Statistic): number {
   if (statistic === 'count') return count;

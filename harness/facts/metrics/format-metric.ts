@@ -31,8 +31,8 @@ export function formatMetric(name: string, value: number): string {
 const PERIODS: Partial<Record<MetricSpec['unit'], string>> = { 'bytes/s': '/s', 'messages/s': '/s', '1/h': '/h' };
 
 /**
- * Formats a reading so that only an exact value looks exact: `2.91 s`, `2 kB/s`, `> 12 s` without an upper bound, and `3.9-4.1 s` between
- * two bounds.
+ * Formats a reading so that only an exact value looks exact: `2.91 s`, `2 kB/s`, `> 12 s` without an upper bound, and
+ * `3.9-4.1 s` between two bounds.
  */
 export function formatReading(name: string, { low, high }: Pick<Reading, 'low' | 'high'>): string {
   const period = PERIODS[unitOf(name) ?? 'count'] ?? '';

@@ -1,4 +1,6 @@
-/** Imports only the core of hdr-histogram-js. The full package takes 50 ms to load, and adds 90 kB to the playground. */
+/**
+ * Imports only the core of hdr-histogram-js. The full package takes 50 ms to load, and adds 90 kB to the playground.
+ */
 import type { Histogram } from 'hdr-histogram-js';
 import { constructorFromBucketSize } from 'hdr-histogram-js/dist/JsHistogramFactory.js';
 

@@ -296,7 +296,9 @@ describe('the findings of failure detectors', () => {
     recoveries: [],
   };
 
-  /** The protocols are named `a` and `b`. Each member has a list of uptimes in hours, and the load ends after 2 hours. */
+  /**
+   * The protocols are named `a` and `b`. Each member has a list of uptimes in hours, and the load ends after 2 hours.
+   */
   function measure(findings: object[], hours: [number, number][][] = []) {
     const detectors = new Map(findings.map((each, index) => ['ab'[index], { ...QUIET, ...each }]));
     const uptimes = new Map(

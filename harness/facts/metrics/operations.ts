@@ -20,7 +20,10 @@ export function measureOperations(sink: MetricSink, context: CheckContext): void
   for (const name of ['operation_ms', ...outcomes]) sink.notDue(name, 'no operation was sent');
 }
 
-/** Measures the operations on running members. Leaving out the latency of indeterminate ones would hide the slowest (coordinated omission). */
+/**
+ * Measures the operations on running members. Leaving out the latency of indeterminate ones would hide the slowest
+ * (coordinated omission).
+ */
 function addRunningMetrics(sink: MetricSink, { facts: { operations }, timeline, plan, channels }: CheckContext): void {
   const byzantine = new Set(channels.flatMap(({ name }) => [...byzantineOn(plan.faults, name)]));
   const counts = { ok: 0, failed: 0, 'no-op': 0, down: 0, byzantine: 0 };

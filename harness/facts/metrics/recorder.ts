@@ -1,4 +1,6 @@
-/** Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line. */
+/**
+ * Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line.
+ */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { Amount, Bounds, Measurements, Metric } from '../../model/results/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';

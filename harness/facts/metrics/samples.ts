@@ -1,6 +1,7 @@
 /**
- * A multiset of durations, stored as integer µs; values in other units are likewise stored to a thousandth. Large ones switch to an HDR
- * histogram, which makes ranks accurate to four digits. Count, sum, minimum and maximum are always exact.
+ * A multiset of durations, stored as integer µs; values in other units are likewise stored to a thousandth. Large ones
+ * switch to an HDR histogram, which makes ranks accurate to four digits. Count, sum, minimum and maximum are always
+ * exact.
  */
 import { InvariantError } from '../../model/errors.ts';
 import { createHistogram, type Histogram, type JsHistogram } from './histogram.ts';

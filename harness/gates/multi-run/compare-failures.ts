@@ -16,7 +16,10 @@ const OTHER_SAMPLE = 'one side is from a version of hearsay that sampled fewer k
 const KEY_AMOUNTS = ['lost_keys', 'unreadable_keys', 'diverged_keys'];
 const OUTAGES = ['write_outage_ms', 'read_outage_ms'];
 
-/** Returns why a metric differs between the sides even if their builds are the same. Probes and stored keys both cause traffic. */
+/**
+ * Returns why a metric differs between the sides even if their builds are the same. Probes and stored keys both cause
+ * traffic.
+ */
 export function whySampledApart(name: string, { sampling: a }: Side, { sampling: b }: Side): string | undefined {
   const differs = (field: 'hasWriteOnceKeys' | 'hasSparseProbes'): boolean =>
     (a?.[field] === true) !== (b?.[field] === true);

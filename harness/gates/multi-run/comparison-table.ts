@@ -74,7 +74,10 @@ function intervalText(row: ComparedRow): string {
 const NOISY = '(noisy)';
 const NOISY_NOTE = 'Noisy: the runs differ so much that the true median may be over twice the one shown.';
 
-/** Formats a side's median with the wider half of its confidence interval: `750 ms ±33 %`. Beyond ±100 %, that would imply values below 0. */
+/**
+ * Formats a side's median with the wider half of its confidence interval: `750 ms ±33 %`. Beyond ±100 %, that would
+ * imply values below 0.
+ */
 function sideText(row: ComparedRow, side: 0 | 1): string {
   const middle = side === 0 ? row.before : row.after;
   const { interval } = row.sides[side];

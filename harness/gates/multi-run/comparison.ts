@@ -36,7 +36,9 @@ const ANOMALY_LEVEL = 0.5;
 
 type ComparedSummary = Pick<Summary, 'runs' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
 
-/** Compares two sets of runs. Relative changes below `change` are ignored. `comparisons` share the significance level. */
+/**
+ * Compares two sets of runs. Relative changes below `change` are ignored. `comparisons` share the significance level.
+ */
 export function compareRuns(
   before: ComparedSummary,
   after: ComparedSummary,
@@ -108,7 +110,10 @@ function floorsOf(before: Runs, after: Runs): ComparisonScope['floorsOf'] {
   return (name) => [waitFloorMs(name, after, before), waitFloorMs(name, before, after)];
 }
 
-/** If too few runs count, overloaded ones still show a time that grew by more than their wait. A timeout among them proves nothing. */
+/**
+ * If too few runs count, overloaded ones still show a time that grew by more than their wait. A timeout among them
+ * proves nothing.
+ */
 function regressionsDespiteOverload(before: Runs, after: Runs, change: number, scope: ComparisonScope): ComparedRow[] {
   const withKnownWait = (runs: Runs): Runs => runs.filter(({ isOverloaded, cpuWait }) => !isOverloaded || cpuWait);
   const [a, b] = [withKnownWait(before), withKnownWait(after)];
@@ -152,8 +157,8 @@ export const runsNeededText = (runs = Number.POSITIVE_INFINITY): string =>
   `${runs > MAX_RUNS_SHOWN ? `over ${MAX_RUNS_SHOWN}` : runs} runs`;
 
 /**
- * Returns a line for the baseline and for the new runs, if they include discarded ones: `before, 2 runs excluded: the machine was
- * overloaded`.
+ * Returns a line for the baseline and for the new runs, if they include discarded ones: `before, 2 runs excluded: the
+ * machine was overloaded`.
  */
 export function discardedRunLines(before: Summary, after: Summary): string[] {
   const { before: a, after: b, look } = selectRuns(before, after);
@@ -166,7 +171,10 @@ export function discardedRunLines(before: Summary, after: Summary): string[] {
   );
 }
 
-/** Summarizes regressions, then improvements, naming at most `maxNamed` metrics of each. Beside a failure, these get their own line. */
+/**
+ * Summarizes regressions, then improvements, naming at most `maxNamed` metrics of each. Beside a failure, these get
+ * their own line.
+ */
 export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_INFINITY): string {
   const { rows, skipped, missing } = comparison;
   const describeAll = (change: ComparedRow['change'], noun: string): string[] => {
@@ -192,13 +200,18 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
   ].join('; ');
 }
 
-/** Whether the new side loses keys at all, or may lose more of any data. No improvement is then named in the conclusion. */
+/**
+ * Whether the new side loses keys at all, or may lose more of any data. No improvement is then named in the conclusion.
+ */
 function isDataAtRisk(row: ComparedRow): boolean {
   const isRising = row.after > row.before && row.change !== 'same';
   return isDataRow(row) && (isRising || (row.figure.name === 'lost_keys' && row.after > 0));
 }
 
-/** Formats the median of one side: `2.49 s`, or `> 12 s` if the event never completed. For an anomaly, it counts the runs: `3 of 10`. Failures are added up. */
+/**
+ * Formats the median of one side: `2.49 s`, or `> 12 s` if the event never completed. For an anomaly, it counts the
+ * runs: `3 of 10`. Failures are added up.
+ */
 export function medianText({ figure, sides, before, after, totals }: ComparedRow, side: 0 | 1): string {
   const { median, n } = sides[side];
   if (totals !== undefined) {
@@ -212,7 +225,10 @@ export function medianText({ figure, sides, before, after, totals }: ComparedRow
 /** Whether a change can be given in percent of the value before. */
 const isRelative = ({ before }: ComparedRow): boolean => before !== 0 && Number.isFinite(before);
 
-/** Formats an amount by which a row's metric changes: `+67 %`, or `+250 ms` if it was 0 before. It is infinite if one side never completed. */
+/**
+ * Formats an amount by which a row's metric changes: `+67 %`, or `+250 ms` if it was 0 before. It is infinite if one
+ * side never completed.
+ */
 export function amountText(row: ComparedRow, amount: number): string {
   const sign = amount < 0 ? '-' : '+';
   if (!Number.isFinite(amount)) return amount < 0 ? 'now completes' : 'never completes';
@@ -246,5 +262,8 @@ export function setupChanges({ subject: before = {} }: Summary, { subject: after
     : shown;
 }
 
-/** Whether runs have a value of this name. Anomalies, and excused or expected violations, are known only by their description. */
+/**
+ * Whether runs have a value of this name. Anomalies, and excused or expected violations, are known only by their
+ * description.
+ */
 export const isMetric = ({ name }: ComparedMetric): boolean => name === 'broken' || specOfName(name) !== undefined;

@@ -1,4 +1,6 @@
-/** A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent. */
+/**
+ * A paired gate: two builds run the same seeds side by side, until their comparison is decided or the budget is spent.
+ */
 
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
@@ -29,7 +31,10 @@ export interface GateSide {
   readonly request: RunRequest;
 }
 
-/** Plans both sides with one seed. Default lengths and fault times follow the timers, so both get those of the slower side. */
+/**
+ * Plans both sides with one seed. Default lengths and fault times follow the timers, so both get those of the slower
+ * side.
+ */
 export async function planSides(before: GateSide, after: GateSide, runs: number): Promise<[PlannedRuns, PlannedRuns]> {
   const planBoth = async (shared: RunRequest['planning']): Promise<[PlannedRuns, PlannedRuns]> => {
     const plan = ({ subject, request: { planning, backend } }: GateSide) =>
@@ -57,7 +62,9 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
   onMoreRuns(runs: number): void;
 }
 
-/** Runs both sides into their directories, from which `compare` gives the result. Resolves to undefined if interrupted. */
+/**
+ * Runs both sides into their directories, from which `compare` gives the result. Resolves to undefined if interrupted.
+ */
 export async function runGate(
   gate: Gate,
 ): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {

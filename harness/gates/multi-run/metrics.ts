@@ -14,7 +14,10 @@ export function valuesOf(runs: readonly SummarizedRun[], name: string): number[]
     .filter((value) => value !== undefined);
 }
 
-/** Returns the informative metrics that a majority of the runs have, most important first. Violations (`broken`) are left out. */
+/**
+ * Returns the informative metrics that a majority of the runs have, most important first. Violations (`broken`) are
+ * left out.
+ */
 export function shownMetricsOf(runs: readonly SummarizedRun[]): MetricOfRuns[] {
   const { length } = countedRuns(runs);
   const hadPartition = runs.some((run) => run.figures['merge_ms.max'] !== undefined);

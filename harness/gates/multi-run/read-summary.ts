@@ -46,9 +46,10 @@ export function storedSeries(dir: string, summary: Summary): FinishedRuns & { re
 }
 
 /**
- * Brings the summary of another version of hearsay up to date, by judging its runs again from their histories. Returns the summary of the
- * runs in `dir` by today's definitions, and writes nothing. Returns undefined if the stored one already follows them and has the amounts, or if any run cannot
- * be judged again: values of two definitions must not be mixed.
+ * Brings the summary of another version of hearsay up to date, by judging its runs again from their histories. Returns
+ * the summary of the runs in `dir` by today's definitions, and writes nothing. Returns undefined if the stored one
+ * already follows them and has the amounts, or if any run cannot be judged again: values of two definitions must not be
+ * mixed.
  */
 async function remeasuredSummary(
   { definitions, runs }: Pick<Summary, 'definitions' | 'runs'>,

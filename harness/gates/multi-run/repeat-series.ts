@@ -77,8 +77,8 @@ export interface SeriesExperiment
 const MAX_PAIRED_CPU_WAIT = 0.5;
 
 /**
- * Whether a run on an overloaded host is kept. An expected failure does not decide a run. Both runs of a pair meet the same load, so such a
- * run counts if its verdict and its SLOs are decided.
+ * Whether a run on an overloaded host is kept. An expected failure does not decide a run. Both runs of a pair meet the
+ * same load, so such a run counts if its verdict and its SLOs are decided.
  */
 function standsUnderLoad(run: RunVerdict, { expect, pairing }: SeriesArm): boolean {
   const { verdict, slos, cpuWait } = verdictExpecting(run, expect);
@@ -102,7 +102,8 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
   }
   const ended = await runExperiment({
     ...experiment,
-    // Concurrent clusters raise each other's client latency. That cancels out between arms, but would distort a single series.
+    // Concurrent clusters raise each other's client latency. That cancels out between arms, but would distort a single
+    // series.
     parallel: experiment.parallel ?? (experiment.arms.length === 1 && experiment.host === undefined ? 1 : undefined),
     replacesOtherBuilds: true,
     measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),

@@ -1,4 +1,6 @@
-/** Judges a directory of stored runs again. Every value is computed from the histories; stored verdicts are never read. */
+/**
+ * Judges a directory of stored runs again. Every value is computed from the histories; stored verdicts are never read.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDirectory, readText } from '../../app/execution/files.ts';
@@ -23,7 +25,10 @@ function storedSummary(dir: string): Summary | undefined {
   return existsSync(path) ? parseSummary(readText(path, 'the summary'), path) : undefined;
 }
 
-/** Returns the directory of each run, or undefined for one that is gone. The summary does not list a run that was interrupted. */
+/**
+ * Returns the directory of each run, or undefined for one that is gone. The summary does not list a run that was
+ * interrupted.
+ */
 function runsIn(dir: string): (string | undefined)[] {
   if (!isDirectory(dir)) return [];
   if (isRun(dir)) return [dir];
@@ -42,8 +47,9 @@ export function hasAllHistories(dir: string): boolean {
 }
 
 /**
- * Rechecks each run in `dir`, or `dir` itself if it is one run, and writes nothing. All runs are held to one SLO file: `options.slo`, or
- * that of the first run. Throws a UserError unless `hasAllHistories`, because the runs that are gone may be the ones that failed.
+ * Rechecks each run in `dir`, or `dir` itself if it is one run, and writes nothing. All runs are held to one SLO file:
+ * `options.slo`, or that of the first run. Throws a UserError unless `hasAllHistories`, because the runs that are gone
+ * may be the ones that failed.
  */
 export async function recheckStoredRuns(dir: string, options: StoredRunsOptions = {}): Promise<RunSeries> {
   const all = runsIn(dir);

@@ -38,8 +38,8 @@ export class Admission {
   }
 
   /**
-   * Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. With `probesLater`, most of its
-   * load begins only with its first fault.
+   * Registers a cluster that is about to start. Pass it the run's history lines, and end it with the run. With
+   * `probesLater`, most of its load begins only with its first fault.
    */
   watch(): { line(line: HistoryLine): void; probesLater(): void; end(): void } {
     const end = (): void => {
@@ -70,7 +70,8 @@ export class Admission {
     const { cpuBusy, eventLoopBusy, freeMemory } = this.#beginWindow();
     if (wait > MAX_SHARE_OF_OVERLOAD || eventLoopBusy > MAX_EVENT_LOOP_BUSY || freeMemory < MIN_FREE_MEMORY)
       return false;
-    // Members that mostly sleep are scheduled promptly beside busy processes, but only a cluster that has started shows that.
+    // Members that mostly sleep are scheduled promptly beside busy processes, but only a cluster that has started shows
+    // that.
     return this.#starting.size < (cpuBusy > MAX_CPU_BUSY ? 1 : 3 * availableParallelism());
   }
 

@@ -31,7 +31,10 @@ export interface CheckedRun {
 /** Real members are mostly idle. Admission control usually stops below this. */
 const MAX_CLUSTERS_PER_CPU = 10;
 
-/** Concurrent clusters delay each other, long before the host counts as overloaded. That must not decide an SLO below this. */
+/**
+ * Concurrent clusters delay each other, long before the host counts as overloaded. That must not decide an SLO below
+ * this.
+ */
 export const TIGHT_MS = 250;
 
 const isTight = ({ spec, statistic, threshold }: Slo): boolean =>

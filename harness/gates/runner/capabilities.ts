@@ -23,7 +23,9 @@ export interface RunObserver<A, Result> {
   discarded?(reason: string, arm: A): void;
 }
 
-/** The file that marked a run as finished in a release that stored no digests, and the version that the system printed. */
+/**
+ * The file that marked a run as finished in a release that stored no digests, and the version that the system printed.
+ */
 export interface LegacyMarker {
   readonly file: string;
   readonly version: string | undefined;

@@ -1,4 +1,7 @@
-/** Keeps two commands out of one directory. The lock is a listening socket, so it ends with its process, however that ends. */
+/**
+ * Keeps two commands out of one directory. The lock is a listening socket, so it ends with its process, however that
+ * ends.
+ */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { realpathSync } from 'node:fs';

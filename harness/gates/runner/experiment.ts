@@ -1,4 +1,7 @@
-/** The runner behind every command that repeats runs. A command builds arms and analyses results; all else is decided here. */
+/**
+ * The runner behind every command that repeats runs. A command builds arms and analyses results; all else is decided
+ * here.
+ */
 
 import type { OutputDirectory } from '../../app/execution/files.ts';
 import { removeResults } from '../../app/execution/remove-results.ts';

@@ -45,7 +45,10 @@ export async function buildStateOf(
 
 const buildChangedAtMs = new WeakMap<Arm, number>();
 
-/** A rebuilt program often prints the same version. Its ctime, unlike its mtime, also shows that an older file was moved there. */
+/**
+ * A rebuilt program often prints the same version. Its ctime, unlike its mtime, also shows that an older file was moved
+ * there.
+ */
 async function isUnchangedSince({ file, version }: LegacyMarker, arm: Arm): Promise<boolean> {
   const { subject } = arm.target;
   if (version !== (await subject.identity.version())) return false;
@@ -73,7 +76,9 @@ export function otherBuildError(directory: string): UserError {
 export const lacksReport = (directory: string): boolean =>
   existsSync(join(directory, FILES.history)) && !existsSync(join(directory, FILES.verdict));
 
-/** Throws a UserError if the same build ran another plan there, since the directory then belongs to another experiment. */
+/**
+ * Throws a UserError if the same build ran another plan there, since the directory then belongs to another experiment.
+ */
 export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   const stored = textIn(directory, FILES.plan);
   if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;

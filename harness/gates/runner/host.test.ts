@@ -6,7 +6,10 @@ import { runSchedule } from './schedule.ts';
 beforeEach(() => void vi.useFakeTimers({ toFake: ['performance', 'setTimeout', 'clearTimeout', 'setImmediate'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** Runs one schedule for each limit. Returns the most runs that each saw at once, and how many were under way when it settled. */
+/**
+ * Runs one schedule for each limit. Returns the most runs that each saw at once, and how many were under way when it
+ * settled.
+ */
 async function share(limits: readonly number[], failing?: number) {
   const host = new Host();
   const peaks = limits.map(() => 0);

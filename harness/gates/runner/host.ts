@@ -25,7 +25,10 @@ export class Host {
     return `${why}; runs that this leaves undecided are repeated; the remaining ${plural(runs, 'run')} will take about ${minutes} min, ${atOnce} at a time`;
   }
 
-  /** Settles like `schedule`, but only when no other is under way: what follows, such as rendering, would stall their clients. */
+  /**
+   * Settles like `schedule`, but only when no other is under way: what follows, such as rendering, would stall their
+   * clients.
+   */
   async afterAll<T>(schedule: Promise<T>): Promise<T> {
     const tracked = schedule.finally(() => this.#schedules.delete(tracked));
     this.#schedules.add(tracked);

@@ -1,4 +1,7 @@
-/** An output directory in which the same command can go on. It records what the command must repeat, also a seed that was generated. */
+/**
+ * An output directory in which the same command can go on. It records what the command must repeat, also a seed that
+ * was generated.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type OutputDirectory, readText, writeOutputFiles } from '../../app/execution/files.ts';
@@ -71,7 +74,9 @@ export interface ExperimentOutline {
   readonly runs: number;
 }
 
-/** Creates or reopens the directory, and locks it while `use` runs. Rejects with a UserError if it holds anything else. */
+/**
+ * Creates or reopens the directory, and locks it while `use` runs. Rejects with a UserError if it holds anything else.
+ */
 export async function inResumableDirectory<T>(
   out: string | undefined,
   { kind, plan, cluster, runs }: ExperimentOutline,

@@ -6,7 +6,10 @@ import type { Host } from './host.ts';
 
 /** An overloaded run is kept after this many retries. */
 const MAX_RETRIES = 6;
-/** After this many overloaded retries in a row without another cluster, the host is too slow, and retries stop until a run counts. */
+/**
+ * After this many overloaded retries in a row without another cluster, the host is too slow, and retries stop until a
+ * run counts.
+ */
 const MAX_FUTILE_RETRIES = 3;
 /** Up to this many arms start together, so that they meet the same noise. */
 const MAX_SIDE_BY_SIDE = 3;
@@ -33,15 +36,24 @@ export interface Schedule<Arm, Result extends Attempt> {
   concurrencyOf(arm: Arm): number;
   /** Whether the host carries more. Not asked if no run is under way. */
   hasRoom(arm: Arm): boolean;
-  /** Once the host has been overloaded, the runs of a round start this far apart, so that their bursts of work do not coincide. */
+  /**
+   * Once the host has been overloaded, the runs of a round start this far apart, so that their bursts of work do not
+   * coincide.
+   */
   readonly staggerMs?: number;
   /** Returns the result of a run that need not be executed. */
   reuse(arm: Arm, round: number): Result | undefined;
   /** Resolves to undefined if aborted. */
   run(arm: Arm, round: number, signal: AbortSignal): Promise<Result | undefined>;
-  /** Receives the results in the order of `arms`, without runs that threw. Rounds after an incomplete one are not reported. */
+  /**
+   * Receives the results in the order of `arms`, without runs that threw. Rounds after an incomplete one are not
+   * reported.
+   */
   onRound(results: readonly Result[], round: number): void;
-  /** Receives a run's error, and the schedule goes on. If unset, any error ends it; a full disk or a first round without a result always does. */
+  /**
+   * Receives a run's error, and the schedule goes on. If unset, any error ends it; a full disk or a first round without
+   * a result always does.
+   */
   readonly onError?: ((error: unknown, arm: Arm) => void) | undefined;
   log(line: string): void;
 }

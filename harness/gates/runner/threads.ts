@@ -10,14 +10,14 @@ import type { Upgradable } from '../../model/plans/upgrade.ts';
 export const YOUNG_GENERATION_MB = 96;
 
 /**
- * V8's threshold for optimizing a function, at three times its default. Each thread optimizes over a thousand functions independently,
- * which at the default costs more than the first hundred trials.
+ * V8's threshold for optimizing a function, at three times its default. Each thread optimizes over a thousand functions
+ * independently, which at the default costs more than the first hundred trials.
  */
 const INTERRUPT_BUDGET = 400_000;
 
 /**
- * Builds the third-party gossip libraries among the named protocols. Call it before opening a pool, whose workers then share the
- * build.
+ * Builds the third-party gossip libraries among the named protocols. Call it before opening a pool, whose workers then
+ * share the build.
  */
 export function prepareLibraries(names: readonly string[], protocols: readonly Upgradable<AnyProtocol>[]): void {
   for (const protocol of protocols.filter(({ name }) => names.includes(name))) {

@@ -1,4 +1,6 @@
-/** Builds what a suite tests: the revision of `--against` first, so that the working tree's build is the one that stays. */
+/**
+ * Builds what a suite tests: the revision of `--against` first, so that the working tree's build is the one that stays.
+ */
 
 import { dirname } from 'node:path';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
@@ -35,7 +37,9 @@ interface BuildOptions {
 
 const short = (commit: string): string => commit.slice(0, 7);
 
-/** Rejects with a UserError or an InterruptedError. What it has created for the other revision is removed in any case. */
+/**
+ * Rejects with a UserError or an InterruptedError. What it has created for the other revision is removed in any case.
+ */
 export async function withBuilds<T>(
   suite: Suite,
   options: BuildOptions,
@@ -107,7 +111,8 @@ async function buildBoth(
   );
   if (context.signal.aborted) throw new InterruptedError();
   if (options.build || context.overwritten.size > 0) await buildWorkingTree(suite, context);
-  // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both sides may have them.
+  // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both
+  // sides may have them.
   const same: string[] = [];
   for (const { name, source, options: given } of suite.scenarios) {
     const { build } = await locateSide(given).catch((error: unknown) => {

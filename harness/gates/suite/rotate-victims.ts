@@ -1,6 +1,7 @@
 /**
- * Makes the runs of a scenario take turns among the victims that its faults draw at random. A few runs then cover the first member, which
- * is the seed of the others, and other members, whatever the scenario's seed. `doctor`, `init` and `test` so meet the same kinds of victim.
+ * Makes the runs of a scenario take turns among the victims that its faults draw at random. A few runs then cover the
+ * first member, which is the seed of the others, and other members, whatever the scenario's seed. `doctor`, `init` and
+ * `test` so meet the same kinds of victim.
  */
 import { linksOf, targetsOf } from '../../model/fault.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -12,7 +13,10 @@ type Sides = Pick<PlannedGate, 'after' | 'runs' | 'maxRuns'> & { readonly before
 const MAX_MEMBERS = 16;
 const DRAWS_PER_MEMBER = 8;
 
-/** Returns the targets of the first fault that has any; of a partition, its smaller side. A role is resolved only in the run. */
+/**
+ * Returns the targets of the first fault that has any; of a partition, its smaller side. A role is resolved only in the
+ * run.
+ */
 function victimsOf({ faults, members }: Plan): readonly string[] {
   const sets = faults.map((fault) => {
     const links = linksOf(fault);
@@ -23,7 +27,10 @@ function victimsOf({ faults, members }: Plan): readonly string[] {
   return sets.find(({ length }) => length > 0 && length < members.length) ?? [];
 }
 
-/** Each run gets the plan of a later run in the same stratum of fault shifts, if that has a victim whose turn it is. The first keeps its own. */
+/**
+ * Each run gets the plan of a later run in the same stratum of fault shifts, if that has a victim whose turn it is. The
+ * first keeps its own.
+ */
 export function withRotatedVictims<Planned extends Sides>(planned: Planned): Planned {
   const { before, after, runs, maxRuns } = planned;
   const first = after.planOf(1);

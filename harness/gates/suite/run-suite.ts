@@ -34,7 +34,9 @@ export interface SuiteOptions
 
 type Outcome = ScenarioResult | ScenarioError;
 
-/** Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running. */
+/**
+ * Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running.
+ */
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
   const { out, builds: { revision, against, notCompared } = {} } = options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();

@@ -62,7 +62,10 @@ function sloResults(rows: readonly ValueResult[]): Markup | undefined {
   return html`<ul class="story">${lines}</ul>`;
 }
 
-/** Names the values of the setting with which the event never completed, since a chart can show only how long it was watched. */
+/**
+ * Names the values of the setting with which the event never completed, since a chart can show only how long it was
+ * watched.
+ */
 function neverText({ samples }: SweptMetric, rows: readonly ValueRuns[]): string {
   const found = samples.flatMap(({ never, values }, index) =>
     never === 0 ? [] : `${rows[index]?.value} (${never} of ${plural(values.length, 'run')})`,

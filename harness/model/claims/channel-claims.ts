@@ -38,10 +38,15 @@ export interface CheckedChannel {
   readonly words?: Words | undefined;
   readonly isSystem?: boolean | undefined;
   readonly isProgram?: boolean | undefined;
-  /** The plan broadcasts through an adapter that reports deliveries. A member need not deliver its own broadcasts then. */
+  /**
+   * The plan broadcasts through an adapter that reports deliveries. A member need not deliver its own broadcasts then.
+   */
   readonly hasAdapterDeliveries?: boolean | undefined;
   readonly restartMs?: number | undefined;
-  /** Returns how long views keep such an entry, by default under the plan's settings. Undefined if the protocol does not say. */
+  /**
+   * Returns how long views keep such an entry, by default under the plan's settings. Undefined if the protocol does not
+   * say.
+   */
   readonly retentionMs?: ((entry: DepartedEntry, settings?: unknown) => number) | undefined;
   /** What a wrapper or adapter does for the protocol in this plan. */
   readonly assistance?: string | undefined;
@@ -68,7 +73,9 @@ const GHOSTS_CLAIM: Claim<unknown> = {
   source: 'its retentionMs',
 };
 
-/** Time bound for a protocol without claims. It gets default claims, because a run that checks nothing must not pass. */
+/**
+ * Time bound for a protocol without claims. It gets default claims, because a run that checks nothing must not pass.
+ */
 const DEFAULT_BOUND_MS = 60_000;
 /** Prefix of the `source` of a default claim. */
 export const DEFAULT_CLAIM_SOURCE = "hearsay's default";
@@ -155,7 +162,9 @@ const isDefault = (claim: FallbackClaim): boolean => claim.isDefault === true;
 /** Whether the protocol is checked against hearsay's default claims. */
 export const hasDefaultClaims = ({ claims }: Pick<CheckedChannel, 'claims'>): boolean => claims.some(isDefault);
 
-/** For a protocol with default claims, returns the properties that it also guarantees itself, such as linearizability. */
+/**
+ * For a protocol with default claims, returns the properties that it also guarantees itself, such as linearizability.
+ */
 export const explicitGuarantees = ({ claims }: Pick<CheckedChannel, 'claims'>): ReadonlySet<string> =>
   new Set(
     hasDefaultClaims({ claims }) ? claims.filter((claim) => !isDefault(claim)).map(({ property }) => property) : [],
@@ -163,7 +172,10 @@ export const explicitGuarantees = ({ claims }: Pick<CheckedChannel, 'claims'>): 
 
 const MIN_RESPONSE_BOUND_MS = 10_000;
 
-/** Returns how long a real system's process may run without responding, once faults have ended. It is generous, so that only a hang misses it. */
+/**
+ * Returns how long a real system's process may run without responding, once faults have ended. It is generous, so that
+ * only a hang misses it.
+ */
 export const responseBoundMs = ({
   plan,
   channels,

@@ -1,6 +1,6 @@
 /**
- * Derives the conditions (size, latency, load, faults) that claims and time bounds depend on. They are a pure function of plan and cluster
- * kind.
+ * Derives the conditions (size, latency, load, faults) that claims and time bounds depend on. They are a pure function
+ * of plan and cluster kind.
  */
 
 import type { Absence, Conditions, PlannedLoad } from '../../../impl/protocol.ts';
@@ -31,7 +31,10 @@ export function plannedKinds(operations: readonly PlannedOperation[]): ReadonlyM
   return kinds;
 }
 
-/** Whether the history has the exact times of members' events. A system is polled through its adapter, even in the simulator. */
+/**
+ * Whether the history has the exact times of members' events. A system is polled through its adapter, even in the
+ * simulator.
+ */
 export const hasExactTimes = ({
   plan,
   cluster,
@@ -107,7 +110,10 @@ function faultConditions(plan: PlanWithoutOps) {
   };
 }
 
-/** Returns which members the plan kills, pauses or removes (`places`: their plan indexes), when, and whether permanently (`isForGood`). */
+/**
+ * Returns which members the plan kills, pauses or removes (`places`: their plan indexes), when, and whether permanently
+ * (`isForGood`).
+ */
 function absencesOf({ members, faults }: Pick<Plan, 'members' | 'faults'>): Absence[] {
   const indexes = new Map(members.map(({ name }, index) => [name, index]));
   return faults.flatMap((fault) => {
@@ -141,8 +147,8 @@ function absencesOf({ members, faults }: Pick<Plan, 'members' | 'faults'>): Abse
 }
 
 /**
- * For each moment at which members go down or pause, returns the plan indexes of all that are down or paused then. A restarted member
- * counts as down for another `rejoinMs`, unless a deployment waited for it to be ready.
+ * For each moment at which members go down or pause, returns the plan indexes of all that are down or paused then. A
+ * restarted member counts as down for another `rejoinMs`, unless a deployment waited for it to be ready.
  */
 export function concurrentAbsences(absences: readonly Absence[], rejoinMs = 0): number[][] {
   const moments = [...new Set(absences.map(({ atMs }) => atMs))].sort((a, b) => a - b);

@@ -1,4 +1,7 @@
-/** Resolves a plan's channel to its declaration. Do not look one up by name elsewhere: a protocol and a system may share a name. */
+/**
+ * Resolves a plan's channel to its declaration. Do not look one up by name elsewhere: a protocol and a system may share
+ * a name.
+ */
 import type { AnyDeclaration } from '../../../impl/protocol.ts';
 import type { PlannedChannel } from '../plan.ts';
 

@@ -1,4 +1,7 @@
-/** The properties that a fault is meant to test, by its effect. A run that leaves one of them unchecked says so in its result. */
+/**
+ * The properties that a fault is meant to test, by its effect. A run that leaves one of them unchecked says so in its
+ * result.
+ */
 import { effectOf, isMaintenance, type PlannedFault } from '../../../nemesis/registry.ts';
 
 /** Every fault tests that the cluster recovers from it, and that data stays intact. */

@@ -37,7 +37,10 @@ export function propertiesLost(configured: ConfiguredProtocol, behaviour: string
   return claimedProperties(configured).filter((property) => toleratedMembers(configured, behaviour, property) < count);
 }
 
-/** Returns the protocol's defences, whether on or off: the boolean settings, such as `signed`, with which it tolerates more. */
+/**
+ * Returns the protocol's defences, whether on or off: the boolean settings, such as `signed`, with which it tolerates
+ * more.
+ */
 export function defencesOf({ protocol, settings, n }: ConfiguredProtocol): string[] {
   const entriesWith = (key: string, value: boolean): number =>
     (protocol.tolerates ?? []).filter(({ byzantineMembers }) => byzantineMembers({ ...settings, [key]: value }, n) > 0)

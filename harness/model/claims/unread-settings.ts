@@ -1,4 +1,6 @@
-/** The settings of attached members that could not be read: the values that they may have, and what the user is told. */
+/**
+ * The settings of attached members that could not be read: the values that they may have, and what the user is told.
+ */
 import type { AnyDeclaration, Data, Setting } from '../../../impl/protocol.ts';
 import type { AttachedSettings, PlannedChannel } from '../plan.ts';
 import type { AnySystem } from '../system.ts';

@@ -1,4 +1,7 @@
-/** The fault-free latency that the plan adds to a link (`network.links`). Used for time bounds, and as the baseline for measured delays. */
+/**
+ * The fault-free latency that the plan adds to a link (`network.links`). Used for time bounds, and as the baseline for
+ * measured delays.
+ */
 
 import type { BaseLink, Plan } from '../plan.ts';
 
@@ -8,7 +11,9 @@ export interface BaseDelay {
   readonly maxMs: number;
 }
 
-/** Returns a function that finds the indexes of the blocks (sets of senders and receivers) that contain a directed link. */
+/**
+ * Returns a function that finds the indexes of the blocks (sets of senders and receivers) that contain a directed link.
+ */
 export function blocksByLink(blocks: readonly BaseLink[]): (from: string, to: string) => readonly number[] {
   const sides = blocks.map(({ from, to }, index) => ({ index, from: new Set(from), to: new Set(to) }));
   return (from, to) =>

@@ -1,6 +1,7 @@
 /**
- * The plan as it was executed. Some things are decided only during a run: who holds a role, when a gated fault starts, and how long a
- * graceful stop or an extended crash takes. The history records them, and analysis uses a plan that has them as if they had been planned.
+ * The plan as it was executed. Some things are decided only during a run: who holds a role, when a gated fault starts,
+ * and how long a graceful stop or an extended crash takes. The history records them, and analysis uses a plan that has
+ * them as if they had been planned.
  */
 import { addedBy, isGraceful, type PlannedFault } from '../../../nemesis/registry.ts';
 import type { HistoryLine } from '../history.ts';
@@ -14,7 +15,10 @@ export const hasOpenTimes = (fault: PlannedFault): boolean => isStep(fault) || f
 
 const isStep = (fault: PlannedFault): boolean => fault.after !== undefined || isGraceful(fault);
 
-/** Crashes and the load are extended in steps of this length. A smaller difference from the plan is the controller's lateness. */
+/**
+ * Crashes and the load are extended in steps of this length. A smaller difference from the plan is the controller's
+ * lateness.
+ */
 export const EXTENSION_STEP_MS = 250;
 
 const extendedMs = (plannedMs: number, actualMs = plannedMs): number =>
@@ -30,7 +34,10 @@ export const isDecision = (line: HistoryLine): boolean => line.type === 'fault' 
 
 const isHeal = (line: HistoryLine): boolean => line.type === 'phase' && line.phase === 'heal';
 
-/** Returns a function that takes the history line by line, and returns true at the line after which nothing is left to decide. */
+/**
+ * Returns a function that takes the history line by line, and returns true at the line after which nothing is left to
+ * decide.
+ */
 export function awaitDecisions({ faults }: Pick<Plan, 'faults'>): (line: HistoryLine) => boolean {
   if (faults.some(hasOpenTimes)) return isHeal;
   let unresolved = faults.filter(({ role }) => role !== undefined).length;

@@ -1,4 +1,7 @@
-/** Foreign members: each is the only member of another cluster, and starts at an address that one of the plan's members gave up. */
+/**
+ * Foreign members: each is the only member of another cluster, and starts at an address that one of the plan's members
+ * gave up.
+ */
 import { type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
 import { targetsOf } from '../fault.ts';
 import type { Plan } from '../plan.ts';

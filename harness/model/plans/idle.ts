@@ -7,9 +7,14 @@ export interface IdleBaseline {
   /** Traffic is measured in this interval, before the first fault. */
   readonly fromMs: number;
   readonly untilMs: number;
-  /** No operation precedes `untilMs`, when Go processes report their resources. Otherwise the traffic is an upper bound of the idle level. */
+  /**
+   * No operation precedes `untilMs`, when Go processes report their resources. Otherwise the traffic is an upper bound
+   * of the idle level.
+   */
   readonly isQuiet?: true | undefined;
-  /** The final traffic is that among live members. Plans that predate this count all that is sent, and so excuse more. */
+  /**
+   * The final traffic is that among live members. Plans that predate this count all that is sent, and so excuse more.
+   */
   readonly isAmongLive?: true | undefined;
   /** The final levels are measured no sooner than this after the heal. */
   readonly retentionMs: number;
@@ -53,13 +58,16 @@ export type ResourceUsage = {
   readonly clients: number;
   /** Live, after a collection. */
   readonly heapBytes: number;
-  /** By function, the estimated live bytes that it has allocated since the process's first report. Only the largest are listed. */
+  /**
+   * By function, the estimated live bytes that it has allocated since the process's first report. Only the largest are
+   * listed.
+   */
   readonly allocations: Counts;
 };
 
 /**
- * `locks` is cheap; `all` collects garbage. So does `lasting`, whose `starts` and sockets are only those that the last `all` had too: a
- * steady number of attempts in progress, as to reach a failed host, is no leak.
+ * `locks` is cheap; `all` collects garbage. So does `lasting`, whose `starts` and sockets are only those that the last
+ * `all` had too: a steady number of attempts in progress, as to reach a failed host, is no leak.
  */
 export type InspectionDepth = 'locks' | 'all' | 'lasting';
 

@@ -1,6 +1,6 @@
 /**
- * Ed25519 keys of a plan's members (RFC 8032). They are derived from the plan's seed, so that runs stay deterministic. The plan contains
- * the public keys; each member gets only its own private key.
+ * Ed25519 keys of a plan's members (RFC 8032). They are derived from the plan's seed, so that runs stay deterministic.
+ * The plan contains the public keys; each member gets only its own private key.
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import type { Signer } from '../../../impl/protocol.ts';
@@ -73,8 +73,8 @@ export function directoryOf(members: readonly PlannedMember[]): KeyDirectory {
 }
 
 /**
- * Creates a member's signer. Members in one process may share a `cache` of verification results. Without one, each member verifies every
- * signature itself, as real members do.
+ * Creates a member's signer. Members in one process may share a `cache` of verification results. Without one, each
+ * member verifies every signature itself, as real members do.
  */
 export function createSigner(
   privateKey: string,

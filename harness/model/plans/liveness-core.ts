@@ -1,6 +1,7 @@
 /**
- * Plans that heal only a core of members (liveness mode, in TigerBeetle's simulator). Faults on core members, or on links between them, end
- * at the heal; all others last until the end. By then every non-core member is isolated, so the core must treat it as crashed.
+ * Plans that heal only a core of members (liveness mode, in TigerBeetle's simulator). Faults on core members, or on
+ * links between them, end at the heal; all others last until the end. By then every non-core member is isolated, so the
+ * core must treat it as crashed.
  */
 
 import { byzantineBehaviourOf, isPartitionFault, type PlannedFault, processOf } from '../../../nemesis/registry.ts';
@@ -10,7 +11,10 @@ import type { PlanWithoutOps } from '../plan.ts';
 /** Cached per plan: plans are immutable, and this is called often. */
 const nonCoreCache = new WeakMap<PlanWithoutOps, readonly string[]>();
 
-/** Returns the members outside the liveness core (those that are never healed), in plan order. Empty if everything heals. */
+/**
+ * Returns the members outside the liveness core (those that are never healed), in plan order. Empty if everything
+ * heals.
+ */
 export function nonCoreMembers(plan: PlanWithoutOps): readonly string[] {
   const { core } = plan.closing;
   if (core === undefined) return [];
@@ -22,7 +26,10 @@ export function nonCoreMembers(plan: PlanWithoutOps): readonly string[] {
   return nonCore;
 }
 
-/** Whether the fault continues after the heal, which repairs only the `core` members. Always false for Byzantine behaviour. */
+/**
+ * Whether the fault continues after the heal, which repairs only the `core` members. Always false for Byzantine
+ * behaviour.
+ */
 export function outlastsHeal({ closing }: PlanWithoutOps, fault: PlannedFault): boolean {
   const { core, healAtMs } = closing;
   if (core === undefined || fault.untilMs < healAtMs) return false;
@@ -40,8 +47,8 @@ function linksWithin({ from, to }: LinkBlock, core: readonly string[]): boolean 
 }
 
 /**
- * Returns the non-core members that this fault alone isolates permanently. After a partition, another non-core member may still relay their
- * messages until it is isolated too.
+ * Returns the non-core members that this fault alone isolates permanently. After a partition, another non-core member
+ * may still relay their messages until it is isolated too.
  */
 export function isolatedBy(plan: PlanWithoutOps, fault: PlannedFault): readonly string[] {
   if (!outlastsHeal(plan, fault)) return [];
@@ -56,8 +63,8 @@ export function isolatedBy(plan: PlanWithoutOps, fault: PlannedFault): readonly 
 }
 
 /**
- * Returns the time from which all members outside the healed core are isolated, or 0 if everything heals. `startOf` returns a fault's start
- * time in any unit, or Infinity if it has not started.
+ * Returns the time from which all members outside the healed core are isolated, or 0 if everything heals. `startOf`
+ * returns a fault's start time in any unit, or Infinity if it has not started.
  */
 export function coreIsolatedSince(plan: PlanWithoutOps, startOf: (fault: PlannedFault) => number): number {
   const since = new Map(nonCoreMembers(plan).map((name) => [name, Number.POSITIVE_INFINITY]));

@@ -16,7 +16,9 @@ export function completedStep(commands: number, abortAfter: number | undefined):
   return { refused: `it completed after ${plural(commands, 'command')}, so nothing was left to abort` };
 }
 
-/** Runs a step on one target. `isRepeat`: an earlier fault of its group has been started. Must call `done` at most once. */
+/**
+ * Runs a step on one target. `isRepeat`: an earlier fault of its group has been started. Must call `done` at most once.
+ */
 export type AttemptStep = (
   fault: OperatorFault,
   subject: string,

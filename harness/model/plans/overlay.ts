@@ -15,7 +15,10 @@ export function overlayOf(plan: Pick<Plan, 'overlay' | 'members'>): Overlay | un
   return new Map(all.map((name) => [name, views.get(name) ?? all.filter((other) => other !== name)]));
 }
 
-/** Returns a pair of members with no path from the first to the second, or undefined if the overlay is strongly connected. */
+/**
+ * Returns a pair of members with no path from the first to the second, or undefined if the overlay is strongly
+ * connected.
+ */
 export function findUnreachablePair(overlay: Overlay): readonly [from: string, to: string] | undefined {
   const [first] = overlay.keys();
   if (first === undefined) return undefined;

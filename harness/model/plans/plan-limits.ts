@@ -38,7 +38,9 @@ export const SEED_PATTERN = /^[^\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]{1,64}$/u;
 /** A plan's seed has room for the suffixes that tell the runs of a series or a search apart. */
 export const PLAN_SEED_PATTERN = new RegExp(SEED_PATTERN.source.replace('64', '128'), 'u');
 
-/** Whether a key is unsafe in data: it names a prototype property, or is an integer, which objects reorder to the front. */
+/**
+ * Whether a key is unsafe in data: it names a prototype property, or is an integer, which objects reorder to the front.
+ */
 export function isUnsafeKey(key: string): boolean {
   return key in Object.prototype || /^(0|[1-9]\d*)$/.test(key);
 }

@@ -1,4 +1,7 @@
-/** Rejects requests whose plan would exceed PLAN_LIMITS. Where possible, callers check a count before they build anything. */
+/**
+ * Rejects requests whose plan would exceed PLAN_LIMITS. Where possible, callers check a count before they build
+ * anything.
+ */
 import { UserError } from '../errors.ts';
 import { type FaultBase, linksOf, targetsOf } from '../fault.ts';
 import { PLAN_LIMITS } from './plan-limits.ts';

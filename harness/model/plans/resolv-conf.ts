@@ -3,8 +3,8 @@ import { DEFAULT_DELAY_MS, isDiscovery } from '../../../nemesis/discovery.ts';
 import type { Plan } from '../plan.ts';
 
 /**
- * A query times out after 5 s (resolv.conf(5)). A delay of exactly that stands for one lost query, after which the lookup succeeds, so the
- * resolver must then wait longer.
+ * A query times out after 5 s (resolv.conf(5)). A delay of exactly that stands for one lost query, after which the
+ * lookup succeeds, so the resolver must then wait longer.
  */
 export function resolvConf(
   nameServer: string,

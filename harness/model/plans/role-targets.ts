@@ -1,10 +1,16 @@
-/** Faults that target a role. The plan stores only the role; it is resolved when the fault starts, and the history records the members. */
+/**
+ * Faults that target a role. The plan stores only the role; it is resolved when the fault starts, and the history
+ * records the members.
+ */
 
 import { nameList } from '../../util/member-names.ts';
 import { type FaultBase, type LinkBlock, linksOf, withLinks } from '../fault.ts';
 import type { Plan } from '../plan.ts';
 
-/** Retargets a role's fault to the members that hold the role, or to the links between them and the rest. Other faults are unchanged. */
+/**
+ * Retargets a role's fault to the members that hold the role, or to the links between them and the rest. Other faults
+ * are unchanged.
+ */
 export function retargetFault<Fault extends FaultBase>(
   fault: Fault,
   holders: readonly string[],
@@ -31,7 +37,10 @@ function crossingLinks({ from, to }: LinkBlock, holders: ReadonlySet<string>): L
   ].filter((block) => block.from.length > 0 && block.to.length > 0);
 }
 
-/** Describes a fault's role targets: `n2 (leader)` once resolved (`found`), or `one leader` before. Undefined if it targets no role. */
+/**
+ * Describes a fault's role targets: `n2 (leader)` once resolved (`found`), or `one leader` before. Undefined if it
+ * targets no role.
+ */
 export function describeRoleTargets({ role, howMany = 'all', found }: FaultBase): string | undefined {
   if (found === undefined) return role === undefined ? undefined : `${howMany} ${role}`;
   return found.members.length === 0 ? `no ${found.role}` : `${nameList(found.members)} (${found.role})`;

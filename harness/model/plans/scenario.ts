@@ -1,7 +1,7 @@
 /**
- * A named preset cluster: members, protocols, overlay, latencies and client load. The caller chooses faults, seed, duration and backend. A
- * scenario only fills in a plan request, so its plans are ordinary plans. `nodes` is the default (`usual`), minimum and maximum cluster
- * size.
+ * A named preset cluster: members, protocols, overlay, latencies and client load. The caller chooses faults, seed,
+ * duration and backend. A scenario only fills in a plan request, so its plans are ordinary plans. `nodes` is the
+ * default (`usual`), minimum and maximum cluster size.
  */
 import type { Data, Random } from '../../../impl/protocol.ts';
 import type { BaseLink, PlannedOverlay } from '../plan.ts';

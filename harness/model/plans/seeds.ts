@@ -3,7 +3,10 @@ import type { DiscoveryFault } from '../../../nemesis/discovery.ts';
 import { SEEDS } from '../claims/conditions.ts';
 import type { PlannedMember } from '../plan.ts';
 
-/** Returns the first members of the plan other than `member`. `absent` has those that were removed, or have not been added yet. */
+/**
+ * Returns the first members of the plan other than `member`. `absent` has those that were removed, or have not been
+ * added yet.
+ */
 export function seedsOf(
   member: string,
   members: readonly (PlannedMember | string)[],

@@ -1,6 +1,6 @@
 /**
- * Keys that a real system gets before the run, that no client touches again, and that the final reads look for. The workload overwrites
- * its own keys, which would erase the evidence of a loss.
+ * Keys that a real system gets before the run, that no client touches again, and that the final reads look for. The
+ * workload overwrites its own keys, which would erase the evidence of a loss.
  */
 import type { Data } from '../../../impl/protocol.ts';
 import type { Plan } from '../plan.ts';

@@ -52,7 +52,9 @@ export function newSideOf<Known extends AnyDeclaration>(
   return channel.upgrade === undefined ? undefined : { protocol, settings };
 }
 
-/** Describes the part of an upgrade that is in the plan, as in `nodeTimeoutMs 15000 → 5000`. Undefined if there is none. */
+/**
+ * Describes the part of an upgrade that is in the plan, as in `nodeTimeoutMs 15000 → 5000`. Undefined if there is none.
+ */
 export function describeUpgrade({ channels }: Pick<Plan, 'channels'>): string | undefined {
   const changes = channels.flatMap(({ name, settings, upgrade }) => [
     ...Object.entries(upgrade?.settings ?? {}).map(

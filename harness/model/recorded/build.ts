@@ -28,7 +28,10 @@ export interface Revision {
 }
 
 export interface Build {
-  /** Covers the parts, the configuration, the revision and hearsay itself. Random if a part cannot be identified, so it never matches. */
+  /**
+   * Covers the parts, the configuration, the revision and hearsay itself. Random if a part cannot be identified, so it
+   * never matches.
+   */
   readonly digest: string;
   /** The most specific first. */
   readonly parts: readonly BuildPart[];

@@ -1,4 +1,7 @@
-/** Kernel packet counters of each member's network device during a run. They are stored in their own file, not in the history. */
+/**
+ * Kernel packet counters of each member's network device during a run. They are stored in their own file, not in the
+ * history.
+ */
 
 export const COUNTERS_FORMAT = 'hearsay-counters';
 export const COUNTERS_VERSION = 1;

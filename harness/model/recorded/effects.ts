@@ -1,6 +1,7 @@
 /**
- * How many messages (or clock readings, processes, writes) a fault saw, and how many it affected, counted where it acts. This is the
- * evidence that the fault had an effect: if it affected nothing, the run is `unknown`, unless it is a limit that members stayed below.
+ * How many messages (or clock readings, processes, writes) a fault saw, and how many it affected, counted where it
+ * acts. This is the evidence that the fault had an effect: if it affected nothing, the run is `unknown`, unless it is a
+ * limit that members stayed below.
  */
 import type { PlannedEffect } from '../../../impl/protocol.ts';
 import { formatDuration, formatNumber, percent } from '../../util/format.ts';

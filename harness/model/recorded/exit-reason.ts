@@ -1,12 +1,14 @@
-/** Why a member's process ended. Histories store it as text (`MemberLine.reason`); only this module knows that encoding. */
+/**
+ * Why a member's process ended. Histories store it as text (`MemberLine.reason`); only this module knows that encoding.
+ */
 
 export interface ExitReason {
   /** The cluster had not told the process to end. */
   readonly isUnexpected?: boolean;
   /**
-   * `timeout`: hearsay ended it for missing a deadline; `deadlock`: for a cycle of lock waits; `busy-loop`: for retrying a failing system
-   * call without back-off. `downed`: its own system ended it, as a split brain resolver does. `disk`: it exited on purpose after a fault
-   * had made a file operation fail.
+   * `timeout`: hearsay ended it for missing a deadline; `deadlock`: for a cycle of lock waits; `busy-loop`: for
+   * retrying a failing system call without back-off. `downed`: its own system ended it, as a split brain resolver does.
+   * `disk`: it exited on purpose after a fault had made a file operation fail.
    */
   readonly cause?: 'timeout' | 'deadlock' | 'busy-loop' | 'downed' | 'disk' | undefined;
   /** For `timeout`, the request that timed out; for `downed`, the line of the member's log. */
@@ -36,7 +38,9 @@ export function parseExitReason(text = ''): ExitReason {
   return { isUnexpected, cause, detail: cause === undefined ? rest : rest.slice(PREFIXES[cause].length) };
 }
 
-/** Display forms of stored details. Each matches only at the start, so that a member's quoted output is never rewritten. */
+/**
+ * Display forms of stored details. Each matches only at the start, so that a member's quoted output is never rewritten.
+ */
 const DISPLAY_FORMS: readonly (readonly [stored: RegExp, shown: string])[] = [
   [/^it answered read with (.*), for (\d+ s)/s, 'invalid responses to read for $2: $1'],
   [/^it must answer (\w+) with (\w+), and answered /, 'expected $2 in response to $1, but got '],
@@ -61,7 +65,10 @@ export function describeExitReason(text: string): string {
   return `${prefix}${form === undefined ? detail : detail.replace(...form)}`;
 }
 
-/** For an exit that nobody asked for. Success is what a start script reports once it has put its server in the background. */
+/**
+ * For an exit that nobody asked for. Success is what a start script reports once it has put its server in the
+ * background.
+ */
 export function foregroundHint(text: string): string | undefined {
   const { cause, detail } = parseExitReason(text);
   if (cause !== undefined || !/^exit code 0(;|$)/.test(detail)) return undefined;

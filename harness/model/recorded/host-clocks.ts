@@ -1,4 +1,7 @@
-/** Bounds the timestamp error between members on different hosts, from `clocks` lines. A run on one host has no such lines. */
+/**
+ * Bounds the timestamp error between members on different hosts, from `clocks` lines. A run on one host has no such
+ * lines.
+ */
 import type { ClocksLine } from '../history.ts';
 
 /** The maximum clock error of a host, in either direction. */
@@ -12,7 +15,10 @@ export class HostClocks {
   readonly #bounds = new Map<string, HostBound>();
   readonly #hostOf = new Map<string, string>();
 
-  /** Adds a clock comparison. Clock error grows steadily, so the errors at both ends of the run bound the error in between. */
+  /**
+   * Adds a clock comparison. Clock error grows steadily, so the errors at both ends of the run bound the error in
+   * between.
+   */
   line({ hosts }: ClocksLine): void {
     for (const { host, members, errorMs, uncertaintyMs } of hosts) {
       const boundMs = Math.max(this.#bounds.get(host)?.boundMs ?? 0, Math.abs(errorMs) + uncertaintyMs);

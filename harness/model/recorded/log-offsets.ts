@@ -1,4 +1,7 @@
-/** Offsets in the logs of the `kafka` workload. Programs may use timestamps in nanoseconds, so offsets are integers of any size. */
+/**
+ * Offsets in the logs of the `kafka` workload. Programs may use timestamps in nanoseconds, so offsets are integers of
+ * any size.
+ */
 
 /** As a history stores it: a number, or beyond 53 bits a string of digits. */
 export type StoredOffset = number | string;

@@ -1,7 +1,7 @@
 /**
- * Detects an overloaded host. Time bounds are meaningful only if runnable processes get to run, so members and the controller measure how
- * long they wait for a CPU. Above a fixed fraction of the time, a violated liveness property becomes `unknown`, with the reason. Checkers
- * make no exceptions of their own.
+ * Detects an overloaded host. Time bounds are meaningful only if runnable processes get to run, so members and the
+ * controller measure how long they wait for a CPU. Above a fixed fraction of the time, a violated liveness property
+ * becomes `unknown`, with the reason. Checkers make no exceptions of their own.
  */
 import { formatDuration, percent } from '../../util/format.ts';
 
@@ -9,12 +9,15 @@ import { formatDuration, percent } from '../../util/format.ts';
 export const MAX_CPU_WAIT = 0.1;
 
 /**
- * The CPU wait threshold for real systems, where one of many threads often waits harmlessly: 13% of the time for five Cassandra members on
- * two cores. Five Pekko members on one core waited half of the time, and marked each other dead.
+ * The CPU wait threshold for real systems, where one of many threads often waits harmlessly: 13% of the time for five
+ * Cassandra members on two cores. Five Pekko members on one core waited half of the time, and marked each other dead.
  */
 export const MAX_PROGRAM_CPU_WAIT = 0.25;
 
-/** An interval (about a second) with a higher CPU wait fraction is a stall, in which client latency is not checked either. */
+/**
+ * An interval (about a second) with a higher CPU wait fraction is a stall, in which client latency is not checked
+ * either.
+ */
 const STALL_FRACTION = 0.5;
 
 /** A wait this long in one interval can by itself make a request miss its 250 ms (RESPONSE_TIMEOUT_NS). */
@@ -78,7 +81,10 @@ export class Overload {
   /** Of members and of the controller, which times their answers. */
   readonly longWaits: LongWait[] = [];
 
-  /** Adds a member's CPU wait (`lateMs`) in an interval. Callers must omit intervals in which a fault delayed the member. */
+  /**
+   * Adds a member's CPU wait (`lateMs`) in an interval. Callers must omit intervals in which a fault delayed the
+   * member.
+   */
   member(interval: MemberInterval): void {
     const { since, time, lateMs, programLateMs } = interval;
     if (lateMs !== undefined) this.#members.add(interval, lateMs);

@@ -10,7 +10,10 @@ export function segmentsOf(bytes: number): number {
   return Math.max(1, Math.ceil(bytes / (ETHERNET_MTU - HEADER_BYTES.tcp)));
 }
 
-/** Returns the header bytes of one packet of a `channel.kind`. A real system's messages are packets, of the kinds `udp` and `tcp`. */
+/**
+ * Returns the header bytes of one packet of a `channel.kind`. A real system's messages are packets, of the kinds `udp`
+ * and `tcp`.
+ */
 export function packetHeaderBytes(kind: string): number {
   return kind.endsWith('.tcp') ? HEADER_BYTES.tcp : HEADER_BYTES.udp;
 }

@@ -1,6 +1,6 @@
 /**
- * Optional files that a run stores next to its history. The report shows their measurements, but no verdict depends on them. A damaged file
- * causes a one-line error.
+ * Optional files that a run stores next to its history. The report shows their measurements, but no verdict depends on
+ * them. A damaged file causes a one-line error.
  */
 import type { ZodType } from 'zod';
 import { UserError } from '../errors.ts';
@@ -65,7 +65,10 @@ export async function parseCounters(text: string, fileName: string): Promise<Ker
   return parse(schema, text, fileName);
 }
 
-/** Parses a run's messages file (`sendings`: transmissions; `isRead`: payloads were decoded). Throws UserError if it is damaged. */
+/**
+ * Parses a run's messages file (`sendings`: transmissions; `isRead`: payloads were decoded). Throws UserError if it is
+ * damaged.
+ */
 export async function parseMessages(text: string, fileName: string): Promise<ViolationMessages> {
   const z = await import('zod');
   const [name, time] = [z.string(), z.number().nonnegative()];

@@ -6,7 +6,10 @@ export const runLabel = (run: number, series?: string): string =>
 
 export const scenarioLabel = (scenario: string, label: string): string => `scenario ${scenario}, ${label}`;
 
-/** `baseline`: on the older side of a gate. `series`: judged together with other runs. `scenario`: also against expected failures. */
+/**
+ * `baseline`: on the older side of a gate. `series`: judged together with other runs. `scenario`: also against expected
+ * failures.
+ */
 export type RunRole = 'alone' | 'series' | 'baseline' | 'scenario';
 
 export function roleOf(label = ''): RunRole {

@@ -1,7 +1,7 @@
 /**
- * Guards against vacuous passes. Every positive result (terminal, report, `--json`, `watch`, SLOs, exit code) submits its counts here and
- * gets back the evidence that is missing. A member that did not respond confirms nothing, and a fault counts only if its effect was
- * observed.
+ * Guards against vacuous passes. Every positive result (terminal, report, `--json`, `watch`, SLOs, exit code) submits
+ * its counts here and gets back the evidence that is missing. A member that did not respond confirms nothing, and a
+ * fault counts only if its effect was observed.
  */
 import { names } from '../../util/format.ts';
 

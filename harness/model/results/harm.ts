@@ -11,7 +11,10 @@ export type Harm = (typeof HARMS)[number];
 export const byHarm = (a: { readonly harm: Harm }, b: { readonly harm: Harm }): number =>
   HARMS.indexOf(a.harm) - HARMS.indexOf(b.harm);
 
-/** Their violations count as harm even if no claim rules them out. Gossip is expected to have stale reads and missed deliveries. */
+/**
+ * Their violations count as harm even if no claim rules them out. Gossip is expected to have stale reads and missed
+ * deliveries.
+ */
 const LOSS: readonly string[] = ['lost-writes', 'log', 'mass-conservation', 'phantom-values'];
 const DATA: readonly string[] = [
   ...LOSS,

@@ -5,8 +5,8 @@ export const STATISTICS = ['count', 'mean', 'min', 'p50', 'p90', 'p95', 'p99', '
 export type Statistic = (typeof STATISTICS)[number];
 
 /**
- * The statistics of a distribution. Samples that never completed rank last. A statistic that reaches them has no finite value, so it holds
- * its lower bound here and has an entry in `metricBounds`.
+ * The statistics of a distribution. Samples that never completed rank last. A statistic that reaches them has no finite
+ * value, so it holds its lower bound here and has an entry in `metricBounds`.
  */
 export interface Metric extends Readonly<Record<Statistic, number>> {
   readonly unit: string;
@@ -14,10 +14,14 @@ export interface Metric extends Readonly<Record<Statistic, number>> {
   readonly never?: number | undefined;
 }
 
-/** By key. A scope comes first, with a slash: `delivery_ms`, `register/operation_ms`, `during:partition/delivery_ms`. */
+/**
+ * By key. A scope comes first, with a slash: `delivery_ms`, `register/operation_ms`, `during:partition/delivery_ms`.
+ */
 export type Metrics = { readonly [key: string]: Metric | number };
 
-/** The range in which a true value lies. `high` is null if there is no upper bound, because the event never completed. */
+/**
+ * The range in which a true value lies. `high` is null if there is no upper bound, because the event never completed.
+ */
 export type Bounds = readonly [low: number, high: number | null];
 
 /** A count of failures, and the number of items among which they were counted: 3 of 80 keys were lost. */
@@ -28,7 +32,10 @@ export interface Measurements {
   readonly metrics: Metrics;
   /** The metrics that count failures, each with its denominator. Undefined in older files. */
   readonly amounts?: Amounts | undefined;
-  /** The values that are not exact, by key and statistic: `write_outage_ms`, `rumor/delivery_ms.p99`. Undefined in older files. */
+  /**
+   * The values that are not exact, by key and statistic: `write_outage_ms`, `rumor/delivery_ms.p99`. Undefined in older
+   * files.
+   */
   readonly metricBounds?: { readonly [name: string]: Bounds } | undefined;
   /** Why the event that a metric measures did not occur, by key. Undefined in older files. */
   readonly notDue?: { readonly [key: string]: string } | undefined;

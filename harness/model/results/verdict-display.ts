@@ -2,7 +2,10 @@
 import { plural } from '../../util/format.ts';
 import { EXIT, type PropertyResult, type RunVerdict, type Serving } from '../verdict.ts';
 
-/** The colour class. `valid`: the guarantees held and there were no anomalies. `doubt`: a warning, the run needs a closer look. */
+/**
+ * The colour class. `valid`: the guarantees held and there were no anomalies. `doubt`: a warning, the run needs a
+ * closer look.
+ */
 export type Tone = 'valid' | 'doubt' | 'invalid';
 
 /** An error rate above this is an anomaly. */
@@ -60,7 +63,10 @@ const DATA_LOSS: readonly string[] = ['lost-writes', 'log', 'mass-conservation']
 /** Properties whose reason already counts the data that did not reach all members. */
 const LOSS_PROPERTIES: readonly string[] = ['lost-writes', 'coverage', 'broadcast-safety'];
 
-/** Counts the acknowledged items that were lost together with all members that stored them. Checkers use one of two keys. */
+/**
+ * Counts the acknowledged items that were lost together with all members that stored them. Checkers use one of two
+ * keys.
+ */
 export const lostWithReplicas = (details: PropertyResult['details']): number =>
   Number(details?.goneWithNodes ?? details?.notObliged ?? 0);
 
@@ -76,7 +82,10 @@ export const excusedViolations = (properties: readonly PropertyResult[]): number
 export const isExempt = ({ beyondClaims }: Pick<PropertyResult, 'beyondClaims'>): boolean =>
   beyondClaims !== undefined && !beyondClaims.startsWith(NOT_GUARANTEED);
 
-/** Says which part of a valid property was excused or skipped. Undefined if all of it was checked, or if it is not valid. */
+/**
+ * Says which part of a valid property was excused or skipped. Undefined if all of it was checked, or if it is not
+ * valid.
+ */
 export function whyPartlyChecked({ verdict, judgedShare = 1, details }: PropertyResult): string | undefined {
   if (verdict !== 'valid') return undefined;
   const [excused, skipped] = [
@@ -96,8 +105,9 @@ export const isUnchecked = ({ verdict, violations }: PropertyResult): boolean =>
   verdict === 'not-applicable' && violations === 0;
 
 /**
- * Returns a run's anomalies that no guarantee covers, as short lower-case sentences, worst first. `beyondClaims` marks a property outside
- * the fault model, `isOpen` one that could not be checked; `refusals` of `answers` status reports said "unavailable".
+ * Returns a run's anomalies that no guarantee covers, as short lower-case sentences, worst first. `beyondClaims` marks
+ * a property outside the fault model, `isOpen` one that could not be checked; `refusals` of `answers` status reports
+ * said "unavailable".
  */
 export function unclaimedAnomalies(
   run: Pick<RunVerdict, 'properties' | 'clients' | 'serving' | 'isOverloaded'> & Partial<Pick<RunVerdict, 'metrics'>>,
@@ -127,7 +137,10 @@ export function unclaimedAnomalies(
   return anomalies;
 }
 
-/** Describes the worst anomaly: the system never served clients again (`notAgain`). Undefined if it recovered, or if that is unknown. */
+/**
+ * Describes the worst anomaly: the system never served clients again (`notAgain`). Undefined if it recovered, or if
+ * that is unknown.
+ */
 export function outageText({ serving }: Pick<RunVerdict, 'serving'>): string | undefined {
   if ((serving?.notAgain?.forMs ?? 0) < NOTABLE_OUTAGE_MS) return undefined;
   return `${serving?.system} never resumed serving clients`;
@@ -143,8 +156,8 @@ export function describeViolation(property: string): string {
 }
 
 /**
- * Returns the guaranteed properties that were checked and held. Protocols in `unpromised` get hearsay's default checks, which do not count
- * unless the system guarantees them too (`isPromised`).
+ * Returns the guaranteed properties that were checked and held. Protocols in `unpromised` get hearsay's default checks,
+ * which do not count unless the system guarantees them too (`isPromised`).
  */
 export function propertiesHeld(run: Pick<RunVerdict, 'properties' | 'unpromised'>): readonly PropertyResult[] {
   const { properties, unpromised = [] } = run;
@@ -160,8 +173,8 @@ export interface VerdictDisplay {
 }
 
 /**
- * Returns a run's label and colour class (`doubt` is a warning). `anomalies` come from `unclaimedAnomalies`; `isGuaranteed` means that some
- * guarantee held.
+ * Returns a run's label and colour class (`doubt` is a warning). `anomalies` come from `unclaimedAnomalies`;
+ * `isGuaranteed` means that some guarantee held.
  */
 export function verdictDisplay(
   { verdict, exitCode }: { readonly verdict: string; readonly exitCode?: number | undefined },
@@ -176,8 +189,8 @@ export function verdictDisplay(
 }
 
 /**
- * Prefix of the out-of-model reason (`beyondClaims`) in stored verdicts whose plan has more, or worse, Byzantine members than the protocol
- * tolerates.
+ * Prefix of the out-of-model reason (`beyondClaims`) in stored verdicts whose plan has more, or worse, Byzantine
+ * members than the protocol tolerates.
  */
 export const TOLERANCE_EXCEEDED = 'outside the Byzantine fault model';
 

@@ -1,4 +1,7 @@
-/** The forms in which each property can be violated. Users' files name them, so a released form keeps its name and its meaning. */
+/**
+ * The forms in which each property can be violated. Users' files name them, so a released form keeps its name and its
+ * meaning.
+ */
 import { didYouMean } from '../../util/did-you-mean.ts';
 import { UserError, unknownName } from '../errors.ts';
 import type { Expectation } from './expectation.ts';
@@ -220,14 +223,18 @@ const FORMS = {
 
 export type Form = { [Property in keyof typeof FORMS]: keyof (typeof FORMS)[Property] }[keyof typeof FORMS];
 
-/** By property, each form with its meaning. The first is the default. A property that is never `invalid` has no entry. */
+/**
+ * By property, each form with its meaning. The first is the default. A property that is never `invalid` has no entry.
+ */
 export const VIOLATION_FORMS: Readonly<Record<string, Readonly<Record<string, string>>>> = FORMS;
 
 /** `property` may be written as `PROTOCOL/PROPERTY`. The first form is the default. */
 export const formsOf = (property: string): string[] =>
   Object.keys(VIOLATION_FORMS[property.slice(property.lastIndexOf('/') + 1)] ?? {});
 
-/** Parses the value of one key of `expect`: a reason, a mapping with `form` and `reason`, or a list of such mappings. */
+/**
+ * Parses the value of one key of `expect`: a reason, a mapping with `form` and `reason`, or a list of such mappings.
+ */
 export function parseExpectations(property: string, value: unknown): Expectation[] {
   if (formsOf(property).length === 0) {
     const hint = 'hearsay list properties names them';

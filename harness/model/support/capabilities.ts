@@ -1,4 +1,7 @@
-/** What faults and plans need, and what backends and subjects offer. Refusals, and the faults that searches sample, follow from these. */
+/**
+ * What faults and plans need, and what backends and subjects offer. Refusals, and the faults that searches sample,
+ * follow from these.
+ */
 
 /** Each capability with its name in messages. */
 export const CAPABILITIES = {

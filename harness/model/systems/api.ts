@@ -26,7 +26,10 @@ export type CallArguments = {
   readonly seed: number;
 };
 
-/** These operations are not those of clients: a plan does not list their workload, and members report them as observations. */
+/**
+ * These operations are not those of clients: a plan does not list their workload, and members report them as
+ * observations.
+ */
 export const API_WORKLOAD = 'api';
 export const CALL_API = 'call-api';
 /** The member responds with the observation `api`. */

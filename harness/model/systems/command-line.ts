@@ -1,4 +1,6 @@
-/** How a server's command line configures it. With this, `--config` reads units, scripts, Compose files and manifests. */
+/**
+ * How a server's command line configures it. With this, `--config` reads units, scripts, Compose files and manifests.
+ */
 
 /** The files that a server would see. Both methods return undefined for what is not found. */
 export interface ServerFiles {
@@ -29,7 +31,10 @@ export interface CommandLine {
   readonly program: RegExp;
   /** Matches a flag that other programs do not have. */
   readonly ownFlag: RegExp;
-  /** Matches a client's command that reconfigures the running server. The match is printed, so it must end before the arguments. */
+  /**
+   * Matches a client's command that reconfigures the running server. The match is printed, so it must end before the
+   * arguments.
+   */
   readonly reconfiguration?: RegExp;
   /** Those of the files that the server reads from a directory. Defaults to `.json`. */
   readonly extensions?: readonly string[];
@@ -42,7 +47,10 @@ export interface CommandLine {
 export const NOT_FOUND = 'file not found';
 export const ENTRY_POINT = "the image's entry point is not run";
 
-/** Returns the placeholder for a value that is unknown or secret. It is a plain word in every syntax that it passes through. */
+/**
+ * Returns the placeholder for a value that is unknown or secret. It is a plain word in every syntax that it passes
+ * through.
+ */
 export const unresolved = (name: string): string => `__unresolved_${name.replace(/\W/g, '_')}_end__`;
 
 const PLACEHOLDER = /__unresolved_(\w*?)_end__/g;
@@ -53,7 +61,10 @@ export const isUnresolved = (text: string): boolean => unresolvedIn(text).length
 
 export const withVariableNames = (text: string): string => text.replace(PLACEHOLDER, '$$$1');
 
-/** Names arguments that are neither a flag nor its value. It does not quote them, because they may be part of a password. */
+/**
+ * Names arguments that are neither a flag nor its value. It does not quote them, because they may be part of a
+ * password.
+ */
 export const strayArguments = (args: readonly string[]): Record<string, string> =>
   Object.fromEntries(
     args.flatMap((arg) =>

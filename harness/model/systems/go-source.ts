@@ -9,7 +9,10 @@ export interface GoSource extends DeclaredSource {
 /** Whether a package is given as `import/path@version`, rather than as a directory. */
 export const isPublished = (name: string): boolean => /^\w[\w-]*\.[\w.~/+-]+@[\w.+-]+$/.test(name);
 
-/** What a system's members run in the simulator. It is plain data with absolute paths, so it can be sent to a worker thread. */
+/**
+ * What a system's members run in the simulator. It is plain data with absolute paths, so it can be sent to a worker
+ * thread.
+ */
 export interface SystemBuilds {
   /** The value of `--system`, from which `loadSystem` gets the adapter. */
   readonly spec: string;

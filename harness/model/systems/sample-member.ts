@@ -1,7 +1,10 @@
 import type { Plan } from '../plan.ts';
 import type { Member } from '../system.ts';
 
-/** Returns the plan's first member on a fresh start, with placeholder addresses, to inspect a system's command before a run. */
+/**
+ * Returns the plan's first member on a fresh start, with placeholder addresses, to inspect a system's command before a
+ * run.
+ */
 export function sampleMember({ members, channels }: Plan, system: string): Member {
   const [name = '', ...otherNames] = members.map((member) => member.name);
   const { settings, config } = channels.find(({ protocol }) => protocol === system) ?? {};

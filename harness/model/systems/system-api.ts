@@ -1,4 +1,7 @@
-/** The part of the adapter contract that lets a search in the simulator exercise a system's API. Glue has the same in go/hearsay. */
+/**
+ * The part of the adapter contract that lets a search in the simulator exercise a system's API. Glue has the same in
+ * go/hearsay.
+ */
 import type { Data, Random } from '../../../impl/protocol.ts';
 
 export interface SystemApi<Member> {

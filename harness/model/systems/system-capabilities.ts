@@ -1,6 +1,7 @@
 /**
- * Divides the adapter contract into capabilities. A module names those that it needs with `SystemWith`. Where a capability's fields have
- * defaults, a function below applies them. Adapters may be class instances, so their methods are called on them, and never copied.
+ * Divides the adapter contract into capabilities. A module names those that it needs with `SystemWith`. Where a
+ * capability's fields have defaults, a function below applies them. Adapters may be class instances, so their methods
+ * are called on them, and never copied.
  */
 import type { AnySystem, SkippedDataChecks } from '../system.ts';
 
@@ -40,7 +41,10 @@ type AllFields<Unassigned extends never = Exclude<keyof AnySystem, FieldOf<Capab
   | FieldOf<Capability>
   | Unassigned;
 
-/** The fields of the adapter contract. Any other field of an adapter object, such as a connection pool, is private to the caller. */
+/**
+ * The fields of the adapter contract. Any other field of an adapter object, such as a connection pool, is private to
+ * the caller.
+ */
 export const ADAPTER_FIELDS: readonly AllFields[] = Object.values(FIELDS).flat();
 
 /** A system's name and the fields of these capabilities. */

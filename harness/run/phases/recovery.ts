@@ -12,7 +12,9 @@ import { decideWait, isPastDeadline, isResponseOverdue, type WaitState } from '.
 const READ_TIMEOUT_MS = 10_000;
 const MIN_REREAD_MS = 500;
 
-/** `repeat`: the views differ again, for example by a short suspicion, or keys were unreadable, and there is time left. */
+/**
+ * `repeat`: the views differ again, for example by a short suspicion, or keys were unreadable, and there is time left.
+ */
 export type ReadOutcome = 'converged' | 'not-converged' | 'repeat';
 
 export interface RecoveryParts {

@@ -54,7 +54,9 @@ export function isPastDeadline(state: Pick<WaitState, 'sinceHealMs' | 'deadlineF
   return state.sinceHealMs - state.deadlineFromMs >= state.limits.deadlineMs;
 }
 
-/** Whether a silent process has had its time. One that keeps failing and recovering gets it until twice the deadline. */
+/**
+ * Whether a silent process has had its time. One that keeps failing and recovering gets it until twice the deadline.
+ */
 export function isResponseOverdue(
   {
     nowNs,

@@ -1,6 +1,7 @@
 /**
- * Writes a run's distributions as an HdrHistogram log (format 1.3), one interval for each tag. The encoder of hdr-histogram-js is slow to
- * load and needs a dense histogram of about 1 MB for each metric, so the few buckets in use are encoded here.
+ * Writes a run's distributions as an HdrHistogram log (format 1.3), one interval for each tag. The encoder of
+ * hdr-histogram-js is slow to load and needs a dense histogram of about 1 MB for each metric, so the few buckets in use
+ * are encoded here.
  */
 import { deflateSync } from 'node:zlib';
 import { Distribution } from '../../facts/metrics/distribution.ts';

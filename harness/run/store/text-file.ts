@@ -1,4 +1,7 @@
-/** Normalizes text files to UTF-8 with LF. Windows editors and shells may write a byte-order mark, UTF-16 or other line endings. */
+/**
+ * Normalizes text files to UTF-8 with LF. Windows editors and shells may write a byte-order mark, UTF-16 or other line
+ * endings.
+ */
 import { readSync } from 'node:fs';
 
 const BYTE_ORDER_MARKS = [
@@ -10,7 +13,10 @@ const MAX_BOM_BYTES = 3;
 const LINE_FEED = 10;
 const CARRIAGE_RETURN = 13;
 
-/** Streams an open file as UTF-8 chunks with LF line endings, in constant memory. A chunk is valid only until the next is requested. */
+/**
+ * Streams an open file as UTF-8 chunks with LF line endings, in constant memory. A chunk is valid only until the next
+ * is requested.
+ */
 export function* textChunks(file: number, chunkBytes: number): Generator<Buffer> {
   const buffer = Buffer.allocUnsafe(chunkBytes);
   let size = 0;

@@ -2,8 +2,8 @@ import type { WatchedCluster } from '../../clusters/common/backend.ts';
 import type { Access, Member } from '../../model/system.ts';
 
 /**
- * Builds the `Member` that the driver passes to the adapter. `place` is its index, `among` the address at which peers reach it, and
- * `isBack` means that it has its state from before.
+ * Builds the `Member` that the driver passes to the adapter. `place` is its index, `among` the address at which peers
+ * reach it, and `isBack` means that it has its state from before.
  */
 export function toAdapterMember(
   { members }: Pick<WatchedCluster, 'members'>,

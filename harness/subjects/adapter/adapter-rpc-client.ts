@@ -1,4 +1,7 @@
-/** RPC client for an adapter object that a test defines in another local process. Calls travel as JSON lines over a socket. */
+/**
+ * RPC client for an adapter object that a test defines in another local process. Calls travel as JSON lines over a
+ * socket.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Data } from '../../../impl/protocol.ts';
@@ -7,7 +10,10 @@ import { LineSplitter } from '../../util/line-splitter.ts';
 import type { RemoteStep } from './step-attempt.ts';
 import { listenTcpProxy } from './tcp-proxy.ts';
 
-/** `part` names the method to call. `client` selects one of the adapter's clients; if undefined, the adapter itself is called. */
+/**
+ * `part` names the method to call. `client` selects one of the adapter's clients; if undefined, the adapter itself is
+ * called.
+ */
 export interface AdapterRequest {
   readonly id: number;
   readonly part: string;
@@ -70,7 +76,8 @@ function clientOf(
   rpc: RpcCall,
   { role, clientPort }: AdapterDescription['facts'],
 ): MemberClient {
-  // The forwarded port accepts a subscriber even before the member listens, and without views nothing else waits for that.
+  // The forwarded port accepts a subscriber even before the member listens, and without views nothing else waits for
+  // that.
   let awaitedPort = role === 'dissemination' ? clientPort : undefined;
   const connected = rpc('connect', [member], client) as Promise<ClientDescription>;
   const proxy: MemberClient = {

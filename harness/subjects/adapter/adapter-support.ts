@@ -1,4 +1,7 @@
-/** Which workloads, properties and metrics can be evaluated through an adapter, and the one thing to add for each of the others. */
+/**
+ * Which workloads, properties and metrics can be evaluated through an adapter, and the one thing to add for each of the
+ * others.
+ */
 import { addTo } from '../../../impl/primitives/entries.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../../facts/metrics/declaration.ts';

@@ -44,7 +44,10 @@ export function withBroadcastDefaults(system: AnySystem): AnySystem {
   return Object.create(system, Object.getOwnPropertyDescriptors(overrides));
 }
 
-/** Each member lists only itself, so that the driver needs no second kind of client. No property or metric reads these views. */
+/**
+ * Each member lists only itself, so that the driver needs no second kind of client. No property or metric reads these
+ * views.
+ */
 function withoutView(system: AnySystem): Partial<AnySystem> {
   return {
     role: 'dissemination',

@@ -4,12 +4,18 @@ import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 
 const METHODS = ['view', 'operate', 'numbers', 'deliveries', 'onDelivery', 'leave'] as const;
 
-/** The kernel refuses connections to this address, so even a client that connects at once reaches no server of this host. */
+/**
+ * The kernel refuses connections to this address, so even a client that connects at once reaches no server of this
+ * host.
+ */
 const UNREACHABLE = '255.255.255.255';
 
 export type ClientMethod = (typeof METHODS)[number];
 
-/** Creating a client is safe, because clients connect lazily. If that fails, nothing counts as missing, and the run reports the error. */
+/**
+ * Creating a client is safe, because clients connect lazily. If that fails, nothing counts as missing, and the run
+ * reports the error.
+ */
 export function clientMethodsOf(system: SystemWith<'views' | 'settings'>): ReadonlySet<ClientMethod> {
   try {
     const settings = settingsOf(system.settings ?? {}, 'default');

@@ -24,14 +24,20 @@ const DEFAULTS = {
 
 const SOURCE = `${DEFAULT_CLAIM_SOURCE}: the adapter declares no claims`;
 
-/** Returns why acknowledged writes may be lost: a system that replicates to all members needs a majority to keep its state. */
+/**
+ * Returns why acknowledged writes may be lost: a system that replicates to all members needs a majority to keep its
+ * state.
+ */
 function whyMajorityMayLoseState(_: unknown, { n, livesLost }: Conditions): string | undefined {
   return livesLost.length > (n - 1) >> 1
     ? `${livesLost.length} of ${n} members may lose their state, but a majority must keep it`
     : undefined;
 }
 
-/** Returns the default claims of an adapter that declares none. A claim's `beyond` returns why a plan is outside its fault model. */
+/**
+ * Returns the default claims of an adapter that declares none. A claim's `beyond` returns why a plan is outside its
+ * fault model.
+ */
 function defaultClaims(adapter: Partial<Adapter<unknown>>) {
   const claim = (property: string, statement: string, beyond?: Claim<unknown>['beyond']): FallbackClaim => ({
     property,
@@ -79,7 +85,10 @@ function isProtocol(exported: object): boolean {
   return 'handle' in exported || ('role' in exported && (isService || isLibrary));
 }
 
-/** Validates an adapter and adds defaults. Throws a UserError that names the missing or invalid field. `path` is the module's path. */
+/**
+ * Validates an adapter and adds defaults. Throws a UserError that names the missing or invalid field. `path` is the
+ * module's path.
+ */
 export function completeAdapter(exported: unknown, path: string): AnySystem {
   const hint = 'hearsay new system NAME generates a complete adapter';
   if (typeof exported !== 'object' || exported === null) {

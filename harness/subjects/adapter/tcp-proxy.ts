@@ -1,4 +1,7 @@
-/** TCP proxy from this machine into the members' network. A client sends the line `ADDRESS PORT`, and is then piped to that target. */
+/**
+ * TCP proxy from this machine into the members' network. A client sends the line `ADDRESS PORT`, and is then piped to
+ * that target.
+ */
 import { connect, createServer, type Socket } from 'node:net';
 
 const MAX_HEADER_BYTES = 100;

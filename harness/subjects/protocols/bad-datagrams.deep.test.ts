@@ -1,6 +1,7 @@
 /**
- * Fuzzes a member with datagrams that it must drop: noise, corrupted frames, foreign frames, and intact frames without a valid message.
- * They are derived from a simulated run, so they cover every message kind. None may change a view or crash the member.
+ * Fuzzes a member with datagrams that it must drop: noise, corrupted frames, foreign frames, and intact frames without
+ * a valid message. They are derived from a simulated run, so they cover every message kind. None may change a view or
+ * crash the member.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -150,7 +151,8 @@ function* badDatagrams(recorded: readonly RecordedMessage[], random: Random): Ge
         yield Buffer.concat([encode(), noise(random, 1 + random.int(64))]);
         break;
       case 5: {
-        // The start of a frame, then noise. The noise is at least 8 bytes long, so that it never equals the replaced bytes.
+        // The start of a frame, then noise. The noise is at least 8 bytes long, so that it never equals the replaced
+        // bytes.
         const bytes = encode();
         const at = 8 + random.int(bytes.length - 16);
         yield Buffer.concat([bytes.subarray(0, at), noise(random, bytes.length - at)]);

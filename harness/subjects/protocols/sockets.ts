@@ -29,8 +29,8 @@ export class PortInUseError extends Error {
 }
 
 /**
- * Binds both sockets. Without `port`, picks a free one. With `port`, retries for up to `timeoutMs`, because the member's previous process
- * may have only just exited. Throws PortInUseError or the OS error.
+ * Binds both sockets. Without `port`, picks a free one. With `port`, retries for up to `timeoutMs`, because the
+ * member's previous process may have only just exited. Throws PortInUseError or the OS error.
  */
 export async function bindSockets(host: string, port: number | undefined, timeoutMs: number): Promise<Sockets> {
   const attempts = port === undefined ? MAX_BIND_ATTEMPTS : 1 + Math.ceil(timeoutMs / RETRY_MS);

@@ -1,11 +1,14 @@
 /**
- * Detects a stalled stream. A network that drops all packets resets no connection: the sender's kernel retransmits with growing backoff for
- * minutes, even long after the heal. So the receiver acknowledges its total byte count (a float64 after each chunk), and a sender that gets
- * no acknowledgement in time closes the connection.
+ * Detects a stalled stream. A network that drops all packets resets no connection: the sender's kernel retransmits with
+ * growing backoff for minutes, even long after the heal. So the receiver acknowledges its total byte count (a float64
+ * after each chunk), and a sender that gets no acknowledgement in time closes the connection.
  */
 import type { Socket } from 'node:net';
 
-/** Longer than the kernel's first retransmissions of a SYN (after 1 s) and of data (0.2, 0.6 and 1.4 s after the first attempt). */
+/**
+ * Longer than the kernel's first retransmissions of a SYN (after 1 s) and of data (0.2, 0.6 and 1.4 s after the first
+ * attempt).
+ */
 const STALL_TIMEOUT_MS = 1500;
 const COUNT_BYTES = 8;
 

@@ -1,6 +1,6 @@
 /**
- * Module loader hooks for a user's TypeScript (dist/typescript.js). They are synchronous, which suits both `registerHooks` of node:module
- * and `register` in older Node versions.
+ * Module loader hooks for a user's TypeScript (dist/typescript.js). They are synchronous, which suits both
+ * `registerHooks` of node:module and `register` in older Node versions.
  */
 import { readFileSync, statSync } from 'node:fs';
 import type { LoadHookContext, ResolveHookContext } from 'node:module';

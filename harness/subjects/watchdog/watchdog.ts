@@ -1,10 +1,11 @@
 /**
- * Terminates a program that never yields. It runs in the simulator's thread, so only V8 can interrupt it, and the only recoverable
- * interrupt is the wall-clock timeout of `node:vm`. The limit is one of CPU time, so a timeout has two outcomes:
+ * Terminates a program that never yields. It runs in the simulator's thread, so only V8 can interrupt it, and the only
+ * recoverable interrupt is the wall-clock timeout of `node:vm`. The limit is one of CPU time, so a timeout has two
+ * outcomes:
  *
  * - The event has used the limit. It is an endless loop: the event is dropped and the simulation continues.
- * - It has not, because the process was stopped or starved. V8 has terminated healthy code at an arbitrary point, so the run is lost.
- *   Simulations are deterministic, so `rerunIfStalled` starts it again, with a longer timeout.
+ * - It has not, because the process was stopped or starved. V8 has terminated healthy code at an arbitrary point, so
+ *   the run is lost. Simulations are deterministic, so `rerunIfStalled` starts it again, with a longer timeout.
  */
 
 import { readFileSync } from 'node:fs';
@@ -14,7 +15,10 @@ import { UnavailableError } from '../../model/errors.ts';
 
 /** The CPU time after which one event counts as an endless loop. */
 const FIRST_LIMIT_MS = 10_000;
-/** The CPU time limit once this thread has caught an endless loop: shrinking a failing plan runs the same program many times. */
+/**
+ * The CPU time limit once this thread has caught an endless loop: shrinking a failing plan runs the same program many
+ * times.
+ */
 const REPEAT_LIMIT_MS = 2000;
 /** The same text for both CPU limits, because it is recorded in the history, which must be deterministic. */
 export const ENDLESS_LOOP_ERROR = `it computed for more than ${REPEAT_LIMIT_MS / 1000} s without a wait, as in an endless loop`;
@@ -22,7 +26,10 @@ export const ENDLESS_LOOP_ERROR = `it computed for more than ${REPEAT_LIMIT_MS /
 const BATCH_MS = 100;
 /** Wall time allowed per unit of CPU time: enough for a thread that gets 80% of a core. */
 const DEFAULT_TIMEOUT_FACTOR = 1.25;
-/** Bounds of the factor by which a stall lengthens the timeout. The upper bound limits the delay in catching a later, real loop. */
+/**
+ * Bounds of the factor by which a stall lengthens the timeout. The upper bound limits the delay in catching a later,
+ * real loop.
+ */
 const [MIN_BACKOFF, MAX_BACKOFF] = [2, 4];
 
 /** The timeout expired before the event had used its CPU time. The simulation's state is undefined. */
@@ -38,8 +45,8 @@ let threadLimitMs = FIRST_LIMIT_MS;
 let timeoutFactor = DEFAULT_TIMEOUT_FACTOR;
 
 /**
- * Calls `next` until it returns false. A call that exceeds the CPU time limit is terminated, `onStuck` is called, and the loop continues.
- * Throws StalledError, so the entire run must be inside `rerunIfStalled`.
+ * Calls `next` until it returns false. A call that exceeds the CPU time limit is terminated, `onStuck` is called, and
+ * the loop continues. Throws StalledError, so the entire run must be inside `rerunIfStalled`.
  */
 export function runWithWatchdog(next: () => boolean, onStuck: () => void, initialLimitMs = threadLimitMs): void {
   let hasNext = true;
@@ -69,8 +76,8 @@ export function runWithWatchdog(next: () => boolean, onStuck: () => void, initia
 }
 
 /**
- * Calls `run` until it ends without a stall. The timeout grows with each attempt, so this terminates on any machine that makes
- * progress. `run` must create everything that the simulation writes to: a stall may leave it half updated.
+ * Calls `run` until it ends without a stall. The timeout grows with each attempt, so this terminates on any machine
+ * that makes progress. `run` must create everything that the simulation writes to: a stall may leave it half updated.
  */
 export function rerunIfStalled<T>(run: () => T): T {
   const recovery = new StallRecovery();
@@ -103,7 +110,9 @@ export async function rerunIfStalledAsync<T>(run: () => Promise<T>): Promise<T> 
   }
 }
 
-/** Resets the watchdog's state around reruns, so that the attempts of a run affect neither each other nor later runs. */
+/**
+ * Resets the watchdog's state around reruns, so that the attempts of a run affect neither each other nor later runs.
+ */
 class StallRecovery {
   readonly #limitMs = threadLimitMs;
   #hasStalled = false;
@@ -149,7 +158,10 @@ function chooseClock(): () => number {
 
 let clock: (() => number) | undefined;
 
-/** Returns this thread's CPU time; only differences are meaningful. Falls back to the process's CPU time, an upper bound. */
+/**
+ * Returns this thread's CPU time; only differences are meaningful. Falls back to the process's CPU time, an upper
+ * bound.
+ */
 export function threadCpuMs(): number {
   clock ??= chooseClock();
   return clock();

@@ -33,7 +33,10 @@ interface StoredRun extends CommandResult {
   lines(): HistoryLine[];
 }
 
-/** Returns a function that runs `nemesis` on `netns` with a built-in adapter or one of this directory. Call it at the top level of a test file. */
+/**
+ * Returns a function that runs `nemesis` on `netns` with a built-in adapter or one of this directory. Call it at the
+ * top level of a test file.
+ */
 export function useNemesis(): (adapter: string, ...flags: readonly string[]) => Promise<StoredRun> {
   const directories: string[] = [];
   afterAll(() => {

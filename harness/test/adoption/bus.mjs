@@ -1,5 +1,5 @@
-// A message bus without a member list. Each line from a client goes to the clients of all PEERS, and not back to this member's own.
-// FLAW: every fifth message is lost (`drop`), repeated (`duplicate`) or changed (`garble`).
+// A message bus without a member list. Each line from a client goes to the clients of all PEERS, and not back to this
+// member's own. FLAW: every fifth message is lost (`drop`), repeated (`duplicate`) or changed (`garble`).
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';

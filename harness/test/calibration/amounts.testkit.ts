@@ -11,7 +11,10 @@ const reads = ({ operations }: Plan) => operations.filter(({ f }) => f === 'read
 const writes = ({ operations }: Plan) => operations.filter(({ f }) => f !== 'read');
 const lastWrites = (plan: Plan) => [...new Map(writes(plan).map((write) => [keyOf(write), write])).values()];
 
-/** Without replication, a read is stale unless its member has stored the last write that was sent `leadMs` before it, or a later one. */
+/**
+ * Without replication, a read is stale unless its member has stored the last write that was sent `leadMs` before it, or
+ * a later one.
+ */
 function staleReads(plan: Plan, leadMs: number): number {
   return reads(plan).filter((read) => {
     const earlier = writes(plan).filter((write) => keyOf(write) === keyOf(read) && write.id < read.id);

@@ -30,15 +30,18 @@ const PAYLOAD = 8 * 100 + 3000;
 const WIRE = PAYLOAD + 8 * UDP + 3 * TCP;
 
 /**
- * `exact-broadcast` for 6 s with 2 fill datagrams a second and a burst of 50 from n3. n1 receives the burst and the fill of the 4 others.
- * Returns bytes per second: the mean, n3 or n1, and the second of the burst.
+ * `exact-broadcast` for 6 s with 2 fill datagrams a second and a burst of 50 from n3. n1 receives the burst and the
+ * fill of the 4 others. Returns bytes per second: the mean, n3 or n1, and the second of the burst.
  */
 const fillSent = (size: number) => [(2 + 50 / 5 / 6) * size, (2 + 50 / 6) * size, (2 + 50) * size] as const;
 const fillReceived = (size: number) => [(2 + 50 / 5 / 6) * size, (8 + 50 / 6) * size, (8 + 50) * size] as const;
 
 const broadcasts = ({ operations }: Plan): number => operations.filter(({ f }) => f === 'broadcast').length;
 
-/** Each broadcast takes 4 messages. Each member also sends a fill datagram per second, from 0.5 s until the run ends 1 to 3 s after the load. */
+/**
+ * Each broadcast takes 4 messages. Each member also sends a fill datagram per second, from 0.5 s until the run ends 1
+ * to 3 s after the load.
+ */
 const messagesPerBroadcast = (plan: Plan, per: number): Truth => {
   const seconds = plan.closing.healAtMs / 1000;
   const total = (fillSeconds: number): number => (4 + (5 * fillSeconds) / broadcasts(plan)) / per;

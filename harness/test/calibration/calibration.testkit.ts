@@ -13,8 +13,8 @@ import type { RunVerdict } from '../../model/verdict.ts';
 import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 /**
- * A true value; a range, where it depends on message latency (0.5 to 1 ms in `sim`); `neverWithin`, for an event that never completed,
- * with how long it was watched; or `not due`.
+ * A true value; a range, where it depends on message latency (0.5 to 1 ms in `sim`); `neverWithin`, for an event that
+ * never completed, with how long it was watched; or `not due`.
  */
 export type Truth = Value | { readonly neverWithin: Value } | 'not due';
 type Value = number | readonly [low: number, high: number];
@@ -27,7 +27,10 @@ export interface Calibration {
   readonly settings?: Readonly<Record<string, number>>;
   /** Further flags of `nemesis`. Five members and the seed are fixed. */
   readonly flags?: readonly string[];
-  /** By key and statistic, such as `detection_ms.p50`. `detection_ms.never` is the number of samples that never completed, and `lost_keys.of` is a denominator. */
+  /**
+   * By key and statistic, such as `detection_ms.p50`. `detection_ms.never` is the number of samples that never
+   * completed, and `lost_keys.of` is a denominator.
+   */
   readonly truths: Readonly<Record<string, Truth | ((plan: Plan) => Truth)>>;
   /** Also run on `local` and `netns`, in real time. */
   readonly isAlsoReal?: true;
@@ -118,7 +121,9 @@ function isTrue(verdict: RunVerdict, name: string, truth: Truth): boolean {
   return reading.value >= low - margin && reading.value <= high + margin;
 }
 
-/** Samples are rounded to a thousandth. Real clusters also get the declared resolution, except for counts of samples. */
+/**
+ * Samples are rounded to a thousandth. Real clusters also get the declared resolution, except for counts of samples.
+ */
 function marginOf(name: string, value: number, cluster: string): number {
   const isCount = splitStatistic(name).statistic === 'count' || name.endsWith('.never');
   if (cluster === 'sim' || isCount) return 0.001;

@@ -1,4 +1,7 @@
-/** Bandwidth is reported for both directions, with its busiest member and its peak, and idle traffic is kept apart from load. */
+/**
+ * Bandwidth is reported for both directions, with its busiest member and its peak, and idle traffic is kept apart from
+ * load.
+ */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

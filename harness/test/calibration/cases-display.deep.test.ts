@@ -1,4 +1,6 @@
-/** What the terminal and the pages print for the calibration protocols. The values themselves are calibrated elsewhere. */
+/**
+ * What the terminal and the pages print for the calibration protocols. The values themselves are calibrated elsewhere.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** SLOs on membership: what never completed misses them, and a partition or a pause is not held against the failure detector. */
+/**
+ * SLOs on membership: what never completed misses them, and a partition or a pause is not held against the failure
+ * detector.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

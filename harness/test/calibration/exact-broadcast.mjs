@@ -1,7 +1,7 @@
 /**
- * A reference protocol for delivery latency and traffic. The origin delivers a broadcast at once and sends it to each other member, which
- * delivers it exactly `delayMs` after it arrived. Each member also sends `fillPerSecond` datagrams of exactly 1,000 bytes per second to
- * n1 (n1 sends to n2). Times count from the start of a member.
+ * A reference protocol for delivery latency and traffic. The origin delivers a broadcast at once and sends it to each
+ * other member, which delivers it exactly `delayMs` after it arrived. Each member also sends `fillPerSecond` datagrams
+ * of exactly 1,000 bytes per second to n1 (n1 sends to n2). Times count from the start of a member.
  */
 const setting = (value, unit, doc) => ({ default: value, unit, doc, source: 'own', min: 0, max: 3_600_000 });
 

@@ -1,7 +1,8 @@
 /**
- * The reference protocol for membership metrics. Each member sends a heartbeat to every other every `beatMs`, and marks a member dead
- * exactly `timeoutMs` after its last heartbeat. So it detects a crash after `timeoutMs - beatMs` to `timeoutMs`, plus one latency. Every
- * other setting seeds one flaw of known size, and is off at 0. Times count from the start of a member.
+ * The reference protocol for membership metrics. Each member sends a heartbeat to every other every `beatMs`, and marks
+ * a member dead exactly `timeoutMs` after its last heartbeat. So it detects a crash after `timeoutMs - beatMs` to
+ * `timeoutMs`, plus one latency. Every other setting seeds one flaw of known size, and is off at 0. Times count from
+ * the start of a member.
  */
 const setting = (value, unit, doc) => ({ default: value, unit, doc, source: 'own', min: 0, max: 3_600_000 });
 

@@ -1,7 +1,7 @@
 /**
- * A reference protocol for write propagation and client latency. A member applies a write at once. The next member in the roster applies
- * it `stepMs` after it arrived, the one after that after twice as long, and so on. Flaws select operations by their number, so the plan
- * alone says which ones they affect, also in real time.
+ * A reference protocol for write propagation and client latency. A member applies a write at once. The next member in
+ * the roster applies it `stepMs` after it arrived, the one after that after twice as long, and so on. Flaws select
+ * operations by their number, so the plan alone says which ones they affect, also in real time.
  */
 const setting = (value, unit, doc) => ({ default: value, unit, doc, source: 'own', min: 0, max: 3_600_000 });
 

@@ -1,7 +1,8 @@
 /**
- * A calibration standard for outages and for the spread of writes. A member takes a write at once and tells each other one, which
- * applies it exactly `delayMs` after it arrived, unless it has a newer version. From `downAtMs` on, for exactly `downForMs`, operations
- * on the keys of one of `shards` shards fail, or wait for the end of that time. Times count from the start of a member.
+ * A calibration standard for outages and for the spread of writes. A member takes a write at once and tells each other
+ * one, which applies it exactly `delayMs` after it arrived, unless it has a newer version. From `downAtMs` on, for
+ * exactly `downForMs`, operations on the keys of one of `shards` shards fail, or wait for the end of that time. Times
+ * count from the start of a member.
  */
 const setting = (value, unit, doc) => ({ default: value, unit, doc, source: 'own', min: 0, max: 3_600_000 });
 

@@ -1,7 +1,8 @@
 /**
- * A reference protocol for bootstrap, headers and adaptation. From `firstBeatMs` after its start, each member sends a heartbeat of 100 bytes
- * to each other one every 500 ms; a member is alive from its first heartbeat on. In the middle of each second it streams 3,000 bytes (three
- * TCP segments) to the next member. It reports two sets of parameters: LOW when it starts, and HIGH with its first heartbeat.
+ * A reference protocol for bootstrap, headers and adaptation. From `firstBeatMs` after its start, each member sends a
+ * heartbeat of 100 bytes to each other one every 500 ms; a member is alive from its first heartbeat on. In the middle
+ * of each second it streams 3,000 bytes (three TCP segments) to the next member. It reports two sets of parameters: LOW
+ * when it starts, and HIGH with its first heartbeat.
  */
 const setting = (value, unit, doc) => ({ default: value, unit, doc, source: 'own', min: 0, max: 3_600_000 });
 

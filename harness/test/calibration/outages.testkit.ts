@@ -2,7 +2,9 @@
 import type { Plan } from '../../model/plan.ts';
 import type { Calibration } from './calibration.testkit.ts';
 
-/** The share of the planned operations that are due in [fromMs, untilMs) and use a key of the last of `shards` shards. */
+/**
+ * The share of the planned operations that are due in [fromMs, untilMs) and use a key of the last of `shards` shards.
+ */
 function shareHit({ operations }: Plan, fromMs: number, untilMs: number, shards: number): number {
   const hit = operations.filter(({ atMs, value }) => {
     const shard = Number((value as { readonly key: string }).key.slice(1)) % shards;

@@ -1,4 +1,7 @@
-/** Reused addresses and foreign members in the simulator: planning, validation, effects, and `cluster-isolation` with a seeded bug. */
+/**
+ * Reused addresses and foreign members in the simulator: planning, validation, effects, and `cluster-isolation` with a
+ * seeded bug.
+ */
 import { describe, expect, test } from 'vitest';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';

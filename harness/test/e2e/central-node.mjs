@@ -1,4 +1,5 @@
-// Test support: a correct program for every Maelstrom workload, as long as there are no faults. The first node serves all requests.
+// Test support: a correct program for every Maelstrom workload, as long as there are no faults. The first node serves
+// all requests.
 import { createInterface } from 'node:readline';
 
 let me;

@@ -1,4 +1,7 @@
-/** A run checks what its faults are for: by its default windows, by extending them, or after a warning that names a length that works. */
+/**
+ * A run checks what its faults are for: by its default windows, by extending them, or after a warning that names a
+ * length that works.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { type PlanOptions, planFromOptions, planRuns } from '../../app/options/plan-from-options.ts';

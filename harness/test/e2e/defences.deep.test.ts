@@ -1,6 +1,6 @@
 /**
- * `--byzantine` without behaviours: correct protocols pass under random other faults, and bugs in their defences are found. HEARSAY_SEEDS
- * sets the number of plans per subject, and HEARSAY_PREFIX selects other seeds.
+ * `--byzantine` without behaviours: correct protocols pass under random other faults, and bugs in their defences are
+ * found. HEARSAY_SEEDS sets the number of plans per subject, and HEARSAY_PREFIX selects other seeds.
  */
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';

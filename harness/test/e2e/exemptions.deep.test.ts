@@ -1,4 +1,7 @@
-/** A built-in claim exempts only what occurred: the correct protocol passes, and a seeded bug fails, under faults that merely might exempt it. */
+/**
+ * A built-in claim exempts only what occurred: the correct protocol passes, and a seeded bug fails, under faults that
+ * merely might exempt it.
+ */
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import type { Plan } from '../../model/plan.ts';

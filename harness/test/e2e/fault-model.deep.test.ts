@@ -1,6 +1,6 @@
 /**
- * Outside a protocol's fault model, violations are counted and shown but do not make the run invalid. Within the model, the same violations
- * do. Probabilistic claims are checked by the p-value of what was observed.
+ * Outside a protocol's fault model, violations are counted and shown but do not make the run invalid. Within the model,
+ * the same violations do. Probabilistic claims are checked by the p-value of what was observed.
  */
 import { describe, expect, it } from 'vitest';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -22,7 +22,10 @@ interface News {
   readonly value: string;
 }
 
-/** Sends each broadcast once to each peer. `drops` gets the number of broadcasts that the member has sent or received, and the time in ms. */
+/**
+ * Sends each broadcast once to each peer. `drops` gets the number of broadcasts that the member has sent or received,
+ * and the time in ms.
+ */
 function bestEffort(
   claims: AnyProtocol['claims'],
   drops: (side: 'origin' | 'receiver', count: number, nowMs: number) => boolean,

@@ -1,4 +1,7 @@
-/** Every format lists the findings of a run, a series and a suite in one order of harm, with each symptom under its cause. */
+/**
+ * Every format lists the findings of a run, a series and a suite in one order of harm, with each symptom under its
+ * cause.
+ */
 import { describe, expect, test } from 'vitest';
 import { junit, outcomeJunit, suiteJunit } from '../../../reports/junit.ts';
 import { runMarkdown } from '../../../reports/markdown/summary.ts';

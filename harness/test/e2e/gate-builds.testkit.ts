@@ -1,4 +1,6 @@
-/** Real systems, and builds of them in which one quantity is 1.5 times as large, for measuring the gate's error rates. */
+/**
+ * Real systems, and builds of them in which one quantity is 1.5 times as large, for measuring the gate's error rates.
+ */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execaSync } from 'execa';
@@ -48,7 +50,10 @@ function buildSerf(root: string, variant = 'unchanged'): string {
   return binary;
 }
 
-/** Against the quick profile's 2000 ms. A member pings its peers after half of this time, so a shorter one means more traffic. */
+/**
+ * Against the quick profile's 2000 ms. A member pings its peers after half of this time, so a shorter one means more
+ * traffic.
+ */
 const REDIS_TIMEOUTS_MS: Record<string, number> = { timeout: 3000, traffic: 1333 };
 
 const SERVICE_PATCHES: Record<string, Patch> = {

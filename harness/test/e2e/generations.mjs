@@ -1,6 +1,6 @@
 /**
- * A membership protocol whose entries are keyed by name and generation, as in chitchat, and carry addresses. Each restart leaves an entry,
- * which is removed after a grace period. The setting `bug` seeds one flaw.
+ * A membership protocol whose entries are keyed by name and generation, as in chitchat, and carry addresses. Each
+ * restart leaves an entry, which is removed after a grace period. The setting `bug` seeds one flaw.
  */
 const [BEAT_MS, TIMEOUT_MS, RETENTION_MS] = [100, 1000, 4000];
 

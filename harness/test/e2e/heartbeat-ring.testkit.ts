@@ -1,13 +1,13 @@
 /**
- * A membership protocol without lives, with seeded bugs. Members gossip a table of heartbeats, and a member whose heartbeat has not grown
- * within the timeout is dead. Crashed members stay listed; one that leaves becomes a tombstone.
+ * A membership protocol without lives, with seeded bugs. Members gossip a table of heartbeats, and a member whose
+ * heartbeat has not grown within the timeout is dead. Crashed members stay listed; one that leaves becomes a tombstone.
  */
 import { guaranteed } from '../../../impl/primitives/common-claims.ts';
 import type { Conditions, Context, MemberStatus, Protocol } from '../../../impl/protocol.ts';
 
 /**
- * `wall-clock`: heartbeats are wall-clock times. `forgets`: tombstones expire. `blind`: nobody is ever marked dead. `hasty`: a
- * member that is still joining leaves without a word.
+ * `wall-clock`: heartbeats are wall-clock times. `forgets`: tombstones expire. `blind`: nobody is ever marked dead.
+ * `hasty`: a member that is still joining leaves without a word.
  */
 export type RingBug = 'wall-clock' | 'forgets' | 'blind' | 'hasty';
 

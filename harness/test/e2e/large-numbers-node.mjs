@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// A broadcast whose ids, and a log whose offsets, are neighbouring 64-bit numbers. With the argument `skips`, polls omit a message.
+// A broadcast whose ids, and a log whose offsets, are neighbouring 64-bit numbers. With the argument `skips`, polls
+// omit a message.
 import { createInterface } from 'node:readline';
 
 const BASE = 2n ** 62n;

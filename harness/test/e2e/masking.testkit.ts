@@ -1,4 +1,7 @@
-/** Test support: measures whether a mild second fault hides a seeded bug that one fault exposes. Runs have their default windows. */
+/**
+ * Test support: measures whether a mild second fault hides a seeded bug that one fault exposes. Runs have their default
+ * windows.
+ */
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { combineVerdicts, type PropertyResult } from '../../model/verdict.ts';
@@ -28,7 +31,10 @@ export const MILD_FAULTS: readonly FaultFlags[] = [
 export interface Masking {
   /** The fault that exposes the bug. */
   readonly first: FaultFlags;
-  /** The runs with a second fault that are not invalid, with their results for the properties that the first fault alone violates. */
+  /**
+   * The runs with a second fault that are not invalid, with their results for the properties that the first fault alone
+   * violates.
+   */
   readonly masked: readonly { readonly second: FaultFlags; readonly results: readonly PropertyResult[] }[];
 }
 

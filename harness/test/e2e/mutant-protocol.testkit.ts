@@ -11,7 +11,10 @@ import { SLOW_MUTANTS } from './slow-mutants.testkit.ts';
 
 const IMPL = fileURLToPath(new URL('../../../impl/', import.meta.url));
 
-/** Returns an esbuild plugin that patches sources as they load. Each edit that matches exactly once is added to `applied`. */
+/**
+ * Returns an esbuild plugin that patches sources as they load. Each edit that matches exactly once is added to
+ * `applied`.
+ */
 function patchPlugin(edits: readonly SourceEdit[], applied: Set<SourceEdit>): Plugin {
   const patchedSource = (path: string): string => {
     let text = readFileSync(path, 'utf8');
@@ -36,7 +39,10 @@ export function mutantNamed(name: string): Mutant {
   return mutant;
 }
 
-/** Bundles the mutant into a script that assigns the exports of the protocol's module to the variable `mutant`. `a+b` has both bugs. */
+/**
+ * Bundles the mutant into a script that assigns the exports of the protocol's module to the variable `mutant`. `a+b`
+ * has both bugs.
+ */
 export async function mutantScript(name: string): Promise<string> {
   const [first = '', ...others] = name.split('+');
   const mutant = { ...mutantNamed(first), edits: [first, ...others].flatMap((each) => mutantNamed(each).edits) };

@@ -1,6 +1,6 @@
 /**
- * Test support: mutants that the checkers must detect. Each is a patch to a protocol's source, which mutant-protocol.testkit.ts applies at
- * build time. Their names are stored in corpus/ and must not change.
+ * Test support: mutants that the checkers must detect. Each is a patch to a protocol's source, which
+ * mutant-protocol.testkit.ts applies at build time. Their names are stored in corpus/ and must not change.
  */
 
 /** `file` is relative to impl/ and must contain `find` exactly once. In `replace`, `$&` stands for the matched text. */
@@ -172,8 +172,8 @@ export const MUTANTS = listMutants({
 
   bracha: {
     /**
-     * READY needs more than n/2 ECHOs instead of (n + f)/2, so equivocating members can split the READYs of correct ones. The two quorums
-     * are equal for n = 2, 3, 4 and 6; for n = 5, one Byzantine member is enough.
+     * READY needs more than n/2 ECHOs instead of (n + f)/2, so equivocating members can split the READYs of correct
+     * ones. The two quorums are equal for n = 2, 3, 4 and 6; for n = 5, one Byzantine member is enough.
      */
     brachaBrokenQuorum: [['bracha/bracha.ts', 'Math.floor((n + f) / 2) + 1', 'Math.floor(n / 2) + 1']],
     /** No READY is sent on f + 1 READYs, so a member waits forever if a Byzantine member withholds votes from it. */
@@ -249,7 +249,10 @@ export const MUTANTS = listMutants({
   },
 
   akka: {
-    /** Of two concurrent states, a member keeps its own. It does not reply, or two such members would gossip back and forth forever. */
+    /**
+     * Of two concurrent states, a member keeps its own. It does not reply, or two such members would gossip back and
+     * forth forever.
+     */
     akkaNeverMerges: [
       [
         'akka/cluster.ts',
@@ -359,7 +362,10 @@ export const MUTANTS = listMutants({
   },
 });
 
-/** Gossip from unknown members is ignored. If a member crashes right after admitting a new one, the others never learn of the new member. */
+/**
+ * Gossip from unknown members is ignored. If a member crashes right after admitting a new one, the others never learn
+ * of the new member.
+ */
 const akkaIgnoresStrangers: readonly SourceEdit[] = [
   ['akka/cluster.ts', 'else sendGossip(state, from, ctx);\n    return;', 'return;'],
   ['akka/cluster.ts', 'if (hasPrunedClockEntry(remote, local))', 'if (false)'],
@@ -372,20 +378,20 @@ const akkaIgnoresStrangers: readonly SourceEdit[] = [
 ];
 
 /**
- * Mutants that only one random plan in thousands exposes. No test searches for them; corpus/ has a plan for each. Most revert the fix of a
- * real bug.
+ * Mutants that only one random plan in thousands exposes. No test searches for them; corpus/ has a plan for each. Most
+ * revert the fix of a real bug.
  */
 export const RARE_MUTANTS = listMutants({
   akka: {
     akkaIgnoresStrangers,
     /**
-     * When a member rejoins, only one of its earlier incarnations is downed, and the others block convergence forever. Gossip from unknown
-     * members is ignored too, because it would mask the bug.
+     * When a member rejoins, only one of its earlier incarnations is downed, and the others block convergence forever.
+     * Gossip from unknown members is ignored too, because it would mask the bug.
      */
     akkaDownsOneFormer: [...akkaIgnoresStrangers, ['akka/cluster.ts', 'former.filter(', 'former.slice(0, 1).filter(']],
     /**
-     * States are merged by Akka's original rules: a removed member's changes are lost with its vector clock entry, so a member that it
-     * downed is up again.
+     * States are merged by Akka's original rules: a removed member's changes are lost with its vector clock entry, so a
+     * member that it downed is up again.
      */
     akkaForgetsWithRemoved: [
       [
@@ -396,8 +402,8 @@ export const RARE_MUTANTS = listMutants({
       ['akka/cluster.ts', 'if (hasPrunedClockEntry(remote, local))', 'if (false)'],
     ],
     /**
-     * An observer's reachability row is deleted when empty, so its version restarts at 1 and a stale row wins a merge. All members may
-     * converge on marking each other unreachable.
+     * An observer's reachability row is deleted when empty, so its version restarts at 1 and a stale row wins a merge.
+     * All members may converge on marking each other unreachable.
      */
     akkaDropsEmptyRows: [
       [
@@ -453,7 +459,10 @@ const SIZE_ALLOWANCES: Readonly<Record<string, SizeAllowance>> = {
   },
 };
 
-/** Returns the larger plan size that the mutant needs to violate the property, or undefined if `READABLE_SIZE` is enough. */
+/**
+ * Returns the larger plan size that the mutant needs to violate the property, or undefined if `READABLE_SIZE` is
+ * enough.
+ */
 export function sizeAllowanceOf(mutant: string, property: string): SizeAllowance | undefined {
   const allowance = SIZE_ALLOWANCES[mutant];
   return allowance?.property === undefined || allowance.property === property ? allowance : undefined;

@@ -1,4 +1,7 @@
-/** The director and the checkers on a fake real system in virtual time, whose processes hang, start slowly, or cannot read their keys. */
+/**
+ * The director and the checkers on a fake real system in virtual time, whose processes hang, start slowly, or cannot
+ * read their keys.
+ */
 import { describe, expect, test } from 'vitest';
 import type { Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';

@@ -1,6 +1,6 @@
 /**
- * Runs many random plans in two processes, in opposite orders, and expects equal hashes. The same comparison must catch a protocol that
- * reads the wall clock. HEARSAY_SEEDS sets the number of plans.
+ * Runs many random plans in two processes, in opposite orders, and expects equal hashes. The same comparison must catch
+ * a protocol that reads the wall clock. HEARSAY_SEEDS sets the number of plans.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

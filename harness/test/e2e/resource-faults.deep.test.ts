@@ -1,6 +1,6 @@
 /**
- * Resource faults (CPU quota, full disk, wrong clock) combined with all other faults. They need a heavy load, so their plans are generated
- * separately here. HEARSAY_SEEDS sets the number of plans.
+ * Resource faults (CPU quota, full disk, wrong clock) combined with all other faults. They need a heavy load, so their
+ * plans are generated separately here. HEARSAY_SEEDS sets the number of plans.
  */
 import { expect, it } from 'vitest';
 import { protocols } from '../../../impl/registry.ts';
@@ -16,7 +16,10 @@ import { propertyOf, runOnSim, seedCount } from './scenario.testkit.ts';
 const SEEDS = seedCount(10, 24);
 const SEEDS_PER_PROTOCOL = Math.ceil(SEEDS / 8);
 const TIMEOUT_MS = 60_000 + SEEDS * 1000;
-/** Operation rate for a protocol running alone. If it only sends on request, short faults would otherwise affect no messages. */
+/**
+ * Operation rate for a protocol running alone. If it only sends on request, short faults would otherwise affect no
+ * messages.
+ */
 const BUSY_PER_SECOND = 15;
 
 /** Attempts per required plan. About two in three random plans have a resource fault. */
@@ -61,7 +64,8 @@ function expectClean(plans: readonly Plan[]): ValidByKind {
       const line = `${plan.seed}: ${name} ${channel} ${reason}`;
       const isViolated = verdict === 'invalid' || (violations > 0 && beyondClaims === undefined);
       if (isViolated) failures.push(`${line}; ${witness?.summary ?? ''}`);
-      // A quota does not affect a member that needs little time, and a full disk does not affect one that stores nothing.
+      // A quota does not affect a member that needs little time, and a full disk does not affect one that stores
+      // nothing.
       else if (verdict === 'unknown' && name !== 'fault-effect') unknowns.push(line);
       if (verdict === 'valid' && name !== 'fault-effect') valid.add(name);
     }

@@ -1,6 +1,6 @@
 /**
- * Runs random suites in the simulator, and reads the figures from the text of every format, as it was stored and as `check` renders it
- * again. A figure must have one value wherever it is shown.
+ * Runs random suites in the simulator, and reads the figures from the text of every format, as it was stored and as
+ * `check` renders it again. A figure must have one value wherever it is shown.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Test support: wrappers that give a protocol a regression of a known size. They leave the messages that it reacts to unchanged. */
+/**
+ * Test support: wrappers that give a protocol a regression of a known size. They leave the messages that it reacts to
+ * unchanged.
+ */
 import type { AnyProtocol, Context, Data, Observation } from '../../../impl/protocol.ts';
 
 type AnyContext = Context<unknown>;

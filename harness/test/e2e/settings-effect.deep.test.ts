@@ -1,4 +1,7 @@
-/** Each setting of a built-in protocol changes a simulated history, and `--set` refuses one that another setting makes irrelevant. */
+/**
+ * Each setting of a built-in protocol changes a simulated history, and `--set` refuses one that another setting makes
+ * irrelevant.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Setting } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';

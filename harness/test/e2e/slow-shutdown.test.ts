@@ -1,4 +1,6 @@
-/** Members report their counters on shutdown. A container engine may take seconds to stop them, so the run must wait. */
+/**
+ * Members report their counters on shutdown. A container engine may take seconds to stop them, so the run must wait.
+ */
 import { expect, it } from 'vitest';
 import { planOf, runOnSim } from './scenario.testkit.ts';
 

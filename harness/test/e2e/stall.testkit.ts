@@ -5,7 +5,10 @@ import { SimCluster } from '../../clusters/sim/sim.ts';
 
 const INTERRUPT_AFTER_MS = 50;
 
-/** Interrupts the first attempt of every simulation that `action` starts. Returns the result of `action` and the number of interrupts. */
+/**
+ * Interrupts the first attempt of every simulation that `action` starts. Returns the result of `action` and the number
+ * of interrupts.
+ */
 export async function withStalls<T>(action: () => T | Promise<T>): Promise<{ result: T; stalls: number }> {
   const { runSome } = SimCluster.prototype;
   const { runInContext } = Script.prototype;

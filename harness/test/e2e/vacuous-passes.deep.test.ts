@@ -1,6 +1,6 @@
 /**
- * No vacuous passes: every positive statement needs evidence in the history. Once that evidence is removed, neither the terminal nor the
- * report may make the statement.
+ * No vacuous passes: every positive statement needs evidence in the history. Once that evidence is removed, neither the
+ * terminal nor the report may make the statement.
  */
 
 import { describe, expect, it } from 'vitest';

@@ -1,4 +1,7 @@
-/** Accounts that exist only in the mount namespace of their commands, each with an empty home and so with empty caches. Needs root. */
+/**
+ * Accounts that exist only in the mount namespace of their commands, each with an empty home and so with empty caches.
+ * Needs root.
+ */
 import { chownSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, type Options } from 'execa';

@@ -1,6 +1,7 @@
 /**
- * The README's path on the machines of rows.testkit.ts. HEARSAY_MACHINES names rows, or is `all`; by default two run. HEARSAY_MEASURE=1
- * includes the adapter's check and the measurements of `init`, and HEARSAY_PULL_REQUEST=1 compares with the base in the workflow.
+ * The README's path on the machines of rows.testkit.ts. HEARSAY_MACHINES names rows, or is `all`; by default two run.
+ * HEARSAY_MEASURE=1 includes the adapter's check and the measurements of `init`, and HEARSAY_PULL_REQUEST=1 compares
+ * with the base in the workflow.
  */
 // @module-tag slow
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';

@@ -1,4 +1,7 @@
-/** Follows the README from an empty repository to a verdict, and then runs the workflow's shell steps as a hosted runner would. */
+/**
+ * Follows the README from an empty repository to a verdict, and then runs the workflow's shell steps as a hosted runner
+ * would.
+ */
 import { chmodSync, copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -33,7 +36,10 @@ interface Step {
   readonly 'working-directory'?: string;
 }
 
-/** Rejects with the output of the first command that fails. Resolves to hearsay.yaml, and to the summary of the workflow's job. */
+/**
+ * Rejects with the output of the first command that fails. Resolves to hearsay.yaml, and to the summary of the
+ * workflow's job.
+ */
 export async function followReadme(row: Row, options: PathOptions): Promise<{ suite: string; summary: string }> {
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-machine-'));
   chmodSync(directory, 0o755);

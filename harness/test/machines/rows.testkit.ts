@@ -1,4 +1,7 @@
-/** The machines on which the README's path is tried. Each differs in one respect from `root`, or from `docker-group` if it has an engine. */
+/**
+ * The machines on which the README's path is tried. Each differs in one respect from `root`, or from `docker-group` if
+ * it has an engine.
+ */
 import type { AccountKind } from './account.testkit.ts';
 import type { ENGINES } from './engines.testkit.ts';
 

@@ -4,7 +4,10 @@ import { acknowledgedWrites, appliesOf, broadcastsOf, readBacksOf, writesOf } fr
 import { type Boot, contains, type Fault, MS, type Run } from './run.testkit.ts';
 import { type Tally, unique } from './tally.testkit.ts';
 
-/** Given the start of the clock: the earliest and the latest time of its stop (Infinity: never), or undefined if there is no sample. */
+/**
+ * Given the start of the clock: the earliest and the latest time of its stop (Infinity: never), or undefined if there
+ * is no sample.
+ */
 type Stop = (start: number) => readonly [earliest: number, latest: number] | undefined;
 
 const isPermanent = ({ planned }: Fault): boolean =>

@@ -106,7 +106,10 @@ export function listingsOf(run: Run, channel: string, subject: Boot): { observer
   });
 }
 
-/** Returns when, from `listedAt` on, the observer no longer had only entries of the member's earlier boots; Infinity if never. */
+/**
+ * Returns when, from `listedAt` on, the observer no longer had only entries of the member's earlier boots; Infinity if
+ * never.
+ */
 function currentEntryAt(run: Run, channel: string, observer: Boot, subject: Boot, listedAt: number): number {
   const all = run.observed('entry').filter((line) => line.channel === channel && line.subject === subject.member);
   const own = all.filter(

@@ -18,7 +18,9 @@ const PATIENCE = 250 * MS;
 
 type Streak = { from: number; until: number; readonly served: boolean; gap: number };
 
-/** A time in which a path was watched and had no success; or a streak of successes, whose longest such time is `atMost`. */
+/**
+ * A time in which a path was watched and had no success; or a streak of successes, whose longest such time is `atMost`.
+ */
 interface Silence extends Span {
   /** Undefined for the path of a key. */
   readonly member: string | undefined;

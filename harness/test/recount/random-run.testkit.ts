@@ -188,8 +188,9 @@ function withRefusals(line: MemberLine, channel: string, random: Random): Histor
 }
 
 /**
- * A random run of a store in the shape of a real system's: it has no versions, is probed sparsely, and has keys from before the run.
- * Random keys cannot be read at the end, random stored ones are gone, and members refuse to join or leave.
+ * A random run of a store in the shape of a real system's: it has no versions, is probed sparsely, and has keys from
+ * before the run. Random keys cannot be read at the end, random stored ones are gone, and members refuse to join or
+ * leave.
  * Random reads become additions to a set, which loses some.
  */
 export function randomStoreRun(seed: string): MeasuredRun | undefined {
@@ -246,7 +247,9 @@ export function randomStoreRun(seed: string): MeasuredRun | undefined {
   return { run: readRun(plan, lines, run.channels), measured: analyzer.end() };
 }
 
-/** A random run in the shape of a real system's: its membership protocol takes the writes, and random reads show them. */
+/**
+ * A random run in the shape of a real system's: its membership protocol takes the writes, and random reads show them.
+ */
 export function randomSystemRun(seed: string): MeasuredRun | undefined {
   const { run, history } = randomRun(seed);
   const membership = run.channels.find(({ role }) => role === 'membership');

@@ -1,7 +1,7 @@
 /**
- * Every metric equals a naive recount of random histories. The recount is written from the metrics' declarations and shares no code with
- * harness/facts, so a failure means that the code or the declaration is wrong. HEARSAY_SEEDS sets the number of histories, and
- * HEARSAY_PREFIX generates other ones.
+ * Every metric equals a naive recount of random histories. The recount is written from the metrics' declarations and
+ * shares no code with harness/facts, so a failure means that the code or the declaration is wrong. HEARSAY_SEEDS sets
+ * the number of histories, and HEARSAY_PREFIX generates other ones.
  */
 import { expect, it } from 'vitest';
 import { METRICS } from '../../facts/metrics/catalogue.ts';

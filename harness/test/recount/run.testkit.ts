@@ -25,7 +25,9 @@ export const without = (span: Span, holes: readonly Span[]): Span[] =>
   pieces(span, holes).filter(({ from }) => !holes.some((hole) => contains(hole, from)));
 export const lengthMs = (spans: readonly Span[]): number => sum(spans.map(({ from, until }) => until - from)) / MS;
 
-/** One process of a member. It is up until it crashes or starts to leave; `until` is Infinity if it was up to the end. */
+/**
+ * One process of a member. It is up until it crashes or starts to leave; `until` is Infinity if it was up to the end.
+ */
 export interface Boot extends Span {
   readonly member: string;
   readonly life: number;

@@ -1,4 +1,7 @@
-/** The recount of what only real systems have: values without versions, unreadable and write-once keys, sets, sparse probes, refusals and readiness. */
+/**
+ * The recount of what only real systems have: values without versions, unreadable and write-once keys, sets, sparse
+ * probes, refusals and readiness.
+ */
 import { expect, it } from 'vitest';
 import { seedCount } from '../e2e/scenario.testkit.ts';
 import { disagreements, isAboutStore, recount, STORE_METRICS } from './compare.testkit.ts';

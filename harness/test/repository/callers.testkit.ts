@@ -80,7 +80,10 @@ env -0 > "$CONTROL/partial" && mv "$CONTROL/partial" "$CONTROL/environment"
 while [ -d "$CONTROL" ] && [ ! -e "$CONTROL/released" ]; do sleep 0.05; done
 `;
 
-/** Calls `use` with the caller's environment, in a hook while git waits for that. Each hook that fires changes a file of the world. */
+/**
+ * Calls `use` with the caller's environment, in a hook while git waits for that. Each hook that fires changes a file of
+ * the world.
+ */
 export async function asCaller(caller: Caller, world: World, use: (environment: NodeJS.ProcessEnv) => Promise<void>) {
   const { work, home, control, environment } = world;
   const hooks = resolve(work, git(work, 'rev-parse', '--git-path', 'hooks'));

@@ -1,4 +1,7 @@
-/** Runs `hearsay test --against` in a world, and ends it in a given way. `HEARSAY_TEST_CLI` names the dist/cli.js of another checkout. */
+/**
+ * Runs `hearsay test --against` in a world, and ends it in a given way. `HEARSAY_TEST_CLI` names the dist/cli.js of
+ * another checkout.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
@@ -59,7 +62,10 @@ function hasReached(moment: (typeof MOMENTS)[number], world: World): boolean {
   return moment === 'start' || existsSync(join(control, `${moment.slice(0, 3)}-began`));
 }
 
-/** Asserts that the repositories are as before, and that no process or temporary directory is left. Resolves to the exit code or signal. */
+/**
+ * Asserts that the repositories are as before, and that no process or temporary directory is left. Resolves to the exit
+ * code or signal.
+ */
 export async function runWithoutTrace(
   world: World,
   environment: NodeJS.ProcessEnv,

@@ -18,7 +18,9 @@ scenarios:
   crash: { kill: one }
 `;
 
-/** Asks git as a release build does, and then behaves as the test says. One of its children leaves the process group. */
+/**
+ * Asks git as a release build does, and then behaves as the test says. One of its children leaves the process group.
+ */
 const buildOf = (side: 'old' | 'new'): string => `set -e
 mkdir -p built
 echo "$(git rev-parse HEAD) $(cat library/file)" > built/stamp
@@ -87,7 +89,10 @@ function workingTreeOf(layout: Layout, home: string, origin: string): string {
   return join(home, 'feature');
 }
 
-/** The mode and content of everything below `directory`, git's own files included, apart from the build's products and the results. */
+/**
+ * The mode and content of everything below `directory`, git's own files included, apart from the build's products and
+ * the results.
+ */
 export function snapshot(directory: string): Record<string, string> {
   const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
   const entries = names

@@ -11,7 +11,10 @@ export interface SeededBug {
   /** What is wrong, as in "a member that keeps a departed member in its view". */
   readonly flaw: string;
   readonly violates: readonly string[];
-  /** The verdict of those properties with the flaw. `unknown` is for properties of the test itself, which blame no member. */
+  /**
+   * The verdict of those properties with the flaw. `unknown` is for properties of the test itself, which blame no
+   * member.
+   */
   readonly verdict?: 'invalid' | 'unknown';
   /** Runs the same plan with or without the flaw, and returns what the standard checkers found. */
   readonly run: (isFlawed: boolean) => readonly PropertyResult[] | Promise<readonly PropertyResult[]>;

@@ -1,6 +1,7 @@
 /**
- * Finds the complete epochs of an aggregation: those without a fault, in which the running members had each other as peers, entered near
- * the start and ran (nearly) all cycles. Only their estimates can be checked, so a run waits for one.
+ * Finds the complete epochs of an aggregation: those without a fault, in which the running members had each other as
+ * peers, entered near the start and ran (nearly) all cycles. Only their estimates can be checked, so a run waits for
+ * one.
  */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
@@ -21,7 +22,10 @@ export interface CompleteEpoch {
   readonly errorFraction: number;
 }
 
-/** Returns the error that is claimed while only these members are up, as a fraction of the input range. 1 means that none is. */
+/**
+ * Returns the error that is claimed while only these members are up, as a fraction of the input range. 1 means that
+ * none is.
+ */
 function claimedError({ plan, conditions }: CheckContext, channel: CheckedChannel, up: readonly string[]): number {
   const down = plan.members.map(({ name }) => name).filter((name) => !up.includes(name));
   const claim = channel.claims.find(({ property }) => property === 'estimate');
@@ -91,9 +95,9 @@ function withoutIsolated(timeline: Timeline, epoch: Epoch): Epoch {
 }
 
 /**
- * Splits the lines of one epoch number into separate epochs: a number is reused once all members that knew it have lost their state.
- * Participants that overlap in time share an epoch. A member that crashed before the others entered does not, unless its messages were
- * still being processed then (a paused member reads them late).
+ * Splits the lines of one epoch number into separate epochs: a number is reused once all members that knew it have lost
+ * their state. Participants that overlap in time share an epoch. A member that crashed before the others entered does
+ * not, unless its messages were still being processed then (a paused member reads them late).
  */
 function instancesOf(timeline: Timeline, epoch: Epoch): Epoch[] {
   const respondedAt = new Map<string, number>();

@@ -1,8 +1,8 @@
 /**
- * Compares estimates with the true aggregates in complete epochs (aggregate-epochs.ts). Max and min must be exact; the others must be
- * within the error that is claimed for the members that were up then.
- * In every epoch, a member must enter with its latest input, and a read must return the member's own estimate. Having no complete epoch in
- * a fault-free period longer than the convergence bound is also a violation.
+ * Compares estimates with the true aggregates in complete epochs (aggregate-epochs.ts). Max and min must be exact; the
+ * others must be within the error that is claimed for the members that were up then.
+ * In every epoch, a member must enter with its latest input, and a read must return the member's own estimate. Having
+ * no complete epoch in a fault-free period longer than the convergence bound is also a violation.
  */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { Intervals } from '../../../harness/facts/timeline/intervals.ts';
@@ -100,7 +100,10 @@ function findingsOutside(
   };
 }
 
-/** Checks that a member entered an epoch with an input that a client set, and that no later `set` had been acknowledged by then. */
+/**
+ * Checks that a member entered an epoch with an input that a client set, and that no later `set` had been acknowledged
+ * by then.
+ */
 function checkInput(context: CheckContext, log: AggregateLog, entry: EpochLine, violations: Violations): void {
   const uptimes = context.timeline.uptimes.get(entry.member) ?? [];
   const lifeStartedAt = uptimes.find((uptime) => uptime.life === entry.life)?.from ?? 0;
@@ -138,7 +141,9 @@ function resultOf({ epoch, average, sum, count, max, min }: EstimateLine): Data 
   return { epoch, average, sum, count, max, min };
 }
 
-/** Returns the length (ms) of the final fault-free period if it exceeds the convergence bound without a complete epoch. */
+/**
+ * Returns the length (ms) of the final fault-free period if it exceeds the convergence bound without a complete epoch.
+ */
 function overdueMs(
   context: CheckContext,
   channel: CheckedChannel,
@@ -160,8 +165,8 @@ function overdueMs(
 const NEGLIGIBLE = Math.exp(-24);
 
 /**
- * Returns the probability that the count aggregation has no leader in an epoch. Each participant leads with probability leaders / members,
- * even if only a few members participate.
+ * Returns the probability that the count aggregation has no leader in an epoch. Each participant leads with probability
+ * leaders / members, even if only a few members participate.
  */
 export function leaderlessProbability(participants: number, members: number, leaders: number): number {
   return (1 - Math.min(1, leaders / members)) ** participants;
@@ -183,8 +188,9 @@ function checkEpoch(
   const rounding = ROUNDING * (1 + Math.abs(max) + Math.abs(min));
   const truth = { average: sum / n, count: n, sum, max, min };
   const averageTolerance = errorFraction * range + rounding;
-  // The claimed error assumes that half the inputs are at each end of the range (variance 1/4). Counting starts with a single 1 among n
-  // (variance 1/n), and each member should end with 1/n, so the relative error is n times the absolute one.
+  // The claimed error assumes that half the inputs are at each end of the range (variance 1/4). Counting starts with a
+  // single 1 among n (variance 1/n), and each member should end with 1/n, so the relative error is n times the absolute
+  // one.
   const relative = 2 * Math.sqrt(n) * errorFraction;
   const countTolerance = relative < 1 ? (n * relative) / (1 - relative) + n * ROUNDING : Number.POSITIVE_INFINITY;
   const sumTolerance = Number.isFinite(countTolerance)
@@ -210,8 +216,8 @@ function checkEpoch(
 }
 
 /**
- * Returns the per-cycle variance reduction factor of the estimates, replayed from the transfers in the ten cycles after the last member
- * entered. Undefined if there is no initial variance.
+ * Returns the per-cycle variance reduction factor of the estimates, replayed from the transfers in the ten cycles after
+ * the last member entered. Undefined if there is no initial variance.
  */
 function varianceDecayOf(channel: CheckedChannel, { epoch, enteredAt }: CompleteEpoch): number | undefined {
   const masses = new Map<string, { value: number; weight: number }>();

@@ -1,4 +1,7 @@
-/** Indexes an aggregation's history by epoch: participants, mass transfers and final estimates, plus the client operations. */
+/**
+ * Indexes an aggregation's history by epoch: participants, mass transfers and final estimates, plus the client
+ * operations.
+ */
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
@@ -8,8 +11,8 @@ export type TransferLine = Extract<ObserveLine, { kind: 'transfer' }>;
 export type EstimateLine = Extract<ObserveLine, { kind: 'estimate' }>;
 
 /**
- * Net mass that one participant received in an epoch. `part` is the mass for counting members. `turnover` is the gross amount moved, which
- * scales the rounding tolerance.
+ * Net mass that one participant received in an epoch. `part` is the mass for counting members. `turnover` is the gross
+ * amount moved, which scales the rounding tolerance.
  */
 interface Balance {
   value: number;
@@ -105,7 +108,10 @@ export class AggregateLog {
     }
   }
 
-  /** Records a `set` or `read` line. Completions of other protocols' operations are ignored, because their ids are not open here. */
+  /**
+   * Records a `set` or `read` line. Completions of other protocols' operations are ignored, because their ids are not
+   * open here.
+   */
   operation(line: Extract<HistoryLine, { type: 'invoke' | 'ok' | 'fail' | 'info' }>): void {
     if (line.type === 'invoke') {
       if (line.f === 'read') this.#openReads.add(line.op);

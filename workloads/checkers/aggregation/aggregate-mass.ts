@@ -1,7 +1,8 @@
 /**
- * Checks mass conservation. The two sides of an exchange must sum to 0, and each must be applied once. A participant must end an epoch with
- * its input plus its net transfers. If only one side of an exchange was applied, the initiator must report it as pending at the end of the
- * epoch. This cannot be checked for an initiator that did not finish the epoch (a crash, the end of the run).
+ * Checks mass conservation. The two sides of an exchange must sum to 0, and each must be applied once. A participant
+ * must end an epoch with its input plus its net transfers. If only one side of an exchange was applied, the initiator
+ * must report it as pending at the end of the epoch. This cannot be checked for an initiator that did not finish the
+ * epoch (a crash, the end of the run).
  */
 import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
@@ -12,9 +13,14 @@ import type { Data } from '../../../impl/protocol.ts';
 import { claimOf, conclude, operationsPlanned } from '../common/claims.ts';
 import type { AggregateLog, Epoch, MassExchange, TransferLine } from './aggregate-log.ts';
 
-/** Rounding tolerance for a balance, as a fraction of the sum of all amounts: floating-point sums depend on their order. */
+/**
+ * Rounding tolerance for a balance, as a fraction of the sum of all amounts: floating-point sums depend on their order.
+ */
 const ROUNDING = 1e-9;
-/** Rounding tolerance for one exchange, as a fraction of the sum of all inputs: each side adds the transfer to its own mass. */
+/**
+ * Rounding tolerance for one exchange, as a fraction of the sum of all inputs: each side adds the transfer to its own
+ * mass.
+ */
 const EXCHANGE_ROUNDING = 1e-13;
 
 export function checkMassConservation(context: CheckContext, channel: CheckedChannel, log: AggregateLog): MaybeResult {

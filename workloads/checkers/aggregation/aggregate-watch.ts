@@ -10,8 +10,8 @@ export const watchEpochs = ({ plan }: CheckContext): EvidenceWatch | undefined =
   plan.closing.awaitsCompleteEpoch && new CompleteEpochWatch();
 
 /**
- * Tracks whether an epoch since the last fault can be checked. The first one often cannot: delayed messages are still in flight, or
- * membership has yet to list every member again.
+ * Tracks whether an epoch since the last fault can be checked. The first one often cannot: delayed messages are still
+ * in flight, or membership has yet to list every member again.
  */
 class CompleteEpochWatch implements EvidenceWatch {
   readonly #logs = new Map<string, AggregateLog>();

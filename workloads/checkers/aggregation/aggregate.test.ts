@@ -30,7 +30,10 @@ interface Changes {
   readonly hasLostState?: boolean;
 }
 
-/** Builds a history in which n1 (input 10) and n2 (20) exchange once and both end with 15. `changes` apply to n2, the responder. */
+/**
+ * Builds a history in which n1 (input 10) and n2 (20) exchange once and both end with 15. `changes` apply to n2, the
+ * responder.
+ */
 function history(changes: Changes = {}, options: TestOptions = OPTIONS): TestHistory {
   const test = new TestHistory(options);
   const set = (atMs: number, member: string, value: number): void => {

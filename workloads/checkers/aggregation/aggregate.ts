@@ -1,4 +1,7 @@
-/** Checks two properties of aggregation: `mass-conservation` (aggregate-mass.ts) and `estimate` (aggregate-estimates.ts). */
+/**
+ * Checks two properties of aggregation: `mass-conservation` (aggregate-mass.ts) and `estimate`
+ * (aggregate-estimates.ts).
+ */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import { checkEstimates } from './aggregate-estimates.ts';

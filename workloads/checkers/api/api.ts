@@ -1,4 +1,7 @@
-/** Checks `api-calls`, `api-data` and `assertions`. The glue or adapter that declares an action guarantees them, so they need no claim. */
+/**
+ * Checks `api-calls`, `api-data` and `assertions`. The glue or adapter that declares an action guarantees them, so they
+ * need no claim.
+ */
 import type { CheckContext, Checker, EvidenceWatch } from '../../../harness/facts/checker.ts';
 import { CALL_API } from '../../../harness/model/systems/api.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';

@@ -1,4 +1,7 @@
-/** When the cluster was healthy: no fault was active, no process started or ended, and every view listed exactly the running members. */
+/**
+ * When the cluster was healthy: no fault was active, no process started or ended, and every view listed exactly the
+ * running members.
+ */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
 import { endOf, uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';

@@ -1,4 +1,7 @@
-/** Checks the messages that API calls sent: none is altered, misrouted or duplicated, and a healthy cluster delivers them. */
+/**
+ * Checks the messages that API calls sent: none is altered, misrouted or duplicated, and a healthy cluster delivers
+ * them.
+ */
 
 import { type ApiLine, messageKey } from '../../../harness/facts/api-log.ts';
 import type { CheckContext } from '../../../harness/facts/checker.ts';

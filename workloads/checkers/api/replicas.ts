@@ -1,4 +1,7 @@
-/** Checks the state that API calls wrote: once the cluster has been healthy for long enough, all members hold the last value, and keep it. */
+/**
+ * Checks the state that API calls wrote: once the cluster has been healthy for long enough, all members hold the last
+ * value, and keep it.
+ */
 import type { ApiLine, ApiLog } from '../../../harness/facts/api-log.ts';
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { uptimeAt } from '../../../harness/facts/timeline/uptimes.ts';

@@ -13,7 +13,10 @@ const MS = 1e6;
 /** Time allowed for a node to drain its backlog after a fault, ms. */
 const RECOVERY_MS = 5000;
 
-/** Adds a violation for each such operation, and returns how many operations were checked. `noun` names one, such as `a transaction`. */
+/**
+ * Adds a violation for each such operation, and returns how many operations were checked. `noun` names one, such as
+ * `a transaction`.
+ */
 export function findUnexecuted(
   { facts, timeline, plan }: CheckContext,
   operations: readonly ClientOperation[],

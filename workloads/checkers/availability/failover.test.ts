@@ -77,7 +77,10 @@ describe('failover', () => {
 });
 
 describe('needless failover', () => {
-  /** Checks a run in which n1 to n3 each own a shard. n1 is partitioned from the members in `from`, and n4 takes its shard at 8 s. */
+  /**
+   * Checks a run in which n1 to n3 each own a shard. n1 is partitioned from the members in `from`, and n4 takes its
+   * shard at 8 s.
+   */
   function checkNeedless(
     from: readonly string[],
     others: readonly PlannedFault[] = [],

@@ -1,9 +1,10 @@
 /**
- * Checks `failover`: after the owner of a shard crashes, every member that stays up sees a new owner within the bound. As with
- * detection, other faults widen or restart the bound, and a crash that ends before the deadline is checked only if all saw a failover.
+ * Checks `failover`: after the owner of a shard crashes, every member that stays up sees a new owner within the bound.
+ * As with detection, other faults widen or restart the bound, and a crash that ends before the deadline is checked only
+ * if all saw a failover.
  *
- * Also checks `needless-failover`: unless an operator asks for it, no member replaces a running owner that most owners can reach.
- * A sole owner always reaches itself, so it takes most members to reach it.
+ * Also checks `needless-failover`: unless an operator asks for it, no member replaces a running owner that most owners
+ * can reach. A sole owner always reaches itself, so it takes most members to reach it.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';

@@ -1,6 +1,7 @@
 /**
- * Checks `final-availability`: the cluster serves clients at the end of the run. No claim exempts it. An outage that outlasts the recovery
- * bound is a violation; it is `unknown` if the run ended sooner, or if the plan permanently removed what the system needs to recover.
+ * Checks `final-availability`: the cluster serves clients at the end of the run. No claim exempts it. An outage that
+ * outlasts the recovery bound is a violation; it is `unknown` if the run ended sooner, or if the plan permanently
+ * removed what the system needs to recover.
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';

@@ -1,6 +1,7 @@
 /**
- * Checks `join-before-serving`: a process reports that it serves clients only once it knows another member. One that serves earlier takes
- * itself for the whole cluster, so it owns every key and applies every cluster-wide limit to itself alone.
+ * Checks `join-before-serving`: a process reports that it serves clients only once it knows another member. One that
+ * serves earlier takes itself for the whole cluster, so it owns every key and applies every cluster-wide limit to
+ * itself alone.
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';

@@ -1,6 +1,7 @@
 /**
- * Reports the property `answered` (members respond to clients) as unknown if no operation of some kind got any response, since other
- * verdicts about those operations would be vacuous. Skipped if a protocol claims `answered`: then node-responses.ts checks each member.
+ * Reports the property `answered` (members respond to clients) as unknown if no operation of some kind got any
+ * response, since other verdicts about those operations would be vacuous. Skipped if a protocol claims `answered`: then
+ * node-responses.ts checks each member.
  */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { whyIncomplete } from '../common/claims.ts';

@@ -1,7 +1,8 @@
 /**
- * Checks `readiness`: every process that a deployment started, and that runs at the end, is ready then. One that is not blocks a
- * rollout. A member is ready once it has joined, so the property has the fault model and the time bound of convergence. If members
- * lost their readiness while the cluster cannot serve clients, those of `final-availability` apply as well.
+ * Checks `readiness`: every process that a deployment started, and that runs at the end, is ready then. One that is not
+ * blocks a rollout. A member is ready once it has joined, so the property has the fault model and the time bound of
+ * convergence. If members lost their readiness while the cluster cannot serve clients, those of `final-availability`
+ * apply as well.
  */
 
 import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';

@@ -1,8 +1,9 @@
 /**
- * Checks `service`: within a bound after a fault, clients can write again through every running member. The bound restarts whenever a
- * severe fault ends, or a member goes down or comes back. Until it expires, writes may fail, and count only if they show a recovery. Under
- * mild packet loss, failures count only if they are significantly more than the loss explains. Unchecked: writes before the first fault,
- * and while members are down together that the plan kills one at a time.
+ * Checks `service`: within a bound after a fault, clients can write again through every running member. The bound
+ * restarts whenever a severe fault ends, or a member goes down or comes back. Until it expires, writes may fail, and
+ * count only if they show a recovery. Under mild packet loss, failures count only if they are significantly more than
+ * the loss explains. Unchecked: writes before the first fault, and while members are down together that the plan kills
+ * one at a time.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -29,7 +30,9 @@ import { FaultEpisodes } from '../common/time-bounds.ts';
 import { describeWallClockErrors } from '../common/wall-clock-errors.ts';
 
 const MS = 1e6;
-/** Operations that write new data. Deletes are excluded: one may fail because its member has not received the data yet. */
+/**
+ * Operations that write new data. Deletes are excluded: one may fail because its member has not received the data yet.
+ */
 const WRITE_OPERATIONS = ['write', 'add'];
 /** The messages between members of which a write may need every one. */
 const MESSAGES_PER_WRITE = 8;
@@ -141,7 +144,8 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   const { writes: count, expectedFailures, failed } = underLoss;
   if (count > 0 && chernoffBound(failed.length / count, expectedFailures / count, count) < ALPHA)
     failed.forEach(addFailure);
-  // An outage that the next event or the end of the load cut short is undecided, and other recoveries do not make up for it.
+  // An outage that the next event or the end of the load cut short is undecided, and other recoveries do not make up
+  // for it.
   const recoveries = [...withinBound.values()];
   if (recoveries.every((outcomes) => !outcomes.includes(false) || writesAfterRecovery(outcomes) > 0))
     for (const outcomes of recoveries) checked += writesAfterRecovery(outcomes);
@@ -163,14 +167,20 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   };
 }
 
-/** A write that times out is far more likely to overlap a stall than one that succeeds, so the remaining writes prove no recovery. */
+/**
+ * A write that times out is far more likely to overlap a stall than one that succeeds, so the remaining writes prove no
+ * recovery.
+ */
 function whyStallsHideOutage(outcomes: readonly boolean[]): string | undefined {
   const failed = outcomes.filter((isOk) => !isOk).length;
   if (failed === 0 || writesAfterRecovery(outcomes) > 0) return undefined;
   return `${plural(failed, 'write')} failed while the host was stalled, and too few succeeded afterwards`;
 }
 
-/** Counts the successes after the last failure, or returns 0 if they are so few that they may have missed a shard that is still down. */
+/**
+ * Counts the successes after the last failure, or returns 0 if they are so few that they may have missed a shard that
+ * is still down.
+ */
 function writesAfterRecovery(outcomes: readonly boolean[]): number {
   const last = outcomes.lastIndexOf(false);
   const spacing = last < 0 ? 1 : (last + 1 - outcomes.indexOf(false)) / outcomes.filter((isOk) => !isOk).length;

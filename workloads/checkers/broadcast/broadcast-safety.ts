@@ -1,6 +1,6 @@
 /**
- * Checks reliable broadcast (Bracha; Cachin, Guerraoui, Rodrigues, section 3.11) among correct members: those that are not
- * Byzantine and never lose their state. For each instance (origin, life, sequence):
+ * Checks reliable broadcast (Bracha; Cachin, Guerraoui, Rodrigues, section 3.11) among correct members: those that are
+ * not Byzantine and never lose their state. For each instance (origin, life, sequence):
  *
  * - validity: every correct member delivers what a correct origin broadcasts;
  * - no duplication: each member delivers it at most once;
@@ -8,8 +8,8 @@
  * - consistency: no two correct members deliver different values;
  * - totality: if one correct member delivers, all do.
  *
- * Validity and totality are checked only if the broadcast (or first delivery) is followed by a period as long as the delivery
- * bound, with no fault and all correct members up. Otherwise a missing delivery makes the result unknown.
+ * Validity and totality are checked only if the broadcast (or first delivery) is followed by a period as long as the
+ * delivery bound, with no fault and all correct members up. Otherwise a missing delivery makes the result unknown.
  */
 
 import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
@@ -100,7 +100,10 @@ class SafetyChecker {
     this.#violations.addAt(FORMS[property], { members: this.log.roster, time }, summary, lines, at);
   }
 
-  /** Checks that no member delivers a broadcast twice in one life, and that no two members deliver different values for it. */
+  /**
+   * Checks that no member delivers a broadcast twice in one life, and that no two members deliver different values for
+   * it.
+   */
   #checkDeliveries(): void {
     const { log } = this;
     for (const { instance, line } of log.repeated) {

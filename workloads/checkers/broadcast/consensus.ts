@@ -1,12 +1,13 @@
 /**
- * Checks uniform consensus (Cachin, Guerraoui, Rodrigues 2011, section 5.2): a decision counts even if its member crashes later.
- * For each instance:
+ * Checks uniform consensus (Cachin, Guerraoui, Rodrigues 2011, section 5.2): a decision counts even if its member
+ * crashes later. For each instance:
  *
  * - agreement: all members decide the same value in all their lives, and no client gets a different one;
  * - validity: the decided value was proposed by a client for this instance;
  * - irrevocability: a member decides once per life, even across restarts with state;
- * - termination: once a correct member (one that never loses its state) has accepted a proposal or decided, all correct members
- *   decide within the bound after the heal. If the run ends sooner, a missing decision makes the result unknown.
+ * - termination: once a correct member (one that never loses its state) has accepted a proposal or decided, all correct
+ *   members decide within the bound after the heal. If the run ends sooner, a missing decision makes the result
+ *   unknown.
  */
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
@@ -140,7 +141,10 @@ class ConsensusChecker {
     this.#recordValue(line.instance, line.value, line);
   }
 
-  /** Records a decided or returned value and checks agreement. Each conflicting value counts as one violation, not one per member. */
+  /**
+   * Records a decided or returned value and checks agreement. Each conflicting value counts as one violation, not one
+   * per member.
+   */
   #recordValue(number: number, value: Data | undefined, line: DecideLine | CompletionLine): void {
     const { decided } = this.#instance(number);
     const text = canonicalJson(value);

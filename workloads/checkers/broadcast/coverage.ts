@@ -1,4 +1,6 @@
-/** Tests the residue (fraction of missed deliveries) of broadcasts against the claimed rate. delivery.ts has the method. */
+/**
+ * Tests the residue (fraction of missed deliveries) of broadcasts against the claimed rate. delivery.ts has the method.
+ */
 
 import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
 import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
@@ -150,12 +152,17 @@ function testSample(
   };
 }
 
-/** Bounds the probability of such a residue by Markov's inequality, which holds even if all broadcasts are correlated. */
+/**
+ * Bounds the probability of such a residue by Markov's inequality, which holds even if all broadcasts are correlated.
+ */
 function markovBound(residue: number, rate: number): number {
   return residue <= rate ? 1 : rate / residue;
 }
 
-/** Returns why no broadcast could propagate regardless of faults: nothing was sent, or everything was malformed. Otherwise undefined. */
+/**
+ * Returns why no broadcast could propagate regardless of faults: nothing was sent, or everything was malformed.
+ * Otherwise undefined.
+ */
 function whyNoTraffic({ facts, conditions }: CheckContext, channel: string): string | undefined {
   const { kinds, receivedBy, receivedOn, dropped } = facts.traffic;
   // Traffic was not counted, or there is only one member.
@@ -173,8 +180,8 @@ function missingReason(sample: CoverageSample): string {
 }
 
 /**
- * Describes a member that missed significantly too many broadcasts, which the mean over all members would hide. Receivers are symmetric, so
- * the claimed rate also holds for each one.
+ * Describes a member that missed significantly too many broadcasts, which the mean over all members would hide.
+ * Receivers are symmetric, so the claimed rate also holds for each one.
  */
 function findOutlierMember(sample: CoverageSample, rate: number): string | undefined {
   for (const [name, { delivered, missed }] of sample.members) {

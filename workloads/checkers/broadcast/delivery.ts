@@ -1,15 +1,18 @@
 /**
- * Checks two properties of dissemination. `delivery`: each broadcast is delivered unaltered, and at most once per life of a member.
- * `coverage`: the residue (the fraction of (broadcast, member) pairs without a delivery) does not exceed the claimed rate.
+ * Checks two properties of dissemination. `delivery`: each broadcast is delivered unaltered, and at most once per life
+ * of a member. `coverage`: the residue (the fraction of (broadcast, member) pairs without a delivery) does not exceed
+ * the claimed rate.
  *
- * Coverage uses only fault-free broadcasts: until the delivery bound expires, all members are up, reachable and, if membership
- * supplies the peers, listed as alive by all. Each broadcast's residue is one sample in [0, 1], because its misses are correlated.
- * Concurrent broadcasts may share gossip partners, so the sample size is divided by their maximum overlap (tail-bound.ts).
- * A second sample includes broadcasts under mild faults, and allows for the deliveries that these can prevent. A third consists of the
- * broadcasts that follow the final reads (harness/run/final-broadcaster.ts).
+ * Coverage uses only fault-free broadcasts: until the delivery bound expires, all members are up, reachable and, if
+ * membership supplies the peers, listed as alive by all. Each broadcast's residue is one sample in [0, 1], because its
+ * misses are correlated. Concurrent broadcasts may share gossip partners, so the sample size is divided by their
+ * maximum overlap (tail-bound.ts).
+ * A second sample includes broadcasts under mild faults, and allows for the deliveries that these can prevent. A third
+ * consists of the broadcasts that follow the final reads (harness/run/final-broadcaster.ts).
  *
- * The claim is violated if the residue, overall or of one member, has p < 1e-9. A small effective sample cannot reach that level,
- * even with many broadcasts; the reason then notes that the residue is above the claim. For 1e-9 < p < 1% the verdict is `unknown`.
+ * The claim is violated if the residue, overall or of one member, has p < 1e-9. A small effective sample cannot reach
+ * that level, even with many broadcasts; the reason then notes that the residue is above the claim. For 1e-9 < p < 1%
+ * the verdict is `unknown`.
  */
 
 import type { BroadcastLog, Deliver } from '../../../harness/facts/broadcasts.ts';
@@ -163,7 +166,10 @@ interface SequenceRange {
   readonly until: number;
 }
 
-/** Parses the delivered ranges in a view, keyed by origin and life: `{"n1/1": "1-3,6"}`. A map nests this under the empty key. */
+/**
+ * Parses the delivered ranges in a view, keyed by origin and life: `{"n1/1": "1-3,6"}`. A map nests this under the
+ * empty key.
+ */
 function deliveredRangesIn(view: Data | undefined): SequenceRange[] {
   if (!isRecord(view)) return [];
   return Object.entries(isRecord(view['']) ? view[''] : view).flatMap(([source, ranges]) => {

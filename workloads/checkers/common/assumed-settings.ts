@@ -1,6 +1,7 @@
 /**
- * Keeps a run from failing on a setting that could not be read. A result rests on one if another of its values would relax a bound or the
- * claim of its property. Adapters declare no such dependencies: their bounds and claims are evaluated with the other values.
+ * Keeps a run from failing on a setting that could not be read. A result rests on one if another of its values would
+ * relax a bound or the claim of its property. Adapters declare no such dependencies: their bounds and claims are
+ * evaluated with the other values.
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
@@ -17,7 +18,10 @@ import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import type { AnyDeclaration, Bounds } from '../../../impl/protocol.ts';
 import { claimOf } from './claims.ts';
 
-/** The bounds that each property's checker reads. A late violation of any other property rests on `convergenceMs`, which ends the run. */
+/**
+ * The bounds that each property's checker reads. A late violation of any other property rests on `convergenceMs`, which
+ * ends the run.
+ */
 const BOUNDS: Readonly<Record<string, readonly (keyof Bounds)[]>> = {
   accuracy: ['refutationMs', 'detectionMs'],
   convergence: ['convergenceMs'],
@@ -37,7 +41,10 @@ const BOUNDS: Readonly<Record<string, readonly (keyof Bounds)[]>> = {
 /** Shorter timeouts than the assumed ones would explain these false positives too. */
 const FALSE_POSITIVES = ['accuracy', 'graceful-leave', 'needless-failover', 'survival'];
 
-/** Turns the violations that rest on unread settings into `unknown`. The caveat names the settings on which any result rests. */
+/**
+ * Turns the violations that rest on unread settings into `unknown`. The caveat names the settings on which any result
+ * rests.
+ */
 export function discountAssumptions(
   context: CheckContext,
   protocols: Declarations,

@@ -1,6 +1,7 @@
 /**
- * Decides when a time bound expires. Subjects state their bounds for a cluster without faults. A severe fault or an exemption restarts the
- * bound when it ends. A mild fault (mild-faults.ts) widens the part of the bound that it overlaps.
+ * Decides when a time bound expires. Subjects state their bounds for a cluster without faults. A severe fault or an
+ * exemption restarts the bound when it ends. A mild fault (mild-faults.ts) widens the part of the bound that it
+ * overlaps.
  */
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
@@ -37,7 +38,8 @@ export function wideningOf(
   };
   return (effects) => {
     if (!isMild(effects, boundMs)) return Number.POSITIVE_INFINITY;
-    // A crashed member is silent under any loss, which only slows the exchanges about it. Any other bound may rest on one message.
+    // A crashed member is silent under any loss, which only slows the exchanges about it. Any other bound may rest on
+    // one message.
     const lossFactor =
       bound === 'detectionMs' || bound === 'failoverMs'
         ? (1 - combinedLossRate(effects)) ** -PROBE_MESSAGES

@@ -38,7 +38,10 @@ export function declaredClaim({ claims }: CheckedChannel, property: string): Cla
   return claim?.strength === 'none' ? undefined : claim;
 }
 
-/** Returns a protocol's claim about a property, evaluated after the last line of the history. Undefined if it makes no such claim. */
+/**
+ * Returns a protocol's claim about a property, evaluated after the last line of the history. Undefined if it makes no
+ * such claim.
+ */
 export function claimOf(context: CheckContext, channel: CheckedChannel, property: string): ResolvedClaim | undefined {
   const claim = declaredClaim(channel, property);
   if (claim === undefined || claim.strength === 'none') return undefined;
@@ -56,8 +59,8 @@ export function exemptionsOf(context: CheckContext, channel: CheckedChannel, cla
 const ABOUT_VIEWS = ['convergence', 'detection', 'accuracy', 'refutation', 'reinstatement', 'ghosts'];
 
 /**
- * Peers may list a process that does not respond to hearsay as alive or as dead, and its own view is unknown. It violates `responsiveness`
- * instead. One that never responded is not up, so only its entries need an exemption.
+ * Peers may list a process that does not respond to hearsay as alive or as dead, and its own view is unknown. It
+ * violates `responsiveness` instead. One that never responded is not up, so only its entries need an exemption.
  */
 function silenceExemptions({ timeline }: CheckContext, property: string): Exemption[] {
   return [...timeline.silences]
@@ -71,7 +74,10 @@ export function isGuaranteedAtEnd(context: CheckContext, channel: CheckedChannel
   return claim !== undefined && new Exemptions(plannedExemptions(context, channel, claim)).endFor([]) < Infinity;
 }
 
-/** Properties that require members to find each other. Detection does not: a member must still detect the crash of any peer it knew. */
+/**
+ * Properties that require members to find each other. Detection does not: a member must still detect the crash of any
+ * peer it knew.
+ */
 const NEEDS_CONNECTIVITY = ['convergence', 'refutation', 'reinstatement', 'lost-writes', 'coverage', 'estimate'];
 
 /** Returns the exemptions that follow from the plan's faults and settings. */
@@ -127,9 +133,15 @@ export interface Findings {
   readonly located?: readonly LocatedViolation[] | undefined;
   /** Why the property cannot be checked in any run of this plan, e.g. the plan has no relevant operation. */
   readonly inapplicable?: string | undefined;
-  /** With `inapplicable`: the plan does have relevant operations or faults, so the report must state that they were not checked. */
+  /**
+   * With `inapplicable`: the plan does have relevant operations or faults, so the report must state that they were not
+   * checked.
+   */
   readonly hasUncheckedCases?: boolean | undefined;
-  /** The evidence that a `valid` verdict still needs. Violations count regardless, and are not themselves a lack of evidence. */
+  /**
+   * The evidence that a `valid` verdict still needs. Violations count regardless, and are not themselves a lack of
+   * evidence.
+   */
   readonly missing?: string | undefined;
   /** One-sentence reasons for a `valid` and an `invalid` verdict. */
   readonly validReason: string;
@@ -188,8 +200,8 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
 }
 
 /**
- * Checks a claim for the members and intervals that are inside its fault model. `find` returns the findings outside the given exemptions.
- * Violations that are all exempt are reported as a second result.
+ * Checks a claim for the members and intervals that are inside its fault model. `find` returns the findings outside the
+ * given exemptions. Violations that are all exempt are reported as a second result.
  */
 export function concludeInModel(
   { plan, timeline: { lastTime: end } }: CheckContext,
@@ -238,8 +250,8 @@ export function whyIncomplete(context: CheckContext): string | undefined {
 }
 
 /**
- * Returns the members that crashed unexpectedly or never started: neither the plan nor a deliberate shutdown by the system under test
- * accounts for the loss.
+ * Returns the members that crashed unexpectedly or never started: neither the plan nor a deliberate shutdown by the
+ * system under test accounts for the loss.
  */
 export function unplannedLosses(context: CheckContext): readonly string[] {
   const planned = new Set(context.conditions.livesLost);
@@ -257,9 +269,9 @@ export function unplannedLosses(context: CheckContext): readonly string[] {
 }
 
 /**
- * Returns when the run became fault-free, ns: the last time at which a fault was active, a message that it delayed was in flight, or a
- * member started or stopped. This may be long before the heal. Infinity if there was no heal or a fault never ended. A fault that the plan
- * deliberately never heals counts only at its start.
+ * Returns when the run became fault-free, ns: the last time at which a fault was active, a message that it delayed was
+ * in flight, or a member started or stopped. This may be long before the heal. Infinity if there was no heal or a fault
+ * never ended. A fault that the plan deliberately never heals counts only at its start.
  */
 export function faultFreeSince(context: CheckContext): number {
   const { plan, timeline, conditions } = context;
@@ -290,8 +302,8 @@ export function faultFreeSince(context: CheckContext): number {
 }
 
 /**
- * Returns when the convergence clock starts for a protocol, ns: the last fault, member start or stop, or client update that could make its
- * views diverge.
+ * Returns when the convergence clock starts for a protocol, ns: the last fault, member start or stop, or client update
+ * that could make its views diverge.
  */
 export function settledSince(context: CheckContext, channel: string): number {
   return Math.max(faultFreeSince(context), context.facts.operations.lastChangeAt.get(channel) ?? 0);
@@ -313,8 +325,8 @@ export function whyNeverStarted({ plan, timeline }: CheckContext): string | unde
 }
 
 /**
- * Returns a protocol's convergence bound in ms, or undefined if it has none. A protocol that gets its peers from membership can converge
- * only after membership has, so the two bounds are added.
+ * Returns a protocol's convergence bound in ms, or undefined if it has none. A protocol that gets its peers from
+ * membership can converge only after membership has, so the two bounds are added.
  */
 export function convergenceBoundMs(context: CheckContext, channel: CheckedChannel): number | undefined {
   let bound = channel.bounds.convergenceMs;

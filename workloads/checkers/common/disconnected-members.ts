@@ -52,7 +52,9 @@ function neverJoined({ plan, timeline, facts }: CheckContext, membership: Checke
   return members.filter((observer) => !members.some((subject) => subject !== observer && hasListed(observer, subject)));
 }
 
-/** Splits the processes that run at the end into groups, so that no two of different groups have ever listed each other. */
+/**
+ * Splits the processes that run at the end into groups, so that no two of different groups have ever listed each other.
+ */
 export function acquaintedGroups(timeline: Timeline, views: ViewHistory | undefined): string[][] {
   const up = upAtEnd(timeline);
   const knows = (observer: string, subject: string): boolean => {
@@ -78,7 +80,10 @@ function lastLifeStartMs({ timeline }: CheckContext, member: string): number {
   return (uptimes.find(({ life }) => life === uptimes.at(-1)?.life)?.from ?? 0) / MS;
 }
 
-/** Exempts the running members that the adapter failed to add to the cluster. The system is not to blame that they stay alone. */
+/**
+ * Exempts the running members that the adapter failed to add to the cluster. The system is not to blame that they stay
+ * alone.
+ */
 export function failedJoinExemptions(context: CheckContext): Exemption[] {
   return context.facts.refusals
     .filter(({ action, member, life }) => action === 'join' && context.timeline.lifeEndedAt(member, life) === undefined)
@@ -89,7 +94,9 @@ export function failedJoinExemptions(context: CheckContext): Exemption[] {
     }));
 }
 
-/** Exempts a broadcast protocol from when permanent crashes had disconnected the fixed topology that the plan gives it. */
+/**
+ * Exempts a broadcast protocol from when permanent crashes had disconnected the fixed topology that the plan gives it.
+ */
 export function topologyExemptions(context: CheckContext, channel: CheckedChannel): Exemption[] {
   const { plan, conditions, planned, timeline } = context;
   const { topology } = channel.plan.settings as { readonly topology?: string };

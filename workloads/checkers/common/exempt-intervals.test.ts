@@ -27,8 +27,8 @@ interface Scenario {
 }
 
 /**
- * Checks a run that violates every property after the default `blip`: n3 crashes at 4 s, undetected and without failover; client writes
- * fail; n1 falsely declares n2 dead; and an acknowledged write is lost.
+ * Checks a run that violates every property after the default `blip`: n3 crashes at 4 s, undetected and without
+ * failover; client writes fail; n1 falsely declares n2 dead; and an acknowledged write is lost.
  */
 function checkProperty(
   create: CreateChecker,
@@ -135,7 +135,10 @@ const PARTITION: PlannedFault = {
   untilMs: 8000,
 };
 
-/** Checks a run with a lost write and a stale read while n3 is partitioned. `role` is the role that n1 reports taking meanwhile. */
+/**
+ * Checks a run with a lost write and a stale read while n3 is partitioned. `role` is the role that n1 reports taking
+ * meanwhile.
+ */
 function checkPartitioned(system: typeof consul | typeof redis, property: string, role: string | undefined) {
   const { claims, settings } = system;
   const history = new TestHistory({

@@ -1,6 +1,6 @@
 /**
- * Finds the intervals in which a run is outside a claim's fault model. Only those intervals are exempt: the claim is still checked before
- * and after them, and time bounds restart when they end.
+ * Finds the intervals in which a run is outside a claim's fault model. Only those intervals are exempt: the claim is
+ * still checked before and after them, and time bounds restart when they end.
  */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { RoleChanges } from '../../../harness/facts/role-changes.ts';
@@ -23,7 +23,10 @@ export interface ActiveWindow {
   readonly until: number;
 }
 
-/** Properties that hold again once the run is back inside the fault model. For all others, the members' state may stay damaged. */
+/**
+ * Properties that hold again once the run is back inside the fault model. For all others, the members' state may stay
+ * damaged.
+ */
 const RECOVERING = ['detection', 'accuracy', 'failover', 'service', 'linearizability', 'log'];
 /** These recover too where keys have no versions, because only later writes are then checked. */
 const RECOVERING_UNVERSIONED = ['lost-writes', 'stale-reads'];
@@ -49,7 +52,10 @@ export function whyNotGuaranteed(
   return beyond(channel.plan.settings, { ...faultFree, added: undefined, seedless: undefined, newRoles: [] });
 }
 
-/** Returns the intervals in which the claim's `beyond` gives a reason. Faults that have not begun use their planned times. */
+/**
+ * Returns the intervals in which the claim's `beyond` gives a reason. Faults that have not begun use their planned
+ * times.
+ */
 export function exemptIntervals(context: CheckContext, channel: CheckedChannel, claim: Claim): Exemption[] {
   const whyOutside = (under: Conditions) => claim.beyond?.(channel.plan.settings, withObservedEffects(under, context));
   const why = whyOutside(context.conditions);
@@ -92,7 +98,10 @@ export function exemptIntervals(context: CheckContext, channel: CheckedChannel, 
   return recovers ? exempt : [{ why, fromMs: times[1] ?? Number.NEGATIVE_INFINITY }];
 }
 
-/** Adds each member's self-reported role at the time it went down, unless the fault already targeted a role. `places` are member indexes. */
+/**
+ * Adds each member's self-reported role at the time it went down, unless the fault already targeted a role. `places`
+ * are member indexes.
+ */
 function withRoles(absences: readonly Absence[], { members }: PlanWithoutOps, roleChanges: RoleChanges): Absence[] {
   return absences.flatMap((absence) => {
     if (absence.role !== undefined) return [absence];

@@ -24,7 +24,10 @@ export class Exemptions {
     this.#named = new Set(this.list.flatMap(({ members = [] }) => members));
   }
 
-  /** Returns when one of these members is exempt (ns), or without members, when all are. Equal calls return the same object. */
+  /**
+   * Returns when one of these members is exempt (ns), or without members, when all are. Equal calls return the same
+   * object.
+   */
   of(...members: readonly string[]): Intervals {
     if (this.#named.size === 0) return this.ofAny;
     const named = members.filter((member) => this.#named.has(member));

@@ -24,7 +24,10 @@ export { type Intervals, mergeIntervals };
 
 const MS = 1e6;
 
-/** Returns the uncertainty of a fault's start and end times. On real clusters, faults are switched by messages to the processes. */
+/**
+ * Returns the uncertainty of a fault's start and end times. On real clusters, faults are switched by messages to the
+ * processes.
+ */
 export function timingMarginMs(context: Parameters<typeof hasExactTimes>[0]): number {
   if (hasExactTimes(context)) return 0;
   // A search of a simulated system reads views less often, and sees each change that much later.
@@ -70,7 +73,8 @@ export function impairments(plan: PlanWithoutOps, timeline: Timeline, marginMs: 
   for (const window of timeline.faults) {
     const fault = planned.get(window.id);
     if (fault === undefined || !disturbs(fault, except)) continue;
-    // A fault that never heals disturbs the members that do heal (the liveness core) until no other member can reach them.
+    // A fault that never heals disturbs the members that do heal (the liveness core) until no other member can reach
+    // them.
     const until = outlastsHeal(plan, fault) ? Math.min(coreIsolatedAt, window.until) : window.until;
     if (until <= window.from) continue;
     found.push({
@@ -99,7 +103,9 @@ export function plannedImpairments(plan: PlanWithoutOps, marginMs: number, excep
   return found;
 }
 
-/** Returns the intervals (ns) in which any of the members was down or leaving, including the time before its first boot. */
+/**
+ * Returns the intervals (ns) in which any of the members was down or leaving, including the time before its first boot.
+ */
 export function downtimes(timeline: Timeline, members: ReadonlySet<string>): Intervals {
   const intervals: [from: number, until: number][] = [];
   for (const [member, uptimes] of timeline.uptimes) {
@@ -115,8 +121,9 @@ export function downtimes(timeline: Timeline, members: ReadonlySet<string>): Int
 }
 
 /**
- * Returns the intervals in which members were down together although the plan kills them one at a time, because one was slow to restart.
- * Fault tolerance depends on how many are down, so claims evaluated for the plan do not cover these intervals.
+ * Returns the intervals in which members were down together although the plan kills them one at a time, because one was
+ * slow to restart. Fault tolerance depends on how many are down, so claims evaluated for the plan do not cover these
+ * intervals.
  */
 export function unplannedDowntimes(plan: PlanWithoutOps, timeline: Timeline): Intervals {
   const planned = plannedAbsences(plan).map((indexes) => new Set(indexes.map((index) => plan.members[index]?.name)));
@@ -138,7 +145,10 @@ export function coveredLength(intervals: Intervals, end: number): number {
   return intervals.reduce((sum, [from, until]) => sum + Math.max(0, Math.min(until, end) - Math.max(from, 0)), 0);
 }
 
-/** Returns the start of the earliest gap of `length` ns between the intervals, within [from, until]. Undefined if there is none. */
+/**
+ * Returns the start of the earliest gap of `length` ns between the intervals, within [from, until]. Undefined if there
+ * is none.
+ */
 export function firstGapStart(intervals: Intervals, from: number, until: number, length: number): number | undefined {
   let start = from;
   for (const { 0: gapEnd, 1: nextStart } of intervals) {

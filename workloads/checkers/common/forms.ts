@@ -27,7 +27,9 @@ export function formByMember({ timeline }: CheckContext, member: string, time: n
 
 const MAX_ERRORS = 2;
 
-/** Returns the history lines of the most frequent errors that a call of the adapter had at these members until the end. */
+/**
+ * Returns the history lines of the most frequent errors that a call of the adapter had at these members until the end.
+ */
 export function lastErrors({ facts, timeline }: CheckContext, call: string, members: readonly string[]): Data[] {
   return facts.diagnostics
     .flatMap((line) => (line.event === 'error' && line.call === call && members.includes(line.member) ? line : []))

@@ -16,9 +16,9 @@ function seedsOf(plan: PlanWithoutOps, member: string): string[] {
 }
 
 /**
- * Returns, in plan order, the members that may restart without state and have no seed to rejoin through. Either all their seeds stay down,
- * or all but one that is stranded too, so the two find only each other. If no other member is up, such a pair is the entire cluster and is
- * not stranded.
+ * Returns, in plan order, the members that may restart without state and have no seed to rejoin through. Either all
+ * their seeds stay down, or all but one that is stranded too, so the two find only each other. If no other member is
+ * up, such a pair is the entire cluster and is not stranded.
  */
 export function strandedMembers(
   plan: PlanWithoutOps,
@@ -45,8 +45,8 @@ export function strandedMembers(
 }
 
 /**
- * Returns whether, after its last restart without state, the member had a fault-free period of `joinMs` in which it was up together with a
- * seed that still had its state.
+ * Returns whether, after its last restart without state, the member had a fault-free period of `joinMs` in which it was
+ * up together with a seed that still had its state.
  */
 function hadTimeToJoin(plan: PlanWithoutOps, member: string, joinMs: number, marginMs: number): boolean {
   const { healAtMs, deadlineMs, core } = plan.closing;
@@ -71,8 +71,8 @@ function hadTimeToJoin(plan: PlanWithoutOps, member: string, joinMs: number, mar
 }
 
 /**
- * Returns the seeds if they all leave at the same time and return without state, while the cluster has other members. The seeds then find
- * only each other, and the others do not contact members that have left.
+ * Returns the seeds if they all leave at the same time and return without state, while the cluster has other members.
+ * The seeds then find only each other, and the others do not contact members that have left.
  */
 export function seedsLeavingTogether({ faults, members }: PlanWithoutOps): string[] | undefined {
   const leaves = faults.filter((fault) => isGraceful(fault) && losesState(fault));

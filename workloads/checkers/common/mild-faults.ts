@@ -1,4 +1,7 @@
-/** Tells mild faults, under which a property is still checked, from severe ones. Faults that are active together count together. */
+/**
+ * Tells mild faults, under which a property is still checked, from severe ones. Faults that are active together count
+ * together.
+ */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
@@ -22,7 +25,10 @@ const MAX_DELAY_MS = 250;
 /** Members exchange few messages on each link, so a longer burst is an outage of that link. */
 const MAX_LOSS_BURST = 10;
 const MAX_TIMER_DRIFT = 0.1;
-/** The loss that is mild where no bound allows for it and no claim names a rate. Five losses in a row have a probability of 1e-10. */
+/**
+ * The loss that is mild where no bound allows for it and no claim names a rate. Five losses in a row have a probability
+ * of 1e-10.
+ */
 export const MAX_UNCLAIMED_LOSS = 0.01;
 const ROUNDING = 1e-9;
 
@@ -82,8 +88,9 @@ export function isMild(effects: readonly FaultEffect[], boundMs: number, maxLoss
 }
 
 /**
- * Returns the bound by which to tell the faults that cannot cause a false positive. A bound sums the longest timeouts, but a false positive
- * takes only the shortest, so a mild round trip must also fit into each setting that is named as a timeout.
+ * Returns the bound by which to tell the faults that cannot cause a false positive. A bound sums the longest timeouts,
+ * but a false positive takes only the shortest, so a mild round trip must also fit into each setting that is named as a
+ * timeout.
  */
 export function falsePositiveScaleMs({ plan }: CheckedChannel, boundMs: number): number {
   const settings = [plan.settings, plan.upgrade?.settings ?? {}].flatMap((side) => Object.entries(side));

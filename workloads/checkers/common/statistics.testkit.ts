@@ -1,6 +1,6 @@
 /**
- * Binomial tail probabilities, exact up to rounding even far into the tail. They are computed as sums of term ratios in log space, because
- * the normal approximation is useless at 1e-9, where they are used.
+ * Binomial tail probabilities, exact up to rounding even far into the tail. They are computed as sums of term ratios in
+ * log space, because the normal approximation is useless at 1e-9, where they are used.
  */
 
 /** Returns ln n!, by Stirling's series above 10 and by the recurrence below that. The absolute error is under 1e-12. */

@@ -1,6 +1,6 @@
 /**
- * Measures the bound's false positive rate on thousands of runs sampled at exactly the claimed rate. The significance level is high enough
- * for false positives to be counted; the same bound then holds at 1e-9.
+ * Measures the bound's false positive rate on thousands of runs sampled at exactly the claimed rate. The significance
+ * level is high enough for false positives to be counted; the same bound then holds at 1e-9.
  */
 import { describe, expect, it } from 'vitest';
 import { split } from '../../../harness/util/rng.ts';
@@ -19,7 +19,8 @@ function countFalsePositives(random: Random, trial: (random: Random) => boolean)
 }
 
 describe('the tail bound on the mean residue of broadcasts', () => {
-  // Worst-case variance: each broadcast reaches all members or none, and groups of `together` broadcasts share one outcome.
+  // Worst-case variance: each broadcast reaches all members or none, and groups of `together` broadcasts share one
+  // outcome.
   it.each([
     { broadcasts: 100, together: 1, rate: 0.02 },
     { broadcasts: 100, together: 5, rate: 0.02 },

@@ -1,6 +1,6 @@
 /**
- * Computes time bounds per fault episode, from the faults that are active or were active last. One severe episode therefore does not
- * lengthen the bounds for the rest of the run.
+ * Computes time bounds per fault episode, from the faults that are active or were active last. One severe episode
+ * therefore does not lengthen the bounds for the rest of the run.
  */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
@@ -43,12 +43,17 @@ export class FaultEpisodes {
     });
   }
 
-  /** Returns the bounds of the latest episode that began by `time` (ns), or the whole plan's bounds if there is none. */
+  /**
+   * Returns the bounds of the latest episode that began by `time` (ns), or the whole plan's bounds if there is none.
+   */
   boundsAt(time: number): Bounds {
     return this.#episodes.findLast(({ from }) => from <= time)?.bounds ?? this.#planBounds;
   }
 
-  /** Returns the earliest time (ns) of a possible cause of an event at `time`. `boundMsOf` selects the maximum delay from cause to effect. */
+  /**
+   * Returns the earliest time (ns) of a possible cause of an event at `time`. `boundMsOf` selects the maximum delay
+   * from cause to effect.
+   */
   earliestCause(time: number, boundMsOf: (bounds: Bounds) => number): number {
     const open = this.#episodes.filter(
       ({ from, until, bounds }) => from <= time && until + boundMsOf(bounds) * MS > time,

@@ -30,7 +30,9 @@ export function usesMembership({ role }: CheckedChannel): boolean {
   return MEMBERSHIP_DEPENDENT_ROLES.includes(role);
 }
 
-/** Returns why the Byzantine members are outside the fault model of this property, or undefined if they are tolerated. */
+/**
+ * Returns why the Byzantine members are outside the fault model of this property, or undefined if they are tolerated.
+ */
 export function whyToleranceExceeded(
   context: ToleranceContext,
   channel: CheckedChannel,

@@ -7,7 +7,10 @@ import { effectOf, kindOf } from '../../../nemesis/registry.ts';
 
 const MS = 1e6;
 
-/** Returns a sentence to append to a witness, naming the members with wrong wall clocks in [from, until] (ns). Empty if none. */
+/**
+ * Returns a sentence to append to a witness, naming the members with wrong wall clocks in [from, until] (ns). Empty if
+ * none.
+ */
 export function describeWallClockErrors({ faults, members }: PlanWithoutOps, from: number, until: number): string {
   const wrong = faults.filter(
     (fault) => kindOf(fault).clock?.wallErrorMs !== undefined && fault.atMs * MS < until && fault.untilMs * MS > from,
@@ -19,7 +22,10 @@ export function describeWallClockErrors({ faults, members }: PlanWithoutOps, fro
   return ` The wall clocks of ${whose} were skewed by up to ${formatDuration(maxMs)}; the guarantee covers that.`;
 }
 
-/** Returns a clause if the member's wall clock was set back before its crash, and had not reached its earlier reading again. */
+/**
+ * Returns a clause if the member's wall clock was set back before its crash, and had not reached its earlier reading
+ * again.
+ */
 export function describeClockSetBack({ faults }: PlanWithoutOps, { member, at }: Crash): string {
   const stepsMs = faults.flatMap((fault) => {
     const aheadMs = kindOf(fault).clock?.wallErrorMs?.(fault, (fault.untilMs - fault.atMs) * MS) ?? 0;

@@ -1,7 +1,8 @@
 /**
- * Checks convergence: after the heal, the views of all correct, running members become equal within the theoretical bound and stay equal.
- * Membership views must also be accurate: exactly the running members, all alive and at their addresses. The bound starts at the last event that could make views
- * diverge (`settledSince`). Equal but empty maps prove nothing.
+ * Checks convergence: after the heal, the views of all correct, running members become equal within the theoretical
+ * bound and stay equal. Membership views must also be accurate: exactly the running members, all alive and at their
+ * addresses. The bound starts at the last event that could make views diverge (`settledSince`). Equal but empty maps
+ * prove nothing.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -77,7 +78,8 @@ function compareViews(context: CheckContext, channel: CheckedChannel, exemptions
   const responses = polls.last;
   const silent = [...members].filter(([name, life]) => responses.get(name)?.life !== life).map(([name]) => name);
   const finalTime = Math.max(0, ...[...responses.values()].map((response) => response.time));
-  // Digests cover the entries of exempt members, which may differ, so each final view is compared with the truth instead.
+  // Digests cover the entries of exempt members, which may differ, so each final view is compared with the truth
+  // instead.
   const isPartial = channel.role === 'membership' && context.plan.members.some(({ name }) => isExempt(name));
   const isReadable = (name: string): boolean => 'alive' in fieldsOf(polls.views.get(responses.get(name)?.digest ?? ''));
   if (isPartial && ![...members.keys()].every(isReadable)) return NOTHING_CHECKED;
@@ -152,7 +154,10 @@ function compareViews(context: CheckContext, channel: CheckedChannel, exemptions
   };
 }
 
-/** Only a membership protocol's views list members, and a real system's also cover its data. If two members' lists agree at the end and have not changed since, only that differed. */
+/**
+ * Only a membership protocol's views list members, and a real system's also cover its data. If two members' lists agree
+ * at the end and have not changed since, only that differed.
+ */
 function differedOnlyInData(
   { facts, plan }: CheckContext,
   channel: CheckedChannel,
@@ -171,7 +176,10 @@ function differedOnlyInData(
   return a !== undefined && a === b && hasChanged !== true;
 }
 
-/** Classifies all that is wrong with the final views. `late` is the last unequal round, if they became equal only after the bound. */
+/**
+ * Classifies all that is wrong with the final views. `late` is the last unequal round, if they became equal only after
+ * the bound.
+ */
 function formsOf(
   context: CheckContext,
   channel: CheckedChannel,
@@ -293,7 +301,10 @@ interface ViewError {
   readonly witness: Witness;
 }
 
-/** Compares a member's final view with the members that actually run. Missing bystanders are reported apart from other missing members. */
+/**
+ * Compares a member's final view with the members that actually run. Missing bystanders are reported apart from other
+ * missing members.
+ */
 function findViewErrors(
   polls: Polls,
   holder: string,

@@ -1,6 +1,7 @@
 /**
- * Checks that compare-and-sets are atomic. Values are unique, so a write and the compare-and-sets that replace its value one after the other
- * form a chain. In any valid order, a chain's updates and reads are contiguous, and follow the order of the chain.
+ * Checks that compare-and-sets are atomic. Values are unique, so a write and the compare-and-sets that replace its
+ * value one after the other form a chain. In any valid order, a chain's updates and reads are contiguous, and follow
+ * the order of the chain.
  */
 import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
@@ -12,7 +13,9 @@ interface Chain<Operation> {
   readonly last: Operation;
 }
 
-/** Returns operations, including a compare-and-set, that no order explains. Every value that is read must have a write. */
+/**
+ * Returns operations, including a compare-and-set, that no order explains. Every value that is read must have a write.
+ */
 export function findNonAtomicCas<Operation extends KeyOperation>(
   writes: ReadonlyMap<Data, Operation>,
   reads: readonly Operation[],

@@ -8,7 +8,10 @@ import { Exemptions } from '../common/exemptions.ts';
 
 const MS = 1e6;
 
-/** Extends each exemption by the channel's recovery bound, unless it names its writes. Results then cite all that was not checked. */
+/**
+ * Extends each exemption by the channel's recovery bound, unless it names its writes. Results then cite all that was
+ * not checked.
+ */
 export function withRecovery(claimed: ResolvedClaim, channel: CheckedChannel): ResolvedClaim {
   const extended = claimed.exemptions.list.map((one) =>
     one.writes !== undefined || one.untilMs === undefined

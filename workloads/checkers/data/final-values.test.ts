@@ -12,7 +12,10 @@ import { createRegisterChecker } from './register.ts';
 type Outcome = 'ok' | 'fail' | 'info';
 type Step = readonly [f: string, value: Data, fromMs: number, untilMs: number, outcome: Outcome];
 
-/** Checks a sequence of updates to key k against its final value. An undefined `final` means that the key could not be read. */
+/**
+ * Checks a sequence of updates to key k against its final value. An undefined `final` means that the key could not be
+ * read.
+ */
 function check(steps: readonly Step[], final: Data | undefined, property = 'lost-writes', words?: Words) {
   const claims = ['lost-writes', 'phantom-values', 'stale-reads'].map((name) => claim(name));
   const history = new TestHistory({

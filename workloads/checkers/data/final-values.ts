@@ -1,8 +1,8 @@
 /**
- * Checks the register workload on systems with unversioned keys. Values are unique, so a key's final value identifies its write. If that
- * write ended before an acknowledged write or delete of the same key began, the later one was lost. Likewise, a read is stale if its
- * value's write ended before another began that was acknowledged before the read. A failed operation never took effect; an indeterminate
- * one may take effect at any later time.
+ * Checks the register workload on systems with unversioned keys. Values are unique, so a key's final value identifies
+ * its write. If that write ended before an acknowledged write or delete of the same key began, the later one was lost.
+ * Likewise, a read is stale if its value's write ended before another began that was acknowledged before the read. A
+ * failed operation never took effect; an indeterminate one may take effect at any later time.
  */
 
 import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
@@ -171,7 +171,9 @@ class FinalValuesChecker {
     );
   }
 
-  /** Returns the keys with an acknowledged update, apart from those that could be read and whose updates are all exempt. */
+  /**
+   * Returns the keys with an acknowledged update, apart from those that could be read and whose updates are all exempt.
+   */
   #finalKeys({ facts }: CheckContext, exemptions: Exemptions): FinalKey[] {
     const exempt = new DataExemptions(exemptions);
     const read = groupByKey(this.#finalValues);

@@ -35,7 +35,10 @@ export function finalViewsOf(context: CheckContext, history: RegisterHistory, ex
   return { present, missing, earliest };
 }
 
-/** Returns a member's final version of a key, or -1. A delete that it applied still counts after its tombstone was collected. */
+/**
+ * Returns a member's final version of a key, or -1. A delete that it applied still counts after its tombstone was
+ * collected.
+ */
 export function finalVersion(history: RegisterHistory, member: number, key: number): number {
   const replica = history.log.replicas[member];
   const version = replica?.final.get(key) ?? -1;

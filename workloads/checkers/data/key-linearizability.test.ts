@@ -14,7 +14,10 @@ function toOperations(step: Step): readonly KeyOperation[] {
   return [...(step.end === Infinity ? [] : [read]), { ...step, f: 'write' }];
 }
 
-/** Brute-force linearizability oracle. `optional` are deletes that may take effect at any time in their interval, or never. */
+/**
+ * Brute-force linearizability oracle. `optional` are deletes that may take effect at any time in their interval, or
+ * never.
+ */
 function isLinearizable(operations: readonly Step[], optional: readonly Step[] = []): boolean {
   const all = [...operations, ...optional];
   const isNeeded = (index: number): boolean => index < operations.length && all[index]?.end !== Infinity;
@@ -36,7 +39,10 @@ function isLinearizable(operations: readonly Step[], optional: readonly Step[] =
   return canComplete(0, null, -Infinity);
 }
 
-/** Parses `w1[1,2] r1[3,4] r-[5,6] d[7,?]`: a write of 1, a read of 1, a read of an empty key, and an indeterminate delete. */
+/**
+ * Parses `w1[1,2] r1[3,4] r-[5,6] d[7,?]`: a write of 1, a read of 1, a read of an empty key, and an indeterminate
+ * delete.
+ */
 function historyOf(text: string): KeyOperation[] {
   return [...text.matchAll(/([wrd])(\S*)\[(\d+),(\d+|\?)\]/g)].map(([, f, value = '', start, end]) => ({
     f: f === 'w' ? 'write' : f === 'r' ? 'read' : 'delete',

@@ -1,6 +1,7 @@
 /**
- * Checks linearizability of a single key: each operation must appear to take effect at one instant between its start and end. Values are
- * unique, so a write and its reads are contiguous in any valid order, and no search over orders is needed (Gibbons and Korach 1997).
+ * Checks linearizability of a single key: each operation must appear to take effect at one instant between its start
+ * and end. Values are unique, so a write and its reads are contiguous in any valid order, and no search over orders is
+ * needed (Gibbons and Korach 1997).
  */
 import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
@@ -11,7 +12,8 @@ import type { KeyOperation } from './key-operation.ts';
 /**
  * - `unwritten`: a read returned a value that was never written. `early`: a value was read before its write began.
  * - `double-cas`: two compare-and-sets replaced the same value. `reappeared`: a value reappeared after another update.
- * - `alternation`: two values alternated. `empty`: a read missed a value. `empty-again`: too few deletes explain the empty reads.
+ * - `alternation`: two values alternated. `empty`: a read missed a value. `empty-again`: too few deletes explain the
+ *   empty reads.
  * - `non-atomic-cas`: a compare-and-set took effect while the key did not have the expected value.
  */
 export type OrderViolationKind =
@@ -42,8 +44,8 @@ interface ValueSpan<Operation> {
 }
 
 /**
- * Returns a witness that the operations are not linearizable, or undefined if they are. The key starts empty. The caller must omit failed
- * operations and indeterminate reads. Throws if a value was written twice.
+ * Returns a witness that the operations are not linearizable, or undefined if they are. The key starts empty. The
+ * caller must omit failed operations and indeterminate reads. Throws if a value was written twice.
  */
 export function findOrderViolation<Operation extends KeyOperation>(
   operations: readonly Operation[],
@@ -133,14 +135,17 @@ function findDoubleCas<Operation extends KeyOperation>(
   return undefined;
 }
 
-/** Builds an update's span from the operations that observed it: `first` is the earliest to end, `last` the latest to start. */
+/**
+ * Builds an update's span from the operations that observed it: `first` is the earliest to end, `last` the latest to
+ * start.
+ */
 function spanOf<Op extends KeyOperation>(update: Op, first: Op, last: Op): ValueSpan<Op> {
   return { update, from: first.end, to: last.start, first, last };
 }
 
 /**
- * Returns the spans in which each value was present, as proved by its write (`alone`), by the write and one read (`seen`), and by all its
- * reads (`longest`).
+ * Returns the spans in which each value was present, as proved by its write (`alone`), by the write and one read
+ * (`seen`), and by all its reads (`longest`).
  */
 function spansOf<Operation extends KeyOperation>(
   writes: readonly Operation[],
@@ -164,7 +169,10 @@ function spansOf<Operation extends KeyOperation>(
   };
 }
 
-/** Finds two updates that must each precede the other. Of several pairs, returns the one whose span in `spans` ends first. */
+/**
+ * Finds two updates that must each precede the other. Of several pairs, returns the one whose span in `spans` ends
+ * first.
+ */
 function findConflict<Operation extends KeyOperation>(
   kind: OrderViolationKind,
   spans: readonly ValueSpan<Operation>[],
@@ -172,7 +180,8 @@ function findConflict<Operation extends KeyOperation>(
 ): OrderViolation<Operation> | undefined {
   const pending = [...others].sort((a, b) => a.from - b.from);
   let next = 0;
-  // Among the spans that must precede the current one: the latest to end, and the latest to end that belongs to another update.
+  // Among the spans that must precede the current one: the latest to end, and the latest to end that belongs to another
+  // update.
   let longest: ValueSpan<Operation> | undefined;
   let second: ValueSpan<Operation> | undefined;
   for (const current of [...spans].sort((a, b) => a.to - b.to)) {
@@ -190,7 +199,10 @@ function findConflict<Operation extends KeyOperation>(
   return undefined;
 }
 
-/** Finds an empty read that no delete can explain, because a value was present during the read or after the last possible delete. */
+/**
+ * Finds an empty read that no delete can explain, because a value was present during the read or after the last
+ * possible delete.
+ */
 function findUnexplainedEmptyRead<Operation extends KeyOperation>(
   spans: readonly ValueSpan<Operation>[],
   deletions: readonly Operation[],
@@ -207,7 +219,10 @@ function findUnexplainedEmptyRead<Operation extends KeyOperation>(
   return undefined;
 }
 
-/** Returns a query for the range with the greatest `to` among those whose `from` fits. `fits` must hold for a prefix in `from` order. */
+/**
+ * Returns a query for the range with the greatest `to` among those whose `from` fits. `fits` must hold for a prefix in
+ * `from` order.
+ */
 function latestRangeQuery<Range extends { readonly from: number; readonly to: number }>(
   ranges: readonly Range[],
 ): (fits: (from: number) => boolean) => Range | undefined {
@@ -240,8 +255,9 @@ function findTooFewDeletions<Operation extends KeyOperation>(
 }
 
 /**
- * Returns whether every empty read can be matched with a delete; one delete may serve many reads. Greedy: reads are taken in order of the
- * latest time their delete can happen, and each gets the delete with the earliest deadline, placed as late as possible.
+ * Returns whether every empty read can be matched with a delete; one delete may serve many reads. Greedy: reads are
+ * taken in order of the latest time their delete can happen, and each gets the delete with the earliest deadline,
+ * placed as late as possible.
  */
 function haveEnoughDeletions(operations: readonly KeyOperation[], deletions: readonly KeyOperation[]): boolean {
   const writes = operations.filter(({ f }) => f === 'write');

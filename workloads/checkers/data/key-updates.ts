@@ -14,10 +14,14 @@ export interface KeyUpdate {
 
 /** The updates of one key, indexed so that queries need no linear scan: a long run has many. */
 export class KeyUpdates {
-  /** Sorted completion times of acknowledged updates. `#latest[i]` is the one invoked last among those up to index i. */
+  /**
+   * Sorted completion times of acknowledged updates. `#latest[i]` is the one invoked last among those up to index i.
+   */
   readonly #ends: number[] = [];
   readonly #latest: KeyUpdate[] = [];
-  /** For each value, the latest time at which its update may have taken effect. Infinity if the update is indeterminate. */
+  /**
+   * For each value, the latest time at which its update may have taken effect. Infinity if the update is indeterminate.
+   */
   readonly #until = new Map<Data, number>();
   /** When each delete began, and that time for the empty value as of then. */
   readonly #deletes: (readonly [from: number, until: number])[] = [];
@@ -54,8 +58,8 @@ export class KeyUpdates {
   }
 
   /**
-   * Returns whether `value` predates the update `last`: every update that wrote it had ended before `last` began. A delete that began
-   * after `readUntil` does not explain an empty key.
+   * Returns whether `value` predates the update `last`: every update that wrote it had ended before `last` began. A
+   * delete that began after `readUntil` does not explain an empty key.
    */
   isOlder(value: Data, last: KeyUpdate, readUntil = Number.POSITIVE_INFINITY): boolean {
     const deletes = this.#deletes;

@@ -7,7 +7,10 @@ import { createLinearizabilityChecker } from './linearizability.ts';
 
 const CLAIMS = [claim('linearizability')];
 
-/** Builds a history from steps such as `n1 write a 0-10`, `n2 read nothing 20-30` or `n1 delete 40-50 info`. Times are in ms. */
+/**
+ * Builds a history from steps such as `n1 write a 0-10`, `n2 read nothing 20-30` or `n1 delete 40-50 info`. Times are
+ * in ms.
+ */
 function historyOf(steps: readonly string[], claims = CLAIMS, faults: readonly PlannedFault[] = []): TestHistory {
   const history = new TestHistory({ channels: [{ name: 'kv', role: 'membership', claims }], faults });
   for (const step of steps) {

@@ -1,6 +1,6 @@
 /**
- * Checks each key for linearizability (Herlihy and Wing 1990): one total order explains all reads, and each operation takes effect between
- * its invocation and completion. A key that was never read after an update proves nothing.
+ * Checks each key for linearizability (Herlihy and Wing 1990): one total order explains all reads, and each operation
+ * takes effect between its invocation and completion. A key that was never read after an update proves nothing.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -111,7 +111,10 @@ class LinearizabilityChecker {
     });
   }
 
-  /** Finds non-linearizable keys. `isIncluded` filters out exempt reads, which is sound: dropping a read cannot create a violation. */
+  /**
+   * Finds non-linearizable keys. `isIncluded` filters out exempt reads, which is sound: dropping a read cannot create a
+   * violation.
+   */
   #findViolations(clocks: HostClocks, isIncluded: (operation: RegisterOperation) => boolean): Findings {
     const planned = operationsPlanned(this.#context, this.#channel.name);
     const found: {

@@ -361,7 +361,10 @@ describe('register checker', () => {
   });
 });
 
-/** Builds a history of last-writer-wins maps that exchange entries at random, restart with and without state, and converge at the end. */
+/**
+ * Builds a history of last-writer-wins maps that exchange entries at random, restart with and without state, and
+ * converge at the end.
+ */
 function randomLegalHistory(seed: number, dropKey = false): TestHistory {
   const random = split('legal', seed);
   const test = history({ conditions: { livesLost: ['n3'] } });

@@ -1,6 +1,6 @@
 /**
- * Checks the register workload on every replicated-map protocol for lost writes, phantom values, stale reads and version order. Versions
- * are ordered by the protocol (hybrid logical time, then writer) and compare as strings.
+ * Checks the register workload on every replicated-map protocol for lost writes, phantom values, stale reads and
+ * version order. Versions are ordered by the protocol (hybrid logical time, then writer) and compare as strings.
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
@@ -66,9 +66,10 @@ function checkRegister(context: CheckContext, history: RegisterHistory): Propert
 }
 
 /**
- * Checks for lost writes: writes that were acknowledged (or indeterminate but applied), yet at the end no correct member has that version
- * or a newer one (causally later, or a concurrent winner). A write that only some members have is lost only after the convergence bound. A
- * write is exempt if its writer lost its state and no other member that is up at the end had applied it.
+ * Checks for lost writes: writes that were acknowledged (or indeterminate but applied), yet at the end no correct
+ * member has that version or a newer one (causally later, or a concurrent winner). A write that only some members have
+ * is lost only after the convergence bound. A write is exempt if its writer lost its state and no other member that is
+ * up at the end had applied it.
  */
 function checkLostWrites(context: CheckContext, history: RegisterHistory): readonly PropertyResult[] {
   const claimed = claimOf(context, history.channel, 'lost-writes');
@@ -190,8 +191,8 @@ function checkPhantoms(context: CheckContext, history: RegisterHistory): MaybeRe
   const claimed = claimOf(context, history.channel, 'phantom-values');
   if (claimed === undefined) return undefined;
   const { log, phantoms } = history;
-  // (key, write or delete) pairs with an operation whose version is unknown, encoded as 2 * key, plus 1 for a delete. A version without a
-  // known write may belong to one.
+  // (key, write or delete) pairs with an operation whose version is unknown, encoded as 2 * key, plus 1 for a delete. A
+  // version without a known write may belong to one.
   const openKeys = new Set<number>();
   for (let slot = 0; slot < log.operations; slot++) {
     const kind = log.opKind.get(slot);
@@ -219,8 +220,8 @@ function checkPhantoms(context: CheckContext, history: RegisterHistory): MaybeRe
 }
 
 /**
- * Describes what is wrong with a version, as a phrase to follow its name. Undefined if it is legitimate. `openKeys` holds 2 * key,
- * plus 1 for a delete.
+ * Describes what is wrong with a version, as a phrase to follow its name. Undefined if it is legitimate. `openKeys`
+ * holds 2 * key, plus 1 for a delete.
  */
 function describePhantom(
   history: RegisterHistory,

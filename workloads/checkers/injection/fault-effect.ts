@@ -1,9 +1,9 @@
 /**
- * Checks that each planned fault had an effect, from the counts of what it saw and affected at the point of injection. A fault that
- * affected nothing makes the run `unknown`, unless another fault kept all its targets down, or it is a limit that members
- * stayed below. So does a fault that reached only some of its
- * members, a leave or join that the system refused, and an operator step that did not take place (step-effect.ts). Whether the effect is
- * the right one is tested by the clusters' conformance suite, not here.
+ * Checks that each planned fault had an effect, from the counts of what it saw and affected at the point of injection.
+ * A fault that affected nothing makes the run `unknown`, unless another fault kept all its targets down, or it is a
+ * limit that members stayed below. So does a fault that reached only some of its members, a leave or join that the
+ * system refused, and an operator step that did not take place (step-effect.ts). Whether the effect is the right one is
+ * tested by the clusters' conformance suite, not here.
  */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { Facts } from '../../../harness/facts/facts.ts';
@@ -62,7 +62,10 @@ function withSkipped(result: PropertyResult, plan: CheckContext['plan'], timelin
   return { ...result, verdict: 'unknown', reason };
 }
 
-/** Makes the result `unknown` if a leave or join failed. The member's process still ended or started, so the counts do not show that. */
+/**
+ * Makes the result `unknown` if a leave or join failed. The member's process still ended or started, so the counts do
+ * not show that.
+ */
 function withRefusals(result: PropertyResult, { refusals }: Pick<Facts, 'refusals'>): PropertyResult {
   if (refusals.length === 0) return result;
   const failures = refusals.map(({ member, action, error }) => `${member} could not ${action} (${error})`);
@@ -70,13 +73,19 @@ function withRefusals(result: PropertyResult, { refusals }: Pick<Facts, 'refusal
   return { ...result, verdict: 'unknown', reason: reasons.join('; ') };
 }
 
-/** Returns whether members exchanged no messages (e.g. a unique-id generator), in which case link faults have nothing to affect. */
+/**
+ * Returns whether members exchanged no messages (e.g. a unique-id generator), in which case link faults have nothing to
+ * affect.
+ */
 export function sentNoMessages({ traffic }: Pick<Facts, 'traffic'>): boolean {
   const received = [...traffic.receivedBy.values()];
   return received.length > 0 && received.every(({ messages }) => messages === 0);
 }
 
-/** A kill that starts together with a fault may land slightly later: within this fraction of the fault's duration, capped at `maxNs`. */
+/**
+ * A kill that starts together with a fault may land slightly later: within this fraction of the fault's duration,
+ * capped at `maxNs`.
+ */
 const START_TOLERANCE = { fraction: 0.1, maxNs: 1e9 } as const;
 
 /** Returns whether a member was down while the fault was active. */
@@ -204,8 +213,8 @@ function checkEffects(
 }
 
 /**
- * A wrong answer to a lookup has no effect on members that find each other by other means, such as a list of all members. Returns the
- * evidence, if any, that members met although none of them had been given a seed.
+ * A wrong answer to a lookup has no effect on members that find each other by other means, such as a list of all
+ * members. Returns the evidence, if any, that members met although none of them had been given a seed.
  */
 function whySeedsWereBypassed({ plan, timeline, facts }: CheckContext): string | undefined {
   const faults = plan.faults.filter(isDiscovery);

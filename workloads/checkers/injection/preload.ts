@@ -1,4 +1,7 @@
-/** Checks that the shared state had the planned size before the first fault. Otherwise the run did not test what was asked: `unknown`. */
+/**
+ * Checks that the shared state had the planned size before the first fault. Otherwise the run did not test what was
+ * asked: `unknown`.
+ */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { HistoryLine, ObserveLine } from '../../../harness/model/history.ts';
 import { describePreload } from '../../../harness/model/plans/preload.ts';

@@ -12,7 +12,10 @@ const ACCEPTED = { refused: 'nothing happened', response: 'accepted' } as const;
 const UNREACHABLE = { refused: 'connection refused' };
 const LATER = { atMs: 500 };
 
-/** Returns why the last attempt did not take place. All attempts are in one group and start together, unless their fields say otherwise. */
+/**
+ * Returns why the last attempt did not take place. All attempts are in one group and start together, unless their
+ * fields say otherwise.
+ */
 function problemOf(...attempts: readonly Attempt[]): string | undefined {
   const faults = attempts.map(([outcomes, fields], index): OperatorFault => {
     const targets = Object.keys(outcomes);

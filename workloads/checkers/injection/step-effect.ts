@@ -4,7 +4,8 @@
  * - It completed, and its result was seen.
  * - As planned, it was aborted: `abortAfter` commands took effect, and the next one was withheld.
  * - It was redundant: the system responded to it, and another attempt of its group completed on that target.
- * - It lost a race: the system accepted it, and an attempt of its group that started with it completed on other targets.
+ * - It lost a race: the system accepted it, and an attempt of its group that started with it completed on other
+ *   targets.
  */
 import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
 import type { OperatorFault } from '../../../nemesis/operator.ts';

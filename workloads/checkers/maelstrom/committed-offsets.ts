@@ -1,4 +1,7 @@
-/** Finds committed log offsets that regressed. Offsets may be local to a node, so each node is compared only with its own responses. */
+/**
+ * Finds committed log offsets that regressed. Offsets may be local to a node, so each node is compared only with its
+ * own responses.
+ */
 
 import type { Violations } from '../../../harness/facts/violations.ts';
 import type { StoredOffset } from '../../../harness/model/recorded/log-offsets.ts';

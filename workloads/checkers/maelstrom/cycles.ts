@@ -1,6 +1,6 @@
 /**
- * Finds node-disjoint cycles in a directed graph. Each is a shortest cycle through its first node, but only among the nodes that earlier
- * cycles have not used.
+ * Finds node-disjoint cycles in a directed graph. Each is a shortest cycle through its first node, but only among the
+ * nodes that earlier cycles have not used.
  */
 
 export function cyclesIn<Node>(edges: ReadonlyMap<Node, ReadonlySet<Node>>): Node[][] {
@@ -19,8 +19,8 @@ export function cyclesIn<Node>(edges: ReadonlyMap<Node, ReadonlySet<Node>>): Nod
 }
 
 /**
- * Repeatedly removes nodes without outgoing edges, which cannot be in a cycle. Iterates in reverse, because most edges lead from earlier to
- * later nodes.
+ * Repeatedly removes nodes without outgoing edges, which cannot be in a cycle. Iterates in reverse, because most edges
+ * lead from earlier to later nodes.
  */
 function prune<Node>(edges: ReadonlyMap<Node, ReadonlySet<Node>>, removed: Set<Node>): void {
   const reversed = [...edges].reverse();

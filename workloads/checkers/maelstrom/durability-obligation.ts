@@ -1,7 +1,8 @@
 /**
- * Decides which acknowledged values a program without persistence must still have at the end. A value may be lost only if every node that
- * had it was killed or permanently isolated. It must survive if one of those nodes ran to the end, or had time to replicate it to one that
- * did: the program's convergence bound, without severe faults and with all nodes up.
+ * Decides which acknowledged values a program without persistence must still have at the end. A value may be lost only
+ * if every node that had it was killed or permanently isolated. It must survive if one of those nodes ran to the end,
+ * or had time to replicate it to one that did: the program's convergence bound, without severe faults and with all
+ * nodes up.
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';

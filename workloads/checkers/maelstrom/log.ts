@@ -1,7 +1,7 @@
 /**
- * Checks the logs of Maelstrom's `kafka` workload: each offset holds one message, and a consumer that resumes from its last offset never
- * skips one. A message exists if its send was acknowledged or any poll returned it. In a plan with a final read, some poll must return
- * each acknowledged message.
+ * Checks the logs of Maelstrom's `kafka` workload: each offset holds one message, and a consumer that resumes from its
+ * last offset never skips one. A message exists if its send was acknowledged or any poll returned it. In a plan with a
+ * final read, some poll must return each acknowledged message.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -58,7 +58,10 @@ function offsetOf(send: ClientOperation): bigint | undefined {
   return isOffset(offset) ? BigInt(offset) : undefined;
 }
 
-/** Finds log anomalies among the `counted` operations. `all` includes exempt ones, whose messages may still be read later. */
+/**
+ * Finds log anomalies among the `counted` operations. `all` includes exempt ones, whose messages may still be read
+ * later.
+ */
 function findAnomalies(
   counted: readonly ClientOperation[],
   all: readonly ClientOperation[],

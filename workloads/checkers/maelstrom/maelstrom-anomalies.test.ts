@@ -1,4 +1,6 @@
-/** Anomalies that Maelstrom finds with Elle 0.2.2 (rw-register), Knossos and Jepsen 0.3.7 (kafka), as small histories. */
+/**
+ * Anomalies that Maelstrom finds with Elle 0.2.2 (rw-register), Knossos and Jepsen 0.3.7 (kafka), as small histories.
+ */
 import { describe, expect, it } from 'vitest';
 import type { CreateChecker } from '../../../harness/facts/checker.ts';
 import { claim, TestHistory } from '../../../harness/facts/history.testkit.ts';

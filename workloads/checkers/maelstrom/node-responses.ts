@@ -20,8 +20,9 @@ const MIN_TIMEOUTS = 5;
 const MIN_REQUESTS = 5;
 
 /**
- * Finds nodes that stopped responding permanently: their last requests timed out, and at least one was sent after all faults had ended.
- * Before that, a correct node may be blocked waiting for others. Also finds types of request that never succeeded.
+ * Finds nodes that stopped responding permanently: their last requests timed out, and at least one was sent after all
+ * faults had ended. Before that, a correct node may be blocked waiting for others. Also finds types of request that
+ * never succeeded.
  */
 export function checkResponsiveness(
   context: CheckContext,

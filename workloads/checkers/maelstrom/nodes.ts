@@ -1,7 +1,7 @@
 /**
- * Checks Maelstrom programs, and real systems that replicate a set of numbers. Every node's final read must contain all acknowledged values,
- * all that an earlier read returned, and nothing that was never sent, and each response must be correct on its own. A failed operation
- * never took effect; an indeterminate one may have.
+ * Checks Maelstrom programs, and real systems that replicate a set of numbers. Every node's final read must contain all
+ * acknowledged values, all that an earlier read returned, and nothing that was never sent, and each response must be
+ * correct on its own. A failed operation never took effect; an indeterminate one may have.
  */
 
 import type { CheckContext, Checker, CountedAmount, MaybeResult } from '../../../harness/facts/checker.ts';
@@ -81,7 +81,10 @@ class NodesChecker {
       this.durability = new DurabilityObligation(context, channel);
   }
 
-  /** Splits acknowledged operations into those that must survive, and those exempt because every node that had them went down. */
+  /**
+   * Splits acknowledged operations into those that must survive, and those exempt because every node that had them went
+   * down.
+   */
   #splitAcknowledged(operations: readonly ClientOperation[], finalViews: readonly ViewLine[] = []) {
     const acknowledged = operations.filter(({ ended }) => ended?.type === 'ok');
     const { durability } = this;
@@ -243,7 +246,9 @@ class NodesChecker {
     ];
   }
 
-  /** Checks that each final counter value is the sum of all acknowledged additions and some of the indeterminate ones. */
+  /**
+   * Checks that each final counter value is the sum of all acknowledged additions and some of the indeterminate ones.
+   */
   #checkCounter(context: CheckContext, honest: readonly ClientOperation[], finalViews: readonly ViewLine[]) {
     const tooLow = new Violations();
     const phantoms = new Violations();
@@ -345,12 +350,16 @@ function viewSummaryOf({ member, time, round }: ViewLine, fields: { readonly [wh
   return { type: 'view', member, time, round, ...fields };
 }
 
-// Computes the values that a counter may have, given that each indeterminate addition took effect either fully or not at all.
+// Computes the values that a counter may have, given that each indeterminate addition took effect either fully or not
+// at all.
 
 /** Inclusive bounds. */
 type SumRange = readonly [min: number, max: number];
 
-/** A plan with large additions can have exponentially many sums. Beyond this many ranges, the gaps between them are allowed too. */
+/**
+ * A plan with large additions can have exponentially many sums. Beyond this many ranges, the gaps between them are
+ * allowed too.
+ */
 const MAX_RANGES = 10_000;
 
 /** Returns the possible sums as sorted ranges with gaps between them. */

@@ -7,7 +7,10 @@ import { addTo } from '../../../impl/primitives/entries.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { ClientOperation } from './client-operation.ts';
 
-/** `check` gets a protocol's operations in invocation order, excluding those sent to Byzantine members. It is skipped if there are none. */
+/**
+ * `check` gets a protocol's operations in invocation order, excluding those sent to Byzantine members. It is skipped if
+ * there are none.
+ */
 export function createOperationCollector(
   context: CheckContext,
   workload: string,

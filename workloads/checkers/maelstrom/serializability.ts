@@ -1,7 +1,7 @@
 /**
- * The checks that serializability adds to read committed: reads within a transaction, anti-dependencies (G2, which includes lost updates and
- * write skew) and real-time order. As in Maelstrom, one version is known to follow another only if it is the key's first, or if its
- * transaction read the other.
+ * The checks that serializability adds to read committed: reads within a transaction, anti-dependencies (G2, which
+ * includes lost updates and write skew) and real-time order. As in Maelstrom, one version is known to follow another
+ * only if it is the key's first, or if its transaction read the other.
  */
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';

@@ -1,7 +1,8 @@
 /**
- * Checks transactions that write unique values (Maelstrom's `txn-rw-register`) for Adya's phenomena (Weak Consistency, 1999). A transaction
- * is ordered after those whose values it read. G0 is a write cycle: transactions overwrote each other's values. G1 is an aborted read, an
- * intermediate read, or a cycle of reads. The stronger levels add the checks of serializability.ts.
+ * Checks transactions that write unique values (Maelstrom's `txn-rw-register`) for Adya's phenomena (Weak Consistency,
+ * 1999). A transaction is ordered after those whose values it read. G0 is a write cycle: transactions overwrote each
+ * other's values. G1 is an aborted read, an intermediate read, or a cycle of reads. The stronger levels add the checks
+ * of serializability.ts.
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';

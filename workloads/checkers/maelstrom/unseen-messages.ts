@@ -8,7 +8,10 @@ import { type Findings, faultFreeSince } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
 import { pollOf } from './log-polls.ts';
 
-/** Adds them to findings that have no other violation. They are violations if the final read lasted for the convergence bound. */
+/**
+ * Adds them to findings that have no other violation. They are violations if the final read lasted for the convergence
+ * bound.
+ */
 export function withUnseenMessages(
   findings: Findings,
   context: CheckContext,

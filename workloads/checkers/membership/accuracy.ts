@@ -1,7 +1,8 @@
 /**
- * Checks Chandra and Toueg's strong accuracy: no running, connected member is declared dead, even under mild faults such as 10% packet loss. Any
- * other fault, and a crash or start of the observer or the subject, is exempt while it lasts and for the refutation bound afterwards. A
- * member that left is not exempt after its return: no suspicion of its old process remains.
+ * Checks Chandra and Toueg's strong accuracy: no running, connected member is declared dead, even under mild faults
+ * such as 10% packet loss. Any other fault, and a crash or start of the observer or the subject, is exempt while it
+ * lasts and for the refutation bound afterwards. A member that left is not exempt after its return: no suspicion of its
+ * old process remains.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -92,7 +93,10 @@ function checkAccuracy(
   };
 }
 
-/** Whether the observer saw the subject's previous process leave, and then listed as alive the running one that it now marks dead. */
+/**
+ * Whether the observer saw the subject's previous process leave, and then listed as alive the running one that it now
+ * marks dead.
+ */
 function hasReturnedFromLeave(
   timeline: Timeline,
   subject: string,
@@ -110,7 +114,9 @@ function hasReturnedFromLeave(
   return sawBoth && dead.time < current.until && timeline.ranThroughout(subject, current.from, dead.time);
 }
 
-/** Extends each interval by `graceNs`, except the one before a member's first start, when no other member knew of it. */
+/**
+ * Extends each interval by `graceNs`, except the one before a member's first start, when no other member knew of it.
+ */
 function extendBy(intervals: Intervals, graceNs: number): Intervals {
   return mergeIntervals(intervals.map(([from, until]) => [from, from === -Infinity ? until : until + graceNs]));
 }

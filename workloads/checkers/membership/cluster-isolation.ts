@@ -1,6 +1,7 @@
 /**
- * Checks `cluster-isolation`: no member lists a foreign member, and no foreign member lists one of ours. A merge is `invalid` whatever the
- * subject claims, since a foreign member has no other purpose; the claim only names the missing protection.
+ * Checks `cluster-isolation`: no member lists a foreign member, and no foreign member lists one of ours. A merge is
+ * `invalid` whatever the subject claims, since a foreign member has no other purpose; the claim only names the missing
+ * protection.
  */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { ForeignLine } from '../../../harness/model/history.ts';

@@ -1,7 +1,8 @@
 /**
- * Logic shared by the refutation and reinstatement checkers, for one membership protocol. It checks that false positives are corrected in
- * time, that every member knows every running member at the end, that no observer reports an incarnation before its subject had it, and
- * that an observer's view of a member never goes backwards. Byzantine members are ignored as observers and as subjects.
+ * Logic shared by the refutation and reinstatement checkers, for one membership protocol. It checks that false
+ * positives are corrected in time, that every member knows every running member at the end, that no observer reports an
+ * incarnation before its subject had it, and that an observer's view of a member never goes backwards. Byzantine
+ * members are ignored as observers and as subjects.
  */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
@@ -22,7 +23,10 @@ import { CheckTally, correctionOf, describeLateCorrection, pairsAtEnd, type Subj
 
 /** The protocol-specific rules for correcting false positives. */
 interface CorrectionRules {
-  /** Whether a false positive that remains at the end is an unresolved suspicion, rather than a correction still in flight. */
+  /**
+   * Whether a false positive that remains at the end is an unresolved suspicion, rather than a correction still in
+   * flight.
+   */
   readonly isUnresolved: (log: ViewLog) => boolean;
   /** Returns the final entry in an observer's view log, which covers one boot. */
   readonly lastOf: (log: ViewLog | undefined) => ViewEntry | undefined;
@@ -95,7 +99,10 @@ export class CorrectionChecker {
     return !this.byzantineMembers.has(observer) && !this.byzantineMembers.has(subject);
   }
 
-  /** Counts one status transition in an observer's view. `why` explains why it is illegal, and is undefined for a legal one. */
+  /**
+   * Counts one status transition in an observer's view. `why` explains why it is illegal, and is undefined for a legal
+   * one.
+   */
   checkTransition(log: ViewLog, before: ViewEntry, after: ViewEntry, why: string | undefined): void {
     if (this.exemptions.list.length > 0 && this.exemptions.covers([log.observer, log.subject], after.time)) return;
     this.order.checked++;
@@ -125,8 +132,8 @@ export class CorrectionChecker {
   }
 
   /**
-   * Checks that no observer reported an incarnation before its subject had it. `whyUnissued` describes what the subject did instead, or
-   * returns undefined if the incarnation was valid.
+   * Checks that no observer reported an incarnation before its subject had it. `whyUnissued` describes what the subject
+   * did instead, or returns undefined if the incarnation was valid.
    */
   checkIncarnations(whyUnissued: (subject: string, entry: ViewEntry) => string | undefined): void {
     for (const { observer, subject, entry } of this.#firstReports) {
@@ -182,7 +189,10 @@ export class CorrectionChecker {
     );
   }
 
-  /** Checks that at the end every correct member knows the current life of every other, given a long enough fault-free period. */
+  /**
+   * Checks that at the end every correct member knows the current life of every other, given a long enough fault-free
+   * period.
+   */
   #checkKnown(clockOf: ClockOf, boundMs: number, { lastOf, isKnown, viewVerb }: CorrectionRules): void {
     const { timeline } = this.context;
     const pairs = pairsAtEnd(timeline, this.byzantineMembers, this.#changedSubjects());
@@ -208,9 +218,9 @@ export class CorrectionChecker {
   }
 
   /**
-   * Optimization for clusters that start formed: an observer that never reported on a member still has its initial, correct view of it.
-   * Returns a subject filter that counts those pairs as checked and yields only the rest. With thousands of members, most pairs never
-   * change.
+   * Optimization for clusters that start formed: an observer that never reported on a member still has its initial,
+   * correct view of it. Returns a subject filter that counts those pairs as checked and yields only the rest. With
+   * thousands of members, most pairs never change.
    */
   #changedSubjects(): SubjectFilter | undefined {
     const { views, context } = this;

@@ -1,6 +1,6 @@
 /**
- * Evaluates false positives for the checkers of protocols that correct them: SWIM refutes a suspicion, other protocols reinstate the
- * member. Faults widen or restart the time bound (bound-clock.ts).
+ * Evaluates false positives for the checkers of protocols that correct them: SWIM refutes a suspicion, other protocols
+ * reinstate the member. Faults widen or restart the time bound (bound-clock.ts).
  */
 
 import type { UptimeInterval } from '../../../harness/facts/timeline/uptimes.ts';
@@ -20,7 +20,8 @@ export class CheckTally extends Violations {
  * - `accurate`: no false positive; the subject was not up in that life while the mark lasted.
  * - `corrected`: retracted within the bound, or while faults were still active.
  * - `late`: not retracted within the bound, which began at `start`.
- * - `pending`: not retracted, but the bound has not expired. `atEnd`: both members were up at the end, and the mark predates the heal.
+ * - `pending`: not retracted, but the bound has not expired. `atEnd`: both members were up at the end, and the mark
+ *   predates the heal.
  */
 export type Correction =
   | { readonly type: 'accurate' }
@@ -28,7 +29,10 @@ export type Correction =
   | ({ readonly type: 'late' } & BoundWindow)
   | { readonly type: 'pending'; readonly atEnd: boolean };
 
-/** Classifies a view entry that marks a member suspect or dead. `retractedAt` is when the observer retracted it, if ever. */
+/**
+ * Classifies a view entry that marks a member suspect or dead. `retractedAt` is when the observer retracted it, if
+ * ever.
+ */
 export function correctionOf(
   timeline: Timeline,
   { observer, subject, uptimeIndex: index }: ViewLog,
@@ -44,7 +48,8 @@ export function correctionOf(
   for (const uptime of timeline.uptimes.get(subject) ?? []) {
     const subjectEnd = Math.min(uptime.until, timeline.lastTime, uptime.leftAt ?? Number.POSITIVE_INFINITY);
     const from = Math.max(entry.time, uptime.from);
-    // Skip if the entry is about another life, was true for this whole uptime interval, or was retracted before it began.
+    // Skip if the entry is about another life, was true for this whole uptime interval, or was retracted before it
+    // began.
     if (uptime.life !== entry.life || subjectEnd <= from || (retractedAt ?? from) < from) continue;
     wasLive = true;
     const { start, deadline } = clock.windowFrom(from, boundMs);
@@ -60,7 +65,10 @@ export function correctionOf(
   return { type: 'pending', atEnd: areUp && entry.time <= healed };
 }
 
-/** Describes a false positive that was retracted too late or never. `start` is when the bound began; all times are in ns. */
+/**
+ * Describes a false positive that was retracted too late or never. `start` is when the bound began; all times are in
+ * ns.
+ */
 export function describeLateCorrection(
   { observer, subject }: ViewLog,
   { status, time }: ViewEntry,
@@ -76,7 +84,10 @@ export function describeLateCorrection(
   );
 }
 
-/** Returns the uptime interval of a member that is up at the end of the run. Undefined if it is down or was told to leave. */
+/**
+ * Returns the uptime interval of a member that is up at the end of the run. Undefined if it is down or was told to
+ * leave.
+ */
 export function finalUptime(timeline: Timeline, member: string): UptimeInterval | undefined {
   const last = timeline.uptimes.get(member)?.at(-1);
   const isUp =

@@ -283,7 +283,10 @@ describe('crashes that no member has to detect', () => {
     atMs,
     untilMs,
   });
-  /** Builds a history in which the given observers list n3 as alive and never declare it dead. No other status is reported. */
+  /**
+   * Builds a history in which the given observers list n3 as alive and never declare it dead. No other status is
+   * reported.
+   */
   function run(faults: readonly PlannedFault[], observers: readonly string[]): TestHistory {
     const history = new TestHistory(swim(faults));
     for (const observer of observers) reportStatus(history, 10, observer, 'n3', 'alive');

@@ -1,10 +1,11 @@
 /**
- * Checks Chandra and Toueg's strong completeness in bounded time (SWIM, section 3.1): every correct member declares every
- * crashed member dead.
+ * Checks Chandra and Toueg's strong completeness in bounded time (SWIM, section 3.1): every correct member declares
+ * every crashed member dead.
  *
- * An observer must detect a crash if it knew the member beforehand and stays up until the deadline. Other faults widen or restart the
- * bound (bound-clock.ts). If the member is back before the deadline, its crash is checked only if all observers detected it. The status
- * `left`, or seeing a later life, also counts as detection. In views without lives, a member that is back within the bound was never dead.
+ * An observer must detect a crash if it knew the member beforehand and stays up until the deadline. Other faults widen
+ * or restart the bound (bound-clock.ts). If the member is back before the deadline, its crash is checked only if all
+ * observers detected it. The status `left`, or seeing a later life, also counts as detection. In views without lives, a
+ * member that is back within the bound was never dead.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -174,7 +175,10 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
   };
 }
 
-/** Seeing the member's next life counts as detection, but not as the detector's work, so only entries from before its return count here. */
+/**
+ * Seeing the member's next life counts as detection, but not as the detector's work, so only entries from before its
+ * return count here.
+ */
 function formOf({ detectedAt = Infinity, entries, start }: DetectionMiss, crash: Crash): Form {
   if (detectedAt < crash.until) return 'late';
   const seen = [entryAt(entries, start), ...entries.filter(({ time }) => start < time && time < crash.until)];
@@ -182,8 +186,8 @@ function formOf({ detectedAt = Infinity, entries, start }: DetectionMiss, crash:
 }
 
 /**
- * Returns each observer's clock for a crash. To the others, a paused minority is like a crashed one. Their bound restarts only when it
- * resumes, because it may then spread stale updates.
+ * Returns each observer's clock for a crash. To the others, a paused minority is like a crashed one. Their bound
+ * restarts only when it resumes, because it may then spread stale updates.
  */
 function observerClocks(
   context: CheckContext,
@@ -205,7 +209,10 @@ function observerClocks(
   return (observer) => (paused.has(observer) ? ofPaused : ofOthers)(observer, crash.member);
 }
 
-/** Returns a reason if Kubernetes restarted every crashed member within the bound. It restarts pods on its own schedule, not the plan's. */
+/**
+ * Returns a reason if Kubernetes restarted every crashed member within the bound. It restarts pods on its own schedule,
+ * not the plan's.
+ */
 function whyRestartedTooSoon(cluster: string, crashes: readonly Crash[], boundMs: number): string | undefined {
   if (cluster !== 'kubernetes' || crashes.length === 0) return undefined;
   const longestMs = crashes.reduce((max, { at, until }) => Math.max(max, (until - at) / MS), 0);
@@ -213,14 +220,20 @@ function whyRestartedTooSoon(cluster: string, crashes: readonly Crash[], boundMs
   return `the detection bound is ${formatDuration(boundMs)}, and Kubernetes restarted every member within ${formatDuration(longestMs)}`;
 }
 
-/** Returns when the observer detected the crash (ns): the view entry in effect at `start`, or a later one. Undefined if never. */
+/**
+ * Returns when the observer detected the crash (ns): the view entry in effect at `start`, or a later one. Undefined if
+ * never.
+ */
 function detectionTimeOf(entries: readonly ViewEntry[], crash: Crash, start: number): number | undefined {
   const before = entryAt(entries, start);
   if (before !== undefined && showsCrash(before, crash)) return Math.max(crash.at, before.time);
   return entries.find((entry) => entry.time > start && showsCrash(entry, crash))?.time;
 }
 
-/** Returns the system's name for a member that owned data when it crashed, as a prefix such as `Master `. Otherwise empty. */
+/**
+ * Returns the system's name for a member that owned data when it crashed, as a prefix such as `Master `. Otherwise
+ * empty.
+ */
 function roleOf({ words: terms }: CheckedChannel, crash: Crash, owners: readonly OwnerLine[]): string {
   const before = owners.filter(({ time }) => time <= crash.at);
   const served = before.some(

@@ -1,6 +1,7 @@
 /**
- * Checks that departed members and old incarnations are gone from the view of every correct, running member once the system's own retention
- * time has passed. Entries that it keeps for longer than a run waits are counted, and leave the property unchecked.
+ * Checks that departed members and old incarnations are gone from the view of every correct, running member once the
+ * system's own retention time has passed. Entries that it keeps for longer than a run waits are counted, and leave the
+ * property unchecked.
  */
 
 import type { CheckContext, Checker, CountedAmount } from '../../../harness/facts/checker.ts';
@@ -122,7 +123,9 @@ function findOverdue(
   };
 }
 
-/** Stands in for the claim of a real system that declares no retention time, so that its remaining entries are reported. */
+/**
+ * Stands in for the claim of a real system that declares no retention time, so that its remaining entries are reported.
+ */
 function unclaimed({ name }: CheckedChannel): ResolvedClaim {
   return { property: PROPERTY, channel: name, strength: 'guaranteed', rate: 0, exemptions: NO_EXEMPTIONS };
 }

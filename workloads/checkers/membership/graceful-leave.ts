@@ -1,7 +1,8 @@
 /**
- * Checks `graceful-leave`: others learn that a member has left, and do not have to detect a crash. It applies to a process that exits by
- * itself after a planned leave, or after a SIGTERM that ends its life, and to observers that could reach it until then. In views without
- * lives, a member that is still joining counts too: it is listed as suspect.
+ * Checks `graceful-leave`: others learn that a member has left, and do not have to detect a crash. It applies to a
+ * process that exits by itself after a planned leave, or after a SIGTERM that ends its life, and to observers that
+ * could reach it until then. In views without lives, a member that is still joining counts too: it is listed as
+ * suspect.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';

@@ -1,11 +1,12 @@
 /**
- * Checks the member lifecycle of a leader-managed membership (Akka 2.6, Member.allowedTransitions), in two sub-properties:
+ * Checks the member lifecycle of a leader-managed membership (Akka 2.6, Member.allowedTransitions), in two
+ * sub-properties:
  *
- * - `transitions`: a status change that an observer makes itself is one lifecycle step; one learned by gossip may span several.
- *   `removed` is final. An observer that rejoins with a later incarnation starts with an empty view.
- * - `leader`: moving a member to up, exiting or removed requires convergence. The leader must see no member as unreachable, except
- *   those that are down or exiting. Every member that it sees as up or leaving must already have seen the subject's previous
- *   status.
+ * - `transitions`: a status change that an observer makes itself is one lifecycle step; one learned by gossip may span
+ *   several. `removed` is final. An observer that rejoins with a later incarnation starts with an empty view.
+ * - `leader`: moving a member to up, exiting or removed requires convergence. The leader must see no member as
+ *   unreachable, except those that are down or exiting. Every member that it sees as up or leaving must already have
+ *   seen the subject's previous status.
  *
  * Byzantine members are ignored as observers and as subjects.
  */
@@ -134,7 +135,10 @@ class LifecycleChecker {
     }
   }
 
-  /** Returns whether, before the leader's change, the observer had seen the subject in its previous status or a later one. */
+  /**
+   * Returns whether, before the leader's change, the observer had seen the subject in its previous status or a later
+   * one.
+   */
   #hadSeen(observer: string, { line, from }: LeaderAction): boolean {
     const lines = this.#seen.get(observer)?.get(keyOf(line)) ?? [];
     return lines.some(({ time, status }) => time <= line.time && (status === from || leadsTo(from, status)));
@@ -173,7 +177,8 @@ class LifecycleChecker {
         () => [blocker?.line, line],
       );
     }
-    // Exclude members that the leader itself (`made`) moved to up at the same moment: they were not up yet when it decided.
+    // Exclude members that the leader itself (`made`) moved to up at the same moment: they were not up yet when it
+    // decided.
     const required = others
       .filter(({ status }) => status === 'up' || status === 'leaving')
       .filter(({ line: last }) => last.made !== true || last.time < line.time)

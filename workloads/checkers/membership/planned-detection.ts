@@ -75,8 +75,8 @@ export function whyNoDetectionRequired(
 }
 
 /**
- * Returns whether the plan has an observer that knows the target before the crash and stays up until the deadline. If either member started
- * only just before the crash, or had wrong seeds, the observer may not know the target yet.
+ * Returns whether the plan has an observer that knows the target before the crash and stays up until the deadline. If
+ * either member started only just before the crash, or had wrong seeds, the observer may not know the target yet.
  */
 function hasRequiredObserver(
   plan: PlanWithoutOps,

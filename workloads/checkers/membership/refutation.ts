@@ -1,13 +1,13 @@
 /**
  * Checks suspicion and refutation (SWIM, section 4.2) for each membership protocol, in five sub-properties:
  *
- * - `refuted`: a suspicion of a running member is cleared within the bound, by an alive message with a higher incarnation. The
- *   bound starts at the first fault-free period of that length after the suspicion.
- * - `known`: at the end, every correct member knows the current life of every running member. After a restart with state, this
- *   covers what it loaded (reported as `recall`) and what it has learned since.
+ * - `refuted`: a suspicion of a running member is cleared within the bound, by an alive message with a higher
+ *   incarnation. The bound starts at the first fault-free period of that length after the suspicion.
+ * - `known`: at the end, every correct member knows the current life of every running member. After a restart with
+ *   state, this covers what it loaded (reported as `recall`) and what it has learned since.
  * - `incarnations`: only a member increases its own incarnation, so no other member reports a new one first.
- * - `provoked`: a member increases its incarnation only to refute a suspicion at an incarnation in [old, new). Not checked for
- *   protocols with Byzantine members, whose suspicions are not in the history.
+ * - `provoked`: a member increases its incarnation only to refute a suspicion at an incarnation in [old, new). Not
+ *   checked for protocols with Byzantine members, whose suspicions are not in the history.
  * - `order`: an observer's view of a member only advances in SWIM's precedence order, even across restarts with state.
  *
  * Byzantine members are ignored as observers and as subjects.
@@ -68,8 +68,8 @@ class RefutationChecker {
   }
 
   /**
-   * Checks each status transition in a view log, and collects its incarnation increases, suspicions and reports of other members'
-   * incarnations.
+   * Checks each status transition in a view log, and collects its incarnation increases, suspicions and reports of
+   * other members' incarnations.
    */
   #readViewLog(log: ViewLog): void {
     const { observer, subject } = log;

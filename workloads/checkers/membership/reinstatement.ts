@@ -1,13 +1,15 @@
 /**
- * Checks membership without refutation (Cassandra's gossip, Akka's reachability), where a member that was declared dead is listed as
- * alive again, in the same generation, as soon as others hear from it. Each membership protocol has four sub-properties:
+ * Checks membership without refutation (Cassandra's gossip, Akka's reachability), where a member that was declared dead
+ * is listed as alive again, in the same generation, as soon as others hear from it. Each membership protocol has four
+ * sub-properties:
  *
- * - `reinstated`: a running member marked suspect or dead is listed as alive again within the bound, in that life or a later one.
- *   The bound starts at the first fault-free period of that length after the mark.
+ * - `reinstated`: a running member marked suspect or dead is listed as alive again within the bound, in that life or a
+ *   later one. The bound starts at the first fault-free period of that length after the mark.
  * - `known`: at the end, every correct member lists the current life of every running member as alive.
- * - `generations`: no member reports another's generation (`incarnation` in the history) before its owner does, at each boot.
- * - `order`: within one boot, an observer never goes back to a member's earlier life or generation, and `left` is final for a life.
- *   Neither protocol persists its view, so the next boot may relearn it in any order.
+ * - `generations`: no member reports another's generation (`incarnation` in the history) before its owner does, at each
+ *   boot.
+ * - `order`: within one boot, an observer never goes back to a member's earlier life or generation, and `left` is final
+ *   for a life. Neither protocol persists its view, so the next boot may relearn it in any order.
  *
  * Byzantine members are ignored as observers and as subjects.
  */
@@ -49,8 +51,8 @@ function checkReinstatement(common: CorrectionChecker): Findings {
 }
 
 /**
- * Checks each status transition within a boot. Returns when each member first reported each of its own generations, keyed by `member life
- * generation`.
+ * Checks each status transition within a boot. Returns when each member first reported each of its own generations,
+ * keyed by `member life generation`.
  */
 function readViewLogs(common: CorrectionChecker): ReadonlyMap<string, number> {
   const firstReportedAt = new Map<string, number>();
@@ -82,8 +84,8 @@ function readViewLogs(common: CorrectionChecker): ReadonlyMap<string, number> {
 }
 
 /**
- * Returns why the transition from `before` to `after` is illegal, or undefined if it is legal. From `forcedFrom` (ns) on, an operator may
- * have marked the member left, which the member itself can refute.
+ * Returns why the transition from `before` to `after` is illegal, or undefined if it is legal. From `forcedFrom` (ns)
+ * on, an operator may have marked the member left, which the member itself can refute.
  */
 function whyIllegalTransition(before: ViewEntry, after: ViewEntry, forcedFrom: number): string | undefined {
   if (after.life !== before.life) return after.life > before.life ? undefined : 'an earlier life must not return';

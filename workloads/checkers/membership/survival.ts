@@ -1,7 +1,7 @@
 /**
- * Checks `survival`: a system that evicts its own members, as a split brain resolver does, must keep those that are up and connected to a
- * majority. They must have been connected for the whole refutation bound, because such decisions are based on stale information. Members
- * that are only indirectly connected may be evicted by design.
+ * Checks `survival`: a system that evicts its own members, as a split brain resolver does, must keep those that are up
+ * and connected to a majority. They must have been connected for the whole refutation bound, because such decisions are
+ * based on stale information. Members that are only indirectly connected may be evicted by design.
  */
 
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
@@ -84,8 +84,9 @@ function checkSurvival(context: CheckContext, channel: CheckedChannel, evictions
 }
 
 /**
- * Returns the last time (ns) before `until` at which the cluster had recovered from an earlier fault: the fault had been over for the
- * detection bound, and no running member was suspected. Nothing before that time can have caused a decision at `until`.
+ * Returns the last time (ns) before `until` at which the cluster had recovered from an earlier fault: the fault had
+ * been over for the detection bound, and no running member was suspected. Nothing before that time can have caused a
+ * decision at `until`.
  */
 function lastRecoveryBefore(context: CheckContext, { name, bounds }: CheckedChannel, until: number): number {
   const { timeline, facts } = context;
@@ -104,8 +105,9 @@ function lastRecoveryBefore(context: CheckContext, { name, bounds }: CheckedChan
 }
 
 /**
- * Returns the time just before the decision that evicted a member at `time`. One decision's victims exit one after another, so this is just
- * before the first eviction since the latest fault began. Earlier evictions belong to another decision.
+ * Returns the time just before the decision that evicted a member at `time`. One decision's victims exit one after
+ * another, so this is just before the first eviction since the latest fault began. Earlier evictions belong to another
+ * decision.
  */
 function decidedAt(time: number, evictions: readonly MemberLine[], { faults }: Timeline): number {
   const since = Math.max(0, ...faults.map(({ from }) => from).filter((from) => from < time));
@@ -113,8 +115,8 @@ function decidedAt(time: number, evictions: readonly MemberLine[], { faults }: T
 }
 
 /**
- * Returns the times of the eviction decisions for which any victim's log matches `pattern`. Decisions before the first fault are excluded:
- * nothing justifies them.
+ * Returns the times of the eviction decisions for which any victim's log matches `pattern`. Decisions before the first
+ * fault are excluded: nothing justifies them.
  */
 function decisionsMatching(pattern: RegExp, evictions: readonly MemberLine[], timeline: Timeline): readonly number[] {
   return evictions

@@ -1,7 +1,7 @@
 /**
- * Checks `no-crash`: no member crashes unless the plan kills it. A protocol that throws crashes its member. An exit is a violation if the
- * cluster reports it as unexpected, or if no planned fault explains it. A deliberate shutdown by the system under test is not a crash;
- * survival.ts checks those. Nor is a deliberate exit after an injected disk error.
+ * Checks `no-crash`: no member crashes unless the plan kills it. A protocol that throws crashes its member. An exit is
+ * a violation if the cluster reports it as unexpected, or if no planned fault explains it. A deliberate shutdown by the
+ * system under test is not a crash; survival.ts checks those. Nor is a deliberate exit after an injected disk error.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';

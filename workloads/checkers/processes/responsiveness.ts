@@ -1,6 +1,7 @@
 /**
- * Checks `responsiveness`: at the end of the run, no process of a real system has run for longer than the bound without responding to the
- * adapter. A member may wait for its peers first, so the bound begins when the faults have ended, and needs a running majority.
+ * Checks `responsiveness`: at the end of the run, no process of a real system has run for longer than the bound without
+ * responding to the adapter. A member may wait for its peers first, so the bound begins when the faults have ended, and
+ * needs a running majority.
  */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { Silence } from '../../../harness/facts/timeline/silences.ts';
@@ -88,7 +89,10 @@ function witnessOf(context: CheckContext, channel: CheckedChannel, silent: Silen
   };
 }
 
-/** Peers do not go through the adapter, so their views tell it from the service. A view that has not changed is no evidence. */
+/**
+ * Peers do not go through the adapter, so their views tell it from the service. A view that has not changed is no
+ * evidence.
+ */
 function whatPeersSaw(
   { facts, timeline }: CheckContext,
   { name }: CheckedChannel,

@@ -10,7 +10,10 @@ const idle = { timeoutMs: 20_000, baseline: { fromMs: 1000, untilMs: 5000, isQui
 const IDLE: MessageCount = [10, 1000];
 const BUSY: MessageCount = [50, 5000];
 
-/** The heal is at 10 s and the final read at 13 s. `later` returns what each member sends in a second after the baseline. */
+/**
+ * The heal is at 10 s and the final read at 13 s. `later` returns what each member sends in a second after the
+ * baseline.
+ */
 function historyOf(later: (second: number) => MessageCount, options: Partial<TestOptions> = {}, endS = 33) {
   const history = new TestHistory({ channels: [channel], idle, ...options });
   for (let second = 0; second < endS; second++) {
@@ -65,7 +68,9 @@ describe('traffic among live members', () => {
   // All messages together stay below twice the idle level.
   const GOSSIPING: Counts = { ...QUIET, 'gossip.udp': BUSY };
 
-  /** After the baseline, each member that runs sends and receives so much in a second. At 9 s, `event` happens to n3. */
+  /**
+   * After the baseline, each member that runs sends and receives so much in a second. At 9 s, `event` happens to n3.
+   */
   function runOf(sent: Counts, received: Counts, event?: 'crash' | 'leave', options: Partial<TestOptions> = {}) {
     const history = new TestHistory({ channels: [channel], idle: amongLive, ...options });
     for (let second = 0; second < 33; second++) {

@@ -1,6 +1,6 @@
 /**
- * Checks `return-to-idle`: after the heal, traffic and the resources of Go processes fall back to their idle level, and no goroutine stays
- * blocked on a lock. It needs no claim. Without evidence it is not applicable, and never unknown.
+ * Checks `return-to-idle`: after the heal, traffic and the resources of Go processes fall back to their idle level, and
+ * no goroutine stays blocked on a lock. It needs no claim. Without evidence it is not applicable, and never unknown.
  */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { type Assessment, baselineOf, type Excess, idlingChannels } from '../../../harness/facts/idle/assessment.ts';

@@ -1,7 +1,7 @@
 /**
- * The directory in which one program is built. Sources stay where they are: `modules/` has symbolic links to them, and changes are
- * overlays. Go records the path of a replaced module in the binary, so only relative paths to these links keep the binary, and thereby
- * the history, independent of where the sources are.
+ * The directory in which one program is built. Sources stay where they are: `modules/` has symbolic links to them, and
+ * changes are overlays. Go records the path of a replaced module in the binary, so only relative paths to these links
+ * keep the binary, and thereby the history, independent of where the sources are.
  */
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -5,7 +5,10 @@ import { basename, join } from 'node:path';
 import { removeFile } from '../../../../harness/host/directories.ts';
 
 const POLL_MS = 50;
-/** For a lock whose owner cannot be checked: it is in another container, or its id has been reused. No build takes this long. */
+/**
+ * For a lock whose owner cannot be checked: it is in another container, or its id has been reused. No build takes this
+ * long.
+ */
 const MAX_LOCK_MS = 30 * 60_000;
 /** A lock is empty only between its creation and the write of its owner. */
 const MAX_EMPTY_MS = 5000;
@@ -23,7 +26,9 @@ export function withLock<T>(directory: string, build: () => T): T {
   }
 }
 
-/** Checks again under a second lock: of two waiters, the slower one would otherwise remove the faster one's new lock. */
+/**
+ * Checks again under a second lock: of two waiters, the slower one would otherwise remove the faster one's new lock.
+ */
 function removeAbandoned(lock: string): void {
   const guard = `${lock}.removal`;
   const isOurs = tryLock(guard);

@@ -18,7 +18,10 @@ import { shortNameOf } from './other-source.ts';
 import { goPath } from './overlay.ts';
 
 const COMMAND_START = 'hearsay.commandStartMs';
-/** In a worker thread, when its command started. A build that began later is current, so the threads of a search share one. */
+/**
+ * In a worker thread, when its command started. A build that began later is current, so the threads of a search share
+ * one.
+ */
 const commandStartMs = getEnvironmentData(COMMAND_START) as number | undefined;
 if (commandStartMs === undefined) setEnvironmentData(COMMAND_START, Date.now());
 
@@ -67,7 +70,10 @@ export function buildService(source: GoSource): Uint8Array {
 
 const builtAhead = new WeakMap<GoSource, Uint8Array>();
 
-/** Builds the program that the next `loadService` of this source loads. Even a build that is up to date takes Go a second or more. */
+/**
+ * Builds the program that the next `loadService` of this source loads. Even a build that is up to date takes Go a
+ * second or more.
+ */
 export function buildAhead(source: GoSource): void {
   builtAhead.set(source, buildService(source));
 }

@@ -136,7 +136,9 @@ function attempt(
   }
 }
 
-/** Adds the glue, and returns the main package's directory in the module. For a library, the glue is the main package. */
+/**
+ * Adds the glue, and returns the main package's directory in the module. For a library, the glue is the main package.
+ */
 function setUpMainPackage(glue: string | undefined, service: ServiceBuild): string {
   const { located, build, setup } = service;
   if (glue !== undefined && !existsSync(glue))
@@ -183,9 +185,10 @@ export function mainPackages({ located, run }: ServiceBuild): string[] {
 }
 
 /**
- * Go selects the newest required version of each module, with which an old version of a library may not compile. After a failed build,
- * returns those of the library's requirements that may be the cause: they lack a package, or a package of the library that imports them has
- * an error. The others keep their versions, since old ones often have no implementation for the simulator.
+ * Go selects the newest required version of each module, with which an old version of a library may not compile. After
+ * a failed build, returns those of the library's requirements that may be the cause: they lack a package, or a package
+ * of the library that imports them has an error. The others keep their versions, since old ones often have no
+ * implementation for the simulator.
  */
 function suspectRequirements(
   library: string,
@@ -208,8 +211,8 @@ function suspectRequirements(
 }
 
 /**
- * Files of a main package that are named `optional_*.go` use what other versions of a library may lack. After a failed build, hides those
- * that have an error or import a package that has one. Returns their names.
+ * Files of a main package that are named `optional_*.go` use what other versions of a library may lack. After a failed
+ * build, hides those that have an error or import a package that has one. Returns their names.
  */
 function leaveOutOptional(stderr: string, packages: readonly GoPackage[], build: BuildDirectory): string[] {
   const broken = new Set<string>(stderr.match(/(?<=^# )\S+/gm));
@@ -228,9 +231,9 @@ function leaveOutOptional(stderr: string, packages: readonly GoPackage[], build:
 }
 
 /**
- * Finds out where Go takes the module under test from. `packages` has the main package last, and `located` has the versions of the copies
- * that Go sees as directories. Returns undefined if Go cannot load the module. Throws a UserError if the program does not use it: Go would
- * ignore its replacement.
+ * Finds out where Go takes the module under test from. `packages` has the main package last, and `located` has the
+ * versions of the copies that Go sees as directories. Returns undefined if Go cannot load the module. Throws a
+ * UserError if the program does not use it: Go would ignore its replacement.
  */
 function testedModule(
   { replacement, module: declared }: GoSource,

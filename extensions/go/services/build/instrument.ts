@@ -1,6 +1,7 @@
 /**
- * Adds coverage counters to the packages under test. `go build -cover` ignores overlays, and its programs report only when they exit. So
- * Go's cover tool rewrites each file, which keeps its lines, and the counters get a marker by which the simulator finds them in memory.
+ * Adds coverage counters to the packages under test. `go build -cover` ignores overlays, and its programs report only
+ * when they exit. So Go's cover tool rewrites each file, which keeps its lines, and the counters get a marker by which
+ * the simulator finds them in memory.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -16,7 +17,9 @@ import { HEARSAY_MODULE, type ModuleSetup } from './module-setup.ts';
 import type { SourceFile } from './program-inputs.ts';
 import type { Toolchain } from './toolchain.ts';
 
-/** It comes first in its package. Otherwise variables would wait for the counters, and be initialized in another order. */
+/**
+ * It comes first in its package. Otherwise variables would wait for the counters, and be initialized in another order.
+ */
 const COUNTERS_FILE = '0000_hearsay_cover.go';
 const GENERATED = /^\/\/ Code generated .* DO NOT EDIT\.|^\/\/line /m;
 const EXPORTED = /^func (?:\((?:\w+ )?\*?(\p{Lu}\w*)[^)]*\) ?)?(\p{Lu}\w*)[^`]*?_hearsayCover\d+\.Count\[(\d+)\]/u;
@@ -33,7 +36,10 @@ export function packagesToCover({ cover, module, replacement }: GoSource, packag
   });
 }
 
-/** Leaves out generated files, glue, and files with syntax errors, which the compiler reports. `sources` also has the files without statements. */
+/**
+ * Leaves out generated files, glue, and files with syntax errors, which the compiler reports. `sources` also has the
+ * files without statements.
+ */
 export function instrument(
   packages: readonly GoPackage[],
   { build, setup }: { readonly build: BuildDirectory; readonly setup: ModuleSetup },
@@ -84,7 +90,9 @@ function coverTool(build: BuildDirectory, toolchain: Toolchain) {
   };
 }
 
-/** The table has a row of lines and packed columns for each block, and then a row with each one's number of statements. */
+/**
+ * The table has a row of lines and packed columns for each block, and then a row with each one's number of statements.
+ */
 export function blocksIn(table: string): CoverBlock[] {
   const statements = table.match(/(?<=^\t\t)\d+(?=, \/\/)/gm) ?? [];
   return [...table.matchAll(/^\t\t(\d+), (\d+), (0x\w+),/gm)].map((row, index) => {

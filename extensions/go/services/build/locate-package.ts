@@ -63,7 +63,10 @@ function locatePublished(given: string): LocatedPackage {
   throw downloadRefusal(errors, given);
 }
 
-/** Runs in a module of its own, because Go would record the download in the go.sum of any module around the working directory. */
+/**
+ * Runs in a module of its own, because Go would record the download in the go.sum of any module around the working
+ * directory.
+ */
 function download(module: string, given: string): GoResult {
   return withScratch(({ path: cwd }) => {
     writeFileSync(join(cwd, 'go.mod'), 'module download\n');

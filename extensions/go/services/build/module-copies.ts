@@ -14,7 +14,10 @@ export function copyPath({ Path, Version }: ModuleVersion): string {
   return join(cacheDirectory(), `${createHash('sha256').update(`${Path}@${Version}`).digest('hex')}.module`);
 }
 
-/** Returns the copy of `directory`, which is in Go's module cache. Its files may be hard links: change them only by an overlay. */
+/**
+ * Returns the copy of `directory`, which is in Go's module cache. Its files may be hard links: change them only by an
+ * overlay.
+ */
 export function copyModule(module: ModuleVersion, directory: string): string {
   const copy = copyPath(module);
   if (markUsed(copy)) return copy;

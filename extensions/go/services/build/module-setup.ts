@@ -1,4 +1,7 @@
-/** Sets up the main module, or its workspace, in a build directory. Go gets copies of go.mod, go.work and their sums, which it may change. */
+/**
+ * Sets up the main module, or its workspace, in a build directory. Go gets copies of go.mod, go.work and their sums,
+ * which it may change.
+ */
 
 import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -148,8 +151,8 @@ class Setup {
   }
 
   /**
-   * Turns the modules in `vendor/` into replacements, relative to `from`. Go's vendor mode would admit no further module, because no
-   * overlay applies to vendor/modules.txt.
+   * Turns the modules in `vendor/` into replacements, relative to `from`. Go's vendor mode would admit no further
+   * module, because no overlay applies to vendor/modules.txt.
    */
   #vendored(base: string, from: string): { readonly module: Module; readonly flag: string }[] {
     const list = this.#located.published === undefined ? readIfPresent(join(base, 'vendor', 'modules.txt')) : '';

@@ -1,4 +1,7 @@
-/** Resolves a checkout or a version of a Go program, or of one of its dependencies, as `--binary` and `--upgrade-to` name them. */
+/**
+ * Resolves a checkout or a version of a Go program, or of one of its dependencies, as `--binary` and `--upgrade-to`
+ * name them.
+ */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, posix, relative, resolve } from 'node:path';
 import { portablePath } from '../../../../harness/app/execution/self-command.ts';
@@ -22,8 +25,9 @@ export function shortNameOf(source: GoSource): string {
 }
 
 /**
- * Returns `source` with the build that `given` names. A bare version is one of the module that `source` already replaces, or else of the
- * module under test. With `takesAnyProgram`, `given` may be an unrelated main package. Throws a UserError that names `flag`.
+ * Returns `source` with the build that `given` names. A bare version is one of the module that `source` already
+ * replaces, or else of the module under test. With `takesAnyProgram`, `given` may be an unrelated main package. Throws
+ * a UserError that names `flag`.
  */
 export function otherSource(source: GoSource, given: string, flag: string, { takesAnyProgram = false } = {}): GoSource {
   const { replacement: _, ...declared } = source;

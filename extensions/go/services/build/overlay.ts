@@ -94,8 +94,9 @@ const EDITS: Readonly<Record<string, readonly Edit[]>> = {
 };
 
 /**
- * For speed only, so a version of Go that they do not fit runs without them. A trial is short, and would spend a fifth of its time on
- * collecting a tiny heap and on growing stacks. Above 24 MiB of live data the heap is as large as usual; GOGC and GOMEMLIMIT still apply.
+ * For speed only, so a version of Go that they do not fit runs without them. A trial is short, and would spend a fifth
+ * of its time on collecting a tiny heap and on growing stacks. Above 24 MiB of live data the heap is as large as usual;
+ * GOGC and GOMEMLIMIT still apply.
  */
 const TUNING: Readonly<Record<string, readonly [pattern: RegExp, replacement: string]>> = {
   'runtime/mgcpacer.go': [/(?<=c\.heapMinimum = )defaultHeapMinimum(?= \*)/, '(48 << 20)'],

@@ -1,4 +1,7 @@
-/** Explains in one line why a package does not build: cgo, no implementation for the simulator, or an ordinary compile error. */
+/**
+ * Explains in one line why a package does not build: cgo, no implementation for the simulator, or an ordinary compile
+ * error.
+ */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -1,7 +1,7 @@
 /**
- * Ports of common dependencies that lack an implementation for the simulator; their code is in go/ports. A port is applied if a package
- * that it changes is in the build, before the declaration's own patches. It is skipped for a version of the module to which one of its
- * replacements does not apply.
+ * Ports of common dependencies that lack an implementation for the simulator; their code is in go/ports. A port is
+ * applied if a package that it changes is in the build, before the declaration's own patches. It is skipped for a
+ * version of the module to which one of its replacements does not apply.
  */
 import { readFileSync } from 'node:fs';
 import type { Patches } from './go-source.ts';

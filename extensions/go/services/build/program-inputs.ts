@@ -55,7 +55,10 @@ export function inputsOf(
   return { files, others: hash.digest('hex'), modules, built };
 }
 
-/** Adds the files of the modules under test that are no part of either program. Those that are equal in both builds are left out. */
+/**
+ * Adds the files of the modules under test that are no part of either program. Those that are equal in both builds are
+ * left out.
+ */
 export function withUnbuiltFiles(old: BuildInputs, next: BuildInputs): [ProgramInputs, ProgramInputs] {
   const built = new Set([...old.built, ...next.built]);
   const [before, after] = [unbuiltFiles(old, built), unbuiltFiles(next, built)];

@@ -1,4 +1,7 @@
-/** Relates the lines of a Go program to its coverage blocks, which are numbered through all its files, and the blocks to each other. */
+/**
+ * Relates the lines of a Go program to its coverage blocks, which are numbered through all its files, and the blocks to
+ * each other.
+ */
 import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
 import { addTo } from '../../../../impl/primitives/entries.ts';
 import { type CodeLine, type Declaration, isIdentifier, type Token } from './go-syntax.ts';
@@ -6,7 +9,9 @@ import { type CodeLine, type Declaration, isIdentifier, type Token } from './go-
 /** A name that more functions have says little about who calls one of them. */
 const MAX_NAMESAKES = 3;
 
-/** Each is the block of that code, or else the nearest one that must have run before it. Undefined outside of functions. */
+/**
+ * Each is the block of that code, or else the nearest one that must have run before it. Undefined outside of functions.
+ */
 export interface LineBlocks {
   /** For the line's own code. A `case` counts as a part of its `switch`. */
   readonly own: number | undefined;

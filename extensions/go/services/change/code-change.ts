@@ -17,13 +17,18 @@ export interface ChangedLine {
   readonly file: string;
   /** For deleted code, the line that follows it. */
   readonly line: number;
-  /** It has run if one of these has. They are a declaration's users, and there are none if the program lacks the file. */
+  /**
+   * It has run if one of these has. They are a declaration's users, and there are none if the program lacks the file.
+   */
   readonly blocks: readonly number[];
 }
 
 export interface CodeChange {
   readonly lines: readonly ChangedLine[];
-  /** If none of these runs, the builds behave alike. Undefined if that cannot be told, as after a change of a type or a dependency. */
+  /**
+   * If none of these runs, the builds behave alike. Undefined if that cannot be told, as after a change of a type or a
+   * dependency.
+   */
   readonly guards: readonly number[] | undefined;
   /** The blocks that follow directly on changed ones. */
   readonly branches: readonly number[];
@@ -65,7 +70,10 @@ export function changeBetween(old: ProgramInputs, next: ProgramInputs, covered: 
   return change.end(old.others === next.others);
 }
 
-/** Groups the lines of changed files into what is compared: each function, wherever it is in its package; a package's other declarations; each unbuilt file. */
+/**
+ * Groups the lines of changed files into what is compared: each function, wherever it is in its package; a package's
+ * other declarations; each unbuilt file.
+ */
 function unitsOf({ files }: ProgramInputs, other: ProgramInputs, parse: (file: SourceFile) => Declaration[]) {
   const units = new Map<string, FileLine[]>();
   const others = new Map(other.files.map((file) => [pathOf(file), file.text]));

@@ -1,4 +1,7 @@
-/** Splits Go source into declarations, lines and tokens. Comparing two versions of a file needs no more syntax than that. */
+/**
+ * Splits Go source into declarations, lines and tokens. Comparing two versions of a file needs no more syntax than
+ * that.
+ */
 
 export interface Token {
   readonly text: string;
@@ -52,7 +55,10 @@ function tokenLinesOf(source: string): Token[][] {
   return lines;
 }
 
-/** Imports that a line uses become a part of its text, so that a function means the same in every file. The others are declarations. */
+/**
+ * Imports that a line uses become a part of its text, so that a function means the same in every file. The others are
+ * declarations.
+ */
 export function declarationsOf(source: string): Declaration[] {
   const groups: Token[][][] = [];
   let depth = 0;

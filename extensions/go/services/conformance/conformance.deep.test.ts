@@ -1,4 +1,6 @@
-/** Go services meet the same network and process in the simulator as on Linux. program/ reports what it sees in both. */
+/**
+ * Go services meet the same network and process in the simulator as on Linux. program/ reports what it sees in both.
+ */
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -5,7 +5,10 @@ import type { Bounds, Claim, Conditions, DepartedEntry } from '../../../../impl/
 import { type DskitSettings, withDefaults } from './settings.ts';
 import { NEVER_REJOIN, separating, splitMembers } from './splits.ts';
 
-/** Heartbeats are whole seconds, so a write waits for the next second if the entry was written in this one (`noChangeDetectedRetrySleep`). */
+/**
+ * Heartbeats are whole seconds, so a write waits for the next second if the entry was written in this one
+ * (`noChangeDetectedRetrySleep`).
+ */
 const TIMESTAMP_MS = 1000;
 /** A join tries the seeds one after another, and waits this long for each (`-memberlist.stream-timeout`). */
 const STREAM_TIMEOUT_MS = 2000;

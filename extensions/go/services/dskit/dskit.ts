@@ -1,4 +1,7 @@
-/** Grafana's dskit as a protocol: the hash ring of Loki, Mimir and Tempo, on its memberlist store. Its glue is in go/dskit. */
+/**
+ * Grafana's dskit as a protocol: the hash ring of Loki, Mimir and Tempo, on its memberlist store. Its glue is in
+ * go/dskit.
+ */
 import { goPath } from '../build/overlay.ts';
 import { createService, type Service } from '../service-protocol.ts';
 import { dskitBounds, dskitClaims, dskitRetentionMs } from './claims.ts';

@@ -1,4 +1,7 @@
-/** The settings of dskit's ring, each a flag of dskit. The quick profile runs up to five times faster; memberlist's probes have no flag. */
+/**
+ * The settings of dskit's ring, each a flag of dskit. The quick profile runs up to five times faster; memberlist's
+ * probes have no flag.
+ */
 import { type Setting, type SettingsSpec, settingsOf } from '../../../../impl/protocol.ts';
 
 export type DskitSettings = {

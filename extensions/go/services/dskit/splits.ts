@@ -1,11 +1,17 @@
-/** When dskit's members lose contact. memberlist stops contacting those that it has declared dead, so only a rejoin merges a split cluster. */
+/**
+ * When dskit's members lose contact. memberlist stops contacting those that it has declared dead, so only a rejoin
+ * merges a split cluster.
+ */
 
 import { MAX_TOLERATED_LOSS } from '../../../../harness/model/claims/conditions.ts';
 import { combinedLossRate, maySilenceFor } from '../../../../impl/primitives/effects.ts';
 import type { Conditions, Exemption, PlannedEffect, RunEvidence } from '../../../../impl/protocol.ts';
 import type { DskitSettings } from './settings.ts';
 
-/** A probe times out after 2 s (`buildMemberlistConfig`), and takes two round trips, because each packet opens a TCP connection. */
+/**
+ * A probe times out after 2 s (`buildMemberlistConfig`), and takes two round trips, because each packet opens a TCP
+ * connection.
+ */
 const MAX_ROUND_TRIP_MS = 1000;
 
 export const NEVER_REJOIN = 'members that lost each other never rejoin (setting: rejoinMs)';

@@ -1,4 +1,7 @@
-/** The network stack of one simulated host: its ports and sockets. It keeps running while the member's process is paused or down. */
+/**
+ * The network stack of one simulated host: its ports and sockets. It keeps running while the member's process is paused
+ * or down.
+ */
 import { ANY_IP, type Endpoint, ERRNO, isLoopback, LOOPBACK_IP, type PacketPort, type Socket } from './socket.ts';
 import { TcpListener, TcpSocket } from './tcp-socket.ts';
 import { UdpSocket } from './udp-socket.ts';

@@ -1,4 +1,7 @@
-/** The network between the hosts of a run. Packets between members pass the simulator's links; no fault affects the client or DNS. */
+/**
+ * The network between the hosts of a run. Packets between members pass the simulator's links; no fault affects the
+ * client or DNS.
+ */
 
 import { KernelPacket } from '../../../../harness/clusters/sim/opaque-message.ts';
 import { NO_HOLDER, type ProgramRunContext } from '../../../../harness/clusters/sim/program-environment.ts';

@@ -1,4 +1,6 @@
-/** What all simulated sockets share. Their calls never block, and return a count or a negated errno, as a kernel's do. */
+/**
+ * What all simulated sockets share. Their calls never block, and return a count or a negated errno, as a kernel's do.
+ */
 
 /** WASI's numbers. */
 export const ERRNO = {

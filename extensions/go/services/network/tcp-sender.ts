@@ -1,4 +1,7 @@
-/** The sending half of a TCP connection: its buffer, flow and congestion control, and what to retransmit. Segments are numbered, not bytes. */
+/**
+ * The sending half of a TCP connection: its buffer, flow and congestion control, and what to retransmit. Segments are
+ * numbered, not bytes.
+ */
 
 import { ByteQueue } from './byte-queue.ts';
 import type { CongestionControl } from './congestion-control.ts';

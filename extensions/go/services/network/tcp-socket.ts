@@ -1,4 +1,6 @@
-/** One end of a simulated TCP connection, with Linux's default timers (tcp(7)). It outlives its process, as in a kernel. */
+/**
+ * One end of a simulated TCP connection, with Linux's default timers (tcp(7)). It outlives its process, as in a kernel.
+ */
 
 import { ByteQueue } from './byte-queue.ts';
 import { Cubic, SlowStart } from './congestion-control.ts';
@@ -345,7 +347,10 @@ export class TcpSocket implements Socket {
     }
   }
 
-  /** Call after a change of `keepAlive`. The first check comes early, so that no timer keeps a closed socket in memory for hours. */
+  /**
+   * Call after a change of `keepAlive`. The first check comes early, so that no timer keeps a closed socket in memory
+   * for hours.
+   */
   restartKeepAlive(delayNs = Math.min(this.keepAlive.idle, 15) * SECOND): void {
     const timer = ++this.#keepAliveTimer;
     if (!this.keepAlive.isOn || !this.#isLossy) return;

@@ -3,7 +3,10 @@ import { formatExitReason } from '../../../../harness/model/recorded/exit-reason
 import { describeFrame } from './call-sites.ts';
 import type { LockTable, LockUse, LockWait } from './lock-table.ts';
 
-/** In Go, a goroutine outside the cycle may unlock. So a cycle must last, and longer if a lock's site has never shown who unlocks. */
+/**
+ * In Go, a goroutine outside the cycle may unlock. So a cycle must last, and longer if a lock's site has never shown
+ * who unlocks.
+ */
 const [CONFIRM_MS, CONFIRM_UNKNOWN_MS] = [200, 10_000];
 
 export interface Deadlock {

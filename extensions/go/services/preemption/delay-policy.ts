@@ -1,6 +1,7 @@
 /**
- * Decides at which points one fault deschedules the goroutines of one process, and for how long. Code takes no virtual time, so only a
- * long delay lets a packet or a timer into a race's window. Those are scarce, and go to rarely executed sites and to lock cycles.
+ * Decides at which points one fault deschedules the goroutines of one process, and for how long. Code takes no virtual
+ * time, so only a long delay lets a packet or a timer into a race's window. Those are scarce, and go to rarely executed
+ * sites and to lock cycles.
  */
 
 import { randomAt, streamKeyOf } from '../../../../harness/util/rng.ts';
@@ -24,7 +25,10 @@ const MIN_LONG = 0.125;
 const CYCLE_DECAY = 0.85;
 /** A site is rare for this many executions in a process. */
 const RARE_EXECUTIONS = 2;
-/** The probability of a long delay at a site's first execution. A call of the standard library has many points, which are all alike. */
+/**
+ * The probability of a long delay at a site's first execution. A call of the standard library has many points, which
+ * are all alike.
+ */
 const [LONG_P, INDIRECT_LONG_P] = [0.5, 0.1];
 /** A long delay leaves the rest of the budget to the brief ones after it. */
 const MAX_SPENT = 0.9;
@@ -32,7 +36,10 @@ const MAX_SPENT = 0.9;
 const RESERVE = 0.75;
 /** The budget grows by this fraction of the time without delays. */
 const REFILL_RATE = 0.5;
-/** By long delay, the probability that another goroutine waits for its end. Without that, a message gets all the way through. */
+/**
+ * By long delay, the probability that another goroutine waits for its end. Without that, a message gets all the way
+ * through.
+ */
 const JOIN_PS = [0, 0, 0.4, 1];
 /** It waits mostly at these operations, where it may be about to act on what it has checked. */
 const AFTER_CHECK: readonly CallSite['operation'][] = ['unlocked', 'read-unlocked', 'send', 'close', 'wait-group'];

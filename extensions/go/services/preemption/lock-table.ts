@@ -8,7 +8,9 @@ export interface LockUse {
   readonly site: CallSite;
 }
 
-/** An edge of the wait-for graph. A blocked reader waits for other readers too, because a writer is queued between them. */
+/**
+ * An edge of the wait-for graph. A blocked reader waits for other readers too, because a writer is queued between them.
+ */
 export interface LockWait {
   readonly request: LockUse;
   readonly holder: LockUse;
@@ -48,7 +50,10 @@ export class LockTable {
     return this.#requests.get(request.goroutine) === request && this.#held.includes(holder);
   }
 
-  /** Returns a cycle of waits. Call it only while no goroutine is runnable or descheduled, so that every request is blocked. */
+  /**
+   * Returns a cycle of waits. Call it only while no goroutine is runnable or descheduled, so that every request is
+   * blocked.
+   */
   findCycle(): readonly LockWait[] | undefined {
     if (this.#requests.size === 0) return undefined;
     const visited = new Set<number>();
@@ -88,8 +93,8 @@ export class LockTable {
 const MAX_CYCLE_LOCKS = 3;
 
 /**
- * A process's lock-order graph. As in DeadlockFuzzer (Joshi, Park, Sen and Naik, PLDI 2009), a cycle is no failure: it only marks the
- * sites at which a delay may cause a deadlock.
+ * A process's lock-order graph. As in DeadlockFuzzer (Joshi, Park, Sen and Naik, PLDI 2009), a cycle is no failure: it
+ * only marks the sites at which a delay may cause a deadlock.
  */
 class LockOrder {
   /** By held lock and requested lock, the sites of the requests. */

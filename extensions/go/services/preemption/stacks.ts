@@ -1,4 +1,6 @@
-/** Resolves the stacks that a program reports at its preemption points. All its processes in all runs share the results. */
+/**
+ * Resolves the stacks that a program reports at its preemption points. All its processes in all runs share the results.
+ */
 import { entryOf } from '../../../../impl/primitives/entries.ts';
 import type { StartProgram } from '../../../sandbox/program.ts';
 import { OPERATIONS, type Operation } from '../build/preemption-points.ts';
@@ -15,7 +17,9 @@ interface Entry {
 export class Stacks {
   /** By program counter. */
   readonly frames = new Map<number, Frame>();
-  /** By one half of a stack's hash, since V8 looks up small integers much faster than others. `check` is the other half. */
+  /**
+   * By one half of a stack's hash, since V8 looks up small integers much faster than others. `check` is the other half.
+   */
   readonly #entries = new Map<number, Entry>();
 
   siteAt(operation: number, view: DataView, stackAt: number, depth: number): SiteCode | undefined {

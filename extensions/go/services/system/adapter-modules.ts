@@ -28,8 +28,8 @@ export const READABLE_FILES = {
 };
 
 /**
- * Returns the adapter's `require`. Any built-in module can be imported, since `command` may need it, which runs outside the context. Only a
- * call of a function that the simulator lacks is refused.
+ * Returns the adapter's `require`. Any built-in module can be imported, since `command` may need it, which runs outside
+ * the context. Only a call of a function that the simulator lacks is refused.
  */
 export function createAdapterRequire(requireVirtual: (name: string) => unknown, refuse: Refuse) {
   return (specifier: string): unknown => {

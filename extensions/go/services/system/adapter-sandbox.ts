@@ -1,6 +1,7 @@
 /**
- * Runs the driver and a system's adapter in virtual time. They are asynchronous and the simulator is not, so they get a VM context whose
- * microtask queue is drained after each event. This isolates time and randomness but not memory: it is not a security boundary.
+ * Runs the driver and a system's adapter in virtual time. They are asynchronous and the simulator is not, so they get a
+ * VM context whose microtask queue is drained after each event. This isolates time and randomness but not memory: it is
+ * not a security boundary.
  */
 import { createHash } from 'node:crypto';
 import { format } from 'node:util';
@@ -21,8 +22,8 @@ import { type Dial, HttpClient } from './http-client.ts';
 
 const NS_PER_MS = 1e6;
 /**
- * A simulated server takes no time. A real request takes at least this long, and systems rely on it: with timestamps in ms, two writes
- * that follow each other more closely would tie.
+ * A simulated server takes no time. A real request takes at least this long, and systems rely on it: with timestamps in
+ * ms, two writes that follow each other more closely would tie.
  */
 const RESPONSE_NS = NS_PER_MS;
 const prelude = new Script(PRELUDE, { filename: 'prelude' });
@@ -39,7 +40,9 @@ export interface AdapterSandboxOptions {
   print(text: string): void;
 }
 
-/** An event of the adapter throws a UserError, which ends the simulation, if the adapter needs what the simulator lacks. */
+/**
+ * An event of the adapter throws a UserError, which ends the simulation, if the adapter needs what the simulator lacks.
+ */
 export class AdapterSandbox {
   /** Stays set if the watchdog has terminated an event of the adapter. */
   #isExecuting = false;

@@ -5,7 +5,10 @@ import { MalformedResponse, ResponseReader } from './response-reader.ts';
 export interface StreamEvents {
   /** The bytes are valid only during the call. */
   data(bytes: Uint8Array): void;
-  /** The last event. `error` is a code such as ECONNREFUSED, or undefined if the server closed the connection. Must close the stream. */
+  /**
+   * The last event. `error` is a code such as ECONNREFUSED, or undefined if the server closed the connection. Must
+   * close the stream.
+   */
   closed(error?: string): void;
 }
 

@@ -1,4 +1,7 @@
-/** Opens the simulator for a system whose adapter has `go`: the unchanged program, read over HTTP by the same adapter as real processes. */
+/**
+ * Opens the simulator for a system whose adapter has `go`: the unchanged program, read over HTTP by the same adapter as
+ * real processes.
+ */
 import type { SimOptions } from '../../../../harness/clusters/sim/sim.ts';
 import type { ClusterOptions } from '../../../../harness/model/cluster.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
@@ -9,8 +12,8 @@ import { compileAdapter } from './adapter-scripts.ts';
 import { SystemCluster } from './system-cluster.ts';
 
 /**
- * Builds and loads the programs, so keep the result for further runs. It forms a cluster in virtual time and returns it at time zero; call
- * it inside `rerunIfStalled`. Both throw a UserError for what cannot run.
+ * Builds and loads the programs, so keep the result for further runs. It forms a cluster in virtual time and returns it
+ * at time zero; call it inside `rerunIfStalled`. Both throw a UserError for what cannot run.
  */
 export function createOpenSimSystem(
   system: AnySystem,

@@ -1,6 +1,7 @@
 /**
- * A system in the simulator. As on a real backend, processes run below and the driver reports on them from outside: a member is up when it
- * first responds, and time zero is when all list each other. The simulator's own clock is ahead of the run's by that warm-up.
+ * A system in the simulator. As on a real backend, processes run below and the driver reports on them from outside: a
+ * member is up when it first responds, and time zero is when all list each other. The simulator's own clock is ahead of
+ * the run's by that warm-up.
  */
 
 import type { ControllerCommand, MemberReport } from '../../../../harness/clusters/common/control.ts';

@@ -1,4 +1,7 @@
-/** The processes of a simulated system, as the protocol that the simulator runs. They report nothing: the driver observes them. */
+/**
+ * The processes of a simulated system, as the protocol that the simulator runs. They report nothing: the driver
+ * observes them.
+ */
 
 import type { OpaqueMessage } from '../../../../harness/clusters/sim/opaque-message.ts';
 import type {
@@ -19,7 +22,10 @@ import { ServiceRun } from '../service-run.ts';
 
 export type Programs = Readonly<Record<Version, StartProgram>>;
 
-/** The time that loading and initializing a Go program takes, during which no virtual time passes. Its spread keeps timers out of step. */
+/**
+ * The time that loading and initializing a Go program takes, during which no virtual time passes. Its spread keeps
+ * timers out of step.
+ */
 const [MIN_START_MS, MAX_START_MS] = [20, 120];
 
 interface MemberSlot {

@@ -4,7 +4,10 @@ import { at } from '../../../../reports/circle/at.ts';
 import type { Position } from '../../../../reports/circle/circle.ts';
 import { seriesColour } from '../../../../reports/palette.ts';
 
-/** Names of the style sheet's CSS colour variables. `ink`: text; `soft`: muted text; `heard`: has the rumor; `cut`: partition. */
+/**
+ * Names of the style sheet's CSS colour variables. `ink`: text; `soft`: muted text; `heard`: has the rumor; `cut`:
+ * partition.
+ */
 const COLOUR_NAMES = [
   'ink',
   'soft',
@@ -56,7 +59,10 @@ const KIND_COLOURS = [6, 7, 11, 3, 10, 8, 0, 2].map(seriesColour);
 export const kindColour = (kind: number): string => at(KIND_COLOURS, kind % KIND_COLOURS.length);
 export const kindMark = (kind: number): string => at('●■▲', kind % 3);
 
-/** Adds a disc (`kind` 0), a square (1) or a triangle (2) to the path, repeating for higher kinds. An arc of 7 radians is a full circle. */
+/**
+ * Adds a disc (`kind` 0), a square (1) or a triangle (2) to the path, repeating for higher kinds. An arc of 7 radians
+ * is a full circle.
+ */
 export function addMark(path: Path2D, kind: number, x: number, y: number, size: number): void {
   if (kind % 3 === 0) {
     path.moveTo(x + size, y);

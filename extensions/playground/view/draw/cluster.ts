@@ -1,4 +1,6 @@
-/** Draws the cluster at the playback time: members, partitions, messages, and the path of the update being explained. */
+/**
+ * Draws the cluster at the playback time: members, partitions, messages, and the path of the update being explained.
+ */
 import { at } from '../../../../reports/circle/at.ts';
 import { type Chord, endsOf, type PartitionLine, type Position } from '../../../../reports/circle/circle.ts';
 import { isActiveAt } from '../scenario-spec.ts';

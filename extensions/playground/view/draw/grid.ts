@@ -1,4 +1,7 @@
-/** Draws the membership matrix: one row per observer, one column per subject. Bar height and colour both show the status. */
+/**
+ * Draws the membership matrix: one row per observer, one column per subject. Bar height and colour both show the
+ * status.
+ */
 import { at } from '../../../../reports/circle/at.ts';
 import { ALIVE, DEAD, LEFT, STATES, SUSPECT } from '../../../../reports/circle/states.ts';
 import type { PlaybackState } from '../playback-state.ts';
@@ -27,7 +30,10 @@ function widest(g: Context2D, names: readonly string[]): number {
   return Math.max(...names.map((name) => g.measureText(name).width));
 }
 
-/** Returns the observer and subject at a point. Undefined outside the rows; the subject is -1 on a label or the diagonal. */
+/**
+ * Returns the observer and subject at a point. Undefined outside the rows; the subject is -1 on a label or the
+ * diagonal.
+ */
 export function cellAt(
   canvas: HTMLCanvasElement,
   playback: PlaybackState,

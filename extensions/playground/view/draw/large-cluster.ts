@@ -1,4 +1,7 @@
-/** Draws a large cluster with one mark per member. Disc: alive. Triangle: suspected. Square: widely marked dead. Ring: down. */
+/**
+ * Draws a large cluster with one mark per member. Disc: alive. Triangle: suspected. Square: widely marked dead. Ring:
+ * down.
+ */
 import { at } from '../../../../reports/circle/at.ts';
 import { ALIVE, DEAD, DOWN, SUSPECT, UNKNOWN } from '../../../../reports/circle/states.ts';
 import type { PlaybackState } from '../playback-state.ts';

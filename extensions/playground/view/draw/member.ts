@@ -1,6 +1,7 @@
 /**
- * Draws one member. Its body shows its real state: solid (running), dashed (down), barred (paused) or square (Byzantine). Arcs around it
- * show the others' views, each facing its observer. Arc thickness and colour both show the status.
+ * Draws one member. Its body shows its real state: solid (running), dashed (down), barred (paused) or square
+ * (Byzantine). Arcs around it show the others' views, each facing its observer. Arc thickness and colour both show the
+ * status.
  */
 import { at } from '../../../../reports/circle/at.ts';
 import { ALIVE, DEAD, DOWN, PAUSED, SUSPECT, UNKNOWN } from '../../../../reports/circle/states.ts';

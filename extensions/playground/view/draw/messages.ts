@@ -1,6 +1,6 @@
 /**
- * Draws messages in flight with motion blur: each covers the distance that it travelled in the last `EXPOSURE_MS`. At full speed a message
- * is a line; in slow motion it is a moving mark.
+ * Draws messages in flight with motion blur: each covers the distance that it travelled in the last `EXPOSURE_MS`. At
+ * full speed a message is a line; in slow motion it is a moving mark.
  */
 
 import { countBefore } from '../../../../impl/primitives/search-sorted.ts';
@@ -76,7 +76,10 @@ export function drawMessages(surface: ClusterCanvas, view: ClusterFrameState): v
   g.stroke(lost);
 }
 
-/** Returns a path and colour per status. A message that changed its receiver's view is drawn thick, in the new status's colour. */
+/**
+ * Returns a path and colour per status. A message that changed its receiver's view is drawn thick, in the new status's
+ * colour.
+ */
 function updatePaths({ theme }: ClusterCanvas, tracksRumor: boolean): readonly { colour: string; path?: Path2D }[] {
   const colours = [tracksRumor ? theme.heard : theme.alive, theme.suspect, theme.dead, theme.soft];
   return [{ colour: '' }, ...colours.map((colour) => ({ colour, path: new Path2D() }))];
@@ -101,7 +104,10 @@ function visiblePathOf(view: ClusterFrameState, message: number, exposure: numbe
   return tail >= end ? undefined : { tail, head, isLost: isLost && head === end };
 }
 
-/** Returns where a lost message stops, as a fraction of its path: at a receiver that is not running, at a partition, or halfway. */
+/**
+ * Returns where a lost message stops, as a fraction of its path: at a receiver that is not running, at a partition, or
+ * halfway.
+ */
 function lostAt({ playback, positions }: ClusterFrameState, message: number): number {
   const { run } = playback;
   const [from, to] = [at(run.from, message), at(run.to, message)];

@@ -26,7 +26,9 @@ export function listenToKeys(player: Player): void {
 
 const hasModifier = ({ ctrlKey, metaKey, altKey }: KeyboardEvent): boolean => ctrlKey || metaKey || altKey;
 
-/** Handles a key while a partition line is being placed. Like the handlers below, returns whether it consumed the key. */
+/**
+ * Handles a key while a partition line is being placed. Like the handlers below, returns whether it consumed the key.
+ */
 function handleLineKey(player: Player, key: string): boolean {
   const arrow = ARROWS[key];
   if (arrow !== undefined) player.movePreview(...arrow);

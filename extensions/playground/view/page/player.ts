@@ -14,7 +14,9 @@ import type { PlayRequest } from './runner.ts';
 /** A request to play a stored run instead of simulating one. */
 export type StoredRunRequest = Exclude<PlayRequest, { readonly scenario: ScenarioSpec }>;
 
-/** Playback skips ahead by this much after an action, so that its effect is visible. A restart, for example, takes 5 ms. */
+/**
+ * Playback skips ahead by this much after an action, so that its effect is visible. A restart, for example, takes 5 ms.
+ */
 const SKIP_AHEAD_MS = 8;
 /** A shorter fault would have no effect. */
 const MIN_ACTION_MS = 50;
@@ -24,7 +26,9 @@ const REDUCED_MOTION_STEP_MS = 500;
 const MAX_FRAME_MS = 100;
 /** Playback speeds, in simulated time per unit of real time. */
 export const SPEEDS: readonly number[] = [0.01, 0.05, 0.1, 0.25, 0.5, 1, 2, 4, 8];
-/** A stored run plays in under `MAX_PLAYBACK_MS` of real time, and starts `LEAD_MS` of real time before its first fault. */
+/**
+ * A stored run plays in under `MAX_PLAYBACK_MS` of real time, and starts `LEAD_MS` of real time before its first fault.
+ */
 const [MAX_PLAYBACK_MS, LEAD_MS] = [20_000, 1000];
 const VERTICAL_LINE: Chord = { a: 2700, b: 900 };
 
@@ -38,7 +42,9 @@ export class Player {
   /** The subject whose status in the view of `selected` is being explained, or -1. */
   about = -1;
   isPlaying = false;
-  /** Whether the user is drawing a partition line. `preview` is the line so far, or undefined if it misses the circle. */
+  /**
+   * Whether the user is drawing a partition line. `preview` is the line so far, or undefined if it misses the circle.
+   */
   isDrawingLine = false;
   preview: Chord | undefined;
   /** Undefined until the first recording arrives. */

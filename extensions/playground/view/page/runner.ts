@@ -1,4 +1,7 @@
-/** Runs simulations in a web worker, so that the page never blocks. The worker reuses the page's script, so one file is enough. */
+/**
+ * Runs simulations in a web worker, so that the page never blocks. The worker reuses the page's script, so one file is
+ * enough.
+ */
 
 import type { Recording } from '../recording.ts';
 import type { ScenarioSpec } from '../scenario-spec.ts';
@@ -6,7 +9,10 @@ import type { REDIS } from '../scenes.ts';
 import type { StoredPlayback } from '../stored-run.ts';
 import { byId } from './dom.ts';
 
-/** What the worker should produce a recording from: a scenario to simulate, a stored run, a run's files, or the Redis scene. */
+/**
+ * What the worker should produce a recording from: a scenario to simulate, a stored run, a run's files, or the Redis
+ * scene.
+ */
 export type PlayRequest =
   | { readonly scenario: ScenarioSpec }
   | { readonly stored: StoredPlayback }

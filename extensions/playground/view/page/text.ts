@@ -1,4 +1,7 @@
-/** Updates the page's text for the playback time. Unchanged text is not rewritten, so that screen readers do not repeat it. */
+/**
+ * Updates the page's text for the playback time. Unchanged text is not rewritten, so that screen readers do not repeat
+ * it.
+ */
 
 import { sidesOf } from '../../../../reports/circle/circle.ts';
 import { captionOf } from '../captions.ts';
@@ -32,7 +35,10 @@ function updatePane(id: string, title: string, playback: PlaybackState): void {
   updateIfChanged(id, title + text, () => [el('b', {}, title), text]);
 }
 
-/** Returns the caption and its subtitle. With two runs, or before a challenge attempt, the scene's description is the caption. */
+/**
+ * Returns the caption and its subtitle. With two runs, or before a challenge attempt, the scene's description is the
+ * caption.
+ */
 function headline(player: Player, playback: PlaybackState): readonly [string, string] {
   const description = descriptionText(player, playback);
   const isBeforeAttempt = player.isChallenge && playback.run.faults.length === 0;

@@ -1,7 +1,8 @@
 /**
- * Writes a control flow graph as nested blocks and loops, with direct branches. Go's single dispatcher costs an indirect branch for each
- * jump, and hides from V8 which locals are live. The selector is still needed to enter a loop elsewhere than at its head, as a resumed
- * goroutine does: such a loop begins with a dispatcher of its own, which is skipped if the selector is 0.
+ * Writes a control flow graph as nested blocks and loops, with direct branches. Go's single dispatcher costs an
+ * indirect branch for each jump, and hides from V8 which locals are live. The selector is still needed to enter a loop
+ * elsewhere than at its head, as a resumed goroutine does: such a loop begins with a dispatcher of its own, which is
+ * skipped if the selector is 0.
  */
 import type { CodeBuffer } from './code-buffer.ts';
 import { type BasicBlock, SELECTOR } from './go-function.ts';

@@ -1,4 +1,7 @@
-/** Writes a Go function with structured control flow, small callees inlined, and the stack pointer stored only where other code reads it. */
+/**
+ * Writes a Go function with structured control flow, small callees inlined, and the stack pointer stored only where
+ * other code reads it.
+ */
 import { readLeb128 } from '../binary.ts';
 import { CodeBuffer } from './code-buffer.ts';
 import { ControlFlow, type Output } from './control-flow.ts';
@@ -24,7 +27,10 @@ export interface Inlinable extends OrderedFunction {
   readonly registers: number;
 }
 
-/** Writes the conversion to 64 bits at `at`, or a shorter equivalent of it and what follows. Returns the offset after what it replaced. */
+/**
+ * Writes the conversion to 64 bits at `at`, or a shorter equivalent of it and what follows. Returns the offset after
+ * what it replaced.
+ */
 function narrow(body: Uint8Array, at: number, code: CodeBuffer): number {
   const follower = body[at + 1];
   if (follower === OPCODE.i32Wrap) return at + 2;
@@ -48,7 +54,10 @@ export class FunctionWriter implements Output {
   readonly code = new CodeBuffer(65_536);
   depth = 0;
   readonly #inlinable: (index: number) => Inlinable | undefined;
-  /** The index of the first local that inlined functions use, and their number. Go keeps nothing in locals across a call. */
+  /**
+   * The index of the first local that inlined functions use, and their number. Go keeps nothing in locals across a
+   * call.
+   */
   #spare = 0;
   #spareCount = 0;
   #inliningDepth = 0;
@@ -126,7 +135,8 @@ export class FunctionWriter implements Output {
         case OPCODE.br:
         case OPCODE.brIf:
           if (operandOf(body, at) < this.depth - outerDepth) continue;
-          // The only calls inside an `if` are those of morestack and sigpanic, which always unwind. V8 then moves them out of the way.
+          // The only calls inside an `if` are those of morestack and sigpanic, which always unwind. V8 then moves them
+          // out of the way.
           code.op(this.depth > outerDepth ? OPCODE.br : opcode, this.depth - UNWIND_LABEL);
           break;
         case OPCODE.return:
@@ -166,8 +176,8 @@ export class FunctionWriter implements Output {
   }
 
   /**
-   * Inlines a call at `at`, if there is one, and returns the offset after it. The callee's frame is on Go's stack as usual, so if it
-   * unwinds, the original function resumes it.
+   * Inlines a call at `at`, if there is one, and returns the offset after it. The callee's frame is on Go's stack as
+   * usual, so if it unwinds, the original function resumes it.
    */
   #inlineCall(body: Uint8Array, at: number): number | undefined {
     if (body[at + 1] !== 0 || body[at + 2] !== OPCODE.call || this.#inliningDepth === MAX_INLINING_DEPTH)

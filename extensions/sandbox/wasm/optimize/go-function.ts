@@ -1,10 +1,12 @@
 /**
- * Recovers the control flow graph of a function from Go's compiler. WebAssembly has no goto, and cannot switch stacks, so Go emits
+ * Recovers the control flow graph of a function from Go's compiler. WebAssembly has no goto, and cannot switch stacks,
+ * so Go emits
  *
- *     block  loop  block … block  (local.get 0)  (br_table …)  end  CODE  end  CODE …  end  unreachable  end  (i32.const 1)
+ *     block loop block … block (local.get 0) (br_table …) end CODE end CODE … end unreachable end (i32.const 1)
  *
- * Local 0, the selector, names the basic block to run. A jump sets it and branches to the loop. A function returns 1 to unwind the stack
- * for a goroutine switch, and is later called again with the selector at which it resumes (cmd/internal/obj/wasm/wasmobj.go).
+ * Local 0, the selector, names the basic block to run. A jump sets it and branches to the loop. A function returns 1 to
+ * unwind the stack for a goroutine switch, and is later called again with the selector at which it resumes
+ * (cmd/internal/obj/wasm/wasmobj.go).
  */
 import { readLeb128 } from '../binary.ts';
 import { firstInstruction, hasBytes, OPCODE, operandOf, skipInstruction, TYPE } from './instructions.ts';
@@ -138,7 +140,10 @@ function readBlock(body: Uint8Array, start: number, limit: number, position: Pos
   return { start, end: at, selector, successors, fallsThrough, endsInCall: last === OPCODE.brIf };
 }
 
-/** A function resumes at its start, after a call that can return, and at its call of `deferreturn` once it has recovered from a panic. */
+/**
+ * A function resumes at its start, after a call that can return, and at its call of `deferreturn` once it has recovered
+ * from a panic.
+ */
 function entriesOf(body: Uint8Array, blocks: readonly BasicBlock[]): number[] {
   const entries = [0];
   for (let index = 1; index < blocks.length; index++) {

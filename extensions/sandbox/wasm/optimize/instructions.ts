@@ -65,8 +65,8 @@ const OPERANDS = new Int8Array(256).fill(-1);
 for (const [first, last, operands] of OPERAND_RANGES) OPERANDS.fill(operands, first, last + 1);
 
 /**
- * Returns the offset after the instruction at `at`, or undefined for an unknown opcode. After the 0xfc prefix, 0 to 7 are saturating
- * conversions, 10 is `memory.copy` and 11 is `memory.fill`.
+ * Returns the offset after the instruction at `at`, or undefined for an unknown opcode. After the 0xfc prefix, 0 to 7
+ * are saturating conversions, 10 is `memory.copy` and 11 is `memory.fill`.
  */
 export function skipInstruction(code: Uint8Array, at: number): number | undefined {
   const opcode = code[at] as number;

@@ -1,6 +1,7 @@
 /**
- * Finds the loops of a control flow graph, and orders its blocks so that every edge goes forward or to the head of a loop that encloses
- * it: a weak topological order (Bourdoncle, "Efficient chaotic iteration strategies with widenings", 1993).
+ * Finds the loops of a control flow graph, and orders its blocks so that every edge goes forward or to the head of a
+ * loop that encloses it: a weak topological order (Bourdoncle, "Efficient chaotic iteration strategies with widenings",
+ * 1993).
  */
 
 /** The index of a block, or a loop whose first element is its head. */

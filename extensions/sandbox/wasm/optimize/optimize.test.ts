@@ -5,7 +5,10 @@ import { encodeConstant, encodeLeb128, SECTION, withContents } from '../binary.t
 import { instantiate, Module } from '../web-assembly.ts';
 import { optimizeCode } from './optimize.ts';
 
-/** A basic block. It reports itself to the host, jumps to `target` if the host returns 1, and otherwise ends as `ending` says. */
+/**
+ * A basic block. It reports itself to the host, jumps to `target` if the host returns 1, and otherwise ends as `ending`
+ * says.
+ */
 interface Block {
   readonly target: number;
   readonly ending: 'fall' | 'return' | { readonly jump: number } | { readonly call: number };

@@ -1,4 +1,7 @@
-/** Rewrites the functions of a Go program so that V8 runs them faster. They do the same to memory, so a program cannot tell. */
+/**
+ * Rewrites the functions of a Go program so that V8 runs them faster. They do the same to memory, so a program cannot
+ * tell.
+ */
 import { createHash } from 'node:crypto';
 import { cachedBuild } from '../../build-cache.ts';
 import { CodeBuffer } from './code-buffer.ts';

@@ -1,7 +1,7 @@
 /**
- * Directs a search at the changed code, with feedback as in AFLGo (Böhme et al., CCS 2017) and Mallory (Meng et al., CCS 2023). It keeps
- * the plans that run a changed block, come closest to one that has not run, or make the histories differ, and has them varied. The rest of
- * the time goes to the kinds of new plan that have done so most often.
+ * Directs a search at the changed code, with feedback as in AFLGo (Böhme et al., CCS 2017) and Mallory (Meng et al.,
+ * CCS 2023). It keeps the plans that run a changed block, come closest to one that has not run, or make the histories
+ * differ, and has them varied. The rest of the time goes to the kinds of new plan that have done so most often.
  */
 import { split } from '../../../../harness/util/rng.ts';
 import type { Random } from '../../../../impl/protocol.ts';
@@ -19,7 +19,10 @@ const KINDS = {
 } as const;
 type Kind = keyof typeof KINDS;
 const DISCARDED_COST = 0.2;
-/** Variants get up to this much more weight if new plans seldom reach a goal, and short plans until each action has been called. */
+/**
+ * Variants get up to this much more weight if new plans seldom reach a goal, and short plans until each action has been
+ * called.
+ */
 const [RARE_GOAL_BONUS, FIRST_CALLS_BONUS] = [0.5, 0.6];
 /** What a trial earns for its kind. */
 const REWARD = { none: 0.15, reached: 0.5, differs: 1 };

@@ -1,4 +1,7 @@
-/** Makes the plan that a recipe describes. Each has a seed of its own, so that its result is independent of those before. */
+/**
+ * Makes the plan that a recipe describes. Each has a seed of its own, so that its result is independent of those
+ * before.
+ */
 
 import type { Plan } from '../../../../harness/model/plan.ts';
 import type { Api } from '../../../../harness/model/systems/api.ts';
@@ -35,7 +38,10 @@ const CONCURRENT_FACTOR = 3;
 /** That of a quiet lead for `return-to-idle`, also for a variant whose goal was reached after the heal. */
 const QUIET_P = { calls: 0.15, variant: 0.25, afterHeal: 0.7 };
 const KEEP_OPTION_P = 0.8;
-/** Of the variants of a plan whose calls led to its goal, these have only calls; half as many if it had faults too. Of the others, these keep its faults. */
+/**
+ * Of the variants of a plan whose calls led to its goal, these have only calls; half as many if it had faults too. Of
+ * the others, these keep its faults.
+ */
 const [CALLS_ONLY_P, SAME_FAULTS_P] = [0.6, 0.5];
 const KEEP_FAULT_P = 0.7;
 const CANDIDATES = 8;

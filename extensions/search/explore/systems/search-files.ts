@@ -1,6 +1,6 @@
 /**
- * The output directory of a search on a real system: `search.json` to resume from, `runs/` with the failing runs, and for each kind of
- * failure its plans and a bug report for the system's maintainers.
+ * The output directory of a search on a real system: `search.json` to resume from, `runs/` with the failing runs, and
+ * for each kind of failure its plans and a bug report for the system's maintainers.
  */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
@@ -27,7 +27,10 @@ export interface SearchSubject {
   readonly cluster: string;
   /** A description of the system's version and settings. */
   readonly product: string;
-  /** The timeout profile of generated plans. Earlier versions omit it; they used the system's defaults unless overridden. */
+  /**
+   * The timeout profile of generated plans. Earlier versions omit it; they used the system's defaults unless
+   * overridden.
+   */
   readonly profile?: Profile | undefined;
 }
 
@@ -35,7 +38,10 @@ interface SearchFile extends SearchSubject {
   readonly format: typeof FORMAT;
   readonly version: typeof VERSION;
   readonly hearsay: string;
-  /** The revision that generated the latest plans; undefined in older files. Any can resume a search, since findings hold their plans. */
+  /**
+   * The revision that generated the latest plans; undefined in older files. Any can resume a search, since findings
+   * hold their plans.
+   */
   readonly generator?: number | undefined;
   readonly record: SearchRecord;
 }
@@ -50,7 +56,10 @@ export interface SearchDirectory {
   abandon(): void;
 }
 
-/** Returns the profile of the search stored in `out`. Undefined if there is none or `openSearchDirectory` will reject it. */
+/**
+ * Returns the profile of the search stored in `out`. Undefined if there is none or `openSearchDirectory` will reject
+ * it.
+ */
 export function profileOfSearch(out: string | undefined): Profile | undefined {
   const file = join(out ?? '', SEARCH_FILE);
   if (out === undefined || !existsSync(file)) return undefined;
@@ -130,8 +139,8 @@ export const FINDING_FILES = {
 } as const;
 
 /**
- * Writes a directory per kind of failure. `textOf` formats the bug report. Existing files, including the user's edits, are kept as long as
- * the plans are unchanged. Other files are never touched.
+ * Writes a directory per kind of failure. `textOf` formats the bug report. Existing files, including the user's edits,
+ * are kept as long as the plans are unchanged. Other files are never touched.
  */
 export function writeFindings(
   dir: string,

@@ -1,6 +1,6 @@
 /**
- * Executes the runs of a search on a real system, as `hearsay nemesis` would, each in its own directory. A generated plan reuses a cluster
- * that an earlier run left healthy, if there is one.
+ * Executes the runs of a search on a real system, as `hearsay nemesis` would, each in its own directory. A generated
+ * plan reuses a cluster that an earlier run left healthy, if there is one.
  */
 
 import type { ClusterName } from '../../../../harness/app/cluster-registry.ts';
@@ -28,8 +28,8 @@ export interface SearchRunnerOptions {
 type SearchRunResult = Awaited<ReturnType<SystemSearchEnv['run']>>;
 
 /**
- * Returns whether any fault set a wall clock ahead. Systems remember the latest timestamp they have seen, so later writes could lose to
- * future-dated ones, as they do in Cassandra.
+ * Returns whether any fault set a wall clock ahead. Systems remember the latest timestamp they have seen, so later
+ * writes could lose to future-dated ones, as they do in Cassandra.
  */
 export function hadClockAhead({ faults }: Pick<Plan, 'faults'>): boolean {
   const aheadMs = (fault: PlannedFault, elapsedMs: number): number =>

@@ -1,4 +1,7 @@
-/** Shrinks the failures that a search found in a simulated system, and formats the commands that confirm them on real processes. */
+/**
+ * Shrinks the failures that a search found in a simulated system, and formats the commands that confirm them on real
+ * processes.
+ */
 
 import { join } from 'node:path';
 import { SYSTEMS_CLUSTER } from '../../../../harness/app/cluster-registry.ts';
@@ -69,8 +72,8 @@ export async function shrinkFailures(
 }
 
 /**
- * Returns the flags that select the system for a plan on this backend. In the simulator a build is Go source. For real processes it is a
- * binary that only the user has, so the flags have a placeholder.
+ * Returns the flags that select the system for a plan on this backend. In the simulator a build is Go source. For real
+ * processes it is a binary that only the user has, so the flags have a placeholder.
  */
 export function systemFlagsFor(plan: Plan, searched: SearchedSystem, cluster: string): string {
   const { system, binary, strict, upgradeTo = [] } = searched;

@@ -26,8 +26,8 @@ import type { SearchFinding, SearchRecord } from '../../systems/search-record.ts
 import { FINDING_FILES, findingDirectory } from './search-files.ts';
 
 /**
- * Formats the progress line: `12 plans  1 invalid  2 min left  detection: reproducing: 1 of 2 runs`. `broken` counts plans with a
- * violation, and `void` those discarded because the host was overloaded.
+ * Formats the progress line: `12 plans 1 invalid 2 min left detection: reproducing: 1 of 2
+ * runs`. `broken` counts plans with a violation, and `void` those discarded because the host was overloaded.
  */
 export function formatSearchProgress(record: SearchRecord, leftMs: number, step?: string): string {
   const parts = [
@@ -103,7 +103,10 @@ function noFindingsContext({ knownFailures, chosen: system, profile }: SearchSum
   ];
 }
 
-/** Describes whether the failure also occurs with the system's default timeouts. State `once` means that it did not reproduce. */
+/**
+ * Describes whether the failure also occurs with the system's default timeouts. State `once` means that it did not
+ * reproduce.
+ */
 export function defaultsText({ atDefaults, state }: SearchFinding, profile: Profile): string | undefined {
   if (profile === 'default' || state === 'once') return undefined;
   if (atDefaults === undefined) return 'Not tested with production timeouts.';
@@ -119,8 +122,8 @@ const timeText = (ms: number): string =>
 const formatRate = ({ broken: violated, runs }: Rate): string => `${violated} of ${plural(runs, 'run')}`;
 
 /**
- * Returns whether a failure was reproduced but the search ended before its control run, which omits a fault. `rate.broken` counts failing
- * runs.
+ * Returns whether a failure was reproduced but the search ended before its control run, which omits a fault.
+ * `rate.broken` counts failing runs.
  */
 const isReproducedWithoutControl = ({ state, rate, hasRepeated }: SearchFinding): boolean =>
   state === 'new' && (hasRepeated === true || rate.broken > 1);

@@ -1,4 +1,7 @@
-/** A system in the simulator, as searches and `shrink` use it: it generates plans that real processes accept too, and runs them as trials. */
+/**
+ * A system in the simulator, as searches and `shrink` use it: it generates plans that real processes accept too, and
+ * runs them as trials.
+ */
 import { withUpgrade } from '../../../../harness/app/options/plan-upgrade.ts';
 import { chooseSubject } from '../../../../harness/app/subjects/choose-subject.ts';
 import type { SystemSubject } from '../../../../harness/app/subjects/subject.ts';

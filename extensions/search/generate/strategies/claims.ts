@@ -35,7 +35,10 @@ export const undisturbedLeave = sequenceStrategy({
   },
 });
 
-/** Packet loss alone, for as long as a suspicion can last. `accuracy` needs that, and a service's suspicions outlast other plans. */
+/**
+ * Packet loss alone, for as long as a suspicion can last. `accuracy` needs that, and a service's suspicions outlast
+ * other plans.
+ */
 export const steadyLoss = sequenceStrategy({
   name: 'steady-loss',
   weight: (target) => (isService(target) ? weightIfClaimed(target, 'accuracy') : 0),
@@ -54,7 +57,9 @@ export const steadyLoss = sequenceStrategy({
   },
 });
 
-/** Returns the choice of a setting, such as Akka's downing, without which the protocol does not claim to detect crashes. */
+/**
+ * Returns the choice of a setting, such as Akka's downing, without which the protocol does not claim to detect crashes.
+ */
 function enablingDetection(protocol: AnyDeclaration, plan: Plan): SettingOverride | undefined {
   const claim = protocol.claims.find(({ property }) => property === 'detection');
   const holdsWith = (changed: object): boolean =>
@@ -79,7 +84,10 @@ const longCrash = sequenceStrategy({
   },
 });
 
-/** A member loses its state, and nothing else happens. Other plans rarely have both that and the setting that enables detection. */
+/**
+ * A member loses its state, and nothing else happens. Other plans rarely have both that and the setting that enables
+ * detection.
+ */
 export const detectedCrash: Strategy = {
   ...longCrash,
   plan(target, draw) {

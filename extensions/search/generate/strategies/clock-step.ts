@@ -1,6 +1,6 @@
 /**
- * Wall clocks step far ahead or back and are corrected, and membership changes before or after the correction. Timestamps from the one
- * period then meet those from the other.
+ * Wall clocks step far ahead or back and are corrected, and membership changes before or after the correction.
+ * Timestamps from the one period then meet those from the other.
  */
 import { pickOne } from '../pick.ts';
 import { serviceWeight } from '../target.ts';

@@ -41,13 +41,19 @@ const MARGIN_MS = 2500;
 
 /** In the simulator: the rates of operations, which are low because each costs CPU time. */
 const SIMULATED_RATES = [2, 2, 4] as const;
-/** In the simulator: the fraction of plans with a final crash. The others test guarantees that no crash leaves intact, as of unsaved data. */
+/**
+ * In the simulator: the fraction of plans with a final crash. The others test guarantees that no crash leaves intact,
+ * as of unsaved data.
+ */
 const FINAL_CRASH_FRACTION = 0.5;
 
 /** The smallest cluster for which every kind of fault can be sampled. */
 const MIN_TARGETS = 3;
 
-/** Makes a permanent leave rejoin if another fault also stops that member, whose restart would otherwise revive a removed member. */
+/**
+ * Makes a permanent leave rejoin if another fault also stops that member, whose restart would otherwise revive a
+ * removed member.
+ */
 function rejoinIfTargetedAgain(fault: SampledFault, all: readonly SampledFault[]): SampledFault {
   if (fault.type !== 'leave' || fault.rejoin) return fault;
   const stopsSameMember = (other: SampledFault): boolean =>
@@ -87,7 +93,8 @@ export function planner(
     /** Builds a plan long enough to check the final crash. Faults still active at `crashMs` are extended to the end. */
     planWith(faultFree: Plan, faults: readonly PlannedFault[], crashMs: number): Plan {
       const hasFinalCrash = faults.some((fault) => isCrash(fault) && fault.atMs === crashMs && !isPermanent(fault));
-      // Earlier faults can lengthen a system's detection bound, and the final crash is checked only if it outlasts that bound.
+      // Earlier faults can lengthen a system's detection bound, and the final crash is checked only if it outlasts that
+      // bound.
       const added = [...addedBy(faults)].map(([name, startAtMs]) => ({ name, startAtMs }));
       const draft = { ...faultFree, members: [...faultFree.members, ...added], faults };
       const { detectionMs = 0, failoverMs = 0, serviceMs = 0 } = boundsOf(draft);
@@ -152,7 +159,8 @@ function finalCrashPlan(target: Target, seed: string): Plan {
   const isSpared = isSimulated && (survivors <= 2 || split(seed, 'final crash').next() >= FINAL_CRASH_FRACTION);
   const mayKill = target.kinds?.includes(kill.type) ?? target.excluded?.includes(kill.type) !== true;
   if (!isSpared && mayKill) {
-    // If only its detection is checked, the member stays down: the run then ends once all have detected it, and not after the bound.
+    // If only its detection is checked, the member stays down: the run then ends once all have detected it, and not
+    // after the bound.
     const staysDown = isSimulated && roles.length === 0 && (failoverMs ?? serviceMs) === undefined;
     const role = [undefined, ...roles][random.int(roles.length + 1)];
     const selector =

@@ -85,7 +85,10 @@ export const interruptedChange = sequenceStrategy({
 const RESTART_COUNTS = [4, 8, 12];
 const PREEMPTED_P = 0.85;
 
-/** Members restart with their state in quick succession. Each start and stop is another chance for a race with the peers' messages. */
+/**
+ * Members restart with their state in quick succession. Each start and stop is another chance for a race with the
+ * peers' messages.
+ */
 export const repeatedRestarts = sequenceStrategy({
   name: 'repeated-restarts',
   weight: (target) => serviceWeight(samplesPreemption(target) ? 0.08 : 0.05)(target),
@@ -108,7 +111,10 @@ export const repeatedRestarts = sequenceStrategy({
 const WITH_CHANGE_P = 0.75;
 const SECOND_NEMESIS_P = 0.25;
 
-/** Faults of the machine, mostly around a crash, restart or graceful stop, and for long enough that the others must react to it. */
+/**
+ * Faults of the machine, mostly around a crash, restart or graceful stop, and for long enough that the others must
+ * react to it.
+ */
 export const machineFaults = sequenceStrategy({
   name: 'machine-faults',
   weight: (target) => (isService(target) ? Math.min(0.15, 0.05 * machineNemeses(target).length) : 0),

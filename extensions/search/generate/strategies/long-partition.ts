@@ -1,6 +1,7 @@
 /**
- * Plans with a single fault: a partition that lasts until each side has given up on the other. Only these test partition recovery: in other
- * plans faults are shorter, or something else merges the sides, such as a restarted member that contacts everyone.
+ * Plans with a single fault: a partition that lasts until each side has given up on the other. Only these test
+ * partition recovery: in other plans faults are shorter, or something else merges the sides, such as a restarted member
+ * that contacts everyone.
  */
 
 import type { Plan } from '../../../../harness/model/plan.ts';

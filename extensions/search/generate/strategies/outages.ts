@@ -1,10 +1,16 @@
-/** Outages that outlast a declared timer, bound or retention time, so that a member returns after the others have given up or forgotten. */
+/**
+ * Outages that outlast a declared timer, bound or retention time, so that a member returns after the others have given
+ * up or forgotten.
+ */
 import { pickOne } from '../pick.ts';
 import { serviceWeight } from '../target.ts';
 import { CHANGES, OUTAGES } from './member-faults.ts';
 import { membersWith, type SequenceContext, sequenceStrategy, stepAfter } from './sequence.ts';
 
-/** Returns a time when a timeout that began around `fromMs` has passed. Half of the time it is the longest, which outlasts all others too. */
+/**
+ * Returns a time when a timeout that began around `fromMs` has passed. Half of the time it is the longest, which
+ * outlasts all others too.
+ */
 function afterTimeout(fromMs: number, context: SequenceContext): number {
   const { random, timeoutsMs } = context;
   const timeoutMs = random.int(2) === 0 ? Math.max(...timeoutsMs) : pickOne(random, timeoutsMs);

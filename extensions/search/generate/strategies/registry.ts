@@ -32,5 +32,7 @@ export const STRATEGIES: readonly Strategy[] = [
   swarm,
 ];
 
-/** Returns the strategy of all remaining trials. These two also plan deployments, and can keep to a list of fault kinds. */
+/**
+ * Returns the strategy of all remaining trials. These two also plan deployments, and can keep to a list of fault kinds.
+ */
 export const defaultStrategy = (target: Target) => (systemOf(target) === undefined ? swarm : finalCrash);

@@ -1,4 +1,7 @@
-/** Builds a strategy from a function that returns a few faults in a certain order, at times that follow from the subjects' declarations. */
+/**
+ * Builds a strategy from a function that returns a few faults in a certain order, at times that follow from the
+ * subjects' declarations.
+ */
 
 import type { Plan } from '../../../../harness/model/plan.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
@@ -64,7 +67,9 @@ export function sampleSize(target: Target, { seed, isEarly }: Draw, minMembers: 
   return roll >= 1 - LARGE_P && !isEarly ? between(high, max) : between(low, high);
 }
 
-/** The flags of the fault types that have none of their own. `--faults` and expected failures name a fault by its flag. */
+/**
+ * The flags of the fault types that have none of their own. `--faults` and expected failures name a fault by its flag.
+ */
 const FLAGS: Readonly<Record<string, string>> = { restart: 'rollout', add: 'scale', remove: 'scale' };
 
 const withIds = (faults: readonly SampledFault[]): PlannedFault[] =>

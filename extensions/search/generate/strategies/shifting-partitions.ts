@@ -1,6 +1,7 @@
 /**
- * Plans for consensus protocols: the cluster is repartitioned into two random groups about once per gossip round. Proposers then reach
- * different voters, and several ballots stay incomplete. In other plans a ballot finishes before the next fault begins.
+ * Plans for consensus protocols: the cluster is repartitioned into two random groups about once per gossip round.
+ * Proposers then reach different voters, and several ballots stay incomplete. In other plans a ballot finishes before
+ * the next fault begins.
  */
 
 import { isSystem } from '../../../../harness/model/claims/declarations.ts';
@@ -16,7 +17,9 @@ import type { PlannedFault } from '../../../../nemesis/registry.ts';
 import { bothDirections } from '../link-subsets.ts';
 import { DEFAULT_TIME_MS, type Draw, hasRole, type Strategy, type Target } from '../target.ts';
 
-/** Three members expose a vote-counting bug in the fewest steps, although that is below the default minimum of a search. */
+/**
+ * Three members expose a vote-counting bug in the fewest steps, although that is below the default minimum of a search.
+ */
 const NODES = [3, 3, 3, 5] as const;
 const DEFAULT_MIN_NODES = 4;
 const TIME_MS = 6000;
@@ -57,8 +60,8 @@ function shiftingPartitionsPlan(target: Target, { seed }: Draw): Plan {
 }
 
 /**
- * Sets each setting that lists `alternatives` to the first, shortest one, so that ballots preempt each other; the default computed waits
- * keep proposers apart.
+ * Sets each setting that lists `alternatives` to the first, shortest one, so that ballots preempt each other; the
+ * default computed waits keep proposers apart.
  */
 function shortestWaits(protocols: readonly string[], { protocols: declarations }: PlanCatalog): SettingOverride[] {
   return declarations.flatMap(({ name, settings }) => {

@@ -1,4 +1,7 @@
-/** One fault on an otherwise quiet cluster. Nothing widens a bound or exempts a claim, and two builds' metrics differ least by chance. */
+/**
+ * One fault on an otherwise quiet cluster. Nothing widens a bound or exempts a claim, and two builds' metrics differ
+ * least by chance.
+ */
 import { isPermanent } from '../../../../nemesis/registry.ts';
 import { isService } from '../finish-plan.ts';
 import { pickOne } from '../pick.ts';

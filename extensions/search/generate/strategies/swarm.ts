@@ -1,4 +1,7 @@
-/** Swarm testing: a random subset of the nemeses, with random windows, load and settings, and at times a restart storm or liveness mode. */
+/**
+ * Swarm testing: a random subset of the nemeses, with random windows, load and settings, and at times a restart storm
+ * or liveness mode.
+ */
 
 import { hasAddresses } from '../../../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../../../harness/model/plan.ts';
@@ -25,25 +28,30 @@ import { planWithNewBuild, planWithUpgrade } from '../upgrade.ts';
 
 /** Probability of liveness mode, in which only a subset of the members (the core) is healed at the end. */
 const LIVENESS_MODE_P = 0.25;
-/** Probability of a light load with very few operations. Most bugs need only one, and messages dominate a trial's run time. */
+/**
+ * Probability of a light load with very few operations. Most bugs need only one, and messages dominate a trial's run
+ * time.
+ */
 const LIGHT_LOAD_P = 0.5;
 const CONSENSUS_LIGHT_LOAD_P = 0.25;
 const LIGHT_RATE = 1;
 /**
- * Preferred cluster size. Two majorities of five members may overlap in only one, which exposes state that a protocol forgets or counts
- * twice.
+ * Preferred cluster size. Two majorities of five members may overlap in only one, which exposes state that a protocol
+ * forgets or counts twice.
  */
 const PREFERRED_SIZE = 5;
 const PREFERRED_SIZE_P = 0.4;
 /** Probability of replacing the workloads' default rates, and the replacements in operations per second. */
 const OTHER_RATE_P = 0.5;
 const RATES = [1, 3, 10, 20] as const;
-/** Probability of a restart storm. It is higher for consensus protocols, because nothing else exposes a forgotten vote. */
+/**
+ * Probability of a restart storm. It is higher for consensus protocols, because nothing else exposes a forgotten vote.
+ */
 const STORM_P = 0.35;
 const CONSENSUS_STORM_P = 0.8;
 /**
- * Operations per second during restart storms and resource faults, which have an effect only while operations are in flight. The rest of
- * the run is thinned to the normal rate (load-bursts.ts).
+ * Operations per second during restart storms and resource faults, which have an effect only while operations are in
+ * flight. The rest of the run is thinned to the normal rate (load-bursts.ts).
  */
 const BUSY_RATES = [20, 40] as const;
 
@@ -51,8 +59,8 @@ const BUSY_RATES = [20, 40] as const;
 const CLOCK_BEHIND_P = 0.3;
 
 /**
- * Probabilities that a fault kind is enabled. Few kinds leave fault-free periods long enough to check time bounds; many kinds produce rare
- * combinations.
+ * Probabilities that a fault kind is enabled. Few kinds leave fault-free periods long enough to check time bounds; many
+ * kinds produce rare combinations.
  */
 const FAULT_PROBABILITIES = [0.08, 0.2, 0.3, 0.5] as const;
 /** Minimum probability of Byzantine members. No other fault exercises a protocol's defences against them. */
@@ -62,15 +70,24 @@ const MIN_BYZANTINE_P_IF_TOLERANT = 0.85;
 
 /** The time allowed for each step of a deployment. With the quick settings, members are ready well within it. */
 const DEPLOYMENT_STEP = { restartMs: 1800 };
-/** A library's members start within a second, and a deployment after a tenth of the load. Nobody detects the crash of one that never joined. */
+/**
+ * A library's members start within a second, and a deployment after a tenth of the load. Nobody detects the crash of
+ * one that never joined.
+ */
 const MIN_LIBRARY_DEPLOYMENT_MS = 15_000;
 
-/** Samples the load's duration: mostly short, because short trials are cheap, but sometimes long enough for slow protocols. */
+/**
+ * Samples the load's duration: mostly short, because short trials are cheap, but sometimes long enough for slow
+ * protocols.
+ */
 function sampleDuration([min, max]: readonly [number, number], roll: number): number {
   return min + Math.floor((max - min) * roll * roll * roll);
 }
 
-/** Samples the cluster size: the preferred size, or else the smaller of two samples, because cost grows faster than size. */
+/**
+ * Samples the cluster size: the preferred size, or else the smaller of two samples, because cost grows faster than
+ * size.
+ */
 function sampleNodes([min, max]: readonly [number, number], seed: string): readonly [number, number] {
   const random = split(seed, 'members');
   const range = max - min + 1;

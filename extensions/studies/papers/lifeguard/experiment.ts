@@ -1,6 +1,6 @@
 /**
- * One run of the Lifeguard experiment (Dadgar, Phillips, Currey, arXiv 1707.00788, section V) on the simulated `consul` protocol. After a
- * warm-up, some members block before each send and after each receive, all during the same intervals.
+ * One run of the Lifeguard experiment (Dadgar, Phillips, Currey, arXiv 1707.00788, section V) on the simulated `consul`
+ * protocol. After a warm-up, some members block before each send and after each receive, all during the same intervals.
  */
 
 import { createOpenSim } from '../../../../harness/clusters/sim/sim.ts';
@@ -39,7 +39,10 @@ export interface ExperimentResult {
   readonly falsePositives: number;
   /** The false positives whose observer was healthy too. */
   readonly falseAtHealthy: number;
-  /** For each slowed member detected during the first block: the time from its start until a healthy member marked the member dead. */
+  /**
+   * For each slowed member detected during the first block: the time from its start until a healthy member marked the
+   * member dead.
+   */
   readonly firstDetectionsMs: readonly number[];
   /** Sent by all members since the first block. */
   readonly messages: number;

@@ -3,8 +3,8 @@ import { type ExperimentResult, runLifeguardExperiment } from './experiment.ts';
 import { type LifeguardVariant, VARIANTS } from './variants.ts';
 
 /**
- * One parameter combination: `slowed` members (the paper's C) alternate between being blocked for `blockMs` (D) and running for `freeMs`
- * (I).
+ * One parameter combination: `slowed` members (the paper's C) alternate between being blocked for `blockMs` (D) and
+ * running for `freeMs` (I).
  */
 export interface GridCell {
   readonly slowed: number;
@@ -19,7 +19,10 @@ export interface Grid {
   readonly timeMs: number;
 }
 
-/** The published ranges, in powers of two: 1 to 32 slowed members, blocked for 128 ms to 32.8 s, then running for 1 ms to 16.4 s. */
+/**
+ * The published ranges, in powers of two: 1 to 32 slowed members, blocked for 128 ms to 32.8 s, then running for 1 ms
+ * to 16.4 s.
+ */
 const SLOWED = [1, 32] as const;
 const BLOCK_MS = [128, 32_768] as const;
 const FREE_MS = [1, 16_384] as const;
@@ -28,8 +31,8 @@ const FREE_MS = [1, 16_384] as const;
 export const FULL_GRID: Grid = { members: 128, cells: combinations(), warmUpMs: 15_000, timeMs: 120_000 };
 
 /**
- * For tests: half the members and a single combination, with the geometric mean of the slowed members, the longest block and the shortest
- * interval.
+ * For tests: half the members and a single combination, with the geometric mean of the slowed members, the longest
+ * block and the shortest interval.
  */
 export const QUICK_GRID: Grid = {
   members: 64,
@@ -51,7 +54,10 @@ function combinations(): GridCell[] {
 
 export type ResultsByVariant = ReadonlyMap<LifeguardVariant, readonly ExperimentResult[]>;
 
-/** Runs each Lifeguard variant on all parameter combinations, in order. In a given combination, every variant has the same members slowed. */
+/**
+ * Runs each Lifeguard variant on all parameter combinations, in order. In a given combination, every variant has the
+ * same members slowed.
+ */
 export function runGrid({ members, cells, warmUpMs, timeMs }: Grid, seed: string): ResultsByVariant {
   const resultsOf = ({ settings }: LifeguardVariant): ExperimentResult[] =>
     cells.map((cell, index) =>

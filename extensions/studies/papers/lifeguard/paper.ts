@@ -1,8 +1,9 @@
 /**
- * Lifeguard (Dadgar, Phillips, Currey, arXiv 1707.00788): its five variants on the simulated `consul` protocol under the `slow` fault. Our
- * grid differs from the published one, so the false positive ratios cannot match exactly. Three things are checked, summed over all cells:
- * the ranking of the variants by false positives, overall and at healthy members; that Lifeguard has at most 5% of SWIM's false positives
- * at healthy members; and that each variant's median first detection is within 5% of SWIM's. Everything else is only shown.
+ * Lifeguard (Dadgar, Phillips, Currey, arXiv 1707.00788): its five variants on the simulated `consul` protocol under
+ * the `slow` fault. Our grid differs from the published one, so the false positive ratios cannot match exactly. Three
+ * things are checked, summed over all cells: the ranking of the variants by false positives, overall and at healthy
+ * members; that Lifeguard has at most 5% of SWIM's false positives at healthy members; and that each variant's median
+ * first detection is within 5% of SWIM's. Everything else is only shown.
  */
 import type { Paper, PaperCell } from '../cell.ts';
 import type { ExperimentResult } from './experiment.ts';
@@ -15,7 +16,10 @@ const MAX_FALSE_POSITIVE_RATIO = 0.05;
 const DETECTION_TOLERANCE = 0.05;
 
 const OTHER_GRID_NOTE = 'grid differs from the paper; only the ranking is checked';
-/** Load differs mostly by gossip about false positives. Also, the `slow` fault lets a blocked member keep producing messages. */
+/**
+ * Load differs mostly by gossip about false positives. Also, the `slow` fault lets a blocked member keep producing
+ * messages.
+ */
 const OTHER_LOAD_NOTE = 'grid differs from the paper, and slowed members are not paused';
 const TOO_FEW_CELLS = 'too few cells';
 const BASELINE_COUNT = 'baseline count for the ratios';
@@ -106,8 +110,8 @@ function variantCells(variant: LifeguardVariant, results: ResultsByVariant, quic
 }
 
 /**
- * Compares Lifeguard with SWIM for each parameter combination where either has a false positive at a healthy member. `notGated` says why a
- * value is not checked.
+ * Compares Lifeguard with SWIM for each parameter combination where either has a false positive at a healthy member.
+ * `notGated` says why a value is not checked.
  */
 function gridCells(cells: readonly GridCell[], results: ResultsByVariant): PaperCell[] {
   return cells.flatMap(({ slowed, blockMs, freeMs }, index): PaperCell[] => {

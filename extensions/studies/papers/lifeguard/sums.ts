@@ -8,7 +8,10 @@ export function sumOf(results: readonly ExperimentResult[], count: LifeguardCoun
   return results.reduce((sum, result) => sum + result[count], 0);
 }
 
-/** Returns the median first detection over all cells, of slowed members detected within their first block. NaN if there are none. */
+/**
+ * Returns the median first detection over all cells, of slowed members detected within their first block. NaN if there
+ * are none.
+ */
 export function medianDetectionMs(results: readonly ExperimentResult[]): number {
   return median(results.flatMap(({ firstDetectionsMs }) => firstDetectionsMs));
 }

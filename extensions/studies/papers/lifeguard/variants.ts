@@ -18,8 +18,8 @@ export interface LifeguardVariant {
 }
 
 /**
- * memberlist's LAN configuration with the paper's parameters: α = 5, β = 6 with dynamic suspicion timeouts (otherwise β = 1, the minimum
- * timeout), K = 3, and a local health score from 0 to 8 that also scales the probe timeout.
+ * memberlist's LAN configuration with the paper's parameters: α = 5, β = 6 with dynamic suspicion timeouts (otherwise β
+ * = 1, the minimum timeout), K = 3, and a local health score from 0 to 8 that also scales the probe timeout.
  */
 const BASE: ConsulGossipSettings = {
   ...consulProfiles.lan,

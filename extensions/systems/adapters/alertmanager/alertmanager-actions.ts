@@ -1,4 +1,7 @@
-/** What a search does with Alertmanager's HTTP API. Silences and alerts are short-lived, so that they are collected within a trial. */
+/**
+ * What a search does with Alertmanager's HTTP API. Silences and alerts are short-lived, so that they are collected
+ * within a trial.
+ */
 import type { Member } from '../../../../harness/model/system.ts';
 import type { SystemAction, SystemCall } from '../../../../harness/model/systems/system-api.ts';
 import { WEB_PORT } from './alertmanager-options.ts';

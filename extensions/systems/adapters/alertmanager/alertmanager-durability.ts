@@ -92,7 +92,9 @@ class SilenceCopies {
       : undefined;
   }
 
-  /** Whether the member still has the change at the end. Snapshots are written periodically, and by a clean shutdown. */
+  /**
+   * Whether the member still has the change at the end. Snapshots are written periodically, and by a clean shutdown.
+   */
   #keeps(writer: ObservedProcess, write: ObservedWrite): boolean {
     if (writer.untilMs === Infinity) return true;
     const last = this.#processes.findLast(({ member }) => member === writer.member);

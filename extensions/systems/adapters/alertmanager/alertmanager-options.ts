@@ -37,7 +37,10 @@ export function optionFlags({ options, config = [] }: Member, clusterAddress: st
   ].filter((flag) => !config.some((line) => line.split('=')[0] === flag.split('=')[0]));
 }
 
-/** Returns alertmanager.yml. The network has only the members, so the webhook is a route of the member itself that accepts any POST. */
+/**
+ * Returns alertmanager.yml. The network has only the members, so the webhook is a route of the member itself that
+ * accepts any POST.
+ */
 export function routingConfig({ options = {}, address }: Member): string {
   if (options.notifications !== true) return 'route: { receiver: none }\nreceivers: [{ name: none }]\n';
   const { groupBy = 'alertname', repeatInterval = '8s', sendResolved = true } = options;

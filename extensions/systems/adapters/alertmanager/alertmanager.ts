@@ -1,6 +1,6 @@
 /**
- * Prometheus Alertmanager: members discover each other with memberlist and replicate silences and the notification log. The `register`
- * workload maps each key to a silence: a write creates or updates it, a delete expires it.
+ * Prometheus Alertmanager: members discover each other with memberlist and replicate silences and the notification log.
+ * The `register` workload maps each key to a silence: a write creates or updates it, a delete expires it.
  */
 
 import { MAX_RETENTION_MS } from '../../../../harness/model/claims/channel-claims.ts';
@@ -49,7 +49,8 @@ function bounds(settings: AlertmanagerSettings, conditions: Conditions): Bounds 
   const faults = disruptive(conditions.effects);
   const apartMs = Math.max(...faults.map(({ untilMs }) => untilMs)) - Math.min(...faults.map(({ atMs }) => atMs));
   const mayForget = apartMs + reconnectIntervalMs >= settings.reconnectTimeoutMs;
-  // Only the next refresh corrects wrong seeds or finds forgotten ones, and a join of stale ones first times out on each.
+  // Only the next refresh corrects wrong seeds or finds forgotten ones, and a join of stale ones first times out on
+  // each.
   const needsRefresh = mayForget || faults.some(({ disturbsSeeds }) => disturbsSeeds);
   const refreshMs = needsRefresh ? REFRESH_INTERVAL_MS + SEEDS * tcpTimeoutMs : 0;
   const reconnectMs = (downCount: number): number => refreshMs + reconnectIntervalMs + downCount * tcpTimeoutMs;
@@ -68,7 +69,9 @@ function bounds(settings: AlertmanagerSettings, conditions: Conditions): Bounds 
   };
 }
 
-/** With TLS, packets share one connection for each peer, and wait while any other is being dialled (connection_pool.go). */
+/**
+ * With TLS, packets share one connection for each peer, and wait while any other is being dialled (connection_pool.go).
+ */
 function tlsStallMs({ tls }: AlertmanagerSettings, conditions: Conditions): number {
   const backoffMs = tls === true ? tcpBackoffMs(conditions) : 0;
   return backoffMs > 0 ? backoffMs + TCP_TIMEOUT_MS : 0;
@@ -98,7 +101,10 @@ const mayConflict = ({ stableNames }: AlertmanagerSettings, { absences = [] }: C
 const DOCUMENTATION = "Alertmanager's README, High Availability";
 const SILENCES = "Alertmanager's documentation, High Availability (silence management, persistence)";
 
-/** Members rejoin their seeds at each refresh, even forgotten ones, so the reconnect timeout matters only once those are gone. */
+/**
+ * Members rejoin their seeds at each refresh, even forgotten ones, so the reconnect timeout matters only once those are
+ * gone.
+ */
 function forgottenPeers(chosen: AlertmanagerSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
   if (hasStableSeed(conditions)) return [];
   const { reconnectTimeoutMs: timeoutMs, reconnectIntervalMs, tcpTimeoutMs = TCP_TIMEOUT_MS } = chosen;
@@ -170,7 +176,10 @@ const claims: readonly Claim<AlertmanagerSettings>[] = [
 
 const CLUSTER_PORT = 9094;
 
-/** Parses the peer list. A peer is the member that reported its name, or else the one at its address; an unknown one keeps its name. */
+/**
+ * Parses the peer list. A peer is the member that reported its name, or else the one at its address; an unknown one
+ * keeps its name.
+ */
 function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
   const { cluster } = (body ?? {}) as { readonly cluster?: { readonly peers?: unknown } };
   if (!Array.isArray(cluster?.peers)) throw new Error('alertmanager returned no peer list');
@@ -263,7 +272,10 @@ class AlertmanagerClient implements MemberClient {
     return ofKey.sort((a, b) => Date.parse(b.updatedAt) - Date.parse(a.updatedAt) || a.id.localeCompare(b.id));
   }
 
-  /** Reads all silences. Alertmanager rejects more than 8 concurrent reads, so calls made during a read share the next one. */
+  /**
+   * Reads all silences. Alertmanager rejects more than 8 concurrent reads, so calls made during a read share the next
+   * one.
+   */
   #silences(): Promise<readonly Silence[]> {
     this.#nextRead ??= this.#lastRead.then(() => {
       this.#nextRead = undefined;

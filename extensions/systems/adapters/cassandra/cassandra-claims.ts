@@ -53,8 +53,8 @@ const ROUND_MS = 1000;
 /** A member that was itself paused marks no other member down for this long (MAX_LOCAL_PAUSE). */
 const LOCAL_PAUSE_MS = 5000;
 /**
- * Gossip rounds allowed for partition recovery: the smaller side contacts the larger one each round, and the update must then reach all
- * members. The probability that it takes longer is below 1e-9.
+ * Gossip rounds allowed for partition recovery: the smaller side contacts the larger one each round, and the update
+ * must then reach all members. The probability that it takes longer is below 1e-9.
  */
 const MERGE_ROUNDS = 30;
 

@@ -1,6 +1,6 @@
 /**
- * Apache Cassandra: three replicas per row, and gossip among all members. Cassandra exposes membership only over JMX, so each member runs
- * Jolokia, a JMX-to-HTTP bridge.
+ * Apache Cassandra: three replicas per row, and gossip among all members. Cassandra exposes membership only over JMX,
+ * so each member runs Jolokia, a JMX-to-HTTP bridge.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -40,7 +40,10 @@ const FINAL_READ_RETRY_MS = 2000;
 /** Needed because a paused or partitioned member never responds. */
 const RESPONSE_TIMEOUT_MS = 8000;
 const LEAVE_MS = 30_000;
-/** Time allowed for an operator step. A replacement includes at least one start, and waits for the ring delay several times. */
+/**
+ * Time allowed for an operator step. A replacement includes at least one start, and waits for the ring delay several
+ * times.
+ */
 const STEP_MS = 180_000;
 /** How long gossip keeps the state of a member that left (Gossiper.aVeryLongTime). */
 const LEFT_EXPIRY_MS = 3 * 86_400_000;
@@ -53,8 +56,8 @@ interface CassandraEndpointStates {
 }
 
 /**
- * Parses a member's view. `isUp` looks like `{ "/198.18.1.1": "UP" }`. `states` has a line with each member's address, followed by lines
- * such as `  generation:1797797242` and `  STATUS_WITH_PORT:28:NORMAL,0`.
+ * Parses a member's view. `isUp` looks like `{ "/198.18.1.1": "UP" }`. `states` has a line with each member's address,
+ * followed by lines such as `  generation:1797797242` and `  STATUS_WITH_PORT:28:NORMAL,0`.
  */
 export function readStates(
   isUp: { readonly [address: string]: string },
@@ -149,7 +152,10 @@ class CassandraClient implements MemberClient {
     return this.#cql.query(`SELECT key, value FROM hearsay.rows${where}`, values, this.#member.settings.consistency);
   }
 
-  /** Reads all rows, with retries: reads that involve a member that has just restarted fail briefly, which must not fail the final reads. */
+  /**
+   * Reads all rows, with retries: reads that involve a member that has just restarted fail briefly, which must not fail
+   * the final reads.
+   */
   async #selectAll(): Promise<Rows> {
     const deadline = performance.now() + FINAL_READ_RETRY_MS;
     for (;;) {
@@ -243,7 +249,10 @@ async function form(members: readonly Member<CassandraSystemSettings>[]): Promis
   }
 }
 
-/** Runs `nodetool removenode` on the first other member that is up. Cassandra refuses it for a member that it does not mark down. */
+/**
+ * Runs `nodetool removenode` on the first other member that is up. Cassandra refuses it for a member that it does not
+ * mark down.
+ */
 async function removeNode(member: Member<CassandraSystemSettings>, { command }: StepContext): Promise<void> {
   const peers = member.others.map((other) => new CassandraClient({ ...member, ...other, others: [] }));
   try {
@@ -256,7 +265,10 @@ async function removeNode(member: Member<CassandraSystemSettings>, { command }: 
   }
 }
 
-/** Waits until a replacement accepts clients, which it does only after it has taken over the dead member's place in the ring. */
+/**
+ * Waits until a replacement accepts clients, which it does only after it has taken over the dead member's place in the
+ * ring.
+ */
 async function awaitReplacement(member: Member<CassandraSystemSettings>): Promise<void> {
   const { address, step } = member;
   await withClient(new CassandraClient(member), (client) =>

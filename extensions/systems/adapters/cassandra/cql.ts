@@ -1,6 +1,6 @@
 /**
- * A minimal client for the CQL binary protocol (v4), with one connection to one member. Regular drivers pick the coordinator and retry
- * requests, which hides how a particular member responds.
+ * A minimal client for the CQL binary protocol (v4), with one connection to one member. Regular drivers pick the
+ * coordinator and retry requests, which hides how a particular member responds.
  */
 
 import { connect, type Socket } from 'node:net';
@@ -21,7 +21,9 @@ const WARNINGS = 8;
 const PAYLOAD = 4;
 const UUID_BYTES = 16;
 const MAX_STREAMS = 32_000;
-/** Whether an error code means that nothing was written: unavailable, overloaded, bootstrapping, or an invalid request. */
+/**
+ * Whether an error code means that nothing was written: unavailable, overloaded, bootstrapping, or an invalid request.
+ */
 const isRejection = (code: number): boolean => (code >= 0x1000 && code <= 0x1002) || code >= 0x2000;
 
 /** Each column is text, or null if it has no value. */
@@ -94,7 +96,10 @@ export class CqlConnection {
     this.#port = port;
   }
 
-  /** Runs a query and returns its rows. Rejects with a CqlRejection if it definitely had no effect; any other error is indeterminate. */
+  /**
+   * Runs a query and returns its rows. Rejects with a CqlRejection if it definitely had no effect; any other error is
+   * indeterminate.
+   */
   async query(query: string, values: readonly string[], consistency: keyof typeof CONSISTENCIES): Promise<Rows> {
     await this.#open();
     const flags = Buffer.from([HAS_VALUES | SKIP_METADATA]);

@@ -176,8 +176,8 @@ export const RECONNECT_MS = 30_000;
 const MISS_PROBABILITY = 1e-9;
 
 /**
- * Returns a bound on Raft leader election. A server requests votes after one to two timeouts, and retries after as long. An election fails
- * on a split vote; the first one also fails if the other servers still follow the old leader.
+ * Returns a bound on Raft leader election. A server requests votes after one to two timeouts, and retries after as
+ * long. An election fails on a split vote; the first one also fails if the other servers still follow the old leader.
  */
 function electionMs({ raftMultiplier }: ConsulSettings, { linkLatencyMs, schedulingMs }: Conditions): number {
   const timeoutMs = 1000 * raftMultiplier;
@@ -285,7 +285,9 @@ function forgottenAgents(settings: ConsulSettings, conditions: Conditions, run: 
   );
 }
 
-/** Exempts the writes that the user's limits rejected (`ErrRPCRateExceeded`, `ErrRetryElsewhere` and `ErrRetryLater`). */
+/**
+ * Exempts the writes that the user's limits rejected (`ErrRPCRateExceeded`, `ErrRetryElsewhere` and `ErrRetryLater`).
+ */
 function rateLimitedWrites(_: ConsulSettings, { config }: Conditions, run: RunEvidence): Exemption[] {
   const { mode } = (configValue(config, 'limits.request_limits') ?? {}) as { readonly mode?: unknown };
   const isLimited = mode === 'enforcing' || Number(configValue(config, 'limits.rpc_rate')) > 0;
@@ -294,7 +296,9 @@ function rateLimitedWrites(_: ConsulSettings, { config }: Conditions, run: RunEv
   return rejected.map(({ member, fromMs, untilMs }) => ({ why, members: [member], fromMs, untilMs }));
 }
 
-/** A leader that has not heard from a majority for this multiple of `raftMultiplier` steps down (LeaderLeaseTimeout). */
+/**
+ * A leader that has not heard from a majority for this multiple of `raftMultiplier` steps down (LeaderLeaseTimeout).
+ */
 const LEASE_MS = 500;
 
 function whyReadsMayBeStale(

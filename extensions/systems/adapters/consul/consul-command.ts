@@ -1,4 +1,7 @@
-/** The configuration of a Consul agent that hearsay starts: the imported keys that fit its role, and over them the run's own. */
+/**
+ * The configuration of a Consul agent that hearsay starts: the imported keys that fit its role, and over them the run's
+ * own.
+ */
 import { createHash } from 'node:crypto';
 import type { Member, MemberCommand } from '../../../../harness/model/system.ts';
 import { gossipKeyOf } from '../shared/cluster-identity.ts';
@@ -13,10 +16,15 @@ const uuidOf = (name: string): string =>
     .digest('hex')
     .replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
 
-/** An agent resolves this token without a server, so that it shows its view during an outage. Neither token is a secret. */
+/**
+ * An agent resolves this token without a server, so that it shows its view during an outage. Neither token is a secret.
+ */
 export const recoveryToken = (): string => uuidOf('recovery token');
 
-/** Requests without a token get the default one, which servers resolve like any other. All versions accept these older names. */
+/**
+ * Requests without a token get the default one, which servers resolve like any other. All versions accept these older
+ * names.
+ */
 function aclKeys(): AgentKeys {
   const token = uuidOf('management token');
   return {

@@ -1,6 +1,6 @@
 /**
- * Imports a configuration file of `consul agent`. Keys that depend on each other may be in different files of a directory, so they stay
- * lines, and consul-command.ts combines them.
+ * Imports a configuration file of `consul agent`. Keys that depend on each other may be in different files of a
+ * directory, so they stay lines, and consul-command.ts combines them.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ConfigTaken } from '../../../../harness/model/system.ts';

@@ -1,6 +1,6 @@
 /**
- * When Consul's default reads may be stale. A deposed leader serves them until it steps down. A new one serves them while it still applies
- * its log: only consistent reads wait for that (ConsistentRead in agent/consul/rpc.go).
+ * When Consul's default reads may be stale. A deposed leader serves them until it steps down. A new one serves them
+ * while it still applies its log: only consistent reads wait for that (ConsistentRead in agent/consul/rpc.go).
  */
 import type { Exemption, RunEvidence } from '../../../../impl/protocol.ts';
 
@@ -9,7 +9,10 @@ export const STALE_AT_ELECTION = 'documented: default reads may be stale while t
 /** A server leads before a poll shows it, and a poll may take 8 s. */
 const REPORT_DELAY_MS = 10_000;
 
-/** Each exemption ends once the old leaders have stepped down and a write has succeeded, for which the log must have been applied. */
+/**
+ * Each exemption ends once the old leaders have stepped down and a write has succeeded, for which the log must have
+ * been applied.
+ */
 export function leaderChanges(run: RunEvidence): Exemption[] {
   const terms = run.roles().filter(({ role }) => role === 'leader');
   const acknowledged = run.writes().filter(({ outcome }) => outcome === 'ok');

@@ -1,4 +1,7 @@
-/** The flags of `consul agent` (agent/config/flags.go). Files come first, then flags, then `-hcl` (`newBuilder` in builder.go). */
+/**
+ * The flags of `consul agent` (agent/config/flags.go). Files come first, then flags, then `-hcl` (`newBuilder` in
+ * builder.go).
+ */
 import { posix } from 'node:path';
 import {
   type CommandLine,
@@ -29,7 +32,9 @@ const FLAGS: FlagTable = {
 const EXTENSIONS = ['.hcl', '.json'];
 const OFFICIAL_IMAGE = /(^|^docker\.io\/|library\/|hashicorp\/)consul(-enterprise)?([:@]|$)/;
 
-/** The image's docker-entrypoint.sh writes CONSUL_LOCAL_CONFIG into a directory, which it passes before all other flags. */
+/**
+ * The image's docker-entrypoint.sh writes CONSUL_LOCAL_CONFIG into a directory, which it passes before all other flags.
+ */
 function readFiles({ image, isDirect, variables, files }: ServerStart, paths: readonly string[]): NativeConfig {
   if (image === undefined) return readPaths(paths, files, EXTENSIONS);
   const directory = posix.resolve('/', variables.get('CONSUL_CONFIG_DIR') || '/consul/config');

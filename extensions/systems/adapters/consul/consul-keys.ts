@@ -1,6 +1,7 @@
 /**
- * The keys of `consul agent` (agent/config/config.go and deprecated.go, 1.7 to 1.21), by what a run does with them. Each version adds keys
- * that name programs, hosts or secrets, so one that is not listed is not applied. A trailing * matches any suffix, and the first match counts.
+ * The keys of `consul agent` (agent/config/config.go and deprecated.go, 1.7 to 1.21), by what a run does with them.
+ * Each version adds keys that name programs, hosts or secrets, so one that is not listed is not applied. A trailing *
+ * matches any suffix, and the first match counts.
  */
 import { type Exclusions, NO_EFFECT, REPLACED, SET_BY_HEARSAY, whyExcluded } from '../shared/config-rules.ts';
 

@@ -1,4 +1,7 @@
-/** Compares an agent's configuration with `DebugConfig` of /v1/agent/self, which is Consul's `RuntimeConfig` (agent/config/runtime.go). */
+/**
+ * Compares an agent's configuration with `DebugConfig` of /v1/agent/self, which is Consul's `RuntimeConfig`
+ * (agent/config/runtime.go).
+ */
 import type { Member } from '../../../../harness/model/system.ts';
 import { literalOf } from '../../../../harness/util/exact-json.ts';
 import { goDurationMs } from '../shared/config-rules.ts';
@@ -11,7 +14,10 @@ export interface AgentSelf {
   readonly Stats?: { readonly serf_lan?: { readonly encrypted?: string } };
 }
 
-/** Most fields are named like their key. These rewrite the keys of the others, also where a later version moved the field. */
+/**
+ * Most fields are named like their key. These rewrite the keys of the others, also where a later version moved the
+ * field.
+ */
 const FIELDS: readonly (readonly [key: RegExp, field: string])[] = [
   [/^(limits|performance)\./, ''],
   [/^limits\.rpc_rate$/, 'RPCRateLimit'],

@@ -1,4 +1,7 @@
-/** Reads the settings of a running Consul agent from `DebugConfig` of /v1/agent/self, for which a token needs agent:read. */
+/**
+ * Reads the settings of a running Consul agent from `DebugConfig` of /v1/agent/self, for which a token needs
+ * agent:read.
+ */
 import { goDurationMs } from '../shared/config-rules.ts';
 import { type ConsulSettings, RECONNECT_TIMEOUT_MS } from './consul-claims.ts';
 

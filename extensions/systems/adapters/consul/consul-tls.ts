@@ -1,4 +1,7 @@
-/** TLS of the Consul agents that hearsay starts. It is written with the top-level keys, which versions with the `tls` block accept too. */
+/**
+ * TLS of the Consul agents that hearsay starts. It is written with the top-level keys, which versions with the `tls`
+ * block accept too.
+ */
 import type { Member } from '../../../../harness/model/system.ts';
 import { certificatesOf } from '../shared/run-certificates.ts';
 import type { AgentKeys } from './consul-file.ts';
@@ -34,7 +37,10 @@ const hasAutoEncrypt = (file: AgentKeys): boolean =>
 export const isReachedByHttps = (file: AgentKeys): boolean =>
   file['ports.https'] === HTTPS_PORT && !hasAutoEncrypt(file);
 
-/** Returns an agent's TLS keys. `isOn` is the setting `tls`, which overrides the file's verification of RPC where they disagree. */
+/**
+ * Returns an agent's TLS keys. `isOn` is the setting `tls`, which overrides the file's verification of RPC where they
+ * disagree.
+ */
 export function tlsKeys(file: AgentKeys, isOn: boolean, isServer: boolean): AgentKeys {
   const isOverridden = isOn !== (encryptsRpc(file) ?? false);
   const isAuto = hasAutoEncrypt(file) && (isOn || !isOverridden);
@@ -61,7 +67,10 @@ export function tlsKeys(file: AgentKeys, isOn: boolean, isServer: boolean): Agen
   };
 }
 
-/** Returns the files that an agent's `keys` refer to. The certificate has the names that `consul tls cert create` gives it. */
+/**
+ * Returns the files that an agent's `keys` refer to. The certificate has the names that `consul tls cert create` gives
+ * it.
+ */
 export function tlsFiles(member: Member, keys: AgentKeys): Record<string, string> {
   if (keys.ca_file === undefined) return {};
   const { server, datacenter = 'dc1', domain = 'consul' } = keys;

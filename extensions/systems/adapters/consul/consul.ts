@@ -1,6 +1,6 @@
 /**
- * HashiCorp Consul: a few servers replicate a key-value store with Raft, and all agents, servers and clients, discover each other with Serf
- * gossip. The `register` workload writes keys through any member.
+ * HashiCorp Consul: a few servers replicate a key-value store with Raft, and all agents, servers and clients, discover
+ * each other with Serf gossip. The `register` workload writes keys through any member.
  */
 
 import type { Member, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
@@ -63,8 +63,8 @@ function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEn
 }
 
 /**
- * The other servers remove a failed server and then list it as left, although it never left. It stays dead here if it was dead in `before`,
- * the member's previous view.
+ * The other servers remove a failed server and then list it as left, although it never left. It stays dead here if it
+ * was dead in `before`, the member's previous view.
  */
 export function readMembers(body: unknown, names: ReadonlyMap<string, string>, before: MemberView = {}): MemberView {
   const staysDead = ({ member, status }: NamedEntry): boolean => status === 'left' && before[member] === 'dead';
@@ -76,7 +76,10 @@ export function readMembers(body: unknown, names: ReadonlyMap<string, string>, b
 /** The request definitely had no effect: Consul rejected it, or the connection was refused. */
 class ConsulRejection extends Error {}
 
-/** Errors that mean Consul definitely did not forward the write, as does any status below 500. Other errors are indeterminate. */
+/**
+ * Errors that mean Consul definitely did not forward the write, as does any status below 500. Other errors are
+ * indeterminate.
+ */
 const DEFINITE_FAILURE = /No cluster leader|No known Consul servers|failed to get conn|invalid key name/;
 
 /** The requests that an agent's recovery token permits. */
@@ -105,8 +108,8 @@ class ConsulClient implements MemberClient {
   entries: readonly NamedEntry[] = [];
   roles: readonly string[] = [];
   /**
-   * Whether the member can serve clients: false for a server without a leader. Undefined for a client agent, which would have to ask a
-   * server.
+   * Whether the member can serve clients: false for a server without a leader. Undefined for a client agent, which
+   * would have to ask a server.
    */
   serves: boolean | undefined;
   /** Whether the member knows a leader, which the Helm chart's readiness probes ask of servers and clients. */
@@ -125,7 +128,9 @@ class ConsulClient implements MemberClient {
     this.#readMode = settings.reads;
   }
 
-  /** A server without a leader is unavailable. It lists itself as suspect, so that no run starts or ends in this state. */
+  /**
+   * A server without a leader is unavailable. It lists itself as suspect, so that no run starts or ends in this state.
+   */
   async view(): Promise<MemberView> {
     const body = (await this.json('agent/members')) as readonly ConsulMemberEntry[];
     // The member that had this address before may still be listed.
@@ -157,7 +162,10 @@ class ConsulClient implements MemberClient {
     this.#isAskingForLeader = false;
   }
 
-  /** Learns the member's name and advertised address, which on a shared network differs from the address that hearsay connects to. */
+  /**
+   * Learns the member's name and advertised address, which on a shared network differs from the address that hearsay
+   * connects to.
+   */
   async #identify(): Promise<void> {
     const { Member: self } = (await this.json('agent/self')) as { readonly Member?: ConsulMemberEntry };
     if (typeof self?.Name !== 'string' || typeof self.Addr !== 'string') return;
@@ -230,7 +238,10 @@ class ConsulClient implements MemberClient {
     return JSON.parse((await this.#request('GET', path)) ?? 'null');
   }
 
-  /** Returns the response body, or undefined on 404. Rejects with a ConsulRejection if the request definitely had no effect. */
+  /**
+   * Returns the response body, or undefined on 404. Rejects with a ConsulRejection if the request definitely had no
+   * effect.
+   */
   async #request(method: string, path: string, body?: string): Promise<string | undefined> {
     let response: { readonly status: number; readonly text: string };
     try {
@@ -341,7 +352,8 @@ export const consul: System<ConsulSettings> = {
   // Three servers and four clients.
   usualMembers: 7,
   leaveMs: LEAVE_MS,
-  // The mean over a cluster: a client takes about 4 s to leave, and a server at a new address is accepted after about 50 s.
+  // The mean over a cluster: a client takes about 4 s to leave, and a server at a new address is accepted after about
+  // 50 s.
   restartMs: 30_000,
   bindsNameToAddress: true,
   readConfig: readConsulConfig,

@@ -1,6 +1,7 @@
 /**
- * A parser for HCL 1 (github.com/hashicorp/hcl v1.0.0), the version that Consul reads. The maintained npm packages parse HCL 2, which
- * rejects quoted keys and commas in blocks. Errors never quote the text, because it may hold secrets.
+ * A parser for HCL 1 (github.com/hashicorp/hcl v1.0.0), the version that Consul reads. The maintained npm packages
+ * parse HCL 2, which rejects quoted keys and commas in blocks. Errors never quote the text, because it may hold
+ * secrets.
  */
 import { exactNumber } from '../../../../harness/util/exact-json.ts';
 

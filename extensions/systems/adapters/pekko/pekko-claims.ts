@@ -78,7 +78,10 @@ export const pekkoSettings: SettingsSpec<PekkoSettings> = {
   },
 };
 
-/** Returns the longest silence before a member is marked unreachable, using the bound of our model of the same failure detector. */
+/**
+ * Returns the longest silence before a member is marked unreachable, using the bound of our model of the same failure
+ * detector.
+ */
 function maxSilenceMs({ acceptablePauseMs }: PekkoSettings): number {
   return longestSilenceMs({ ...settingsOf(akkaSettings, 'default'), acceptablePauseMs });
 }
@@ -90,8 +93,8 @@ const LEADER_MS = 10_000;
 
 export function pekkoBounds(settings: PekkoSettings, conditions: Conditions): Bounds {
   const detectionMs = maxSilenceMs(settings) + 2000 + 2 * conditions.schedulingMs;
-  // Members use TCP connections that survive a partition. Retransmissions back off exponentially, so after the heal they may stay silent
-  // for as long as the partition lasted.
+  // Members use TCP connections that survive a partition. Retransmissions back off exponentially, so after the heal
+  // they may stay silent for as long as the partition lasted.
   const reconnectMs = tcpBackoffMs(conditions);
   const downingMs = settings.downing === 'off' ? 0 : 2 * settings.stableAfterMs;
   // A restarted member is admitted only after its previous incarnation has been removed.
@@ -116,8 +119,8 @@ function whyOperatorNeeded({ downing }: PekkoSettings, conditions: Conditions): 
 }
 
 /**
- * Returns the conditions with `away` (the sets of members that are down together) extended by the time to rejoin. A restarted member counts
- * as unavailable until it is admitted: before that it has no data and cannot admit others.
+ * Returns the conditions with `away` (the sets of members that are down together) extended by the time to rejoin. A
+ * restarted member counts as unavailable until it is admitted: before that it has no data and cannot admit others.
  */
 function withRejoinTime(settings: PekkoSettings, conditions: Conditions): Conditions {
   const { absences = [] } = conditions;

@@ -1,6 +1,6 @@
 /**
- * Apache Pekko Cluster, the open-source fork of Akka Cluster. It is a library, so a member is our small service (examples/pekko/) or a
- * custom one given with --binary. Views come from pekko-management.
+ * Apache Pekko Cluster, the open-source fork of Akka Cluster. It is a library, so a member is our small service
+ * (examples/pekko/) or a custom one given with --binary. Views come from pekko-management.
  */
 
 import type { ListedEntry, Member, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
@@ -43,8 +43,8 @@ const STATUSES: Readonly<Record<string, MemberStatus | undefined>> = {
 const hostOf = (node: string): string | undefined => /@([^:]+):\d+$/.exec(node)?.[1];
 
 /**
- * Parses the response of GET /cluster/members. Pekko flags a member unreachable cluster-wide as soon as one observer does. Here it is dead
- * in that observer's view, and suspect in the others. `names` maps addresses to member names.
+ * Parses the response of GET /cluster/members. Pekko flags a member unreachable cluster-wide as soon as one observer
+ * does. Here it is dead in that observer's view, and suspect in the others. `names` maps addresses to member names.
  */
 export function readPekkoMembers(body: unknown, self: string, names: ReadonlyMap<string, string>): MemberView {
   const { members, unreachable } = (body ?? {}) as Partial<PekkoMembersResponse>;

@@ -60,8 +60,9 @@ export function isDefaultUserOpen(conf: RedisConf): boolean {
 }
 
 /**
- * Returns the directive without which replicas cannot log in, if the file lacks one. Production may pass it on the command line, so
- * hearsay lets replicas use its own user, with a caveat. Credentials that are complete but wrong are left for Redis to reject.
+ * Returns the directive without which replicas cannot log in, if the file lacks one. Production may pass it on the
+ * command line, so hearsay lets replicas use its own user, with a caveat. Credentials that are complete but wrong are
+ * left for Redis to reject.
  */
 export function missingCredential(conf: RedisConf): 'masterauth' | 'requirepass' | 'user' | undefined {
   const isOpen = isDefaultUserOpen(conf);
@@ -71,7 +72,10 @@ export function missingCredential(conf: RedisConf): 'masterauth' | 'requirepass'
   return user === 'default' || rulesOf(conf, user) !== undefined ? undefined : 'user';
 }
 
-/** The commands that hearsay sends. If a file disables one, it is renamed instead, which hides it from members and other clients too. */
+/**
+ * The commands that hearsay sends. If a file disables one, it is renamed instead, which hides it from members and other
+ * clients too.
+ */
 const OWN_COMMANDS = ['acl', 'cluster', 'config', 'del', 'get', 'info', 'ping', 'publish', 'set'];
 
 /** Returns the new name of a renamed command. The name in the file is as secret as a password. */

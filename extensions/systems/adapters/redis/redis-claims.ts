@@ -91,8 +91,8 @@ export const MIN_MASTERS = 3;
 type RedisTopology = Pick<RedisSettings, 'replicas' | 'spareMasters'>;
 
 /**
- * Returns the number of masters with slots, which are the first members. The rest are assigned to them round-robin as replicas, except the
- * spare masters at the end.
+ * Returns the number of masters with slots, which are the first members. The rest are assigned to them round-robin as
+ * replicas, except the spare masters at the end.
  */
 export function masterCount(n: number, { replicas, spareMasters }: RedisTopology): number {
   const used = n - spareMasters;
@@ -116,39 +116,49 @@ function maxMastersDown(settings: RedisSettings, conditions: Conditions): number
 export function redisBounds(settings: RedisSettings, conditions: Conditions): Bounds {
   const { nodeTimeoutMs, replicas } = settings;
   const { schedulingMs } = conditions;
-  // A member pings each peer at least every half node timeout, and suspects it one timeout later. After another half timeout a majority of
-  // masters have received each other's suspicions.
+  // A member pings each peer at least every half node timeout, and suspects it one timeout later. After another half
+  // timeout a majority of masters have received each other's suspicions.
   const detectionMs = 2 * nodeTimeoutMs + 1000 + 2 * schedulingMs;
-  // Documented: before it requests votes, a replica waits 500 ms, up to 500 ms more, and 1 s for each replica with newer data.
+  // Documented: before it requests votes, a replica waits 500 ms, up to 500 ms more, and 1 s for each replica with
+  // newer data.
   const electionMs = 1000 + 1000 * Math.max(0, replicas - 1);
-  // Each master votes once per epoch. If several masters crash together, their replicas may request votes in the same epoch, and only one
-  // can win. The others retry after this time (cluster_legacy.c, auth_retry_time in clusterHandleSlaveFailover; in the specification: slave
-  // election and promotion).
+  // Each master votes once per epoch. If several masters crash together, their replicas may request votes in the same
+  // epoch, and only one can win. The others retry after this time (cluster_legacy.c, auth_retry_time in
+  // clusterHandleSlaveFailover; in the specification: slave election and promotion).
   const retryMs = 2 * Math.max(2 * nodeTimeoutMs, 2000);
-  // After earlier faults (`isLater`), a replica whose election failed when a fault ended must also wait for the retry, even if its master
-  // crashes meanwhile.
+  // After earlier faults (`isLater`), a replica whose election failed when a fault ended must also wait for the retry,
+  // even if its master crashes meanwhile.
   const earlierElections = mayHaveElection(settings, conditions) || conditions.isLater === true ? 1 : 0;
   const retries = Math.max(0, maxMastersDown(settings, conditions) - 1) + earlierElections;
   const failoverMs = detectionMs + electionMs + retries * (retryMs + electionMs) + 1000;
-  // Documented: a restarted master with slots is marked alive again after two node timeouts. Failed links are retried after one.
+  // Documented: a restarted master with slots is marked alive again after two node timeouts. Failed links are retried
+  // after one.
   const convergenceMs = 4 * nodeTimeoutMs + 2000 + 2 * schedulingMs;
-  // A master that needs replicas accepts writes only once they have synced, and have acknowledged, which they do once a second.
+  // A master that needs replicas accepts writes only once they have synced, and have acknowledged, which they do once a
+  // second.
   const { minReplicas, syncDelayMs } = redisDirectives(conditions.config);
   const syncMs = minReplicas > 0 ? syncDelayMs + 2000 : 0;
   const service = { serviceMs: failoverMs + syncMs, backInServiceMs: Math.max(failoverMs, convergenceMs) + syncMs };
-  // A message is sent once on each link. A link that stays silent for the node timeout is closed, and its queue is dropped.
+  // A message is sent once on each link. A link that stays silent for the node timeout is closed, and its queue is
+  // dropped.
   const delivery = conditions.load.has('broadcast') && { deliveryMs: nodeTimeoutMs + schedulingMs };
   return { detectionMs, failoverMs, convergenceMs, refutationMs: convergenceMs, ...service, ...delivery };
 }
 
 const SPECIFICATION = "Redis' documentation: cluster specification";
 
-/** Whether faults other than crashes and pauses may have started an election: by a false positive, a leave or an operator. */
+/**
+ * Whether faults other than crashes and pauses may have started an election: by a false positive, a leave or an
+ * operator.
+ */
 const mayHaveElection = ({ nodeTimeoutMs }: RedisSettings, { effects }: Conditions): boolean =>
   effects.some(({ process, operatorStep }) => process === 'leave' || operatorStep !== undefined) ||
   tcpStallMs(effects.filter(({ process }) => process === undefined)) >= nodeTimeoutMs;
 
-/** Whether the first members are still the masters when members go down, because no earlier fault can have caused a failover. */
+/**
+ * Whether the first members are still the masters when members go down, because no earlier fault can have caused a
+ * failover.
+ */
 function areMastersKnown(settings: RedisSettings, conditions: Conditions): boolean {
   const { isLater: followsFaults, away: downSets = [] } = conditions;
   return (
@@ -257,8 +267,8 @@ const resyncMs = (settings: RedisSettings, conditions: Conditions): number =>
   (redisBounds(settings, conditions).backInServiceMs ?? 0) + redisDirectives(conditions.config).syncDelayMs;
 
 /**
- * A member that restarts without state is a new node, and is exempt until it has joined. Its old entry loses its address and is never
- * marked failed, so slots that it still had get no other master, and have no vote.
+ * A member that restarts without state is a new node, and is exempt until it has joined. Its old entry loses its
+ * address and is never marked failed, so slots that it still had get no other master, and have no vote.
  */
 function newNodes(settings: RedisSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
   return statelessRestarts(run.processes()).map(({ member, fromMs }) => {
@@ -270,7 +280,10 @@ function newNodes(settings: RedisSettings, conditions: Conditions, run: RunEvide
   });
 }
 
-/** Adds to `newNodes` the later crashes and pauses of masters that no replica replaced: a new node may replicate any master, or none. */
+/**
+ * Adds to `newNodes` the later crashes and pauses of masters that no replica replaced: a new node may replicate any
+ * master, or none.
+ */
 function newReplicas(settings: RedisSettings, conditions: Conditions, run: RunEvidence): Exemption[] {
   const exempt = newNodes(settings, conditions, run);
   const sinceMs = Math.min(...exempt.map(({ fromMs }) => fromMs));

@@ -29,7 +29,10 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** Starts a fake server that replies by a command's key, and drops the connection if there is no reply. Returns its command log. */
+/**
+ * Starts a fake server that replies by a command's key, and drops the connection if there is no reply. Returns its
+ * command log.
+ */
 async function serve(address: string, replies: Readonly<Record<string, string | undefined>>): Promise<string[]> {
   const received: string[] = [];
   const server = createServer((socket) => {

@@ -13,7 +13,10 @@ import { redisDirectives } from './redis-directives.ts';
 export const SLOTS = 16_384;
 /** Far longer than members need to discover each other. */
 export const FORM_TIMEOUT_MS = 30_000;
-/** Shorter than the time after which a leaving member is killed, so that a stalled failover is reported as a refused leave. */
+/**
+ * Shorter than the time after which a leaving member is killed, so that a stalled failover is reported as a refused
+ * leave.
+ */
 const HANDOVER_TIMEOUT_MS = 4500;
 
 export interface RedisNode {
@@ -64,8 +67,9 @@ export function rolesOf(self: Pick<RedisNode, 'flags' | 'slots'> | undefined): r
 }
 
 /**
- * Parses CLUSTER INFO and returns whether all keys are available, or undefined if there is no `cluster_state`. The state is `fail` without
- * a majority of masters or with an uncovered slot. With cluster-require-full-coverage off, only the slot counts show the latter.
+ * Parses CLUSTER INFO and returns whether all keys are available, or undefined if there is no `cluster_state`. The
+ * state is `fail` without a majority of masters or with an uncovered slot. With cluster-require-full-coverage off, only
+ * the slot counts show the latter.
  */
 export function readAvailability(info: string): boolean | undefined {
   const fields = new Map([...info.matchAll(/^(\w+):(\w+)/gm)].map(([, name, value]) => [name, value]));
@@ -75,14 +79,18 @@ export function readAvailability(info: string): boolean | undefined {
   return state === 'ok' && assigned === SLOTS && Number(fields.get('cluster_slots_fail') ?? 0) === 0;
 }
 
-/** Whether a node is a live member of the plan. A member that lost its state may still be listed under its old id, with no address. */
+/**
+ * Whether a node is a live member of the plan. A member that lost its state may still be listed under its old id, with
+ * no address.
+ */
 export function isLiveMember(node: RedisNode): boolean {
   return node.name !== undefined && statusOf(node) === 'alive';
 }
 
 /**
- * Builds the view, skipping nodes in handshake. A member that restarted without its state is a new node to Redis, so it may be listed
- * twice; the live entry wins. Its old entry loses its address but is not marked failed, so it stands for the member until there is a new one.
+ * Builds the view, skipping nodes in handshake. A member that restarted without its state is a new node to Redis, so it
+ * may be listed twice; the live entry wins. Its old entry loses its address but is not marked failed, so it stands for
+ * the member until there is a new one.
  */
 function viewOf(nodes: readonly RedisNode[]): MemberView {
   const established = nodes.filter(({ flags }) => !flags.includes('handshake') && !flags.includes('noaddr'));
@@ -96,8 +104,9 @@ function viewOf(nodes: readonly RedisNode[]): MemberView {
 }
 
 /**
- * Lists all nodes but those in handshake, whose ids are random. A node's own address is omitted: peers take it from their connections, so
- * the one that it shows for itself may be out of date without harm. A peer without an address cannot be reached, which is a wrong address too.
+ * Lists all nodes but those in handshake, whose ids are random. A node's own address is omitted: peers take it from
+ * their connections, so the one that it shows for itself may be out of date without harm. A peer without an address
+ * cannot be reached, which is a wrong address too.
  */
 function entriesOf(nodes: readonly RedisNode[]): ListedEntry[] {
   return nodes
@@ -163,7 +172,8 @@ export class RedisClient implements MemberClient {
     const text = await this.#connections.send(clientAddressOf(member), ['CLUSTER', 'NODES']);
     const nodes = readNodes(text, member.name, this.#names);
     registerAlias(nodes.find(isSelf)?.id, member.name);
-    // Prefer the node id: it survives an address change, and works if a node announces an address other than the one we use.
+    // Prefer the node id: it survives an address change, and works if a node announces an address other than the one we
+    // use.
     const named = nodes.map((node) => ({ ...node, name: memberByAlias(node.id) ?? node.name }));
     this.#listed = named;
     return named;
@@ -205,7 +215,9 @@ export class RedisClient implements MemberClient {
     }
   }
 
-  /** With `min-replicas-to-write`, a master that has fewer replicas rejects writes, which CLUSTER INFO does not show. */
+  /**
+   * With `min-replicas-to-write`, a master that has fewer replicas rejects writes, which CLUSTER INFO does not show.
+   */
   async #hasEnoughReplicas(): Promise<boolean> {
     if (this.#minReplicas === 0 || !this.roles.includes('master')) return true;
     const [, good] = /^min_slaves_good_slaves:(\d+)/m.exec(String(await this.send('INFO', 'replication'))) ?? [];
@@ -243,8 +255,9 @@ export class RedisClient implements MemberClient {
   }
 
   /**
-   * Translates the target of a redirect from the member at `from`. Members may announce addresses that are unreachable from here, host
-   * names, `?` or no host at all. Unless that identifies one member, the slot's owner in the node list at `from` counts.
+   * Translates the target of a redirect from the member at `from`. Members may announce addresses that are unreachable
+   * from here, host names, `?` or no host at all. Unless that identifies one member, the slot's owner in the node list
+   * at `from` counts.
    */
   async #reachableAddress(announced: string, slot: number, from: string): Promise<string> {
     const members = [this.#member, ...this.#member.others];
@@ -282,8 +295,8 @@ export class RedisClient implements MemberClient {
   }
 
   /**
-   * Leaves like `redis-cli --cluster del-node`: all reachable members forget this one. A master with slots first fails over to a replica. A
-   * master without a replica cannot leave.
+   * Leaves like `redis-cli --cluster del-node`: all reachable members forget this one. A master with slots first fails
+   * over to a replica. A master without a replica cannot leave.
    */
   async leave(): Promise<void> {
     const nodes = await this.nodes();

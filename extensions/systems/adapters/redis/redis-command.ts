@@ -7,7 +7,10 @@ import type { RedisAccess } from './redis-connections.ts';
 import { RedisConf } from './redis-syntax.ts';
 import { isTlsCluster, portsOf, usesTls } from './redis-tls.ts';
 
-/** What a member announces instead of the file's value. Only clients resolve host names, and an address is one that they all can. */
+/**
+ * What a member announces instead of the file's value. Only clients resolve host names, and an address is one that they
+ * all can.
+ */
 export const ANNOUNCED: ReadonlyMap<string, 'address' | 'name'> = new Map([
   ['cluster-announce-ip', 'address'],
   ['cluster-announce-client-ipv4', 'address'],
@@ -61,7 +64,10 @@ export function redisAccess(member: Member): Access {
 
 const accessByHost = new Map<string, RedisAccess>();
 
-/** Records what a member's clients need, and returns the lookup for it and its peers, whose configuration differs during an upgrade. */
+/**
+ * Records what a member's clients need, and returns the lookup for it and its peers, whose configuration differs during
+ * an upgrade.
+ */
 export function registerAccess(member: Member): (address: string) => RedisAccess {
   const renames = new RedisConf(member.config).all('rename-command');
   const renamed = new Map(renames.map(([command = '', name]) => [command.toUpperCase(), name || command]));

@@ -50,7 +50,10 @@ const SETTINGS = new Map<string, (value: string) => Record<string, Data>>([
   ['appendonly', (value) => ({ appendOnly: { yes: true, no: false }[value.toLowerCase()] ?? value })],
 ]);
 
-/** The directives that members get and whose name is a single word. Any other such word is a command, or belongs to another program. */
+/**
+ * The directives that members get and whose name is a single word. Any other such word is a command, or belongs to
+ * another program.
+ */
 const ONE_WORD =
   /^(active(defrag|rehashing)|append\w+|\w+(dir|file)name|databases|hz|loglevel|lookahead|masteruser|maxclients|maxmemory|mptcp|rdb\w+|save|timeout)$/;
 /** Matches a line with a program of Redis, or with command-line options. */
@@ -128,7 +131,8 @@ export function readRedisConfig(content: string, files?: ConfigFiles): Required<
     else lines.push(`${name} ${text}`.trim());
   }
   if (usesTls(conf)) {
-    // The lines have no `cluster-enabled`, so they must not be taken for those of a single server when they are read again.
+    // The lines have no `cluster-enabled`, so they must not be taken for those of a single server when they are read
+    // again.
     if (conf.keyword('tls-replication') === 'yes' && conf.get('tls-cluster') === undefined)
       lines.push('tls-cluster no');
     lines.push(...Object.entries(portsOf(conf)).map((entry) => entry.join(' ')));

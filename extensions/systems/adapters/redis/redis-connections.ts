@@ -8,7 +8,10 @@ const importRedisClient = () => import('./redis-package.ts');
 /** Both the factory and each connection need it. */
 const PROTOCOL = { RESP: 2 } as const;
 
-/** The library's `createClient` builds a class for each new address, which takes about 50 ms of CPU. A factory builds it once. */
+/**
+ * The library's `createClient` builds a class for each new address, which takes about 50 ms of CPU. A factory builds it
+ * once.
+ */
 const createClientFactory = async () => (await importRedisClient()).RedisClient.factory(PROTOCOL);
 let clientFactory: ReturnType<typeof createClientFactory> | undefined;
 
@@ -63,7 +66,9 @@ export class RedisConnections {
     this.#accessTo = accessTo;
   }
 
-  /** Sends a command. Rejects with a RedisRejection if it definitely had no effect; any other error is indeterminate. */
+  /**
+   * Sends a command. Rejects with a RedisRejection if it definitely had no effect; any other error is indeterminate.
+   */
   async send(address: string, command: readonly string[]): Promise<unknown> {
     const opening = this.#open.get(address) ?? this.#connect(address);
     let connection: RedisConnection;
@@ -98,7 +103,10 @@ export class RedisConnections {
     }
   }
 
-  /** Opens a connection. If it fails while idle it is evicted immediately, so the next command reconnects, as in a real client. */
+  /**
+   * Opens a connection. If it fails while idle it is evicted immediately, so the next command reconnects, as in a real
+   * client.
+   */
   #connect(address: string): Promise<RedisConnection> {
     const opening: Promise<RedisConnection> = connect(address, this.#accessTo(address), () =>
       this.#evict(address, opening),

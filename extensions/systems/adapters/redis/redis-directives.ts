@@ -19,7 +19,9 @@ export interface RedisDirectives {
   readonly syncsEveryWrite: boolean;
   /** Whether SIGTERM writes a snapshot: `save` and `shutdown-on-sigterm`. */
   readonly savesOnShutdown: boolean;
-  /** How long a master waits for lagging replicas on SIGTERM: `shutdown-timeout`, or 0 with `shutdown-on-sigterm now`. */
+  /**
+   * How long a master waits for lagging replicas on SIGTERM: `shutdown-timeout`, or 0 with `shutdown-on-sigterm now`.
+   */
   readonly shutdownWaitMs: number;
 }
 

@@ -1,4 +1,7 @@
-/** The writes that Redis Cluster may lose: see "write safety" in its specification, and its documentation of persistence. */
+/**
+ * The writes that Redis Cluster may lose: see "write safety" in its specification, and its documentation of
+ * persistence.
+ */
 import type { Conditions, Exemption, ObservedProcess, RunEvidence } from '../../../../impl/protocol.ts';
 import { hasShutDown } from '../shared/deployments.ts';
 import { activeIn, disruptive, disturbedSince, MAX_LAG_MS, successorOf } from '../shared/disruptions.ts';
@@ -59,7 +62,9 @@ function restartedMasters({ appendOnly, resyncMs }: Durability, conditions: Cond
   });
 }
 
-/** A failover loses what the replica had not received, and what the old master accepts until it learns of the failover. */
+/**
+ * A failover loses what the replica had not received, and what the old master accepts until it learns of the failover.
+ */
 function failoverWindows({ resyncMs }: Durability, conditions: Conditions, run: RunEvidence): Exemption[] {
   const { shutdownWaitMs } = redisDirectives(conditions.config);
   const faults = disruptive(run.faults());

@@ -10,7 +10,10 @@ const REJOIN_TIMEOUT_MS = 60_000;
 /** A member learns its new address from the first `CLUSTER MEET` that it receives. */
 const ADDRESS_UPDATE_TIMEOUT_MS = 10_000;
 
-/** Introduces the first member to all that it does not list as alive; gossip does the rest. Returns the commands that were needed. */
+/**
+ * Introduces the first member to all that it does not list as alive; gossip does the rest. Returns the commands that
+ * were needed.
+ */
 export async function rejoinRedis(members: readonly Member<RedisSettings>[]): Promise<string | undefined> {
   const clients = members.map((member) => new RedisClient(member));
   const missingPeersOf = async (client: RedisClient): Promise<readonly Member<RedisSettings>[]> => {
@@ -21,7 +24,8 @@ export async function rejoinRedis(members: readonly Member<RedisSettings>[]): Pr
     const all = await Promise.all(clients.map(missingPeersOf));
     return all.flat().length === 0 && clients.every(({ serves: isAvailable }) => isAvailable !== false);
   };
-  // A restarted member lists its peers as alive from its saved state, and detects dead ones only after the node timeout.
+  // A restarted member lists its peers as alive from its saved state, and detects dead ones only after the node
+  // timeout.
   const isViewFresh = async (client: RedisClient, index: number): Promise<boolean> => {
     const info = await client
       .send('INFO', 'server')
@@ -41,8 +45,8 @@ export async function rejoinRedis(members: readonly Member<RedisSettings>[]): Pr
     });
   };
   /**
-   * Returns the indexes of members that announce an address other than the one at which peers reach them (`among`). A member learns its own
-   * only by receiving `CLUSTER MEET`.
+   * Returns the indexes of members that announce an address other than the one at which peers reach them (`among`). A
+   * member learns its own only by receiving `CLUSTER MEET`.
    */
   const withStaleAddress = async (): Promise<readonly number[]> => {
     const announced = await Promise.all(clients.map(async (client) => (await client.nodes()).find(isSelf)?.socket));

@@ -1,4 +1,7 @@
-/** Waits for the replicas of a new Redis Cluster, and names the cause if the user's configuration keeps them from syncing. */
+/**
+ * Waits for the replicas of a new Redis Cluster, and names the cause if the user's configuration keeps them from
+ * syncing.
+ */
 import { pollUntil } from '../shared/poll-until.ts';
 import { hasAuthentication, isDefaultUserOpen, missingCredential } from './redis-auth.ts';
 import { FORM_TIMEOUT_MS, type RedisClient } from './redis-client.ts';
@@ -6,7 +9,10 @@ import { redisDirectives } from './redis-directives.ts';
 import { RedisConf } from './redis-syntax.ts';
 import { isTlsCluster } from './redis-tls.ts';
 
-/** Throws if a member's ACL LOG shows that it refused a replica. One that may not run REPLCONF syncs, but times out again and again. */
+/**
+ * Throws if a member's ACL LOG shows that it refused a replica. One that may not run REPLCONF syncs, but times out
+ * again and again.
+ */
 function checkAclLog(entries: readonly (readonly unknown[])[]): void {
   for (const entry of entries) {
     const [reason, object = '', user] = ['reason', 'object', 'username'].map((key) =>

@@ -1,4 +1,6 @@
-/** A hardened Redis Cluster on loopback: CONFIG is disabled, the default user is off, and members announce `localhost`. */
+/**
+ * A hardened Redis Cluster on loopback: CONFIG is disabled, the default user is off, and members announce `localhost`.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Reads the settings of a running Redis member. Where CONFIG is disabled or forbidden, INFO and CLUSTER NODES still show some. */
+/**
+ * Reads the settings of a running Redis member. Where CONFIG is disabled or forbidden, INFO and CLUSTER NODES still
+ * show some.
+ */
 
 import { directiveName } from '../../../../harness/model/claims/unread-settings.ts';
 import type { Directive } from '../../../../harness/model/system.ts';

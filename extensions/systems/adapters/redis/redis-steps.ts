@@ -27,12 +27,14 @@ async function peersOf(client: RedisClient, { others }: RedisMember): Promise<{ 
   return (await responsesOf(others, (peer) => client.nodes(peer))).map(([peer, nodes]) => ({ peer, nodes }));
 }
 
-/** The node ids that the last `forget` of each member was about. A repeat needs them when no member lists them any more. */
+/**
+ * The node ids that the last `forget` of each member was about. A repeat needs them when no member lists them any more.
+ */
 const forgottenIds = new Map<string, readonly string[]>();
 
 /**
- * Makes the others forget a member that is permanently down, with one command for each of them. Like `redis-cli --cluster del-node`, it
- * refuses a member that still has slots.
+ * Makes the others forget a member that is permanently down, with one command for each of them. Like
+ * `redis-cli --cluster del-node`, it refuses a member that still has slots.
  */
 const forget: Action = async (client, member, { command, isRepeat }) => {
   if (await succeeds(client.send('PING'))) throw new Error('an operator forgets only members that are down');
@@ -61,7 +63,10 @@ const forget: Action = async (client, member, { command, isRepeat }) => {
   await waitForEffect(EFFECT_TIMEOUT_MS, allHaveForgotten);
 };
 
-/** Introduces an empty member with one CLUSTER MEET, to the first member that responds and is not alone. It stays a master without slots. */
+/**
+ * Introduces an empty member with one CLUSTER MEET, to the first member that responds and is not alone. It stays a
+ * master without slots.
+ */
 const meet: Action = async (client, member, { command, isRepeat }) => {
   const nodes = await client.nodes();
   if (nodes.length > 1 && !isRepeat)

@@ -150,7 +150,8 @@ describe('Redis claims', () => {
   });
 
   it('allow one more election if an earlier fault may have caused a failed one', () => {
-    // Observed after a 3 s partition of all links: the replica requested votes just as it healed, and its master crashed 0.7 s later.
+    // Observed after a 3 s partition of all links: the replica requested votes just as it healed, and its master
+    // crashed 0.7 s later.
     const tookMs = 8200;
     const bound = (fields: object) =>
       redisBounds(settingsOf(redis.settings, 'quick'), { ...conditions, effects: [effect(fields)], away: [[0]] })

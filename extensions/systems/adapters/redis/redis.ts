@@ -1,6 +1,6 @@
 /**
- * Redis Cluster, or Valkey with --binary: masters divide 16384 hash slots among them, and a replica takes over when its master crashes.
- * Members start out isolated; `form` joins them into a cluster, like `redis-cli --cluster create`.
+ * Redis Cluster, or Valkey with --binary: masters divide 16384 hash slots among them, and a replica takes over when its
+ * master crashes. Members start out isolated; `form` joins them into a cluster, like `redis-cli --cluster create`.
  */
 
 import type { Endpoint, Member, System } from '../../../../harness/model/system.ts';
@@ -58,8 +58,8 @@ async function form(members: readonly Member<RedisSettings>[]): Promise<void> {
 }
 
 /**
- * Joins like `redis-cli --cluster add-node --cluster-slave`: the new member replicates the master with the fewest replicas, or
- * that of the member that it replaces.
+ * Joins like `redis-cli --cluster add-node --cluster-slave`: the new member replicates the master with the fewest
+ * replicas, or that of the member that it replaces.
  */
 async function join(client: RedisClient, member: Member<RedisSettings>): Promise<void> {
   if (member.settings.autoJoin === false) return;
@@ -80,7 +80,10 @@ async function join(client: RedisClient, member: Member<RedisSettings>): Promise
   });
 }
 
-/** Parses the process title, `redis-server *:7001 [cluster]`. During startup, or if titles are disabled, parses the flags instead. */
+/**
+ * Parses the process title, `redis-server *:7001 [cluster]`. During startup, or if titles are disabled, parses the
+ * flags instead.
+ */
 export function readRedisCommand(text: string): Endpoint | undefined {
   const [, socket, mode] = /^\S+\s+(\S*:\d+)(?:\s+\[(\w+)\])?\s*$/.exec(text) ?? [];
   if (mode === 'sentinel' || /\s--sentinel\b/.test(text)) return undefined;

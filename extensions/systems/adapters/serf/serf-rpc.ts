@@ -1,6 +1,7 @@
 /**
- * Serf's RPC protocol: MessagePack over TCP. A request is a header {Command, Seq} and, for some commands, a map of arguments; a response is
- * a header {Seq, Error} and, for some commands, a body. https://github.com/hashicorp/serf/blob/master/docs/agent/rpc.html.markdown
+ * Serf's RPC protocol: MessagePack over TCP. A request is a header {Command, Seq} and, for some commands, a map of
+ * arguments; a response is a header {Seq, Error} and, for some commands, a body.
+ * https://github.com/hashicorp/serf/blob/master/docs/agent/rpc.html.markdown
  */
 import { connect, type Socket } from 'node:net';
 import { decodeMultiStream, encode } from '@msgpack/msgpack';
@@ -44,7 +45,10 @@ export class SerfRpc {
     }
   }
 
-  /** Subscribes to events of a type. Each then arrives as a header and a record, until the connection closes. Make no further calls. */
+  /**
+   * Subscribes to events of a type. Each then arrives as a header and a record, until the connection closes. Make no
+   * further calls.
+   */
   async stream(type: string, onRecord: (record: unknown) => void): Promise<void> {
     await this.call('stream', false, { Type: type });
     const connection = this.#connection;

@@ -1,6 +1,6 @@
 /**
- * HashiCorp Serf. Its membership comes from memberlist, which Consul and Nomad also use. Serf's reconnect loop merges the sides of a
- * partition.
+ * HashiCorp Serf. Its membership comes from memberlist, which Consul and Nomad also use. Serf's reconnect loop merges
+ * the sides of a partition.
  */
 
 import type { Member, MemberView, System } from '../../../../harness/model/system.ts';
@@ -48,7 +48,10 @@ class SerfEvents {
     this.#subscription = this.#connect();
   }
 
-  /** Each event has its own connection, because a connection handles one call at a time. Coalescing would keep only the latest. */
+  /**
+   * Each event has its own connection, because a connection handles one call at a time. Coalescing would keep only the
+   * latest.
+   */
   async publish(value: Data): Promise<Outcome> {
     const event = { Name: TOPIC, Payload: String(value), Coalesce: false };
     await withClient(this.#connect(), (rpc) => rpc.call('event', false, event));
@@ -252,7 +255,10 @@ const STATUSES: Readonly<Record<string, MemberStatus>> = {
   failed: 'dead',
 };
 
-/** Parses the response to `members`. `names` maps addresses to member names, for attached agents that are named after their hosts. */
+/**
+ * Parses the response to `members`. `names` maps addresses to member names, for attached agents that are named after
+ * their hosts.
+ */
 function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
   const { Members: members } = (body ?? {}) as { readonly Members?: unknown };
   if (!Array.isArray(members)) throw new Error('serf returned no member list');

@@ -12,7 +12,9 @@ import { exactNumber, stringifyExact } from '../../../../harness/util/exact-json
 
 type Kind = 'text' | 'number' | 'boolean' | 'list' | 'map';
 
-/** The flags of each type, separated by spaces, as `FLAG` or `FLAG:KEY`. The default key is the flag with underscores. */
+/**
+ * The flags of each type, separated by spaces, as `FLAG` or `FLAG:KEY`. The default key is the flag with underscores.
+ */
 export type FlagTable = Readonly<Record<Kind, string>>;
 
 /** Parses as Go's `flag` package does. Returns the values by dotted key. `separator` splits the entries of maps. */
@@ -74,7 +76,10 @@ export function readPaths(paths: readonly string[], files: ServerFiles, extensio
   };
 }
 
-/** Names the variables from which an image other than the `official` one may make configuration. Bitnami's also have their own defaults. */
+/**
+ * Names the variables from which an image other than the `official` one may make configuration. Bitnami's also have
+ * their own defaults.
+ */
 export function entryPointInputs(
   { image, variables }: ServerStart,
   prefix: RegExp,

@@ -3,13 +3,18 @@
 import type { Endpoint } from '../../../../harness/model/system.ts';
 import { goDurationMs } from './config-rules.ts';
 
-/** Returns the value of `--name=value` or `--name value` (one hyphen also works), or undefined if the flag is missing. */
+/**
+ * Returns the value of `--name=value` or `--name value` (one hyphen also works), or undefined if the flag is missing.
+ */
 export function flagValue(command: string, name: string): string | undefined {
   const escaped = name.replaceAll('.', '\\.');
   return new RegExp(`\\s--?${escaped}(?:=|\\s+)["']?([^\\s"']+)`).exec(command)?.[1];
 }
 
-/** Returns the settings whose flags are on the command line. `names` maps flags to settings; durations are converted to ms. */
+/**
+ * Returns the settings whose flags are on the command line. `names` maps flags to settings; durations are converted to
+ * ms.
+ */
 export function flagSettings(command: string, names: Readonly<Record<string, string>>): Endpoint['settings'] {
   const values = Object.entries(names).map(([flag, name]) => [name, goDurationMs(flagValue(command, flag))] as const);
   return Object.fromEntries(values.filter(([, value]) => value !== undefined));

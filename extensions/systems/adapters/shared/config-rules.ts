@@ -25,7 +25,10 @@ export function whyExcluded(rules: Exclusions, name: string): string | undefined
   return why ?? (isSecretName(name) ? SECRET : undefined);
 }
 
-/** Returns a key's value from imported lines that are each one JSON property. Undefined if it is missing, or the lines are not JSON. */
+/**
+ * Returns a key's value from imported lines that are each one JSON property. Undefined if it is missing, or the lines
+ * are not JSON.
+ */
 export function configValue(lines: readonly string[] | undefined, key: string): unknown {
   const prefix = `${JSON.stringify(key)}: `;
   try {
@@ -37,7 +40,9 @@ export function configValue(lines: readonly string[] | undefined, key: string): 
 
 const UNITS: Record<string, number> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1, us: 1e-3, µs: 1e-3, ns: 1e-6 };
 
-/** Parses a Go duration, such as `1m30s`, into ms. Returns any other value unchanged, for settings validation to reject. */
+/**
+ * Parses a Go duration, such as `1m30s`, into ms. Returns any other value unchanged, for settings validation to reject.
+ */
 export function goDurationMs(text: unknown): Data {
   if (typeof text !== 'string' || !/^(\d+(\.\d+)?(h|ms?|s|us|µs|ns))+$/.test(text)) return text as Data;
   const terms = [...text.matchAll(/([\d.]+)([a-zµ]+)/g)];

@@ -53,7 +53,9 @@ export function disruptive(faults: readonly PlannedEffect[]): PlannedEffect[] {
   return faults.filter((one) => cuts.has(one) || (one.process ?? one.disturbsSeeds ?? one.operatorStep) !== undefined);
 }
 
-/** Returns the first time after `fromMs` at which `neededMs` have passed without any of the faults, which are in order. */
+/**
+ * Returns the first time after `fromMs` at which `neededMs` have passed without any of the faults, which are in order.
+ */
 export const undisturbedAt = (faults: readonly PlannedEffect[], fromMs: number, neededMs: number): number =>
   faults.reduce((end, { atMs, untilMs }) => (atMs < end ? Math.max(end, untilMs + neededMs) : end), fromMs + neededMs);
 

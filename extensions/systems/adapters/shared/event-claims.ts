@@ -8,8 +8,9 @@ import type { Claim } from '../../../../impl/protocol.ts';
 export const TOPIC = 'hearsay';
 
 /**
- * For Serf and Consul. Every agent passes an event on a fixed number of times, m, so gossip misses an agent with a probability of about e^-m
- * (Demers et al. 1987). The claim does not count on full state syncs, which repair only the events that are still buffered.
+ * For Serf and Consul. Every agent passes an event on a fixed number of times, m, so gossip misses an agent with a
+ * probability of about e^-m (Demers et al. 1987). The claim does not count on full state syncs, which repair only the
+ * events that are still buffered.
  */
 export function userEventClaims<Settings>(
   memberlistOf: (settings: Settings) => ConsulGossipSettings,

@@ -34,7 +34,10 @@ export function exemptWrites(run: RunEvidence, whyLost: WhyLost): Exemption[] {
 export const clockErrorMs = (faults: readonly PlannedEffect[], member: string): number =>
   faults.reduce((sum, { targets, wallErrorMs = 0 }) => sum + (targets.includes(member) ? wallErrorMs : 0), 0);
 
-/** Returns the highest timestamp that a write may have. Cassandra's never decrease, so they stay ahead after a clock is corrected. */
+/**
+ * Returns the highest timestamp that a write may have. Cassandra's never decrease, so they stay ahead after a clock is
+ * corrected.
+ */
 export function latestTimestampMs(faults: readonly PlannedEffect[], { member, untilMs }: ObservedWrite): number {
   const readings = activeIn(faults, -Infinity, untilMs).map((fault) => {
     const atMs = Math.min(untilMs, fault.untilMs);

@@ -8,11 +8,17 @@ interface Forgetting {
   readonly why: string;
   /** How long a member stays marked dead until it is forgotten. */
   readonly timeoutMs: number;
-  /** How long after a fault the members may take to contact each other. Whoever is forgotten later should have been back. */
+  /**
+   * How long after a fault the members may take to contact each other. Whoever is forgotten later should have been
+   * back.
+   */
   readonly reconnectMs: number;
 }
 
-/** Exempts the members that were forgotten during a fault and never listed again. The larger side of a split stays checked. */
+/**
+ * Exempts the members that were forgotten during a fault and never listed again. The larger side of a split stays
+ * checked.
+ */
 export function forgottenMembers(
   { why, timeoutMs, reconnectMs }: Forgetting,
   { roster = [], seedless = [] }: Conditions,

@@ -7,7 +7,10 @@ const NOT_RECONFIGURED = 'hearsay does not reconfigure attached members';
 export const unlessStarted = (keys: readonly string[], context?: SettingContext): IgnoredSettings =>
   context?.attached === undefined ? {} : Object.fromEntries(keys.map((key) => [key, NOT_RECONFIGURED]));
 
-/** No bound depends on memberlist's probe timeout. An attached run needs it only if its default is not below the probe interval. */
+/**
+ * No bound depends on memberlist's probe timeout. An attached run needs it only if its default is not below the probe
+ * interval.
+ */
 export const unlessProbesAreFast = (intervalMs: number, defaultMs: number, context?: SettingContext): IgnoredSettings =>
   unlessStarted(intervalMs > defaultMs ? ['probeTimeoutMs'] : [], context);
 

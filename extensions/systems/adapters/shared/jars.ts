@@ -1,4 +1,7 @@
-/** Returns the program and install command of an unpackaged JVM system. The installer downloads the jars and writes a start script. */
+/**
+ * Returns the program and install command of an unpackaged JVM system. The installer downloads the jars and writes a
+ * start script.
+ */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
@@ -14,7 +17,10 @@ function installDirOf(name: string): string {
   return join(homedir(), '.hearsay', name);
 }
 
-/** Returns the path of a Java agent, which is needed even if the system runs from an image. `why` is the error if it is missing. */
+/**
+ * Returns the path of a Java agent, which is needed even if the system runs from an image. `why` is the error if it is
+ * missing.
+ */
 export function javaAgentPath(name: string, agent: string, why: string): string {
   const file = join(installDirOf(name), 'agents', `${agent}.jar`);
   if (existsSync(file)) return file;

@@ -1,4 +1,7 @@
-/** The `register` workload on the metadata that each member gossips about itself, such as Serf's tags. A member's key is empty while it is dead. */
+/**
+ * The `register` workload on the metadata that each member gossips about itself, such as Serf's tags. A member's key is
+ * empty while it is dead.
+ */
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import type { Claim, Exemption, RunEvidence } from '../../../../impl/protocol.ts';
 

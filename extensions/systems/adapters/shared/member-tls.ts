@@ -2,7 +2,10 @@
 import { text } from 'node:stream/consumers';
 import type { ClientTls } from '../../../../harness/model/system.ts';
 
-/** Returns node:tls connection options. Hostname verification is off, because members are reached by IP addresses, which change. */
+/**
+ * Returns node:tls connection options. Hostname verification is off, because members are reached by IP addresses, which
+ * change.
+ */
 export function tlsOptionsOf({ ca, cert, key }: ClientTls) {
   return { ca: [...ca], ...(cert === undefined ? {} : { cert, key }), checkServerIdentity: () => undefined };
 }
@@ -22,7 +25,10 @@ interface MemberResponse {
   readonly text: string;
 }
 
-/** Returns an HTTP client that costs a fraction of the CPU time of `fetch`, for members that get hundreds of requests a second. */
+/**
+ * Returns an HTTP client that costs a fraction of the CPU time of `fetch`, for members that get hundreds of requests a
+ * second.
+ */
 export function requestWith(
   tls: ClientTls | undefined,
 ): (url: string, options: MemberFetchOptions) => Promise<MemberResponse> {

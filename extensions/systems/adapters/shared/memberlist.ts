@@ -10,8 +10,8 @@ import { maxUnavailable } from './max-unavailable.ts';
 const MISS_PROBABILITY = 1e-6;
 
 /**
- * Returns a bound on how long Serf takes to reach the other side of a partition. Each member of the smaller side tries to reconnect once
- * per interval; an attempt is wasted if it picks a member that is permanently down.
+ * Returns a bound on how long Serf takes to reach the other side of a partition. Each member of the smaller side tries
+ * to reconnect once per interval; an attempt is wasted if it picks a member that is permanently down.
  */
 export function serfReconnectMs(retryIntervalMs: number, reconnectIntervalMs: number): (downCount: number) => number {
   return (downCount) => {
@@ -27,8 +27,9 @@ const SATURATING_LOSS = 0.1;
 const PROBE_HOPS = 4;
 
 /**
- * Returns the factor by which Lifeguard may lengthen a failed probe. Local health degrades only if a member misses nacks or has to refute
- * (`probeNode` and `refute` in state.go), so only lost and late messages count, in proportion to their rate and their delay.
+ * Returns the factor by which Lifeguard may lengthen a failed probe. Local health degrades only if a member misses
+ * nacks or has to refute (`probeNode` and `refute` in state.go), so only lost and late messages count, in proportion to
+ * their rate and their delay.
  */
 function healthMultiplier({ awarenessMax, probeTimeoutMs }: ConsulGossipSettings, conditions: Conditions): number {
   const { n, effects } = conditions;
@@ -39,7 +40,9 @@ function healthMultiplier({ awarenessMax, probeTimeoutMs }: ConsulGossipSettings
   return 1 + (awarenessMax - 1) * Math.min(1, severity);
 }
 
-/** `reconnectMs` bounds the time to reach the other side of a partition, given the number of permanently down members. */
+/**
+ * `reconnectMs` bounds the time to reach the other side of a partition, given the number of permanently down members.
+ */
 export function memberlistBounds(
   memberlist: ConsulGossipSettings,
   reconnectMs: (downCount: number) => number,
@@ -48,7 +51,8 @@ export function memberlistBounds(
   const { n, livesLost, stayDown = livesLost, absences = [], schedulingMs } = conditions;
   const probeMs = memberlist.probeIntervalMs + schedulingMs;
   const slowdownMs = (healthMultiplier(memberlist, conditions) - 1) * memberlist.probeIntervalMs;
-  // Worst case: each member detects the crash alone, by round-robin probing that is reshuffled each pass, with no confirmations.
+  // Worst case: each member detects the crash alone, by round-robin probing that is reshuffled each pass, with no
+  // confirmations.
   const probes = 2 * (n - 1) + 1;
   // A probe ends with its ack, so poor health slows only those of absent members, once in each of the two passes.
   const failedProbes = Math.min(probes, 2 * Math.max(1, new Set(absences.flatMap(({ places }) => places)).size));

@@ -1,11 +1,17 @@
-/** Helpers for an adapter's steps, which wait for a cluster to form, a member to join, or an operator step to take effect. */
+/**
+ * Helpers for an adapter's steps, which wait for a cluster to form, a member to join, or an operator step to take
+ * effect.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { setStallAwareTimeout } from '../../driver/timeouts.ts';
 
 const POLL_INTERVAL_MS = 100;
 const POLL_TIMEOUT_MS = 1000;
 
-/** Polls until `test` returns true. Rejects after `timeoutMs`, even if `test` hangs, with `what` as the description of the failure. */
+/**
+ * Polls until `test` returns true. Rejects after `timeoutMs`, even if `test` hangs, with `what` as the description of
+ * the failure.
+ */
 export async function pollUntil(what: string, timeoutMs: number, test: () => Promise<boolean>): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   const timer = new AbortController();
@@ -21,8 +27,8 @@ export async function pollUntil(what: string, timeoutMs: number, test: () => Pro
 }
 
 /**
- * Polls until an accepted operator command has taken effect; most systems acknowledge before they act. A rejection of `isDone` counts as
- * false. Rejects after `timeoutMs`.
+ * Polls until an accepted operator command has taken effect; most systems acknowledge before they act. A rejection of
+ * `isDone` counts as false. Rejects after `timeoutMs`.
  */
 export async function waitForEffect(timeoutMs: number, isDone: () => Promise<boolean>): Promise<void> {
   const poll = (): Promise<boolean> =>

@@ -1,6 +1,6 @@
 /**
- * X.509 certificates (RFC 5280) for members that hearsay starts with TLS. Keys are derived from names and signatures are deterministic, so
- * every process computes the same CA and simulations replay. The keys are no secret.
+ * X.509 certificates (RFC 5280) for members that hearsay starts with TLS. Keys are derived from names and signatures
+ * are deterministic, so every process computes the same CA and simulations replay. The keys are no secret.
  */
 import { createHash } from 'node:crypto';
 import type { Member } from '../../../../harness/model/system.ts';
@@ -103,7 +103,10 @@ function create(authority: string, name: string, hosts: readonly string[]): Cert
 /** Signing takes milliseconds, and clients ask for each connection. */
 const created = new Map<string, Certificates>();
 
-/** Returns a certificate for server and client use, valid for the member's address and `names`. A foreign member has its own CA. */
+/**
+ * Returns a certificate for server and client use, valid for the member's address and `names`. A foreign member has its
+ * own CA.
+ */
 export function certificatesOf(
   member: Identity & Pick<Member, 'address'>,
   names: readonly string[] = [],

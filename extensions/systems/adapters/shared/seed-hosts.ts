@@ -14,8 +14,9 @@ export const seedHostsOf = (member: Seeded): string[] =>
   member.seedName === undefined ? seedAddressesOf(member) : [member.seedName];
 
 /**
- * For a system that uses `seedHostsOf` and forgets its peers at a restart: exempts a member that has no way into the cluster. All
- * its seeds move while it runs, it is nobody's seed, and the one member that leads to it restarts or may never have met it.
+ * For a system that uses `seedHostsOf` and forgets its peers at a restart: exempts a member that has no way into the
+ * cluster. All its seeds move while it runs, it is nobody's seed, and the one member that leads to it restarts or may
+ * never have met it.
  */
 export function membersWithoutSeeds({ roster = [], effects, absences = [], added = [] }: Conditions): Exemption[] {
   // Seeds are then given by name.
@@ -46,7 +47,10 @@ export const hasStableSeed = ({ absences = [] }: Conditions): boolean =>
     absences.every(({ places, moves, isForGood }) => !places.includes(seed) || !(moves ?? isForGood)),
   );
 
-/** For a system whose members share one list, which includes the seeds themselves. A member that is given no seeds is its own. */
+/**
+ * For a system whose members share one list, which includes the seeds themselves. A member that is given no seeds is
+ * its own.
+ */
 export function sharedSeedsOf(member: Seeded & Pick<Member, 'address' | 'place'>): string[] {
   const { address, place, others } = member;
   const seeds = seedAddressesOf(member);

@@ -12,7 +12,10 @@ import { serfReconnectMs } from './memberlist.ts';
 export const SERF_RETENTION_MS = 86_400_000;
 /** The interval at which expired members are removed (`ReapInterval`). Agents cannot configure it. */
 const REAP_INTERVAL_MS = 15_000;
-/** memberlist's `TCPTimeout`, by profile. An attempt to reconnect that began during a fault holds up the next for this long. */
+/**
+ * memberlist's `TCPTimeout`, by profile. An attempt to reconnect that began during a fault holds up the next for this
+ * long.
+ */
 const TCP_TIMEOUT_MS = { local: 1000, lan: 10_000, wan: 30_000 };
 
 export interface SerfTimeouts {

@@ -27,7 +27,9 @@ type Settings = Record<string, unknown>;
 const N = 9;
 /** A bound may be the maximum of several settings, so that only a larger value changes it. */
 const RAISED = ['retryIntervalMs'];
-/** Settings that the harness applies, not the adapter: the launcher moves the member, and an attached run refuses that. */
+/**
+ * Settings that the harness applies, not the adapter: the launcher moves the member, and an attached run refuses that.
+ */
 const APPLIED_BY_LAUNCHER = ['newAddressAtReturn'];
 /** Settings that describe the cluster to the checkers. */
 const DESCRIPTIVE = ['mixedRoles'];
@@ -73,7 +75,10 @@ const memberOf = (settings: Settings, more: Partial<Member> = {}): Member => {
   return { name: 'n1', place: 0, address: '127.0.0.2', others, settings, isBack: false, ...more };
 };
 
-/** What hearsay starts: every member's command, at its first start, at a restart and as a foreign member, and the number of shards. */
+/**
+ * What hearsay starts: every member's command, at its first start, at a restart and as a foreign member, and the number
+ * of shards.
+ */
 function clusterOf(system: AnySystem, settings: Settings, config?: readonly string[]): string {
   const commands = Array.from({ length: N }, (_, place) =>
     [{}, { isBack: true }, { isForeign: true as const }].map((start) =>

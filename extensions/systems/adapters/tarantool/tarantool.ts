@@ -1,6 +1,6 @@
 /**
- * Tarantool's `swim` module implements the SWIM paper, including incarnations that refute suspicions. It is a Lua library, so a member is a
- * small program that starts the module, joins, and serves the member table over HTTP.
+ * Tarantool's `swim` module implements the SWIM paper, including incarnations that refute suspicions. It is a Lua
+ * library, so a member is a small program that starts the module, joins, and serves the member table over HTTP.
  */
 
 import type { ListedEntry, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
@@ -68,13 +68,17 @@ export function tarantoolBounds({ heartbeatMs, ackTimeoutMs }: TarantoolSettings
   const contactMs = 2 * n * (heartbeatMs + schedulingMs);
   // A member checks for unacknowledged pings once per ack timeout, and then pings again immediately.
   const detectionMs = contactMs + LOST_PINGS * (heartbeatMs + 2 * ackTimeoutMs + schedulingMs);
-  // Three steps: the suspect learns of the suspicion, its refutation is gossiped, and a member that missed it gets it with a ping.
+  // Three steps: the suspect learns of the suspicion, its refutation is gossiped, and a member that missed it gets it
+  // with a ping.
   const refutationMs = 3 * contactMs + 2 * ackTimeoutMs;
   const convergenceMs = refutationMs + (stayDown.length > 0 ? detectionMs : 0);
   return { detectionMs, refutationMs, convergenceMs };
 }
 
-/** A dead member is deleted at the first ping that times out after its status has been disseminated, which takes at most a round. */
+/**
+ * A dead member is deleted at the first ping that times out after its status has been disseminated, which takes at most
+ * a round.
+ */
 function retentionMs({ gcMode, heartbeatMs, ackTimeoutMs }: TarantoolSettings, _: unknown, { n }: Conditions): number {
   return gcMode === 'on' ? 2 * n * heartbeatMs + LOST_PINGS * ackTimeoutMs : Number.POSITIVE_INFINITY;
 }
@@ -93,7 +97,10 @@ const PROXIES = 2;
 /** Accepted probability that a ping to a running member leads to its being marked dead. */
 const FALSE_POSITIVE_PROBABILITY = 1e-6;
 
-/** Returns why packet loss may get a member marked dead, if it may. Members whose link loses everything are not connected. */
+/**
+ * Returns why packet loss may get a member marked dead, if it may. Members whose link loses everything are not
+ * connected.
+ */
 function whyPingsMayBeLost(conditions: Conditions): string | undefined {
   const lossy = conditions.effects.filter(({ lossRate = 1 }) => lossRate < 1);
   const inBursts = lossy.map(({ lossRate = 0, lossBurst = 1 }) => ({

@@ -1,4 +1,7 @@
-/** Reads the containers of a Compose file, and of YAML with similar keys, such as an Ansible task or a part of a manifest. */
+/**
+ * Reads the containers of a Compose file, and of YAML with similar keys, such as an Ansible task or a part of a
+ * manifest.
+ */
 import { posix } from 'node:path';
 import { NOT_FOUND, type ServerFiles } from '../../../../harness/model/systems/command-line.ts';
 import { mountVolume } from './docker.ts';

@@ -19,7 +19,10 @@ const HERE_DOCUMENT = /(?<=^|\s)\d*<<(-?)(["']?)(\w+)\2/g;
 /** Directives are the first lines of a file. */
 const OTHER_ESCAPE = /^(\s*#\s*\w+\s*=.*\n)*?\s*#\s*escape\s*=\s*`/i;
 
-/** A continued line is joined without a space. Comments and empty lines within it are dropped, but not those of a here-document. */
+/**
+ * A continued line is joined without a space. Comments and empty lines within it are dropped, but not those of a
+ * here-document.
+ */
 function* instructionsOf(text: string): Generator<Instruction> {
   const lines = text.split('\n').values();
   let joined = '';

@@ -21,7 +21,10 @@ export interface Manifest {
   readonly entries: readonly ManifestEntry[];
 }
 
-/** Expands `$(NAME)`. Kubernetes leaves an unknown name as it is; that would be a command for a shell, so it is unresolved either way. */
+/**
+ * Expands `$(NAME)`. Kubernetes leaves an unknown name as it is; that would be a command for a shell, so it is
+ * unresolved either way.
+ */
 export const expandReferences = (text: string, variables: Variables): string =>
   substitute(text, /\$\$|\$\(([\w.-]+)\)/g, (_, name?: string) =>
     name === undefined ? '$' : variableValue(name, variables),

@@ -1,4 +1,7 @@
-/** Finds the commands with which a client changes a running server's configuration. hearsay does not send them, so they are caveats. */
+/**
+ * Finds the commands with which a client changes a running server's configuration. hearsay does not send them, so they
+ * are caveats.
+ */
 import type { CommandLine } from '../../../../harness/model/systems/command-line.ts';
 import type { ProcessState } from './process-state.ts';
 

@@ -8,7 +8,10 @@ export const MAX_FILE_BYTES = 1_000_000;
 
 export const NO_FILES: ServerFiles = { read: () => undefined, list: () => undefined };
 
-/** Looks for ever shorter ends of a path in `directory`. `absolute` says when an absolute path itself is tried. The file `given` is skipped. */
+/**
+ * Looks for ever shorter ends of a path in `directory`. `absolute` says when an absolute path itself is tried. The file
+ * `given` is skipped.
+ */
 export function filesBeside(directory: string, absolute: 'first' | 'last', given?: string): ServerFiles {
   const find = <T>(path: string, open: (path: string) => T | undefined): T | undefined => {
     const ends = path

@@ -1,6 +1,6 @@
 /**
- * Extracts what a server would get from a file that starts it. Such files also have the flags and the environment of other programs,
- * which may hold passwords.
+ * Extracts what a server would get from a file that starts it. Such files also have the flags and the environment of
+ * other programs, which may hold passwords.
  */
 import { basename } from 'node:path';
 import {

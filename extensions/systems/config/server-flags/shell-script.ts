@@ -1,4 +1,7 @@
-/** Follows a shell script without running it: its variables, the files that it writes, and the conditions that it decides by itself. */
+/**
+ * Follows a shell script without running it: its variables, the files that it writes, and the conditions that it
+ * decides by itself.
+ */
 import { type Command, type Node, parse } from 'unbash';
 import { isUnresolved, unresolved } from '../../../../harness/model/systems/command-line.ts';
 import { followFileCommand, followOutput } from './file-commands.ts';

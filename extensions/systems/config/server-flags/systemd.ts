@@ -1,4 +1,6 @@
-/** Reads a unit as systemd.service(5) and systemd.exec(5) describe it. The programs of supervisord have a similar form. */
+/**
+ * Reads a unit as systemd.service(5) and systemd.exec(5) describe it. The programs of supervisord have a similar form.
+ */
 import { unresolved } from '../../../../harness/model/systems/command-line.ts';
 import { HOOK, loadEnvironment, noteLimit, noteStopSignal, type ProcessState, type Words } from './process-state.ts';
 import { parseAssignment, splitWords, substitute, type Variables, variableValue, withoutEscapes } from './variables.ts';
@@ -12,7 +14,10 @@ const splitSetting = (text: string): string[] =>
     withoutEscapes(word.replace(QUOTED, (part) => (part[0] === '\\' ? part : part.slice(1, -1)))),
   );
 
-/** Returns the commands that prepare and start the service, and adds its environment and limits to `state`. `text` has no comments or continued lines. */
+/**
+ * Returns the commands that prepare and start the service, and adds its environment and limits to `state`. `text` has
+ * no comments or continued lines.
+ */
 export function readUnit(text: string, state: ProcessState): { before: Words[]; commands: Words[] } {
   const values = new Map<string, string[]>();
   for (const [, key = '', raw = ''] of text.matchAll(/^[ \t]*(\w+)[ \t]*=(.*)$/gm)) {

@@ -144,8 +144,8 @@ function parseDockerEnvironment(text: string): Variables {
 }
 
 /**
- * Reads an environment file, whose values need no quotes. Only Compose expands variables, those of `outer` too, and allows `export` before
- * a name and comments after a value.
+ * Reads an environment file, whose values need no quotes. Only Compose expands variables, those of `outer` too, and
+ * allows `export` before a name and comments after a value.
  */
 export function parseEnvironmentFile(
   text: string,

@@ -3,7 +3,9 @@ import { type Document, parseDocument, visit } from 'yaml';
 import { unresolved } from '../../../../harness/model/systems/command-line.ts';
 import { splitWords } from './variables.ts';
 
-/** Charts repeat labels, and kubectl accepts that. The parser's warnings are hidden, because they can quote a password. */
+/**
+ * Charts repeat labels, and kubectl accepts that. The parser's warnings are hidden, because they can quote a password.
+ */
 export const YAML_OPTIONS = { merge: true, uniqueKeys: false, logLevel: 'error' } as const;
 
 /** Returns the content, with numbers as the text that was written. `expand` is applied to each value. */

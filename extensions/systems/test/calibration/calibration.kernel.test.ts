@@ -20,7 +20,10 @@ const ROUNDING = 0.001;
 
 const rangeOf = (truth: number | Range): Range => (typeof truth === 'number' ? [truth, truth] : truth);
 
-/** Whether a reading is within the declared resolution of the truth. Each end of a time may also be `lateMs` off, the longest wait for a CPU. */
+/**
+ * Whether a reading is within the declared resolution of the truth. Each end of a time may also be `lateMs` off, the
+ * longest wait for a CPU.
+ */
 function agrees(name: string, reading: Reading | undefined, [low, high]: Range, log: EventLog): boolean {
   if (reading === undefined) return false;
   if (reading.high === Infinity) return high === Infinity;

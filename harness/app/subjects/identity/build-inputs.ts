@@ -47,7 +47,9 @@ export const COMMAND_WORD = /[^\s'"=:,;&|<>()]+/g;
 /** Devices, logs and shared scratch directories, which change although the build does not. */
 const NOT_AN_INPUT = /^\/(dev|proc|sys)\/|^(\/var)?\/(tmp)?\/*$|\.(log|pid|jsonl)$/;
 
-/** Returns the files that `texts` name, and the texts without those paths, so that a build is the same wherever it lies. */
+/**
+ * Returns the files that `texts` name, and the texts without those paths, so that a build is the same wherever it lies.
+ */
 function namedInputs(texts: readonly string[], isPath: (word: string) => boolean): BuildInput[] {
   const paths = new Set<string>();
   const withoutPath = (word: string): string => {
@@ -104,7 +106,10 @@ function wrappedProgram(protocol: AnyProtocol | undefined): BuildInput[] {
 export const adapterInputs = (spec: string): BuildInput[] =>
   builtinSystems().has(spec) ? [] : [atPath('adapter', spec)];
 
-/** Returns the first member's command and the files that it names. An isolated member sees only the files that it copies. */
+/**
+ * Returns the first member's command and the files that it names. An isolated member sees only the files that it
+ * copies.
+ */
 export function commandInputs(system: SystemWith<'launch'>, plan: Plan, { isIsolated = false } = {}): BuildInput[] {
   try {
     const {

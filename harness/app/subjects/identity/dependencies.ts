@@ -22,7 +22,10 @@ export function formatOf(path: string): 'directory' | 'javascript' | 'native' | 
   return isProgram(path) || CODE.test(path) ? 'script' : 'data';
 }
 
-/** Returns the files of `path` and those that it loads, in an order that does not depend on where they lie. Rejects if it cannot tell. */
+/**
+ * Returns the files of `path` and those that it loads, in an order that does not depend on where they lie. Rejects if
+ * it cannot tell.
+ */
 export async function dependenciesOf(path: string, seen = new Set<string>()): Promise<string[]> {
   const real = realpathSync(path);
   if (seen.has(real)) return [];
@@ -80,7 +83,10 @@ async function importsOf(path: string): Promise<string[]> {
     .filter(isFile);
 }
 
-/** Returns the files that a module names by a relative path. An adapter's default executable may be replaced, so it is not among them. */
+/**
+ * Returns the files that a module names by a relative path. An adapter's default executable may be replaced, so it is
+ * not among them.
+ */
 function dataFilesOf(module: string): string[] {
   if (module.includes('/node_modules/')) return [];
   const names = readFileSync(module, 'utf8').match(/(?<=['"`])\.{1,2}\/[\w./-]+(?=['"`])/g) ?? [];

@@ -5,7 +5,10 @@ import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions
 import { treesAround } from '../../revisions/trees.ts';
 import { sha256 } from './digest.ts';
 
-/** Returns the revision of the git repository that has `path`, if there is one. An installed package is not its project's code. */
+/**
+ * Returns the revision of the git repository that has `path`, if there is one. An installed package is not its
+ * project's code.
+ */
 export async function revisionAt(path: string): Promise<Revision | undefined> {
   if (path.includes('/node_modules/')) return undefined;
   return revisionOf(await repositoryOf(isDirectory(path) ? path : dirname(path)));

@@ -1,4 +1,7 @@
-/** Reads the docker CLI's contexts. Their layout and precedence are those of docker/cli: `cli/context/store`, `resolveContextName`. */
+/**
+ * Reads the docker CLI's contexts. Their layout and precedence are those of docker/cli: `cli/context/store`,
+ * `resolveContextName`.
+ */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';

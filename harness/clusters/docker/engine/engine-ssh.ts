@@ -1,4 +1,7 @@
-/** Reaches an engine through the `ssh` program, as the docker CLI does (`cli/connhelper`), so that the user's aliases, keys and known hosts apply. */
+/**
+ * Reaches an engine through the `ssh` program, as the docker CLI does (`cli/connhelper`), so that the user's aliases,
+ * keys and known hosts apply.
+ */
 import { spawn } from 'node:child_process';
 import { Agent } from 'node:http';
 import { Duplex } from 'node:stream';

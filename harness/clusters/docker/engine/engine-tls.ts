@@ -1,7 +1,8 @@
 /**
- * TLS for engine connections, configured like the docker CLI (Docker CLI reference, environment variables). TLS is used, and the engine's
- * certificate verified, if DOCKER_TLS_VERIFY is set or the address is https. DOCKER_CERT_PATH (default: DOCKER_CONFIG or ~/.docker) contains ca.pem with the
- * trusted CAs, and the client's cert.pem and key.pem. Missing files are ignored; without ca.pem the default trust store is used.
+ * TLS for engine connections, configured like the docker CLI (Docker CLI reference, environment variables). TLS is
+ * used, and the engine's certificate verified, if DOCKER_TLS_VERIFY is set or the address is https. DOCKER_CERT_PATH
+ * (default: DOCKER_CONFIG or ~/.docker) contains ca.pem with the trusted CAs, and the client's cert.pem and key.pem.
+ * Missing files are ignored; without ca.pem the default trust store is used.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +23,9 @@ export function certificatesIn(text: string): readonly string[] | undefined {
   return text.match(CERTIFICATE) ?? undefined;
 }
 
-/** Returns the TLS options for `url`, or undefined for plain HTTP. Throws UserError if the certificates are unusable. */
+/**
+ * Returns the TLS options for `url`, or undefined for plain HTTP. Throws UserError if the certificates are unusable.
+ */
 export function tlsOf(url: URL, environment: NodeJS.ProcessEnv): EngineTlsOptions | undefined {
   if (url.protocol !== 'https:' && !environment.DOCKER_TLS_VERIFY) return undefined;
   const certPath = environment.DOCKER_CERT_PATH;

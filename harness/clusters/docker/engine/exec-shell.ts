@@ -1,4 +1,7 @@
-/** Runs commands as root inside a running container with `docker exec`, and thus in the network namespace that it shares. */
+/**
+ * Runs commands as root inside a running container with `docker exec`, and thus in the network namespace that it
+ * shares.
+ */
 
 import { createInterface } from 'node:readline';
 import type { PassThrough } from 'node:stream';

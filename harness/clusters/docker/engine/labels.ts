@@ -1,4 +1,7 @@
-/** Labels for every object that hearsay creates on an engine. They identify its run and the process responsible for removing it. */
+/**
+ * Labels for every object that hearsay creates on an engine. They identify its run and the process responsible for
+ * removing it.
+ */
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type Docker from 'dockerode';
@@ -61,8 +64,8 @@ export async function createWithVolumes(
 }
 
 /**
- * Whether the process that created the object has exited. A process on another machine or in another pid namespace is not visible from
- * here, and is assumed to be running.
+ * Whether the process that created the object has exited. A process on another machine or in another pid namespace is
+ * not visible from here, and is assumed to be running.
  */
 export function isOrphan(labels: Readonly<Record<string, string>> | undefined): boolean {
   if (labels?.[LABEL.run] === undefined || labels[LABEL.host] !== hostname()) return false;
@@ -86,8 +89,8 @@ function bootId(): string {
 }
 
 /**
- * Returns a process's start time, which guards against pid reuse, or undefined if there is no such process. Without /proc, returns a
- * constant for any pid that is in use.
+ * Returns a process's start time, which guards against pid reuse, or undefined if there is no such process. Without
+ * /proc, returns a constant for any pid that is in use.
  */
 function startTimeOf(pid: number): string | undefined {
   if (process.platform === 'linux') return readProcessStat(pid)?.startTime;

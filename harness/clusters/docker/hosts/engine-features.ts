@@ -1,4 +1,7 @@
-/** What some engines cannot do to a container, such as rootless ones. Each is tried on a helper, as it would be done to a member. */
+/**
+ * What some engines cannot do to a container, such as rootless ones. Each is tried on a helper, as it would be done to
+ * a member.
+ */
 import type Docker from 'dockerode';
 import { clockShifterOf } from '../../../../nemesis/linux/process-clock.ts';
 import type { Capability } from '../../../model/support/capabilities.ts';

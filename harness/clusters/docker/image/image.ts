@@ -1,4 +1,7 @@
-/** Provides the member image without a registry: assembles it from local files, or builds it from the Dockerfile if those do not run in it. */
+/**
+ * Provides the member image without a registry: assembles it from local files, or builds it from the Dockerfile if
+ * those do not run in it.
+ */
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import manifest from '../../../../package.json' with { type: 'json' };
@@ -27,7 +30,10 @@ export interface MemberImage extends EngineImage {
   readonly missing: readonly string[];
 }
 
-/** Creates the member image unless the engine has it; an `override` is used as is. Throws UnavailableError if no image is usable. */
+/**
+ * Creates the member image unless the engine has it; an `override` is used as is. Throws UnavailableError if no image
+ * is usable.
+ */
 export async function ensureImage(engine: Docker, override = process.env.HEARSAY_IMAGE): Promise<MemberImage> {
   if (override !== undefined && override !== '') return checkOverrideImage(engine, override);
   if (process.platform !== 'linux') return ensureBuilt(engine);
@@ -84,7 +90,10 @@ async function isFreeOrOurs(engine: Docker, name: string): Promise<boolean> {
   return ownTagsOf(RepoTags, Config.Labels).length > 0;
 }
 
-/** Returns the tags that hearsay gave an image. The labels alone prove nothing: an image that is built on one of ours inherits them. */
+/**
+ * Returns the tags that hearsay gave an image. The labels alone prove nothing: an image that is built on one of ours
+ * inherits them.
+ */
 export function ownTagsOf(
   tags: readonly string[] | undefined,
   labels: Readonly<Record<string, string>> | undefined,

@@ -1,4 +1,7 @@
-/** The image of a real system: either named by the user, or assembled from the locally installed program and its libraries. */
+/**
+ * The image of a real system: either named by the user, or assembled from the locally installed program and its
+ * libraries.
+ */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, isAbsolute, join, posix } from 'node:path';
 import type Docker from 'dockerode';
@@ -30,7 +33,10 @@ export interface SystemImage {
 /** An image brings its own copy of code. Its copy of a configuration file may not be the one that was meant. */
 const CODE = /\.([cm]?[jt]s|py|rb|jar)$/;
 
-/** Ensures that the engine has the system's image, or throws a UserError or UnavailableError. `run` labels temporary containers. */
+/**
+ * Ensures that the engine has the system's image, or throws a UserError or UnavailableError. `run` labels temporary
+ * containers.
+ */
 export async function ensureSystemImage(
   engine: Docker,
   { system, image }: SystemImageRequest,
@@ -90,7 +96,10 @@ async function inImage<T>(
   }
 }
 
-/** An image of a project has its files below the working directory. The longest end of a file's path that exists there is its copy. */
+/**
+ * An image of a project has its files below the working directory. The longest end of a file's path that exists there
+ * is its copy.
+ */
 async function findCopies(engine: Docker, image: string, files: readonly string[], run: string) {
   const copies = new Map<string, string>();
   if (files.length === 0) return copies;

@@ -8,7 +8,9 @@ export type TarEntry =
 const BLOCK_BYTES = 512;
 const TYPE_FLAGS = { file: '0', link: '2', directory: '5' } as const;
 
-/** Yields the archive in chunks. Paths are relative and use `/`. All timestamps are zero, so the output is reproducible. */
+/**
+ * Yields the archive in chunks. Paths are relative and use `/`. All timestamps are zero, so the output is reproducible.
+ */
 export function* tarOf(entries: Iterable<TarEntry>): Generator<Buffer> {
   for (const entry of entries) {
     const size = entry.type === 'file' ? entry.bytes.length : 0;

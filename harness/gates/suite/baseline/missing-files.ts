@@ -7,8 +7,9 @@ import { dependenciesOf } from '../../../app/subjects/identity/dependencies.ts';
 import type { Suite } from '../suite.ts';
 
 /**
- * Copies the modules and files that the scenarios name and the checkout lacks, and resolves to their names. A module brings its imports,
- * and its directory if that is new. What git ignores is left out, since it may have been built from the new code.
+ * Copies the modules and files that the scenarios name and the checkout lacks, and resolves to their names. A module
+ * brings its imports, and its directory if that is new. What git ignores is left out, since it may have been built from
+ * the new code.
  */
 export async function copyMissingFiles(
   { scenarios }: Suite,

@@ -9,7 +9,10 @@ const TESTED_KEYS = ['system', 'protocol', 'program', 'binary', 'image', 'config
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** `dir` is the file's directory in the checkout, and `oldPath` the revision's own file, if it has one. Throws a UserError. */
+/**
+ * `dir` is the file's directory in the checkout, and `oldPath` the revision's own file, if it has one. Throws a
+ * UserError.
+ */
 export function readOldSuite(suite: Suite, dir: string, oldPath: string | undefined): Suite {
   const read = (path: string) => parseFile(readSuiteText(path).text, path, dir);
   const current = read(suite.path);

@@ -100,7 +100,9 @@ export const PLACES = {
 
 export const keysOf = ({ options, otherKeys }: Place): string[] => [...otherKeys, ...options.keys()];
 
-/** Values are compared between scenarios, sections and revisions before they are parsed, so a name gets one spelling. */
+/**
+ * Values are compared between scenarios, sections and revisions before they are parsed, so a name gets one spelling.
+ */
 export function canonicalValue({ name, type }: OptionKey, text: string): string {
   if (name === 'system') return canonicalSystemName(text);
   if (name === 'protocol') return text.replace(/[^,]+/g, (part) => (part.includes('.') ? part : part.toLowerCase()));

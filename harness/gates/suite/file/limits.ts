@@ -1,4 +1,7 @@
-/** Bounds the work that a small hearsay.yaml can cause: every scenario is planned before the first runs, with all that it inherits. */
+/**
+ * Bounds the work that a small hearsay.yaml can cause: every scenario is planned before the first runs, with all that
+ * it inherits.
+ */
 import { UserError } from '../../../model/errors.ts';
 import type { Scenario } from '../suite.ts';
 import type { Entry } from './yaml-tree.ts';
@@ -29,7 +32,9 @@ export function checkValueLength({ key, where }: Entry, text: string): void {
   throw new UserError(what, key, 'shorten it');
 }
 
-/** Returns a function to call with each scenario as it is read. It throws a UserError once they are too large together. */
+/**
+ * Returns a function to call with each scenario as it is read. It throws a UserError once they are too large together.
+ */
 export function createTotalsCheck(): (scenario: Scenario) => void {
   let sloCount = 0;
   let expectations = 0;

@@ -1,4 +1,7 @@
-/** hearsay.schema.json, and the tables of docs/configuration.md. After changing an option, run `npm test -- file/schema -u`. */
+/**
+ * hearsay.schema.json, and the tables of docs/configuration.md. After changing an option, run
+ * `npm test -- file/schema -u`.
+ */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * Generates the JSON Schema of hearsay.yaml from the reader's tables and the help of the flags. It accepts whatever the reader accepts.
- * The reader also knows the syntax and the range of each value.
+ * Generates the JSON Schema of hearsay.yaml from the reader's tables and the help of the flags. It accepts whatever the
+ * reader accepts. The reader also knows the syntax and the range of each value.
  */
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
 import { CLUSTERS } from '../../../app/cluster-registry.ts';

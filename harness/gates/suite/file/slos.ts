@@ -13,8 +13,8 @@ import { type Entry, entriesOf, isEmpty, isOff, parseYaml, withCanonicalKeys, wr
 const EXAMPLE = '{ convergence_ms.max: "< 8s" }';
 
 /**
- * `dir` is the directory of hearsay.yaml. The reader returns an entry's own SLOs, and those of `inherited` that it neither overrides nor
- * switches off.
+ * `dir` is the directory of hearsay.yaml. The reader returns an entry's own SLOs, and those of `inherited` that it
+ * neither overrides nor switches off.
  */
 export function createSloReader(dir: string) {
   // Every scenario may name the same file.

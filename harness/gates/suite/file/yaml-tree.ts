@@ -112,7 +112,10 @@ function withMerged(entries: Map<string, Entry>): Entry[] {
 
 const CLOSERS: Readonly<Record<string, string>> = { '"': '"', "'": "'", '{': '}', '[': ']' };
 
-/** Returns the offset of a quote or bracket that is never closed. The parser reports where it gave up, which can be many lines later. */
+/**
+ * Returns the offset of a quote or bracket that is never closed. The parser reports where it gave up, which can be many
+ * lines later.
+ */
 function unclosedAt(document: Document, text: string): number | undefined {
   let offset: number | undefined;
   if (document.errors.some(({ code }) => code === 'RESOURCE_EXHAUSTION')) return undefined;

@@ -147,7 +147,9 @@ export interface SuiteFinding extends Finding {
   readonly scenario: ScenarioRow;
 }
 
-/** The findings of all scenarios, in the order of harm. Each shows one run, since the scenario's page has the others. */
+/**
+ * The findings of all scenarios, in the order of harm. Each shows one run, since the scenario's page has the others.
+ */
 export function findingsOf({ rows }: Pick<SuiteSummary, 'rows'>): SuiteFinding[] {
   return inOrder(
     rows.flatMap((scenario) =>

@@ -22,7 +22,10 @@ export function proposeZeros(runs: readonly Measurements[]): ProposedSlo[] {
   });
 }
 
-/** Returns a threshold for each amount that was stable in the runs of one scenario, and the reason for each that was not. */
+/**
+ * Returns a threshold for each amount that was stable in the runs of one scenario, and the reason for each that was
+ * not.
+ */
 export function proposeAmounts(runs: readonly Measurements[]): (ProposedSlo | OmittedSlo)[] {
   return [...AMOUNT_SPECS.keys()].flatMap((name): ProposedSlo | OmittedSlo | [] => {
     const counts = countsOf(name, runs);

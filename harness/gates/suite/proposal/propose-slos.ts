@@ -1,4 +1,7 @@
-/** Derives thresholds from measured runs, such that the same build meets them and one that is three times slower does not. */
+/**
+ * Derives thresholds from measured runs, such that the same build meets them and one that is three times slower does
+ * not.
+ */
 import { formatMetric, formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
@@ -15,14 +18,16 @@ const tailHeadroom = (runs: number): number => Math.max(1.25, 1 + 3 / runs);
 const HOST_DELAY_MS = 150;
 /** Recovery is polled, and includes the start of a process. */
 const MIN_RECOVERY_MS = 2000;
-/** Bounds that are this much more than a factor of two apart limit the gaps between observations, and not the recovery. */
+/**
+ * Bounds that are this much more than a factor of two apart limit the gaps between observations, and not the recovery.
+ */
 const MAX_RESOLUTION_MS = 1000;
 
 export interface Candidate {
   readonly name: string;
   /**
-   * A `tail` depends on the slowest member or sample, and a `recovery` is a single event. Now and then either waits for a retry or a full
-   * sync, which a few runs need not show.
+   * A `tail` depends on the slowest member or sample, and a `recovery` is a single event. Now and then either waits for
+   * a retry or a full sync, which a few runs need not show.
    */
   readonly kind: 'typical' | 'tail' | 'recovery';
 }

@@ -80,7 +80,10 @@ export function evaluateProposed(
   return evaluator.end();
 }
 
-/** A member that does not respond may be the adapter's fault, and hides what the scenario is meant to test, so that is never expected. */
+/**
+ * A member that does not respond may be the adapter's fault, and hides what the scenario is meant to test, so that is
+ * never expected.
+ */
 function expectationsFor(runs: readonly RunVerdict[]): Expectation[] {
   const byRun = runs
     .filter(({ properties }) => !hasViolation(properties, 'responsiveness'))

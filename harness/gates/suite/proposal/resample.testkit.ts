@@ -1,4 +1,7 @@
-/** Estimates how often `test` would fail a proposed file, by drawing the runs of `init` and of `test` from pools of runs. */
+/**
+ * Estimates how often `test` would fail a proposed file, by drawing the runs of `init` and of `test` from pools of
+ * runs.
+ */
 import type { Plan } from '../../../model/plan.ts';
 import type { RunVerdict } from '../../../model/verdict.ts';
 import { randomAt, streamKeyOf } from '../../../util/rng.ts';

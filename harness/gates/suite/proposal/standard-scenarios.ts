@@ -82,7 +82,8 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
 
 async function rollingRestart(shared: Options, usualMs: number): Promise<Options> {
   const options = { rollout: 'same-address' };
-  // The first process of a container ignores SIGTERM unless it handles it. A given `time` would not be extended for a slow engine.
+  // The first process of a container ignores SIGTERM unless it handles it. A given `time` would not be extended for a
+  // slow engine.
   if (shared.image !== undefined || shared.cluster === 'docker') return { ...options, grace: '3s' };
   if (shared.cluster === 'sim') return options;
   return plan('rolling-restart', { ...shared, ...options }).then(

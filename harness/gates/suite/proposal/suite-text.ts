@@ -9,8 +9,8 @@ import type { ProposedSlo } from './propose-slos.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
 /**
- * Small enough for two cores to run all sizes at once. `members` is among them, since the peaks of small clusters scatter so much that
- * their fit is often declined.
+ * Small enough for two cores to run all sizes at once. `members` is among them, since the peaks of small clusters
+ * scatter so much that their fit is often declined.
  */
 const firstEstimate = ({ image }: Options) => ({
   ...(image === undefined ? { members: 16, fit: [6, 8, 12, 16] } : { members: 8, fit: [3, 4, 6, 8] }),

@@ -45,7 +45,10 @@ function longestIsolation(log: EventLog, statuses: readonly string[]): number {
   return Math.max(0, ...durations);
 }
 
-/** Applies `measure` to when the degraded operations began, in ms of the fault: the refused ones, and also those that a busy host delayed. */
+/**
+ * Applies `measure` to when the degraded operations began, in ms of the fault: the refused ones, and also those that a
+ * busy host delayed.
+ */
 function degraded(log: EventLog, measure: (times: number[], all: number) => number): Range {
   const [from, until] = log.fault;
   const during = log.operations.filter(({ invoke }) => invoke.time / MS >= from && invoke.time / MS < until);
@@ -74,8 +77,8 @@ function mostIsolated(log: EventLog): number {
 }
 
 /**
- * Returns how many members may have failed a probe only because they were slow, which their own logs cannot show: a request waits for a CPU
- * in the driver and in the member, and again on its way back.
+ * Returns how many members may have failed a probe only because they were slow, which their own logs cannot show: a
+ * request waits for a CPU in the driver and in the member, and again on its way back.
  */
 function starvedMembers(log: EventLog): number {
   const starved = log
@@ -84,7 +87,10 @@ function starvedMembers(log: EventLog): number {
   return new Set(starved.map(({ member }) => member)).size;
 }
 
-/** Returns how many members ever stopped for long enough to fail a probe, as when a write to their log blocks. They log ten times a second. */
+/**
+ * Returns how many members ever stopped for long enough to fail a probe, as when a write to their log blocks. They log
+ * ten times a second.
+ */
 function stoppedMembers(log: EventLog): number {
   return MEMBERS.filter((name) =>
     log

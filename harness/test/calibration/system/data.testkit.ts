@@ -2,8 +2,9 @@
 import { distribution, type EventLog, MEMBERS, MS, percentile, type Range, type Truths } from './event-log.testkit.ts';
 
 /**
- * Returns each acknowledged update, with when each receiver had it or a newer version of its key. Reads cannot tell which of two concurrent
- * writes is newer, nor a deleted key from one that was empty before. With `acceptsAmbiguous`, these count too.
+ * Returns each acknowledged update, with when each receiver had it or a newer version of its key. Reads cannot tell
+ * which of two concurrent writes is newer, nor a deleted key from one that was empty before. With `acceptsAmbiguous`,
+ * these count too.
  */
 function arrivalsOf(log: EventLog, acceptsAmbiguous = false) {
   const applies = log.events('apply');
@@ -95,7 +96,10 @@ const ofWriteMetrics = (truthsOf: (key: string, share: number) => Truths): Truth
   ...truthsOf('write_all_ms', 1),
 });
 
-/** How far reads can narrow each statistic down. A member that refuses reads hides when a write arrives, and that write may have any rank. */
+/**
+ * How far reads can narrow each statistic down. A member that refuses reads hides when a write arrives, and that write
+ * may have any rank.
+ */
 export const VISIBLE_PROPAGATION = ofWriteMetrics(visibleWritesTo);
 
 const broadcasts = (log: EventLog): number[][] =>

@@ -1,4 +1,7 @@
-/** What the reference service logged in a run. The history contributes only what hearsay did, and when. Times are in ms of the run. */
+/**
+ * What the reference service logged in a run. The history contributes only what hearsay did, and when. Times are in ms
+ * of the run.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HistoryLine, InvokeLine } from '../../../model/history.ts';

@@ -15,8 +15,8 @@ const heldAt = (log: EventLog, member: string, key: string | undefined, time: nu
     .at(-1);
 
 /**
- * Whether a member had neither this write nor a newer one. Clients cannot tell which of two concurrent writes is newer, nor a key that is
- * deleted from one that is still empty. With `acceptsAmbiguous`, such a member is not behind.
+ * Whether a member had neither this write nor a newer one. Clients cannot tell which of two concurrent writes is newer,
+ * nor a key that is deleted from one that is still empty. With `acceptsAmbiguous`, such a member is not behind.
  */
 function isBehind(log: EventLog, member: string, time: number, write: Response, acceptsAmbiguous: boolean): boolean {
   const held = heldAt(log, member, write.key, time);

@@ -1,8 +1,8 @@
-// A gossip store that logs all that it does, with the host's monotonic clock. Ten times a second, it sends each peer the updates that the
-// peer has not acknowledged. A member that has lost its peers refuses writes, and later reads.
-// FLAWED: n3 falls silent once, n1's first broadcast and last writes reach nobody, and the connection of every tenth client write is dropped.
-// n2 delivers its first broadcast twice. Of every 8 write-once keys one is dropped, one cannot be read, and one stays at its origin. n4 tells
-// only n1 that it leaves, n5 ignores SIGTERM, and n6 cannot start.
+// A gossip store that logs all that it does, with the host's monotonic clock. Ten times a second, it sends each peer
+// the updates that the peer has not acknowledged. A member that has lost its peers refuses writes, and later reads.
+// FLAWED: n3 falls silent once, n1's first broadcast and last writes reach nobody, and the connection of every tenth
+// client write is dropped. n2 delivers its first broadcast twice. Of every 8 write-once keys one is dropped, one cannot
+// be read, and one stays at its origin. n4 tells only n1 that it leaves, n5 ignores SIGTERM, and n6 cannot start.
 import { createSocket } from 'node:dgram';
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

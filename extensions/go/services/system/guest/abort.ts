@@ -1,4 +1,7 @@
-/** AbortController in virtual time. Node's own uses real timers for `timeout`, and defers a listener's exception to the outer event loop. */
+/**
+ * AbortController in virtual time. Node's own uses real timers for `timeout`, and defers a listener's exception to the
+ * outer event loop.
+ */
 type Listener = (event: { readonly type: 'abort'; readonly target: VirtualAbortSignal }) => void;
 
 const errorNamed = (name: string, message: string): Error => Object.assign(new Error(message), { name });

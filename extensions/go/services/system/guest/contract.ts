@@ -1,6 +1,6 @@
 /**
- * The boundary of the adapter's VM context. Only callbacks and plain values cross it: a promise of the outer realm would continue on the
- * outer microtask queue, which does not run during a simulation.
+ * The boundary of the adapter's VM context. Only callbacks and plain values cross it: a promise of the outer realm
+ * would continue on the outer microtask queue, which does not run during a simulation.
  */
 export type HeaderList = readonly (readonly [name: string, value: string])[];
 

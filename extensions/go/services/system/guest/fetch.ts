@@ -1,4 +1,7 @@
-/** `fetch` for an adapter in the simulator. A response is complete when it arrives, so its body cannot be read as a stream. */
+/**
+ * `fetch` for an adapter in the simulator. A response is complete when it arrives, so its body cannot be read as a
+ * stream.
+ */
 import type { VirtualAbortSignal } from './abort.ts';
 import type { GuestHost, HeaderList, HttpRequest, HttpResponse } from './contract.ts';
 

@@ -1,4 +1,7 @@
-/** The driver in the simulator (dist/sim-driver.cjs). It is evaluated anew for each run, in the VM context of adapter-sandbox.ts. */
+/**
+ * The driver in the simulator (dist/sim-driver.cjs). It is evaluated anew for each run, in the VM context of
+ * adapter-sandbox.ts.
+ */
 import type { AnySystem } from '../../../../../harness/model/system.ts';
 import { alertmanager } from '../../../../systems/adapters/alertmanager/alertmanager.ts';
 import type { PreloadCommand } from '../../../../systems/driver/preload.ts';
