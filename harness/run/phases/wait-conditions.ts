@@ -1,6 +1,7 @@
 /**
  * Decides, after each poll, whether a healed run keeps waiting before its final read. To wait for something else, add
- * an entry to CONDITIONS, and the text of its progress line to harness/cli/common/progress.ts.
+ * an entry to CONDITIONS, and the text of its progress line to harness/cli/common/progress.ts. A stored plan must keep
+ * its history, so a condition that would prolong such a run applies only if the plan asks for it, as with `watchMs`.
  */
 import type { QuiescenceOptions } from '../../model/plan.ts';
 import type { QuiescenceDetector } from '../quiescence.ts';
