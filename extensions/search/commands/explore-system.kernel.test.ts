@@ -8,11 +8,21 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ROOT, until } from '../../../harness/clusters/common/context.testkit.ts';
 import { netnsSkipReason, TestMachine } from '../../../harness/clusters/netns/requirements.testkit.ts';
 import { hasProgram } from '../../../harness/clusters/requirements.ts';
+import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
+import type { SearchRecord } from '../systems/search-record.ts';
 
 const skipReason = !hasProgram(process.env, 'serf')
   ? 'apt-get install serf'
   : (await netnsSkipReason('root')) && (await netnsSkipReason('rootless'));
 if (skipReason !== undefined) console.error(`SKIPPED: a search in real Serf: ${skipReason}`);
+
+const MAX_DISCARDED = 4;
+
+/** Returns what the search in this directory has counted so far. */
+function recordIn(out: string): Pick<SearchRecord, 'runs' | 'held' | 'void' | 'finds'> {
+  const path = join(out, 'search.json');
+  return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).record : { runs: 0, held: 0, void: 0, finds: [] };
+}
 
 describe.skipIf(skipReason !== undefined)('a search against a real system', { timeout: 240_000 }, () => {
   let root = '';
@@ -45,23 +55,35 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
     for (const plans of [1, 2]) {
       const { ended, output } = start(out, ...flags);
       expect([0, 2], output()).toContain(await ended);
-      const { record } = JSON.parse(readFileSync(join(out, 'search.json'), 'utf8'));
+      const record = recordIn(out);
+      if (record.void === 0) expect(output()).toMatch(/^valid: no violation; /m);
+      expect(await machine.survivors()).toEqual([]);
       expect(record.held + record.void, output()).toBe(plans);
       expect(record.finds).toEqual([]);
     }
   });
 
-  it('reuses the members if the previous plan left the cluster healthy', async () => {
-    const flags = ['--faults', 'none', '--time', '2s', '--for', '20s', '--worlds', '1'];
-    const { ended, output } = start(join(root, 'kept'), ...flags);
-    const members = new Set<string>();
-    const pollTimer = setInterval(async () => {
-      for (const program of await machine.survivors()) if (/^\d+ serf agent/.test(program)) members.add(program);
-    }, 200);
-    expect(await ended, output()).toBe(0);
-    clearInterval(pollTimer);
-    expect(output()).toMatch(/^valid: no violation; ([2-9]|\d\d) plans in /m);
-    expect(members.size).toBe(6);
+  it('reuses the members if the previous plan left the cluster healthy', async ({ skip }) => {
+    const out = join(root, 'kept');
+    const { child, ended, output } = start(out, '--faults', 'none', '--time', '2s', '--for', '10m', '--worlds', '1');
+    // A plan that met an overloaded host is discarded with its cluster, so wait for two in a row that held.
+    const afterPlans = [{ held: 0, members: [] as string[] }];
+    const heldTwice = (): boolean => recordIn(out).held - (afterPlans.at(-3)?.held ?? Infinity) === 2;
+    try {
+      while (!heldTwice()) {
+        skip(recordIn(out).void >= MAX_DISCARDED, OVERLOADED);
+        await until(() => recordIn(out).runs >= afterPlans.length, 'a plan has ended', 120_000);
+        const { held } = recordIn(out);
+        const members = (await machine.survivors()).filter((program) => /^\d+ serf agent/.test(program));
+        afterPlans.push({ held, members: members.sort() });
+      }
+    } finally {
+      child.kill('SIGINT');
+      await ended;
+    }
+    const [first, second] = afterPlans.slice(-2);
+    expect(first?.members, output()).toHaveLength(6);
+    expect(second?.members).toEqual(first?.members);
     expect(await machine.survivors()).toEqual([]);
   });
 
