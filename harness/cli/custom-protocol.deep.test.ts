@@ -59,7 +59,9 @@ it.concurrent('new-protocol writes a protocol that runs unchanged in sim, as pro
   ]);
 });
 
-it.concurrent('a multi-file TypeScript protocol runs in sim, as processes and in a search; errors name its lines', async () => {
+it.concurrent('a multi-file TypeScript protocol runs in sim, as processes and in a search; errors name its lines', {
+  tags: ['slow'],
+}, async () => {
   writeFileSync(join(dir, 'kinds.ts'), "export enum Kind {\n  News = 'news',\n}\n");
   const text = readFileSync(join(ROOT, 'examples', 'my-protocol.mjs'), 'utf8')
     .replace("kindOf: () => 'news'", 'kindOf: (): Kind => Kind.News')

@@ -23,7 +23,7 @@ it('exports every function to ES modules', async () => {
   expect(stdout).toBe(Object.keys(library).sort().join());
 });
 
-it('compares as the command does', async () => {
+it('compares as the command does', { tags: ['slow'] }, async () => {
   const runs =
     'nemesis --cluster sim --protocol swim --members 4 --kill one --time 30s --runs 8 --seed 1 --fault-shift 0'.split(
       ' ',

@@ -214,7 +214,9 @@ describe.skipIf(skipLoudly('an attached Redis Cluster', missing))('an attached R
 
   // Only the first member announces the host's address. Its own connections are direct, so every pair also has direct
   // traffic.
-  it('refuses packet faults if a member is reached through a published port, in the library only when asked for one', async () => {
+  it('refuses packet faults if a member is reached through a published port, in the library only when asked for one', {
+    tags: ['slow'],
+  }, async () => {
     const host = `${SUBNET}.1`;
     const announced = [host, `${SUBNET}.22`, `${SUBNET}.23`];
     const pids: number[] = [];

@@ -72,7 +72,7 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     );
   });
 
-  it("promote a replica on an operator's request", async () => {
+  it("promote a replica on an operator's request", { tags: ['slow'] }, async () => {
     const { plan } = await readKnownFailure('redis-dead-master-unnoticed');
     const targets = plan.members.map(({ name }) => name);
     const promote = { id: 'promote', type: 'operator', step: 'promote', targets, atMs: 2000, untilMs: 6000 };

@@ -9,7 +9,7 @@ import { callCli } from '../call-cli.testkit.ts';
 const read = (path: string): string => readFileSync(path, 'utf8');
 const init = (flags = '') => callCli('init', ...flags.split(' ').filter(Boolean));
 
-test('the written file passes with other seeds, and results stay out of git', async () => {
+test('the written file passes with other seeds, and results stay out of git', { tags: ['slow'] }, async () => {
   const root = enterProject({});
   commit(root);
   expect(await init('--protocol swim --members 4 --runs 3 --seed 1')).toMatchObject({ code: 0 });

@@ -72,7 +72,7 @@ test.each([
   expect([code, existsSync(out)]).toEqual([64, false]);
 });
 
-test('an interrupted test resumes with its seed, and a finished one is not reused', async () => {
+test('an interrupted test resumes with its seed, and a finished one is not reused', { tags: ['slow'] }, async () => {
   const { out, args } = project(BOTH);
   args.push('--runs', '8');
   const child = execaNode(programPath('cli.js'), args, { reject: false, cwd: root });
