@@ -1,7 +1,7 @@
 /**
  * The members that have to get a write or broadcast of one protocol: the correct members that the plan has started by
- * its planned time. One that is down, has left or is isolated for good at the end of the run is excused from what it
- * did not get. A member that restarts, with or without its state, still has to get what it never had.
+ * its planned time. One that is down, has left or is permanently isolated at the end of the run is excused from what
+ * it did not get. A member that restarts, with or without its state, still has to get what it never had.
  */
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';

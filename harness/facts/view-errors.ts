@@ -1,6 +1,6 @@
 /**
  * When some running member's membership view was wrong. A view is right if it lists each other running member as alive
- * in its current life, and no member that is gone for good as alive or suspect. Times are in ns.
+ * in its current life, and no member that is permanently gone as alive or suspect. Times are in ns.
  */
 
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
