@@ -10,11 +10,8 @@ import type { CheckContext } from './checker.ts';
 import { OK } from './operations.ts';
 import { type Attribution, type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
 import { RESPONSE_TIMEOUT_NS, type Streak, StreakEncoder } from './streaks.ts';
-import { mergeIntervals } from './timeline/intervals.ts';
 
 const MS = 1e6;
-/** A host may stall throughout a run, which must not hide longer outages. */
-const MAX_STALLED_NS = 2000 * MS;
 
 /** The evidence on one type of request to one protocol. */
 export interface Evidence {
@@ -69,16 +66,12 @@ export function outagesOf<Cause>(
   return tally;
 }
 
-/** Probes that may have waited only for the host's CPU count for the upper bound alone. */
-export function conclusiveStreaks({ timeline }: CheckContext): (streak: Streak) => boolean {
-  const stalls = mergeIntervals([...timeline.stalls]);
-  const isExplained = (streak: Streak): boolean =>
-    stalls.some(([from, until]) => contains({ from, until }, streak)) ||
-    timeline.longWaits.some(
-      ({ since, time, waitMs }) =>
-        since < streak.until && streak.from < time && streak.until - streak.from <= waitMs * MS + RESPONSE_TIMEOUT_NS,
-    );
-  return (streak) => streak.served || streak.until - streak.from > MAX_STALLED_NS || !isExplained(streak);
+/** Probes that may have waited only for a stall of the host count for the upper bound alone. */
+export function conclusiveStreaks({ timeline: { stalls } }: CheckContext): (streak: Streak) => boolean {
+  return ({ served, from, until }) => {
+    const ns = stalls.shorten(from, until);
+    return served || ns > RESPONSE_TIMEOUT_NS || (ns === until - from && !stalls.explainEvent(from, until));
+  };
 }
 
 function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak): boolean {

@@ -203,13 +203,19 @@ export interface TrafficLine {
   readonly programLateMs?: number | undefined;
 }
 
-/** How long the controller waited for a CPU. Written about once a second. */
+/**
+ * How long the controller could not run. Written about once a second. With `member`: something other than the plan had
+ * stopped that member's process for this interval.
+ */
 export interface LatenessLine {
   readonly type: 'lateness';
   readonly time: number;
   /** Start of the interval, ns. */
   readonly since: number;
   readonly lateMs: number;
+  readonly member?: string | undefined;
+  /** How far the host's wall clock jumped in the interval. Negative means back. Undefined if it did not. */
+  readonly wallStepMs?: number | undefined;
 }
 
 /** A host's monotonic clock compared with the controller's, ms. */

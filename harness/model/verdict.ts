@@ -20,6 +20,8 @@ export interface Witness {
   readonly summary: string;
   /** Up to ten history lines, or parts of them, that show the violation. */
   readonly lines: readonly Data[];
+  /** The stall of the host that can explain it. Such a violation is the witness only if there is no other. */
+  readonly stall?: string | undefined;
 }
 
 /** The violations of one form (violation-forms.ts). */
@@ -43,7 +45,7 @@ export interface PropertyResult {
    */
   readonly judged: number;
   readonly violations: number;
-  /** Every violation is a missed time bound, which proves nothing on an overloaded host. */
+  /** Every violation is a missed time bound or a false positive, which a stall of the host may explain. */
   readonly isLate?: true | undefined;
   /** Why the plan is outside the protocol's fault model. Violations are then reported, but are not defects. */
   readonly beyondClaims?: string | undefined;
@@ -108,7 +110,7 @@ export interface SkippedSlo {
 }
 
 /** What SLOs are evaluated against. */
-export type SloInput = Measurements & Pick<RunVerdict, 'isOverloaded' | 'cpuWait'>;
+export type SloInput = Measurements & Pick<RunVerdict, 'stall'>;
 
 /** The result of evaluating an SLO file against a run. */
 export interface SloEvaluation {
@@ -300,16 +302,15 @@ export interface RunVerdict extends Measurements {
   readonly cluster: string;
   readonly runDir: string | null;
   readonly historyHash: string;
-  /**
-   * Explains, without a full stop, that a liveness property was violated while the host was overloaded. Otherwise
-   * undefined.
-   */
+  /** Names, without a full stop, a stall that made a violated property `unknown`. Undefined if none did. */
   readonly overrun?: string | undefined;
-  /** The host was overloaded, so the times in the metrics are unreliable. */
+  /** The host was overloaded on average, or a stall changed a result, so the run is worth repeating. */
   readonly isOverloaded?: true | undefined;
   /** Undefined in the simulator, and in older verdicts. */
   readonly cpuWait?: CpuWait | undefined;
-  /** Total time in which some member was starved of CPU, which may have delayed clients. Undefined if none was. */
+  /** Names the run's longest stall, without a full stop. Undefined if there was none. */
+  readonly stall?: string | undefined;
+  /** Total time of the long stalls, which may have delayed clients. Undefined if there were none. */
   readonly stalledMs?: number | undefined;
   readonly properties: readonly PropertyResult[];
   readonly slos: readonly SloResult[];

@@ -8,7 +8,8 @@ import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
 import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
-import { type Intervals, mergeIntervals } from '../facts/timeline/intervals.ts';
+import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
+import { discountStalls } from '../facts/violations.ts';
 import {
   checkedChannels,
   type Declarations,
@@ -57,10 +58,11 @@ export interface Analysis extends Measurements {
   readonly configReadBack?: ConfigReadBack | undefined;
   /** The version that the system under test reports. */
   readonly product?: string | undefined;
-  /** The host overload that turned missed time bounds into `unknown`; see RunVerdict. */
+  /** See RunVerdict for these five. */
   readonly overrun?: string | undefined;
   readonly isOverloaded?: true;
   readonly cpuWait?: CpuWait | undefined;
+  readonly stall?: string | undefined;
   readonly stalledMs?: number | undefined;
 }
 
@@ -82,7 +84,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
   const { operations, ...planWithoutOps } = plan;
   const channels = checkedChannels(plan, conditions, dependencies.protocols);
   const recorder = dependencies.measures === false ? undefined : new MetricRecorder();
-  const facts = new Facts({ plan: planWithoutOps, channels, conditions, sink: recorder });
+  const facts = new Facts({ plan: planWithoutOps, channels, conditions, sink: recorder, cluster });
   const { timeline } = facts;
   const planned = plannedKinds(operations);
   const context: CheckContext = { plan: planWithoutOps, planned, cluster, channels, conditions, facts, timeline };
@@ -131,7 +133,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
           serving = reported && { ...reported, unserved: facts.ownership.gaps(timeline, reported.refused) };
           members = membershipAnomalies(context);
           const counted = guarded.flatMap(({ checker, error }) => (error ? [] : [...(checker?.amounts?.() ?? [])]));
-          measurements = withAmounts(recorder.end(context, clients), counted);
+          measurements = withStalledCounts(withAmounts(recorder.end(context, clients), counted), context);
         }
       } catch (error) {
         metricsError = describe(error);
@@ -143,7 +145,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       });
       const metricsFailure =
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
-      const { overload, cpuWait } = timeline;
+      const { overload, cpuWait, stalls } = timeline;
       const extraGuarantees = new Map(channels.map((channel) => [channel.name, explicitGuarantees(channel)]));
       const tested = new Set(planWithoutOps.faults.flatMap(propertiesTestedBy));
       const assumed = dependencies.discountAssumptions?.(context, dependencies.protocols, results) ?? {
@@ -152,7 +154,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       const properties = [...assumed.properties, ...metricsFailure].map((result) => {
         const property = tested.has(result.name) ? openIfExempt(result) : result;
         const isGuaranteed = extraGuarantees.get(property.channel ?? '')?.has(property.name) === true;
-        return discountOverload(isGuaranteed ? { ...property, isPromised: isGuaranteed } : property, overload);
+        return discountStalls(isGuaranteed ? { ...property, isPromised: isGuaranteed } : property);
       });
       const withoutGuarantees = channels.filter(hasDefaultClaims).map(({ name }) => name);
       const caveats = [
@@ -164,7 +166,9 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...defenceCaveats(context),
       ];
       const configReadBack = facts.config.readBack;
-      const hasMissedBound = overload !== undefined && properties.some(({ isLate }) => isLate === true);
+      const overrun = properties.find(({ verdict, witness }) => verdict === 'unknown' && witness?.stall)?.witness
+        ?.stall;
+      const stalledMs = stalls.long.reduce((sum, [from, to]) => sum + Math.min(to, timeline.lastTime) - from, 0) / 1e6;
       return {
         properties,
         ...measurements,
@@ -175,10 +179,11 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(caveats.length === 0 ? {} : { caveats }),
         ...(configReadBack && { configReadBack }),
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
-        ...(hasMissedBound ? { overrun: overload } : {}),
-        ...(overload === undefined ? {} : { isOverloaded: true as const }),
+        ...(overrun === undefined ? {} : { overrun }),
+        ...((overload ?? overrun) === undefined ? {} : { isOverloaded: true as const }),
         ...(cpuWait === undefined ? {} : { cpuWait }),
-        ...(timeline.stalls.length === 0 ? {} : { stalledMs: lengthOf(timeline.stalls) / 1e6 }),
+        ...(stalls.isEmpty ? {} : { stall: stalls.text }),
+        ...(stalledMs === 0 ? {} : { stalledMs }),
       };
     },
   };
@@ -190,14 +195,6 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
  */
 function openIfExempt(property: PropertyResult): PropertyResult {
   return isUnchecked(property) && isExempt(property) && property.judged > 0 ? { ...property, isOpen: true } : property;
-}
-
-/**
- * Turns a missed time bound (`isLate`) into `unknown` if the host was overloaded (harness/model/recorded/overload.ts).
- */
-function discountOverload(property: PropertyResult, overload: string | undefined): PropertyResult {
-  if (overload === undefined || property.verdict !== 'invalid' || property.isLate !== true) return property;
-  return { ...property, verdict: 'unknown', reason: `${overload}; ${property.reason}` };
 }
 
 function createGuarded({ name, create }: NamedChecker, context: CheckContext): GuardedChecker {
@@ -226,9 +223,6 @@ function crashed(name: string, error: string | undefined): PropertyResult {
 function describe(error: unknown): string {
   return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
 }
-
-const lengthOf = (intervals: Intervals): number =>
-  mergeIntervals(intervals).reduce((sum, [from, until]) => sum + until - from, 0);
 
 export type TrialDependencies = Pick<AnalyzerDependencies, 'checkers'> & {
   readonly protocols: ReadonlyMap<string, AnyProtocol>;

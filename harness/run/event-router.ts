@@ -1,6 +1,7 @@
 /** Passes each event of the cluster to the parts of the director that need it, and to the history. */
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
+import { stallsIn } from '../facts/timeline/stalls.ts';
 import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
 import type { ClocksLine, LatenessLine, ObserveLine, TrafficLine } from '../model/history.ts';
 import type { FaultInjector } from './fault-injector.ts';
@@ -107,7 +108,7 @@ export class EventRouter implements ClusterEvents {
 
   traffic(line: TrafficLine): void {
     if (this.#run.foreign.has(line.member)) this.#run.foreign.traffic(line);
-    else this.#run.record(line);
+    else this.#recordWithStalls(line);
   }
 
   paused(member: string, time: number): void {
@@ -115,7 +116,13 @@ export class EventRouter implements ClusterEvents {
   }
 
   lateness(line: LatenessLine): void {
+    if (line.member === undefined || !this.#run.foreign.has(line.member)) this.#recordWithStalls(line);
+  }
+
+  #recordWithStalls(line: TrafficLine | LatenessLine): void {
     this.#run.record(line);
+    // The simulator measures no lateness.
+    if (line.lateMs !== undefined) for (const stall of stallsIn(line)) this.#run.stalls.add(stall);
   }
 
   clocks(line: ClocksLine): void {

@@ -31,6 +31,7 @@ export class FaultInjector {
       members,
       active: run.activeFaults,
       roleHolders: this.#roleHolders,
+      stalls: run.stalls,
       isOpen: () => run.phase === 'load',
       isUndecided: (crash) => this.#crashes.isUndecided(crash, members.namesIn('up')),
       apply: (expiring, starting) => {

@@ -5,6 +5,7 @@
 
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { byzantineBehaviourOf, isGraceful, type PlannedFault } from '../../nemesis/registry.ts';
+import type { Stalls } from '../facts/timeline/stalls.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { targetsOf } from '../model/fault.ts';
 import type { HistorySink } from '../model/history.ts';
@@ -25,6 +26,8 @@ export interface FaultScheduleOptions {
   readonly active: Map<string, PlannedFault>;
   readonly members: GateMembers & { isTerminating(member: string): boolean };
   readonly roleHolders: RoleHolders;
+  /** An extended crash makes up for the time that these took. */
+  readonly stalls?: Stalls;
   /** Whether the load is still running. Afterwards nothing happens on schedule. */
   isOpen(): boolean;
   /** Whether a running member has yet to detect this crash, or to see its failover. */
@@ -157,8 +160,10 @@ export class FaultSchedule {
   }
 
   #mustExtend(fault: PlannedFault): boolean {
-    const { untilMs, extendMs } = fault;
-    return extendMs !== undefined && this.#now() < (untilMs + extendMs) * NS_PER_MS && this.#options.isUndecided(fault);
+    const { atMs, untilMs, extendMs } = fault;
+    if (extendMs === undefined) return false;
+    const now = this.#now() - (this.#options.stalls?.postponement(atMs * NS_PER_MS, this.#now()) ?? 0);
+    return now < (untilMs + extendMs) * NS_PER_MS && this.#options.isUndecided(fault);
   }
 
   /** Extends an undecided crash by a step. Returns whether it goes on. */

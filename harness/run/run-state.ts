@@ -1,5 +1,6 @@
 /** What the parts of the director share: the plan, the phase, the members, the history and the cluster's clock. */
 import type { PlannedFault } from '../../nemesis/registry.ts';
+import { Stalls } from '../facts/timeline/stalls.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
@@ -26,6 +27,8 @@ export class RunState {
   readonly record: HistorySink;
   readonly quiescence: QuiescenceDetector;
   readonly activeFaults = new Map<string, PlannedFault>();
+  /** Those reported so far. The history's facts learn of them too late for a deadline. */
+  readonly stalls = new Stalls();
   readonly members: MemberLives;
   readonly foreign: ForeignClusters;
 

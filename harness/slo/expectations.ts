@@ -1,28 +1,14 @@
 /** Applies expected failures to the results of a run. Stored verdicts never depend on them. */
 
-import { OVERLOADED } from '../model/recorded/overload.ts';
 import { exitCode } from '../model/results/exit-code.ts';
 import { type Expectation, type ExpectationResult, expectationLabel } from '../model/results/expectation.ts';
-import { type Form, formsOf } from '../model/results/violation-forms.ts';
+import { formsOf } from '../model/results/violation-forms.ts';
 import { combineVerdicts, EXIT, type FormResult, type PropertyResult, type RunVerdict } from '../model/verdict.ts';
 
-type CheckedRun = Pick<RunVerdict, 'properties' | 'isOverloaded'>;
+type CheckedRun = Pick<RunVerdict, 'properties'>;
 
 /** No expectation can name this form. */
 const UNCLASSIFIED = 'unclassified';
-
-/** The missed time bounds of properties that also have other forms. */
-const LATE_FORMS: Readonly<Record<string, readonly Form[]>> = {
-  'lost-writes': ['unreplicated'],
-  refutation: ['never', 'late', 'missing-member'],
-  reinstatement: ['never', 'late', 'missing-member'],
-  'broadcast-safety': ['undelivered'],
-  estimate: ['late'],
-  answers: ['during-fault', 'fault-free'],
-  log: ['unseen'],
-  'return-to-idle': ['traffic'],
-  'no-crash': ['unresponsive'],
-};
 
 function formsIn({ verdict, forms = [], violations, witness, reason }: PropertyResult): readonly FormResult[] {
   if (verdict !== 'invalid') return [];
@@ -81,9 +67,10 @@ function withoutExpected(result: PropertyResult, run: CheckedRun, expect: readon
   const label = expectationLabel({ property: names[0], form: forms.map(({ form }) => form).join(', ') });
   if (expected.length === 0) return { ...result, reason: `${label} is not expected: ${result.reason}` };
   const reason = `${label} is not expected: ${first.witness.summary.replace(/\.$/, '')}`;
-  const isLate = forms.every(({ form }) => LATE_FORMS[result.name]?.some((late) => late === form));
-  if (isLate && run.isOverloaded) return { ...rest, verdict: 'unknown', reason: `${OVERLOADED}; ${reason}` };
-  return { ...rest, reason };
+  const isExplained = forms.every(({ witness }) => witness.stall !== undefined);
+  return isExplained
+    ? { ...rest, verdict: 'unknown', reason: `${first.witness.stall}; ${reason}` }
+    : { ...rest, reason };
 }
 
 /** Like `applyExpectations`, and decides the run's verdict and exit code again. */

@@ -12,7 +12,7 @@ import { applyExpectations, expectationResults } from './expectations.ts';
 import { sampledKindOf } from './fault-kinds.ts';
 
 /** Applies the expectations whose kinds of fault the plan has, and adds what the run shows about each expectation. */
-export function withExpectedFailures<Run extends Pick<RunVerdict, 'properties' | 'isOverloaded'>>(
+export function withExpectedFailures<Run extends Pick<RunVerdict, 'properties'>>(
   run: Run,
   plan: Pick<Plan, 'faults'>,
   expect: readonly ScopedExpectation[] = [],

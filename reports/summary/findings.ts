@@ -53,14 +53,13 @@ const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication)
 
 /** `rows` are those of the run's properties, in the same order. */
 export function findingsOfRun(
-  { properties, overrun }: Pick<RunVerdict, 'properties' | 'overrun'>,
+  { properties }: Pick<RunVerdict, 'properties'>,
   rows: readonly PropertyRow[],
   slos: readonly SloRow[],
 ): Finding[] {
   const causes = properties.map((property) => explainingViolation(property, properties));
   const lineOf = ({ name, protocol = MAELSTROM_PROTOCOL, reason }: PropertyRow): string =>
-    // A note has the details of the overload.
-    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, 'possibly due to the load on this machine: ')}`;
+    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason}`;
   const ofProperties = properties.flatMap((property: PropertyResult, index): Finding | [] => {
     const row = rows[index] as PropertyRow;
     if (!row.isNotable || row.status === 'valid' || causes[index] !== undefined) return [];

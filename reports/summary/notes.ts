@@ -8,7 +8,7 @@ import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.t
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../harness/model/plan.ts';
-import { OVERLOADED, stallText } from '../../harness/model/recorded/overload.ts';
+import { OVERLOADED } from '../../harness/model/recorded/overload.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import { unclaimedAnomalies } from '../../harness/model/results/verdict-display.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
@@ -30,8 +30,8 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
   const reported = properties.filter(({ violations }) => violations > 0).map(({ name }) => name);
   const isClientsNotable = clients !== undefined && (clients.failed > 0 || clients.operations === 0);
   const whyUnchecked = whyDetectionUnchecked(run);
-  const stall = run.slos.every(({ met }) => met) ? undefined : stallText(run);
-  const overload = run.isOverloaded && `${OVERLOADED}, so times may be longer than the cluster needs`;
+  const isDisturbed = run.isOverloaded || run.stalledMs !== undefined;
+  const host = isDisturbed && `${run.stall ?? OVERLOADED}, so times may be longer than the cluster needs`;
   return [
     ...notes('data-loss', allowed.length > 0 && `allowed anomalies: ${listed(allowed)}`),
     ...notes('data-loss', amountsText([run], reported)),
@@ -47,7 +47,7 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
-    ...notes('host', run.overrun ?? overload, stall),
+    ...notes('host', host),
     ...notes('setup', ...(run.caveats ?? [])),
   ];
 }

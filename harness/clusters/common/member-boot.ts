@@ -6,6 +6,7 @@ import type { MemberReport, PeerAddress } from './control.ts';
 import type { MemberHandle } from './deployment.ts';
 import { forwardReport, impossibleTime } from './forward-report.ts';
 import type { RunState } from './run-state.ts';
+import { STOP_CHECK_EVERY_NS, StopMonitor } from './stop-monitor.ts';
 
 export interface StartFailure {
   readonly reason: string;
@@ -49,6 +50,7 @@ export class Boot {
   readonly readiness = new Promise<StartFailure | undefined>((resolve) => (this.ready = resolve));
   #paused = false;
   #resumes = 0;
+  #stops: StopMonitor | undefined;
 
   constructor(run: RunState, slot: MemberSlot, life: number, number: number, handle: MemberHandle) {
     this.#run = run;
@@ -59,16 +61,19 @@ export class Boot {
   }
 
   kill(): void {
+    this.checkStopped(true);
     this.exitReason ??= 'killed';
     this.process.signal('SIGKILL');
   }
 
   stop(): void {
+    this.checkStopped();
     this.exitReason ??= 'stopped';
     this.process.send({ type: 'stop' });
   }
 
   terminate(termination: Termination): void {
+    this.checkStopped(true);
     this.exitReason ??= 'terminated';
     this.moves ||= termination.moves;
     const { process: handle } = this;
@@ -81,9 +86,15 @@ export class Boot {
     }
   }
 
-  pause(): void {
+  /** Stops the process on purpose. Unlike a pause, this is not reported. */
+  freeze(): void {
+    this.checkStopped(true);
     this.#paused = true;
     this.process.signal('SIGSTOP');
+  }
+
+  pause(): void {
+    this.freeze();
     void this.#watchPause();
   }
 
@@ -91,6 +102,20 @@ export class Boot {
     this.#paused = false;
     this.#resumes++;
     this.process.signal('SIGCONT');
+  }
+
+  /** Reports a stop of the process that was not planned, once it has ended. Call periodically. */
+  checkStopped(isLast = false): void {
+    const { pid } = this.process;
+    if (pid === undefined || !this.running || this.#paused || this.exitReason !== undefined) return;
+    this.#stops ??= new StopMonitor(pid);
+    const time = this.#run.clock.now();
+    const since = this.#stops.check(time, isLast);
+    if (since === undefined) return;
+    // It began at some time after the check before.
+    const from = Math.max(0, since - STOP_CHECK_EVERY_NS);
+    const line = { type: 'lateness', time, since: from, lateMs: Math.floor((time - from) / 1e6) } as const;
+    this.#run.setup.events.lateness?.({ ...line, member: this.#slot.name });
   }
 
   onReport(report: MemberReport): void {

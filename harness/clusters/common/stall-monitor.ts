@@ -2,6 +2,8 @@
  * Measures scheduling delay, the time that a process was runnable but not running: how late its ticks fire, minus the
  * CPU time that it used meanwhile. Delays caused by a fault are included.
  */
+import { readFileSync } from 'node:fs';
+
 const TICK_MS = 100;
 /** Timers are 1 to 2 ms late even on an idle machine, so delays below this threshold are ignored. */
 const MIN_LATE_MS = 10;
@@ -11,19 +13,26 @@ export interface StallClocks {
   now(): number;
   /** CPU time used so far. Defaults to that of this process. */
   usedMs?(): number;
+  /** Time spent in the run queue so far, or undefined if unknown. Defaults to that of the main thread. */
+  queuedMs?(): number | undefined;
 }
 
 export class StallMonitor {
   readonly #now: () => number;
   readonly #usedMs: () => number;
+  readonly #queuedMs: () => number | undefined;
   readonly #tick: NodeJS.Timeout;
   #last: number;
   #used: number;
+  #queued: number | undefined;
+  #inSubjectMs = 0;
   #lateMs = 0;
 
-  constructor({ now, usedMs = processCpuMs }: StallClocks) {
+  constructor({ now, usedMs = processCpuMs, queuedMs = runQueueMs }: StallClocks) {
     this.#now = now;
     this.#usedMs = usedMs;
+    this.#queuedMs = queuedMs;
+    this.#queued = queuedMs();
     this.#last = now();
     this.#used = usedMs();
     this.#tick = setInterval(() => this.sample(), TICK_MS);
@@ -38,6 +47,11 @@ export class StallMonitor {
     return lateMs;
   }
 
+  /** Adds time spent in the code under test. If that blocks, the delay is its own, and not the host's. */
+  ranSubject(ms: number): void {
+    this.#inSubjectMs += ms;
+  }
+
   close(): void {
     clearInterval(this.#tick);
   }
@@ -46,7 +60,12 @@ export class StallMonitor {
   sample(): void {
     const now = this.#now();
     const used = this.#usedMs();
-    const lateMs = (now - this.#last) / 1e6 - TICK_MS - (used - this.#used);
+    const queued = this.#queuedMs();
+    // Without the run queue's count, blocking cannot be told from being preempted.
+    const blockedMs = queued === undefined ? 0 : this.#inSubjectMs - (queued - (this.#queued ?? queued));
+    const lateMs = (now - this.#last) / 1e6 - TICK_MS - Math.max(used - this.#used, blockedMs);
+    this.#queued = queued;
+    this.#inSubjectMs = 0;
     this.#last = now;
     this.#used = used;
     if (lateMs >= MIN_LATE_MS) this.#lateMs += lateMs;
@@ -57,4 +76,12 @@ export class StallMonitor {
 function processCpuMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
+}
+
+function runQueueMs(): number | undefined {
+  try {
+    return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6;
+  } catch {
+    return undefined;
+  }
 }

@@ -1,4 +1,5 @@
 import { isPartitionFault } from '../../../nemesis/registry.ts';
+import { elapsed } from '../metrics/sink.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
 import { isRunning } from '../timeline/uptimes.ts';
 import { DurationLog, type Durations, maxOf } from './durations.ts';
@@ -67,13 +68,21 @@ class AccuracyLog {
   addSubject(marks: readonly Mark[]): void {
     const counts = this.#counts;
     const duringLoad = marks.filter(({ entry }) => entry.time < this.#loadUntil);
-    const mistakes = duringLoad.filter(({ causes }) => causes.length === 0);
+    const mistakes = duringLoad.filter(({ causes }) => causes.length === 0).filter((mark) => !this.#isDueToStall(mark));
     const deadMistakes = mistakes.filter(({ entry }) => entry.status === 'dead');
     counts.falseSuspicions += countOverlappingOnce(mistakes.filter(({ entry }) => entry.status === 'suspect'));
     counts.falsePositives += countOverlappingOnce(deadMistakes);
     counts.markedDead += countOverlappingOnce(duringLoad.filter(({ entry }) => entry.status === 'dead'));
     counts.mistakenObservers += deadMistakes.length;
     marks.forEach(this.#add, this);
+  }
+
+  #isDueToStall({ entry, period }: Mark): boolean {
+    const { stalls } = this.#source;
+    if (stalls === undefined) return false;
+    return !!(entry.status === 'dead'
+      ? stalls.explainEvent(period.first.time, entry.time)
+      : stalls.explainSuspicion(entry.time));
   }
 
   #add(mark: Mark): void {
@@ -84,7 +93,7 @@ class AccuracyLog {
     // The run goes on until the suspicions of the load are refuted. It may end at any moment of a later one.
     if (entry === period.first && entry.time < this.#loadUntil) {
       const from = causes.reduce((last, cause) => Math.max(last, cause.until), after ?? Number.POSITIVE_INFINITY);
-      if (from <= until) this.#refutations.add(outcome, until - from);
+      if (from <= until) this.#refutations.add(outcome, elapsed(this.#source, from, until));
     }
     this.#recoveries.add(mark);
     if (entry.status !== 'dead' || !isRunning(timeline, subject, entry.life, entry.time)) return;
@@ -132,7 +141,10 @@ class RecoveryLog {
       // No protocol can recover while another fault separates the two.
       const { lengths } = this.#source.separations.connected(log.observer, log.subject, cause.until, until);
       const connectedNs = lengths.reduce((sum, ns) => sum + ns, 0);
-      recovery.watchedNs = Math.max(recovery.watchedNs, connectedNs);
+      recovery.watchedNs = Math.max(
+        recovery.watchedNs,
+        Math.min(connectedNs, elapsed(this.#source, cause.until, until)),
+      );
       recovery.isNever ||= outcome === 'never';
     }
   }

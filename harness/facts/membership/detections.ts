@@ -1,4 +1,6 @@
 /** How long the observers of each crash took to mark the member dead. Times are in ns. */
+
+import { elapsed } from '../metrics/sink.ts';
 import type { Crash } from '../timeline/uptimes.ts';
 import { entryAt, showsCrash } from '../views.ts';
 import { downAt } from './durations.ts';
@@ -25,7 +27,8 @@ export function detectionsOf(source: MembershipSource): CrashDetection[] {
   return source.views.crashes().map((crash) => detectionOf(source, crash));
 }
 
-function detectionOf({ views, timeline, separations, byzantine }: MembershipSource, crash: Crash): CrashDetection {
+function detectionOf(source: MembershipSource, crash: Crash): CrashDetection {
+  const { views, timeline, separations, byzantine } = source;
   const restartAt = timeline.uptimes.get(crash.member)?.find(({ from }) => from >= crash.at)?.from;
   const watchedUntil = Math.min(restartAt ?? timeline.lastTime, crash.hostBackAt ?? Infinity);
   const detected: number[] = [];
@@ -47,9 +50,9 @@ function detectionOf({ views, timeline, separations, byzantine }: MembershipSour
     if (separations.onLink(observer, crash.member, crash.since, until).length > 0)
       acrossPartition += isDetected ? 1 : 0;
     else if (downAt(uptime) < until || uptime.pauses.some((pause) => overlaps(pause, crash.since, until))) continue;
-    else if (isDetected) detected.push(until - crash.since);
+    else if (isDetected) detected.push(elapsed(source, crash.since, until));
     else missedBy.push(observer);
   }
-  const watchedNs = watchedUntil - crash.since;
+  const watchedNs = elapsed(source, crash.since, watchedUntil);
   return { crash, detected, missedBy, watchedNs, hasRestarted: restartAt !== undefined, acrossPartition };
 }

@@ -1,5 +1,6 @@
 /** How long observers took to mark dead the members that a partition made unreachable. Times are in ns. */
 import type { LinkBlock } from '../../model/fault.ts';
+import { elapsed } from '../metrics/sink.ts';
 import type { FaultWindow } from '../timeline/fault-windows.ts';
 import { entryAt, type ViewEntry } from '../views.ts';
 import { downAt } from './durations.ts';
@@ -65,7 +66,7 @@ const isListed = (entry: ViewEntry | undefined): boolean => entry?.status === 'a
 
 function addSamples(
   { detected, missed }: PartitionDetections,
-  { views, timeline, separations }: MembershipSource,
+  { views, timeline, separations, stalls }: MembershipSource,
   window: FaultWindow,
   subject: string,
   observers: readonly string[],
@@ -86,7 +87,8 @@ function addSamples(
     const mark = log.entries.find((entry) => entry.time > window.from && entry.time <= end && !isListed(entry));
     const until = mark?.time ?? end;
     if (downAt(uptime) < until || uptime.pauses.some((pause) => overlaps(pause, since, until - 1))) continue;
-    if (mark === undefined) missed.set(end - since, (missed.get(end - since) ?? 0) + 1);
-    else detected.push(until - since);
+    const ns = elapsed({ stalls }, since, until);
+    if (mark === undefined) missed.set(ns, (missed.get(ns) ?? 0) + 1);
+    else detected.push(ns);
   }
 }

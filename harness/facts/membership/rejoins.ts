@@ -1,4 +1,6 @@
 /** How long observers took to list a restarted member as alive. Times are in ns. */
+
+import { elapsed } from '../metrics/sink.ts';
 import type { UptimeInterval } from '../timeline/uptimes.ts';
 import { entryAt, type ViewEntry } from '../views.ts';
 import { DurationLog, type Durations, downAt, endOfWait } from './durations.ts';
@@ -13,7 +15,8 @@ export interface Rejoins extends Durations {
   readonly rejoinedAt: ReadonlyMap<UptimeInterval, number>;
 }
 
-export function rejoinsOf({ views, entries, timeline, separations, byzantine }: MembershipSource): Rejoins {
+export function rejoinsOf(source: MembershipSource): Rejoins {
+  const { views, entries, timeline, separations, byzantine } = source;
   const durations = new DurationLog();
   const rejoinedAt = new Map<UptimeInterval, number>();
   for (const [member, uptimes] of timeline.uptimes) {
@@ -44,7 +47,7 @@ export function rejoinsOf({ views, entries, timeline, separations, byzantine }: 
         const currentAt = at === undefined ? undefined : firstCurrent(changesAt(observer, index), at, isStale);
         const { until, outcome } = endOfWait(observerUptime, uptime, currentAt, timeline.lastTime);
         const { after } = separations.connected(observer, member, from, until);
-        if (after !== undefined) durations.add(outcome, until - after);
+        if (after !== undefined) durations.add(outcome, elapsed(source, after, until));
       }
       rejoinedAt.set(uptime, last);
     }

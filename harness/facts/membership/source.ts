@@ -1,4 +1,6 @@
 /** What the quality of service of one failure detector is derived from. */
+
+import type { Stalls } from '../timeline/stalls.ts';
 import type { Timeline } from '../timeline.ts';
 import type { ViewHistory } from '../views.ts';
 import type { ReportedEntries } from './reported-entries.ts';
@@ -11,4 +13,6 @@ export interface MembershipSource {
   readonly separations: Separations;
   /** Left out as observers, and as subjects of suspicions: they need not follow the protocol. */
   readonly byzantine: ReadonlySet<string>;
+  /** Set to leave out the time and the mistakes that these stalls can explain. */
+  readonly stalls?: Stalls | undefined;
 }

@@ -5,7 +5,7 @@ import { isPartitionFault, isPermanent, processOf } from '../../../nemesis/regis
 import type { CheckContext } from '../checker.ts';
 import { convergenceTimeOf } from '../convergence-times.ts';
 import { mergeIntervals } from '../timeline/intervals.ts';
-import type { MetricSink } from './sink.ts';
+import { elapsed, type MetricSink } from './sink.ts';
 
 const MS = 1e6;
 const METRIC = 'convergence_ms';
@@ -52,7 +52,7 @@ export function measureConvergence(sink: MetricSink, context: CheckContext): voi
       // Time after the next blocking fault began may be the plan's, and not the protocol's.
       const low = Math.min(earliest, latest === Infinity ? watchedUntil : blockedAt);
       const scopes = entryOf(scopeLists, scope, () => [channel.name, scope]);
-      sink.recordBetween(METRIC, scopes, Math.max(0, low - start) / MS, (latest - start) / MS);
+      sink.recordBetween(METRIC, scopes, Math.max(0, elapsed(sink, start, low)) / MS, (latest - start) / MS);
       if (scope !== AFTER_LOAD) continue;
       const { equalAt, unequal } = facts.convergenceOf(channel.name);
       if (latest === Infinity || (equalAt === undefined && unequal !== undefined)) unconverged++;

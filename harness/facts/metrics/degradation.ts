@@ -115,5 +115,5 @@ function serviceMs({ endedAt, invokedAt }: Operations, op: number): number {
 }
 
 function wasStalled({ endedAt, invokedAt }: Operations, { stalls }: Timeline, op: number): boolean {
-  return stalls.some(([from, until]) => from <= endedAt.get(op) && until >= invokedAt.get(op));
+  return stalls.lost(invokedAt.get(op), endedAt.get(op)) > 0;
 }

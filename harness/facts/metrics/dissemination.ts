@@ -25,17 +25,24 @@ export function measureDissemination(sink: MetricSink, context: CheckContext): v
   }
 }
 
+/** Returns a function that converts a time after the operation to ms, as it counts for this sink. */
+function msAfter({ stalls }: MetricSink, { operations }: CheckContext['facts'], op: number): (ns: number) => number {
+  const from = operations.plannedAt.get(op);
+  return (ns) => (stalls === undefined ? ns : stalls.shorten(from, from + ns, true)) / MS;
+}
+
 function measureWrites(sink: MetricSink, { facts, channels }: CheckContext): void {
   channels.forEach(({ name }, channel) => {
     const record = (earliest: Propagated, latest: Propagated): void => {
       const { op, reached, missed } = latest;
       if (reached + missed.length === 0) return;
       const scopes = facts.operations.scopes(op, channel);
+      const ms = msAfter(sink, facts, op);
       const recordShare = (metric: string, share: number, low = Number.NaN, high = Number.NaN): void => {
         const watched = missed[rankOf(share, reached + missed.length) - reached - 1];
-        if (watched !== undefined) sink.recordBetween(metric, scopes, watched / MS, NEVER);
-        else if (earliest === latest) sink.record(metric, scopes, high / MS);
-        else sink.recordBetween(metric, scopes, low / MS, high / MS);
+        if (watched !== undefined) sink.recordBetween(metric, scopes, ms(watched), NEVER);
+        else if (earliest === latest) sink.record(metric, scopes, ms(high));
+        else sink.recordBetween(metric, scopes, ms(low), ms(high));
       };
       recordShare('write_all_ms', 1, earliest.slowest, latest.slowest);
       for (const [index, { metric, share }] of WRITE_SHARES.entries())
@@ -46,18 +53,23 @@ function measureWrites(sink: MetricSink, { facts, channels }: CheckContext): voi
   });
 }
 
-/** The deliveries that happened were recorded as the history was read. */
+/** The deliveries that happened were recorded as the history was read, when its stalls were not yet known. */
 function measureBroadcasts(sink: MetricSink, { facts, channels }: CheckContext): void {
   const total = { accepted: 0, missing: 0 };
+  if (sink.stalls !== undefined)
+    facts.forEachDelivery((op, channel, ns) =>
+      sink.record('delivery_ms', facts.operations.scopes(op, channel), msAfter(sink, facts, op)(ns)),
+    );
   channels.forEach(({ name }, channel) => {
     const counts = { accepted: 0, missing: 0 };
     for (const broadcast of facts.broadcasts.get(name)?.propagation?.outcomes() ?? []) {
       const { op, reached, missed } = broadcast;
       const scopes = facts.operations.scopes(op, channel);
+      const ms = msAfter(sink, facts, op);
       counts.accepted++;
       if (missed.length > 0) counts.missing++;
-      if (reached + missed.length > 0) recordAll(sink, 'broadcast_all_ms', scopes, broadcast);
-      for (const watched of missed) sink.recordBetween('delivery_ms', scopes, watched / MS, NEVER);
+      if (reached + missed.length > 0) recordAll(sink, 'broadcast_all_ms', scopes, broadcast, ms);
+      for (const watched of missed) sink.recordBetween('delivery_ms', scopes, ms(watched), NEVER);
     }
     setCoverage(sink, `${name}/`, counts);
     total.accepted += counts.accepted;
@@ -71,11 +83,12 @@ function recordAll(
   metric: string,
   scopes: readonly string[],
   { slowest, slowestAtLeast, missed }: Propagated,
+  ms: (ns: number) => number,
 ): void {
   const watched = missed.at(-1);
-  if (watched !== undefined) sink.recordBetween(metric, scopes, watched / MS, NEVER);
-  else if (slowestAtLeast === undefined) sink.record(metric, scopes, slowest / MS);
-  else sink.recordBetween(metric, scopes, slowestAtLeast / MS, slowest / MS);
+  if (watched !== undefined) sink.recordBetween(metric, scopes, ms(watched), NEVER);
+  else if (slowestAtLeast === undefined) sink.record(metric, scopes, ms(slowest));
+  else sink.recordBetween(metric, scopes, ms(slowestAtLeast), ms(slowest));
 }
 
 function setCoverage(

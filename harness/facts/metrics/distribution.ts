@@ -49,6 +49,8 @@ export class Distribution {
     }
   }
 
+  /** What the samples of one run could have been without its stalls. Undefined if it had none. */
+  withoutStalls: Distribution | undefined;
   readonly #exact = new Samples();
   /** The bounds of the other samples that completed. */
   readonly #lows = new Samples();
@@ -77,13 +79,6 @@ export class Distribution {
     this.#lows.add(other.#lows);
     this.#highs.add(other.#highs);
     this.#censored.add(other.#censored);
-  }
-
-  /** Adds the samples of `other`, with their bounds mapped by two monotonic functions. */
-  addWidened(other: Distribution, low: (value: number) => number, high: (value: number) => number): void {
-    this.#lows.addMapped(other.#withExact(other.#lows), low);
-    this.#highs.addMapped(other.#withExact(other.#highs), high);
-    this.#censored.addMapped(other.#censored, low);
   }
 
   get count(): number {

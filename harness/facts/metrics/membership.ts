@@ -1,7 +1,7 @@
 /** Measures failure detection, rejoin, refutation, false positives and partition recovery. */
 import type { CheckContext } from '../checker.ts';
 import { healedPartitions } from '../membership/accuracy.ts';
-import type { DetectorQuality } from '../membership/detector-quality.ts';
+import { DetectorQuality } from '../membership/detector-quality.ts';
 import { type Durations, downAt, maxOf } from '../membership/durations.ts';
 import type { Timeline } from '../timeline.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
@@ -11,7 +11,10 @@ const MS = 1e6;
 const HOUR = 3.6e12;
 
 export function measureMembership(sink: MetricSink, { facts, timeline }: CheckContext): void {
-  const { detectors } = facts;
+  const { stalls } = sink;
+  const withoutStalls = ([name, { source }]: [string, DetectorQuality]) =>
+    [name, new DetectorQuality({ ...source, stalls })] as const;
+  const detectors = stalls === undefined ? facts.detectors : new Map([...facts.detectors].map(withoutStalls));
   if (detectors.size === 0) {
     for (const { name } of MEMBERSHIP_METRICS) sink.notDue(name, 'no membership protocol runs');
     return;

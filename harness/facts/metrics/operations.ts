@@ -5,7 +5,7 @@ import type { CheckContext } from '../checker.ts';
 import { impactOf } from '../clients.ts';
 import { INFO, OPEN, type OperationKind } from '../operations.ts';
 import { measureDegradation } from './degradation.ts';
-import type { MetricSink } from './sink.ts';
+import { elapsed, type MetricSink } from './sink.ts';
 
 const MS = 1e6;
 
@@ -32,7 +32,7 @@ function addRunningMetrics(sink: MetricSink, { facts: { operations }, timeline, 
     if (outcome === OPEN) continue;
     const impact = impactOf(operations, timeline, byzantine, op);
     counts[impact]++;
-    const ms = (operations.endedAt.get(op) - operations.plannedAt.get(op)) / MS;
+    const ms = elapsed(sink, operations.plannedAt.get(op), operations.endedAt.get(op)) / MS;
     if (impact === 'ok') sink.record('operation_ms', operations.scopes(op, -1), ms);
     else if (impact === 'failed' && outcome === INFO)
       sink.recordBetween('operation_ms', operations.scopes(op, -1), ms, Number.POSITIVE_INFINITY);

@@ -2,9 +2,17 @@
  * Collects a run's metrics. Some samples arrive while the history is read; the rest is measured after the last line.
  */
 import { entryOf } from '../../../impl/primitives/entries.ts';
-import type { Amount, Bounds, Measurements, Metric } from '../../model/results/measurements.ts';
+import {
+  type Amount,
+  type Bounds,
+  type Measurements,
+  type Metric,
+  readMetric,
+  STATISTICS,
+} from '../../model/results/measurements.ts';
 import type { ClientSummary } from '../../model/verdict.ts';
 import type { CheckContext, CountedAmount } from '../checker.ts';
+import type { Stalls } from '../timeline/stalls.ts';
 import { measureBandwidth } from './bandwidth.ts';
 import { metricSpec } from './catalogue.ts';
 import { measureConvergence } from './convergence.ts';
@@ -18,11 +26,16 @@ import type { MetricSink } from './sink.ts';
 import { measureViewSize } from './view-size.ts';
 
 export class MetricRecorder implements MetricSink {
+  readonly stalls: Stalls | undefined;
   /** Keyed by scope list and metric, so that each sample is recorded once. They are merged per scope at the end. */
   readonly #byScopeList = new Map<readonly string[], Map<string, Distribution>>();
   readonly #metrics: Record<string, Metric | number> = {};
   readonly #bounds: Record<string, Bounds> = {};
   readonly #notDue: Record<string, string> = {};
+
+  constructor(stalls?: Stalls) {
+    this.stalls = stalls;
+  }
 
   record(metric: string, scopes: readonly string[], value: number): void {
     this.#distribution(metric, scopes).record(value);
@@ -43,6 +56,12 @@ export class MetricRecorder implements MetricSink {
 
   /** Computes all metrics after the last line. */
   end(context: CheckContext, clients?: ClientSummary): Measurements {
+    const measured = this.#measure(context, clients);
+    const { stalls } = context.timeline;
+    return stalls.isEmpty ? measured : compare(measured, new MetricRecorder(stalls).#measure(context, clients));
+  }
+
+  #measure(context: CheckContext, clients?: ClientSummary): Measurements {
     measureMembership(this, context);
     measureViewSize(this, context);
     measureConvergence(this, context);
@@ -79,6 +98,22 @@ export class MetricRecorder implements MetricSink {
     }
     return merged;
   }
+}
+
+/** Adds the values that are lower in `without`, which leaves out what stalls can explain. */
+function compare(measured: Measurements, without: Measurements): Measurements {
+  const withoutStalls: Record<string, number> = {};
+  for (const [key, metric] of Object.entries(measured.metrics)) {
+    const other = without.metrics[key];
+    const samples = typeof metric === 'object' ? Distribution.of(metric) : undefined;
+    if (samples !== undefined && typeof other === 'object') samples.withoutStalls = Distribution.of(other);
+    const statistics = STATISTICS.filter((statistic) => statistic !== 'count');
+    for (const name of typeof metric === 'number' ? [key] : statistics.map((statistic) => `${key}.${statistic}`)) {
+      const [low = 0, lower = 0] = [measured, without].map((one) => readMetric(one, name)?.low);
+      if (other !== undefined && lower < low) withoutStalls[name] = lower;
+    }
+  }
+  return { ...measured, withoutStalls };
 }
 
 /** Adds what the checkers counted. */

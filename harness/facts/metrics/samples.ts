@@ -66,10 +66,6 @@ export class Samples {
     return this;
   }
 
-  addMapped(other: Samples, map: (ms: number) => number): void {
-    other.forEachAscending((us, count) => this.record(map(us / US_PER_MS), count));
-  }
-
   toData(): SamplesData {
     const values: [number, number][] = [];
     this.forEachAscending((us, count) => values.push([us, count]));

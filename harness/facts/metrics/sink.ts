@@ -1,11 +1,14 @@
 /** What measuring code reports its results to. */
 import type { Bounds } from '../../model/results/measurements.ts';
+import type { Stalls } from '../timeline/stalls.ts';
 
 /**
  * A list of scopes is used as a key by identity, so callers that record many samples reuse the same array. A sample
  * counts for the overall metric and for each scope.
  */
 export interface MetricSink {
+  /** Set if it takes the times as they could have been without these stalls (`Stalls.shorten`). */
+  readonly stalls?: Stalls | undefined;
   /** Adds a sample to a distribution. */
   record(metric: string, scopes: readonly string[], value: number): void;
   /**
@@ -21,4 +24,9 @@ export interface MetricSink {
    * unknown.
    */
   notDue(key: string, reason: string): void;
+}
+
+/** Returns the time from `from` to `until` as it counts for this sink or source, in ns. */
+export function elapsed({ stalls }: Pick<MetricSink, 'stalls'>, from: number, until: number): number {
+  return stalls === undefined ? until - from : stalls.shorten(from, until);
 }

@@ -51,6 +51,8 @@ export class Admission {
         this.#probedAtMs = Math.min(this.#probedAtMs, performance.now() + FAULT_SHOWS_MS);
       if (recorded.type !== 'traffic' && recorded.type !== 'lateness') return;
       this.#starting.delete(watcher);
+      // A stopped member is no sign of load.
+      if (recorded.type === 'lateness' && recorded.member !== undefined) return;
       const { lateMs, time, since } = recorded;
       if (lateMs === undefined || time <= since) return;
       const programMs = (recorded.type === 'traffic' && recorded.programLateMs) || 0;

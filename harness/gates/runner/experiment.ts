@@ -229,7 +229,7 @@ class Runner<A extends Arm, Result> {
     const { measure } = this.#experiment;
     if (measure === undefined) throw new InvariantError('an experiment that stores runs cannot measure them');
     const { isOverloaded, verdict } = checked.verdict;
-    const [overload] = checked.context.timeline.overload?.split('; ') ?? [];
+    const overload = checked.context.timeline.overload ?? checked.verdict.stall;
     return { result: measure(checked, arm, run), isOverloaded, overload, isInvalid: verdict === 'invalid' };
   }
 

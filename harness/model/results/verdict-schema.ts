@@ -7,7 +7,7 @@ export function createVerdictSchema(z: typeof Zod) {
   const data = z.unknown();
   const count = z.int().min(0);
 
-  const witness = z.strictObject({ summary: z.string(), lines: z.array(data).max(10) });
+  const witness = z.strictObject({ summary: z.string(), lines: z.array(data).max(10), stall: z.string().optional() });
   const property = z.strictObject({
     name: z.string(),
     channel: z.string().optional(),
@@ -156,6 +156,7 @@ export function createVerdictSchema(z: typeof Zod) {
     overrun: z.string().optional(),
     isOverloaded: z.literal(true).optional(),
     cpuWait: z.object({ fraction: z.number().min(0), maxMs: z.number().min(0) }).optional(),
+    stall: z.string().optional(),
     stalledMs: z.number().min(0).optional(),
     properties: z.array(property),
     slos: z.array(slo),
@@ -163,6 +164,7 @@ export function createVerdictSchema(z: typeof Zod) {
     metrics: z.record(z.string(), z.union([z.number(), distribution])),
     amounts: z.record(z.string(), z.tuple([count, count])).optional(),
     metricBounds: z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional(),
+    withoutStalls: z.record(z.string(), z.number()).optional(),
     notDue: z.record(z.string(), z.string()).optional(),
     clients: clients.optional(),
     serving: serving.optional(),

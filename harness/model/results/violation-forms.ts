@@ -23,6 +23,7 @@ const FORMS = {
   convergence: {
     diverged: 'the final views differed, other than in the members that they list',
     late: 'the views became equal, but after the bound',
+    flapping: 'the views became equal, but kept diverging again for longer than the bound',
     'missing-member': 'a final view lacked a running member that had been restarted, paused or added',
     'missing-bystander': 'a final view lacked a member that ran throughout',
     'departed-member': 'a final view listed a member that was down as alive or suspect',

@@ -129,9 +129,10 @@ export class Recovery {
     return Math.max(this.#startingMs, this.#restartedMs);
   }
 
+  /** Its time does not advance during stalls of the host, so that the subject gets all of its bounds. */
   #clock() {
     const { run } = this.#parts;
-    const nowNs = run.now();
+    const nowNs = run.now() - run.stalls.postponement(this.#healedAtMs * NS_PER_MS, run.now());
     return {
       nowNs,
       healedAtMs: this.#healedAtMs,

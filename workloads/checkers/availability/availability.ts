@@ -46,6 +46,8 @@ export function findUnexecuted(
       () =>
         `${operation.invoked.member} did not execute ${noun} at ${formatTimestamp(operation.invoked.time)}${during}: ${formatClientError(facts.operations.errorOf(op))}.`,
       () => linesOf(operation),
+      undefined,
+      timeline.stalls.explainEvent(operation.invoked.time, operation.ended?.time ?? Infinity),
     );
   }
   return checked;

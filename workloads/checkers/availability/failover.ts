@@ -81,7 +81,7 @@ function findMissedFailovers(
         return { before, isReplaced: ownerAt(observer, shard, time)?.owner !== crash.member };
       }),
     );
-  const addMiss = (crash: Crash, before: RoleOwnerLine, deadline: number): void => {
+  const addMiss = (crash: Crash, before: RoleOwnerLine, deadline: number, stall: string | undefined): void => {
     const { member: observer, part: shard } = before;
     const hasSuccessor = [...timeline.uptimes.keys()].some(
       (member) =>
@@ -100,6 +100,8 @@ function findMissedFailovers(
         // The observer's stale view at the deadline.
         { ...(before as unknown as { readonly [key: string]: Data }), time: deadline },
       ],
+      undefined,
+      stall,
     );
   };
   for (const crash of crashesOf(timeline)) {
@@ -118,7 +120,13 @@ function findMissedFailovers(
     const isExempt = exempt.some(([from, until]) => from < time && time <= until);
     if (time < deadline && (stale.length > 0 || isExempt)) continue;
     checked += views.length;
-    for (const { before } of stale) addMiss(crash, before, deadline);
+    for (const { before } of stale) {
+      const replaced = owners.find(
+        (line) => line.member === before.member && line.part === before.part && line.time > deadline,
+      );
+      const until = Math.min(replaced?.time ?? Infinity, crash.until, timeline.lastTime);
+      addMiss(crash, before, deadline, clock.explainMiss(timeline.stalls, crash.at, until, failoverMs));
+    }
   }
   const within = `within ${formatDuration(longestMs)}`;
   return {
@@ -197,7 +205,11 @@ function checkNeedlessFailover(
     }
     violations.addAt(
       formByMember(context, before, line.time),
-      { members: [before, line.owner], time: line.time },
+      {
+        members: [before, line.owner],
+        time: line.time,
+        stall: timeline.stalls.explainEvent(since, line.time, failoverMs),
+      },
       () =>
         `At ${formatTimestamp(line.time)} ${line.owner} had taken over ${line.part} from ${before}, which was up and which ` +
         `${reaching.length} of the ${voters.length} ${hasSoleOwner ? 'members' : 'shard owners'} could reach throughout.`,

@@ -90,6 +90,7 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
     ...failed,
     violations: 1,
     isLate: true,
+    stall: timeline.stalls.explainState(finalAt - quietMs * MS, finalAt, boundMs),
     invalidReason: `${found}; ${bound}`,
     witness: { summary, lines },
     forms: outages.map(({ form, text }) => ({

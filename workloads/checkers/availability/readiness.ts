@@ -103,6 +103,7 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
       checked: since === Infinity && exemptions.list.length > 0 ? 0 : readyMs.length + neverReady.length,
       violations: isOverdue ? unready.length : 0,
       isLate: true,
+      stall: timeline.stalls.explainState(since, timeline.lastTime, boundMs),
       witness: forms[0]?.witness,
       forms,
       missing: whyIncomplete(context) ?? (isOverdue ? undefined : whyUndecided),

@@ -99,8 +99,11 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
         `At ${formatTimestamp(at)} a client could not write through ${operations.memberOf(op)}: ${formatClientError(operations.errorOf(op))}. ` +
         `${describeLastEvent(events, at)}${describeWallClockErrors(plan, at - serviceMsAt(at) * MS, until)}`,
       () => [],
+      undefined,
+      timeline.stalls.explainState(events.findLast(([, end]) => end <= at)?.[1] ?? 0, at, backInServiceMsAt(at)),
     );
   };
+  const stalled = timeline.stalls.long;
   let checked = 0;
   const underLoss = { writes: 0, expectedFailures: 0, failed: [] as number[] };
   /** By the event that they follow: whether each write within its bound succeeded. */
@@ -119,7 +122,7 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
       exemptions.covers(members, at - backInServiceMsAt(at) * MS, until);
     if (exemptions.list.length > 0 && isExempt(operations.memberOf(op)) && !isExempt()) continue;
     const overlaps = ([from, end]: Intervals[number]): boolean => from < until && at < end;
-    const isStalled = timeline.stalls.some(overlaps);
+    const isStalled = stalled.some(overlaps);
     if (!recovering.some(overlaps)) afterBound.push(impact === 'ok' || !isStalled);
     if (isStalled) continue;
     if (recovering.some(overlaps)) {

@@ -90,6 +90,7 @@ class SafetyChecker {
     summary: () => string,
     lines: () => readonly (Data | undefined)[],
     at: number,
+    stall?: string,
   ): void {
     this.#counts[property]++;
     this.#violatedInstances.set(property, (this.#violatedInstances.get(property) ?? new Set()).add(instance));
@@ -97,7 +98,7 @@ class SafetyChecker {
     const isLiveness = property === 'validity' || property === 'totality';
     if (!isLiveness) this.#unsafe.add(FORMS[property], summary, lines, at);
     const time = isLiveness ? this.#context.timeline.lastTime : at;
-    this.#violations.addAt(FORMS[property], { members: this.log.roster, time }, summary, lines, at);
+    this.#violations.addAt(FORMS[property], { members: this.log.roster, time, stall }, summary, lines, at);
   }
 
   /**
@@ -137,6 +138,7 @@ class SafetyChecker {
       ...disturbances(plan, timeline, conditions.schedulingMs),
       ...downtimes(timeline, new Set(required.map((member) => log.member(member)))),
     ]);
+    const stalled = timeline.stalls.long;
     let pending = 0;
     let checked = 0;
     for (let instance = 0; instance < log.instances; instance++) {
@@ -161,16 +163,19 @@ class SafetyChecker {
         pending++;
         continue;
       }
+      const undisturbed = firstGapStart(mergeIntervals([...disturbed, ...stalled]), since, endAt, boundNs) ?? start;
+      const until = Math.min(endAt, disturbed.find(([from]) => from > undisturbed)?.[0] ?? endAt);
+      const stall = timeline.stalls.explainDelay(undisturbed, until, boundNs / 1e6);
       const memberNames = names(undelivered.map((member) => log.member(member)));
       const lines = () => [slot < 0 ? undefined : log.invokeLine(slot), log.firstLine(instance)];
       if (accepted && !lost.includes(origin)) {
         const summary = () => `Validity: ${log.name(instance)} never reached ${memberNames}.`;
-        this.#addViolation('validity', instance, summary, lines, start);
+        this.#addViolation('validity', instance, summary, lines, start, stall);
       }
       if (obliges) {
         const first = log.member(log.firstMember.get(instance));
         const summary = () => `Totality: ${first} delivered ${log.name(instance)}, and ${memberNames} never did.`;
-        this.#addViolation('totality', instance, summary, lines, start);
+        this.#addViolation('totality', instance, summary, lines, start, stall);
       }
     }
     this.#checkConflicts();

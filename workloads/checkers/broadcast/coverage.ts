@@ -240,10 +240,12 @@ function takeSample(
   const formedAt = context.facts.bootstrapEnd() ?? 0;
   // A cluster that has formed before the run needs no time to recover from its start.
   const settledAt = context.plan.faults.some(hitsColdStart) || context.conditions.added?.length ? -Infinity : formedAt;
+  // A long stall of the host disturbs a broadcast as a pause does.
+  const unusable = [...disturbed, ...timeline.stalls.long];
   const isDisturbed = (sentAt: number, until: number): boolean => {
     const from = Math.min(sentAt, Math.max(settledAt, sentAt - recoveryNs));
     return (
-      disturbed.some(([on, off]) => on <= until && off > from) ||
+      unusable.some(([on, off]) => on <= until && off > from) ||
       !log.roster.every((member) => timeline.reachableThroughout(member, member, from, until)) ||
       peers?.completeThroughout(from, until) === false
     );

@@ -3,6 +3,8 @@
  * exemption restarts the bound when it ends. A mild fault (mild-faults.ts) widens the part of the bound that it
  * overlaps.
  */
+
+import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
@@ -77,6 +79,19 @@ export class BoundClock {
       start = restartUntil;
     }
     return { start, deadline: this.#expiry(start, boundMs) };
+  }
+
+  /** Returns the stall that can explain why no window from `from` on was met by `until` (ns), if there is one. */
+  explainMiss(stalls: Stalls, from: number, until: number, boundMs: number): string | undefined {
+    let stall: string | undefined;
+    for (let window = this.windowFrom(from, boundMs); !stalls.isEmpty && window.deadline <= until; ) {
+      const { start, deadline } = window;
+      const [end = Infinity, next = Infinity] = this.#restarts.find(([restartFrom]) => restartFrom >= deadline) ?? [];
+      stall = stalls.explainDelay(start, Math.min(until, end), (deadline - start) / MS);
+      if (stall === undefined || next === Infinity) break;
+      window = this.windowFrom(next, boundMs);
+    }
+    return stall;
   }
 
   #expiry(start: number, boundMs: number): number {

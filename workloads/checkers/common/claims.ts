@@ -1,7 +1,7 @@
 /** Turns a checker's findings into a verdict, by rules that all properties share. */
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { groupByForm, type LocatedViolation } from '../../../harness/facts/violations.ts';
+import { explainedBy, groupByForm, type LocatedViolation } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import { outlastsHeal } from '../../../harness/model/plans/liveness-core.ts';
@@ -126,6 +126,8 @@ export interface Findings {
   readonly violations: number;
   /** All violations are missed time bounds; none violates safety. */
   readonly isLate?: boolean | undefined;
+  /** With `isLate`: the stall of the host that can explain them all. Otherwise each form's witness has its own. */
+  readonly stall?: string | undefined;
   readonly witness?: Witness | undefined;
   /** All violations by form. One that has no form can never be an expected failure. */
   readonly forms?: readonly FormResult[] | undefined;
@@ -165,6 +167,7 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
       inModel,
       (each) => each.form,
       (first) => first.witness,
+      (each) => each.stall,
     );
     const found = { ...findings, forms, violations: inModel.length, witness: inModel[0]?.witness, invalidReason };
     return conclude({ ...claimed, exemptions: NO_EXEMPTIONS }, found);
@@ -192,7 +195,8 @@ export function conclude(claimed: ResolvedClaim, findings: Findings): PropertyRe
     return result('not-applicable', `${outOfModelText(outOfModelReason)}: ${found}`);
   }
   if (violations > 0) {
-    const { forms, missing } = findings;
+    const { isLate, stall, missing } = findings;
+    const forms = findings.forms && explainedBy(isLate ? stall : undefined, findings.forms);
     return { ...result('invalid', findings.invalidReason), ...(forms && { forms }), ...(missing && { missing }) };
   }
   const missing = missingEvidence('holds', { checked, missing: findings.missing });

@@ -2,7 +2,7 @@
  * Checks convergence: after the heal, the views of all correct, running members become equal within the theoretical
  * bound and stay equal. Membership views must also be accurate: exactly the running members, all alive and at their
  * addresses. The bound starts at the last event that could make views diverge (`settledSince`). Equal but empty maps
- * prove nothing.
+ * prove nothing. divergences.ts has the rule for views that agree and then differ again.
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
@@ -21,7 +21,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { isMutation } from '../../../harness/model/workload.ts';
-import { formatDuration, formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
+import { formatDuration, formatTimestamp, names, seconds, sentence, truncate } from '../../../harness/util/format.ts';
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import {
@@ -37,6 +37,7 @@ import {
 } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { formByMember } from '../common/forms.ts';
+import { type Divergence, type Divergences, divergencesOf } from './divergences.ts';
 import { firstDifference } from './view-difference.ts';
 
 export function createConvergenceChecker(context: CheckContext): Checker {
@@ -112,7 +113,10 @@ function compareViews(context: CheckContext, channel: CheckedChannel, exemptions
     polls: polls.rounds.size,
     ...(channel.assistance !== undefined && { assistance: channel.assistance }),
   };
-  const late = unequal !== undefined && overdue(unequal.earliest);
+  const clock = { since: from, boundMs };
+  const { last, late, flaps, stall }: Divergences = isPartial
+    ? {}
+    : divergencesOf(context, channel.name, polls, members, clock);
   const isInaccurate = viewError !== undefined && overdue(finalTime);
   const isEmpty = equalAt !== undefined && isEmptyMap(agreedView(polls, responses, members));
   const noDataReason = isEmpty && !isMap ? 'members expose no data in this workload' : undefined;
@@ -122,17 +126,28 @@ function compareViews(context: CheckContext, channel: CheckedChannel, exemptions
     from < (timeline.healedAt ?? 0) && overdue(time)
       ? `${formatDuration((time - from) / 1e6)} after the last fault or write`
       : `${formatDuration(sinceHealMs(time))} after the heal`;
-  const whenUnequal = unequal === undefined ? '' : after(unequal.earliest);
-  const isData = unequal !== undefined && differedOnlyInData(context, channel, polls, unequal);
+  const shown = late ?? flaps?.at(-1) ?? last;
+  const isData = shown?.poll !== undefined && differedOnlyInData(context, channel, polls, shown.poll);
   const differing = isData ? 'data' : 'views';
-  const invalidReason = late
-    ? `${differing} still differed ${whenUnequal}; ${bound}`
-    : `${viewError?.what} ${after(finalTime)}; ${bound}`;
-  const isViolated = late || isInaccurate;
+  const describe = (one: Divergence | undefined, when: string): string =>
+    one !== undefined && one.from > from
+      ? `${differing} had agreed, but differed ${when}for ${formatDuration((one.until - one.from) / 1e6)} from ${seconds(one.from)} on`
+      : `${differing} still differed ${when}${one === undefined ? '' : after(one.until)}`;
+  const flapping = flaps && `${differing} kept flapping, with ${describeFlaps(flaps)}`;
+  const invalidReason = `${late ? describe(late, '') : (flapping ?? `${viewError?.what} ${after(finalTime)}`)}; ${bound}`;
+  const isViolated = late !== undefined || flaps !== undefined || isInaccurate;
+  const stalls = [
+    ...(late || flaps ? [stall] : []),
+    ...(isInaccurate ? [timeline.stalls.explainState(from, finalTime, boundMs ?? 0)] : []),
+  ];
+  const flapWitness = flapping && {
+    summary: sentence(flapping),
+    lines: unequalWitness(channel, polls, shown?.poll)?.lines ?? [],
+  };
   const whyMissing = (): string | undefined => {
     if (silent.length > 0) return `no final view from ${names(silent)}`;
     if (isViolated) return undefined;
-    if (equalAt === undefined) return `${differing} still differed when the run ended, ${whenUnequal}; ${bound}`;
+    if (equalAt === undefined) return `${describe(last, 'when the run ended, ')}; ${bound}`;
     if (viewError !== undefined) return `${viewError.what} when the run ended, ${after(finalTime)}; ${bound}`;
     if (lost.length > 0) return `${names(lost)} crashed`;
     if (isEmpty && isMap) return 'all views are equal but empty';
@@ -141,11 +156,15 @@ function compareViews(context: CheckContext, channel: CheckedChannel, exemptions
   return {
     checked: members.size,
     violations: isViolated ? 1 : 0,
-    forms: isViolated
-      ? formsOf(context, channel, polls, truth, late && equalAt !== undefined ? unequal : undefined)
-      : undefined,
+    forms:
+      flapWitness && !isInaccurate
+        ? [{ form: 'flapping', count: 1, witness: flapWitness }]
+        : isViolated
+          ? formsOf(context, channel, polls, truth, late === last && equalAt === undefined ? undefined : late?.poll)
+          : undefined,
     isLate: true,
-    witness: late ? unequalWitness(channel, polls, unequal) : viewError?.witness,
+    stall: stalls.includes(undefined) ? undefined : stalls[0],
+    witness: late ? unequalWitness(channel, polls, late.poll) : flapWitness || viewError?.witness,
     inapplicable: inapplicable ?? noDataReason,
     missing: whyMissing(),
     validReason: `all ${members.size} views ${describeConvergence(context, channel, details.convergenceMs ?? 0)}; ${bound}`,
@@ -153,6 +172,9 @@ function compareViews(context: CheckContext, channel: CheckedChannel, exemptions
     details: isData && isViolated ? { ...details, isData } : details,
   };
 }
+
+const describeFlaps = (flaps: readonly Divergence[]): string =>
+  `${flaps.length} divergences between ${seconds(flaps[0]?.from ?? 0)} and ${seconds(flaps.at(-1)?.until ?? 0)}`;
 
 /**
  * Only a membership protocol's views list members, and a real system's also cover its data. If two members' lists agree

@@ -143,7 +143,8 @@ function findLostWrites(context: CheckContext, history: RegisterHistory, exempti
       exempt++;
       continue;
     }
-    if (!isLostEverywhere && finalViews.earliest < Math.max(faultFreeFrom, log.versionAt.get(version)) + boundNs) {
+    const since = Math.max(faultFreeFrom, log.versionAt.get(version));
+    if (!isLostEverywhere && finalViews.earliest < since + boundNs) {
       stillPropagating++;
       continue;
     }
@@ -161,6 +162,8 @@ function findLostWrites(context: CheckContext, history: RegisterHistory, exempti
         return `Lost: ${what} by ${log.member(writer)}, ${at} as version ${log.versions.text(version)}; ${finalState}.`;
       },
       () => [log.invokeLine(slot), log.completionLine(slot), log.finalLine(laggard[key] ?? -1, key)],
+      undefined,
+      isLostEverywhere ? undefined : timeline.stalls.explainDelay(since, finalViews.earliest, boundNs / 1e6),
     );
   }
   for (let key = 0; key < keys; key++) {

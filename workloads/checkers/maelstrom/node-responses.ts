@@ -36,6 +36,8 @@ export function checkResponsiveness(
   const faultFreeAt = faultFreeSince(context) - context.conditions.schedulingMs * 1e6;
   const sent = operations.filter(({ ended }) => ended?.type !== 'fail');
   const up = upAtEnd(context.timeline);
+  const { stalls, finalAt = 0 } = context.timeline;
+  const explainSilence = (since: number) => stalls.explainDelay(since, finalAt, context.plan.operationTimeoutMs);
   /** Nodes that never responded, but got too few requests for a verdict. */
   const inconclusive: string[] = [];
   for (const member of up.keys()) {
@@ -54,6 +56,8 @@ export function checkResponsiveness(
       () =>
         `${member} responded to none of its last ${timedOut.length} requests, starting at ${formatTimestamp(since)}.`,
       () => timedOut.slice(0, 10).map(({ invoked }) => invoked as unknown as Data),
+      undefined,
+      explainSilence(since),
     );
   }
   const silent = unresponsive.count;
@@ -74,6 +78,8 @@ export function checkResponsiveness(
       () =>
         `None of ${requests.length} ${f} requests succeeded. The last, to ${last.invoked.member}: ${formatClientError(last.ended?.error ?? '')}.`,
       () => linesOf(last),
+      undefined,
+      explainSilence(errors[0]?.invoked.time ?? 0),
     );
   }
   return conclude(claimed, {

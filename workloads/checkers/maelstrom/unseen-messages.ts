@@ -1,6 +1,6 @@
 /** Finds acknowledged messages of the `kafka` workload that no poll returned, not even those of the final read. */
 import type { CheckContext } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
+import { explainedBy, Violations } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
@@ -49,9 +49,11 @@ export function withUnseenMessages(
   const reason = `no poll returned ${unseen.count} of ${plural(sends.length, 'acknowledged message')}`;
   const bound = `${formatDuration(convergenceMs)} after the heal`;
   const faultFreeAt = faultFreeSince(context) - conditions.schedulingMs * 1e6;
-  const isEarly = (timeline.finalAt ?? 0) - Math.max(timeline.healedAt ?? 0, faultFreeAt) < convergenceMs * 1e6;
-  if (findings.violations > 0 && !isEarly) return { ...findings, forms: [...(findings.forms ?? []), ...unseen.forms] };
+  const [since, finalAt] = [Math.max(timeline.healedAt ?? 0, faultFreeAt), timeline.finalAt ?? 0];
+  const isEarly = finalAt - since < convergenceMs * 1e6;
+  const forms = explainedBy(timeline.stalls.explainDelay(since, finalAt, convergenceMs), unseen.forms);
+  if (findings.violations > 0 && !isEarly) return { ...findings, forms: [...(findings.forms ?? []), ...forms] };
   return isEarly
     ? { ...findings, inapplicable: undefined, missing: `${reason}, but the run ended before the bound (${bound})` }
-    : { ...findings, ...unseen.findings, isLate: true, invalidReason: `${reason} by ${bound}` };
+    : { ...findings, ...unseen.findings, forms, isLate: true, invalidReason: `${reason} by ${bound}` };
 }

@@ -68,6 +68,8 @@ function checkAccuracy(
       formByMember(context, subject, time),
       () => `${member} marked ${subject} dead at ${formatTimestamp(time)}, but both were up and connected.`,
       () => [statusLineOf(member, subject, dead)],
+      undefined,
+      timeline.stalls.explainEvent(time - graceNs, time, channel.bounds.detectionMs),
     );
   }
   const until = timeline.finalAt ?? timeline.lastTime;

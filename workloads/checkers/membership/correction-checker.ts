@@ -186,6 +186,8 @@ export class CorrectionChecker {
       retractedAt === undefined ? 'never' : 'late',
       () => describeLateCorrection(log, suspicion, retractedAt, correction),
       () => staleViewLines(log, correction.deadline),
+      undefined,
+      correction.stall,
     );
   }
 
@@ -213,6 +215,8 @@ export class CorrectionChecker {
           `${subject} has been up in life ${subjectUptime.life} since ${formatTimestamp(subjectUptime.from)}, but at the end ` +
           `${observer} ${last === undefined ? 'does not list it' : `${viewVerb} ${this.#formatEntry(last)}`}.`,
         () => (last === undefined ? [] : [statusLineOf(observer, subject, last)]),
+        undefined,
+        clockOf(observer, subject).explainMiss(timeline.stalls, from, timeline.lastTime, boundMs),
       );
     }
   }

@@ -19,14 +19,14 @@ export class CheckTally extends Violations {
  * The outcome of a member being marked suspect or dead:
  * - `accurate`: no false positive; the subject was not up in that life while the mark lasted.
  * - `corrected`: retracted within the bound, or while faults were still active.
- * - `late`: not retracted within the bound, which began at `start`.
+ * - `late`: not retracted within the bound, which began at `start`. `stall` can explain that.
  * - `pending`: not retracted, but the bound has not expired. `atEnd`: both members were up at the end, and the mark
  *   predates the heal.
  */
 export type Correction =
   | { readonly type: 'accurate' }
   | { readonly type: 'corrected' }
-  | ({ readonly type: 'late' } & BoundWindow)
+  | ({ readonly type: 'late'; readonly stall?: string } & BoundWindow)
   | { readonly type: 'pending'; readonly atEnd: boolean };
 
 /**
@@ -55,7 +55,13 @@ export function correctionOf(
     const { start, deadline } = clock.windowFrom(from, boundMs);
     if (deadline > Math.min(subjectEnd, observerEnd)) continue;
     if (retractedAt !== undefined && retractedAt <= deadline) break;
-    return { type: 'late', start, deadline };
+    const stall = clock.explainMiss(
+      timeline.stalls,
+      from,
+      Math.min(retractedAt ?? Infinity, subjectEnd, observerEnd),
+      boundMs,
+    );
+    return { type: 'late', start, deadline, ...(stall && { stall }) };
   }
   if (!wasLive) return { type: 'accurate' };
   if (retractedAt !== undefined) return { type: 'corrected' };

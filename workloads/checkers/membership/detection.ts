@@ -65,6 +65,7 @@ interface DetectionMiss extends BoundWindow {
   /** In ns. Undefined if the crash was never detected. */
   readonly detectedAt: number | undefined;
   readonly entries: readonly ViewEntry[];
+  readonly stall: string | undefined;
 }
 
 function checkDetection(context: CheckContext, channel: CheckedChannel, input: DetectionInput): Findings {
@@ -120,7 +121,9 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
       } else if (until < Math.min(deadline, crash.until)) unchecked++;
       else if (isDue) {
         required.push(observer);
-        misses.push({ observer, detectedAt, entries, start, deadline });
+        const pendingUntil = Math.min(detectedAt ?? Infinity, until, crash.until);
+        const stall = clockOf(observer).explainMiss(timeline.stalls, crash.at, pendingUntil, boundMs);
+        misses.push({ observer, detectedAt, entries, start, deadline, stall });
       } else notDue.undetected++;
     }
     checked += required.length;
@@ -138,7 +141,14 @@ function checkDetection(context: CheckContext, channel: CheckedChannel, input: D
       ],
     });
     witness ??= witnessOf(firstMiss, misses);
-    forms.push(...groupByForm(misses, (miss) => formOf(miss, crash), witnessOf));
+    forms.push(
+      ...groupByForm(
+        misses,
+        (miss) => formOf(miss, crash),
+        witnessOf,
+        (miss) => miss.stall,
+      ),
+    );
   }
   const { detected, undetected } = views.detectionResults();
   // Covers all crashes, checked or not, to match the detection metric.

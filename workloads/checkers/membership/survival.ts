@@ -64,15 +64,17 @@ function checkSurvival(context: CheckContext, channel: CheckedChannel, evictions
     summary: `${names(group.map(({ member }) => member))} ran and could reach a majority of the ${members.length} members. At ${formatTimestamp(first.time)} the cluster shut them down.`,
     lines: group as unknown as Data[],
   });
+  const stallOf = ({ time }: MemberLine) =>
+    timeline.stalls.explainEvent(decidedAt(time, evictions, timeline) - windowNs, time, channel.bounds.detectionMs);
   return conclude(
     { ...claimed, exemptions: forbidden.length > 0 ? NO_EXEMPTIONS : exemptions },
     {
       checked: members.length,
       violations: violations.length,
-      // A member that is starved of CPU looks dead, so host overload can cause this violation.
+      // A member that is starved of CPU looks dead, so a stall of the host can cause this violation.
       isLate: true,
       witness: line && witnessOf(line, violations),
-      forms: groupByForm(violations, ({ member, time }) => formByMember(context, member, time), witnessOf),
+      forms: groupByForm(violations, ({ member, time }) => formByMember(context, member, time), witnessOf, stallOf),
       missing: whyIncomplete(context),
       validReason:
         evictions.length === 0

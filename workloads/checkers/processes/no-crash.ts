@@ -5,7 +5,7 @@
  */
 
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { Violations } from '../../../harness/facts/violations.ts';
+import { explainedBy, Violations } from '../../../harness/facts/violations.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
 import { versionSetBy } from '../../../harness/model/plans/upgrade.ts';
@@ -18,6 +18,8 @@ import { formByMember, lastState } from '../common/forms.ts';
 
 /** A process's state is recorded just before its exit. */
 const STATE_MARGIN_NS = 1e9;
+/** The shortest time for which a program must not respond before it is killed. */
+const TIMEOUT_NS = 8e9;
 
 export function createNoCrashChecker(context: CheckContext): Checker {
   const { plan, timeline } = context;
@@ -100,7 +102,9 @@ export function createNoCrashChecker(context: CheckContext): Checker {
         const reason = `${crashed} of ${members.size} members crashed`;
         const exits = crashes.map((crash) => parseExitReason(crash.reason));
         const isLate = exits.every(({ cause, isUnexpected }) => cause === 'timeout' && !isUnexpected);
-        const { witness, forms } = violations;
+        const stalls = crashes.map(({ time }) => timeline.stalls.explainEvent(time - TIMEOUT_NS, time));
+        const stall = isLate && !stalls.includes(undefined) ? stalls[0] : undefined;
+        const [witness, forms] = [violations.witness, explainedBy(stall, violations.forms)];
         return [{ name, verdict: 'invalid', reason, ...counts, ...(isLate ? { isLate } : {}), witness, forms }];
       }
       if (boots === 0) return [{ name, verdict: 'unknown', reason: 'no member ever started', ...counts }];

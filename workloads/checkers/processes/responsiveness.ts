@@ -15,9 +15,6 @@ import { conclude, declaredClaim, exemptionsOf, whyIncomplete } from '../common/
 import { Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { lastErrors, lastState } from '../common/forms.ts';
 
-/** The bound is twice the subject's, so only a longer CPU wait can explain a miss. */
-const MAX_EXPLAINED_WAIT = 0.5;
-
 type SilentMember = Silence & { readonly member: string };
 
 export function createResponsivenessChecker(context: CheckContext): Checker {
@@ -45,6 +42,8 @@ function check(context: CheckContext, channel: CheckedChannel): PropertyResult {
     violated,
     ({ wasUp }) => (wasUp ? 'stopped' : 'never'),
     (first) => witnessOf(context, channel, first),
+    // The bound is twice the subject's, which allows for short stalls.
+    ({ since }) => timeline.stalls.explainDelay(Math.max(since, faultsEnd), finalAt, boundMs / 2),
   );
   const text = (members: readonly SilentMember[]): string =>
     `${names(members.map(({ member }) => member))} did not respond`;
@@ -60,7 +59,7 @@ function check(context: CheckContext, channel: CheckedChannel): PropertyResult {
     {
       checked: running,
       violations: violated.length,
-      isLate: (timeline.cpuWait?.fraction ?? 0) > MAX_EXPLAINED_WAIT,
+      isLate: forms.every(({ witness }) => witness.stall !== undefined),
       witness: forms[0]?.witness,
       forms,
       missing: whyIncomplete(context) ?? (silent.length > violated.length ? `${text(silent)}, and ${why}` : undefined),

@@ -6,7 +6,7 @@ import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import { type Assessment, baselineOf, type Excess, idlingChannels } from '../../../harness/facts/idle/assessment.ts';
 import { assessLocks, assessUsage } from '../../../harness/facts/idle/resource-levels.ts';
 import { assessTraffic } from '../../../harness/facts/idle/traffic-level.ts';
-import { groupByForm } from '../../../harness/facts/violations.ts';
+import { explainedBy, groupByForm } from '../../../harness/facts/violations.ts';
 import {
   type Counts,
   type FinalLevels,
@@ -33,7 +33,9 @@ function check(context: CheckContext): PropertyResult {
   const details = levels && { levels };
   if (overdue.length > 0) {
     const result = idleViolation(overdue, locks.checked + usage.checked + traffic.checked);
-    return { ...result, details: { ...result.details, ...details } };
+    const { stalls, healedAt = 0, lastTime } = context.timeline;
+    const forms = explainedBy(result.isLate && stalls.explainEvent(healedAt, lastTime), result.forms ?? []);
+    return { ...result, forms, details: { ...result.details, ...details } };
   }
   const processes = ({ checked }: Assessment): string => plural(checked, 'process', 'processes');
   const parts = [
