@@ -9,7 +9,7 @@ describe("a real system's container", () => {
   let engine: FakeEngine | undefined;
   afterEach(() => engine?.stop());
 
-  async function settingsWith(program: string): Promise<Docker.ContainerCreateOptions> {
+  async function settingsWith(program: string, joins?: string): Promise<Docker.ContainerCreateOptions> {
     engine = await startFakeEngine({ ApiVersion: '1.54' });
     const [host] = await connectHosts([engine.host]);
     if (host === undefined) throw new Error('no engine');
@@ -21,6 +21,7 @@ describe("a real system's container", () => {
       program,
       paths: new Map(),
       command,
+      joins,
       ...member,
     });
   }
@@ -40,5 +41,12 @@ describe("a real system's container", () => {
     const settings = await settingsWith('');
     for (const part of ['Entrypoint', 'Cmd', 'WorkingDir']) expect(settings).not.toHaveProperty(part);
     expect(settings.Env).toContain('LEVEL=high');
+  });
+
+  it('leaves its host name and addresses to a container whose network namespace it joins', async () => {
+    const settings = await settingsWith('serf', 'one-helper');
+    expect(settings.HostConfig).toMatchObject({ NetworkMode: 'container:one-helper', AutoRemove: true });
+    // Docker rejects these together with that network mode.
+    for (const part of ['Hostname', 'MacAddress', 'NetworkingConfig']) expect(settings).not.toHaveProperty(part);
   });
 });

@@ -24,15 +24,21 @@ const STATE_DIRECTORY = '/hearsay-state';
 export interface SystemContainerSpec extends Placement, SystemImage {
   readonly command: MemberCommand;
   readonly life: number;
+  /** A container whose network namespace to join. It must have the member's host name and addresses. */
+  readonly joins?: string | undefined;
 }
 
 export function systemContainerSettings(spec: SystemContainerSpec): Docker.ContainerCreateOptions {
-  const { image, program, paths, command, run, member, life, name } = spec;
+  const { image, program, paths, command, run, member, life, name, joins } = spec;
   const { args, environment = {} } = command;
+  const hostConfig: Docker.HostConfig = {
+    AutoRemove: true,
+    LogConfig: { Type: 'none', Config: {} },
+    Mounts: [volumeMount(`hearsay-${run}-${member}`, STATE_DIRECTORY, labelsOf(run, 'state', member))],
+  };
   return {
     name,
     Image: image,
-    Hostname: member,
     ...(program === ''
       ? {}
       : {
@@ -48,11 +54,9 @@ export function systemContainerSettings(spec: SystemContainerSpec): Docker.Conta
     AttachStderr: true,
     // Only the views that the driver polls matter, so disable the image's health check.
     Healthcheck: { Test: ['NONE'] },
-    ...withStaticAddress(spec, {
-      AutoRemove: true,
-      LogConfig: { Type: 'none', Config: {} },
-      Mounts: [volumeMount(`hearsay-${run}-${member}`, STATE_DIRECTORY, labelsOf(run, 'state', member))],
-    }),
+    ...(joins === undefined
+      ? { Hostname: member, ...withStaticAddress(spec, hostConfig) }
+      : { HostConfig: { ...hostConfig, NetworkMode: `container:${joins}` } }),
   };
 }
 
