@@ -103,10 +103,17 @@ describe('client impact', () => {
       .request(2600, 'n3', 'write', 'b', 'ok')
       .request(3000, 'n2', 'write', 'a', 'ok');
     const { writes, reads, faults } = fixture.end();
-    expect(writes).toMatchObject({ outageMs: 110, boundsMs: [10, 12_000 - 2610] });
+    expect(writes).toMatchObject({ outageMs: 110, boundsMs: [10, 3010] });
     expect(reads).toEqual({ outageMs: 10, boundsMs: [10, null], untilMs: 1310 });
     expect(faults).toMatchObject([
-      { fault: 'kill-1', event: expect.stringContaining('n1'), atMs: 1000, operations: 6, failed: 3, writes },
+      {
+        fault: 'kill-1',
+        event: expect.stringContaining('n1'),
+        atMs: 1000,
+        operations: 6,
+        failed: 3,
+        writes: { ...writes, boundsMs: [10, 2010] },
+      },
     ]);
     expect(faults[0]?.event).toMatchInlineSnapshot(`"n1 was killed"`);
   });
@@ -139,27 +146,6 @@ describe('client impact', () => {
     expect(fixture.end().writes?.boundsMs).toEqual([1000, 1100]);
   });
 
-  it.each([
-    [0, 1000, 1000],
-    [3000, 1000, 0],
-    [3000, 3000, 3000],
-    [150, 350, 350],
-    [300, 350, 0],
-    [300, 600, 600],
-  ])('with %d ms of CPU wait, gives %d ms of failed probes the lower bound %d', (lateMs, ms, low) => {
-    const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
-    const path = { type: 'probes', member: 'n3', channel: 'kv', f: 'write', key: 0, served: true, gap: 1e8 } as const;
-    const idle = { sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 4000 };
-    const until = 5e9 + ms * 1e6;
-    fixture.history.lines.push(
-      { ...path, time: 6e9, from: 0.1e9, until: 4.9e9 },
-      { ...path, time: until, from: 5e9, until, served: false, gap: 0 },
-      { type: 'traffic', member: 'n3', life: 1, since: 5e9, time: 9e9, lateMs, ...idle },
-      { ...path, time: 12e9, from: until, until: 12e9 },
-    );
-    expect(fixture.end().writes?.boundsMs).toEqual([low, ms + 100]);
-  });
-
   it('gives probes whose answers waited for the controller no lower bound', () => {
     const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
     const path = { type: 'probes', member: 'n3', channel: 'kv', f: 'write', key: 0, served: true, gap: 1e8 } as const;
@@ -173,8 +159,8 @@ describe('client impact', () => {
   });
 
   it.each([
-    [11_100, [0, 100]],
-    [10_950, [0, 150]],
+    [11_100, [0, 0]],
+    [10_950, [0, 0]],
     [10_000, [2000, null]],
   ])('with final reads at 11 s, gives probes that are unanswered from %d ms on the bounds %j', (fromMs, bounds) => {
     const fixture = new ClientFixture().request(100, 'n3', 'write', 'a', 'ok');
@@ -205,7 +191,7 @@ describe('client impact', () => {
       history.lines.push({ ...path, time: 12e9, from: 2.01e9, until: 12e9 });
       return fixture.end().writes?.boundsMs;
     };
-    expect(outageAfter('ok')).toEqual([0, 100]);
+    expect(outageAfter('ok')).toEqual([0, 0]);
     expect(outageAfter('fail')).toEqual([200, 1000]);
   });
 
@@ -464,7 +450,7 @@ describe('the summary of client impact', () => {
 
   it('has no optional fields for one successful read', () => {
     const summary = new ClientFixture().request(100, 'n2', 'read', 'a', 'ok').end();
-    const outage = { outageMs: 0, boundsMs: expect.any(Array) };
+    const outage = { outageMs: 0, boundsMs: [0, 0] };
     expect(summary).toEqual({
       operations: 1,
       failed: 0,

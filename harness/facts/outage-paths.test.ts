@@ -5,7 +5,7 @@ import type { PlannedProbes } from '../model/plan.ts';
 import type { Outage } from '../model/verdict.ts';
 import type { CheckContext } from './checker.ts';
 import { TestHistory } from './history.testkit.ts';
-import { conclusiveStreaks, outagesOf } from './outage-paths.ts';
+import { outagesOf } from './outage-paths.ts';
 
 const MS = 1e6;
 
@@ -29,7 +29,7 @@ const outage = (outageMs: number, low: number, high: number | null, untilMs: num
   boundsMs: [low, high],
   untilMs,
 });
-const noOutage = (high: number): Outage => ({ outageMs: 0, boundsMs: [0, high] });
+const NO_OUTAGE: Outage = { outageMs: 0, boundsMs: [0, 0] };
 
 type Op = readonly [member: string, dueMs: number, endMs: number, outcome: 'ok' | 'fail' | 'timeout'];
 
@@ -79,7 +79,7 @@ describe('without probes', () => {
     ['n2', 2000, 2100, 'fail'],
     ['n1', 3000, 3010, 'ok'],
   ];
-  const byMember = { n1: noOutage(6990), n2: outage(100, 100, null, 2100) };
+  const byMember = { n1: NO_OUTAGE, n2: outage(100, 100, null, 2100) };
 
   it('each member is a path, and so is each key, around a failure', () => {
     expect(outagesIn({ ops })).toEqual({ ...byMember, key: outage(100, 100, 2000, 2100) });
@@ -90,7 +90,7 @@ describe('without probes', () => {
   });
 
   it.each<[string, Op[], Outage]>([
-    ['a timeout after 250 ms is no failure', [['n1', 1000, 1250, 'timeout']], noOutage(10_000)],
+    ['a timeout after 250 ms is no failure', [['n1', 1000, 1250, 'timeout']], NO_OUTAGE],
     ['a later timeout is a failure', [['n1', 1000, 1251, 'timeout']], outage(251, 251, null, 1251)],
     [
       'operations count in the order in which they ended',
@@ -106,7 +106,7 @@ describe('without probes', () => {
         ['n1', 1000, 2000, 'fail'],
         ['n1', 1900, 2000, 'ok'],
       ],
-      outage(1000, 1000, 8000, 2000),
+      outage(1000, 1000, 2000, 2000),
     ],
     [
       'an operation is watched beyond the heal',
@@ -115,6 +115,13 @@ describe('without probes', () => {
     ],
   ])('%s', (_, each, expected) => {
     expect(outagesIn({ ops: each }).n1).toEqual(expected);
+  });
+
+  it('an operation does not wait before it is sent', () => {
+    const write = ({ lines }: TestHistory) => {
+      for (const line of lines) if (line.type === 'invoke') Object.assign(line, { planned: line.time - 217 * MS });
+    };
+    expect(outagesIn({ ops: [['n1', 1000, 1146, 'ok']], write })).toEqual({ n1: NO_OUTAGE });
   });
 
   it('a member is watched only while it runs', () => {
@@ -136,9 +143,9 @@ describe('probes', () => {
   });
 
   it('are watched from their planned start, at the members that run then', () => {
-    const probes = [served(4100, 10_000), failed(4000, 4100, 'n2')];
+    const probes = [failed(4050, 4100), served(4100, 10_000), failed(4000, 4100, 'n2')];
     const write = (history: TestHistory) => history.member('n2', 4000, 'crash');
-    expect(outagesIn({ probes, planned: { leadMs: 2000 }, write })).toEqual({ n1: noOutage(100) });
+    expect(outagesIn({ probes, planned: { leadMs: 2000 }, write })).toEqual({ n1: outage(50, 50, 100, 4100) });
   });
 
   it.each<[string, ProbesLine[], Outage]>([
@@ -147,14 +154,14 @@ describe('probes', () => {
       [served(0, 7000), failed(7749, 10_000)],
       { ...outage(2251, 2251, null, 10_000), lasts: true },
     ],
-    ['a later failure does not count', [served(0, 7000), failed(7750, 10_000)], noOutage(1000)],
-    ['a gap without failures ends', [served(0, 7000), served(9500, 10_000)], noOutage(1000)],
+    ['a later failure does not count', [served(0, 7000), failed(7750, 10_000)], NO_OUTAGE],
+    ['a gap without failures ends', [served(0, 7000), served(9500, 10_000)], NO_OUTAGE],
     [
       'an outage that ends then counts',
       [served(0, 7800), failed(7800, 7900), served(8000, 10_000)],
       outage(200, 100, 200, 8000),
     ],
-    ['a member that starts then is not watched', [served(0, 10_000), served(8100, 10_000, 'n2')], noOutage(50)],
+    ['a member that starts then is not watched', [served(0, 10_000), served(8100, 10_000, 'n2')], NO_OUTAGE],
   ])('at the final reads, %s', (_, probes, n1) => {
     const write = (history: TestHistory) => history.member('n2', 0, 'crash').up('n2', 8000, 1, 2).phase(8000, 'final');
     expect(outagesIn({ probes, write })).toEqual({ n1 });
@@ -172,8 +179,7 @@ describe('a sparse path', () => {
 
   it('says nothing unless it failed', () => {
     const probes = [served(0, 10_000), ...successes];
-    expect(outagesIn({ probes, planned })).toEqual({ n1: noOutage(50) });
-    expect(outagesIn({ probes })).toEqual({ n1: noOutage(50), n2: noOutage(5000) });
+    expect(outagesIn({ probes, planned })).toEqual({ n1: NO_OUTAGE });
   });
 
   it.each<[string, ProbesLine[], number]>([
@@ -215,9 +221,9 @@ describe('a failed operation among probes', () => {
     expect(outagesIn({ ops, probes: failing(8000, 8100), planned }).n2).toEqual(expected);
   });
 
-  it('counts if no probe was served, and so do the gaps between successful operations', () => {
+  it('counts if no probe was served', () => {
     const probes = [failed(0, 10_000)];
-    expect(outagesIn({ ops: between(['n2', 4500, 5100, 'fail']), probes }).n2).toEqual(outage(600, 600, 4000, 5100));
+    expect(outagesIn({ ops: between(['n2', 4500, 5100, 'fail']), probes }).n2).toEqual(outage(600, 600, 3000, 5100));
   });
 
   it.each<[number, number, Outage | undefined]>([
@@ -247,7 +253,7 @@ describe('a failed operation among probes', () => {
     [5501, 5500, outage(999, 999, 3000, 6500)],
     [5100, 5250, outage(1400, 1400, 3000, 6500)],
     [5100, 5251, undefined],
-  ])('that was due at %i ms may end with probes that fail from 5000 to %i ms', (dueMs, untilMs, expected) => {
+  ])('that was sent at %i ms may end with probes that fail from 5000 to %i ms', (dueMs, untilMs, expected) => {
     const run = { ops: between(['n2', dueMs, 6500, 'fail']), probes: failing(5000, untilMs), planned: SOME_MEMBERS };
     expect(outagesIn(run).n2).toEqual(expected);
   });
@@ -259,38 +265,40 @@ describe('a failed operation among probes', () => {
   });
 });
 
-describe('on an overloaded host', () => {
-  /** A member stalls from 1000 to 1400 ms and from 20 to 24 s. The controller waits for 300 ms between 3 and 4 s. */
-  function write(history: TestHistory): void {
-    const counts = { member: 'n1', life: 1, sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 0 };
-    const stall = (fromMs: number, untilMs: number, lateMs: number) =>
-      history.add({ type: 'traffic', since: fromMs * MS, time: untilMs * MS, lateMs, ...counts });
-    stall(1000, 1200, 150);
-    stall(1200, 1400, 150);
-    stall(20_000, 24_000, 3000);
-    history.add({ type: 'lateness', since: 3000 * MS, time: 4000 * MS, lateMs: 300 });
-  }
+describe('a stall of the host', () => {
+  const stall = (fromMs: number, untilMs: number, lateMs: number) => (history: TestHistory) =>
+    history.add({ type: 'lateness', since: fromMs * MS, time: untilMs * MS, lateMs });
+  const upTo = (high: number | null): Outage => ({ outageMs: 0, boundsMs: [0, high] });
 
-  it.each([
-    [750, 1650, false],
-    [749, 1650, true],
-    [750, 1651, true],
-    [21_000, 23_000, false],
-    [21_000, 23_001, true],
-    [3100, 3650, false],
-    [3100, 3651, true],
-    [2900, 3000, true],
-    [2900, 3001, false],
-    [3999, 4100, false],
-    [4000, 4100, true],
-  ])('failures from %i to %i ms are conclusive: %s, and successes always are', (fromMs, untilMs, expected) => {
-    const history = new TestHistory({ channels: [] });
-    write(history);
-    const isConclusive = conclusiveStreaks(contextOf(history));
-    expect([failed(fromMs, untilMs), served(fromMs, untilMs)].map(isConclusive)).toEqual([expected, true]);
+  it.each<[string, Parameters<typeof stall>, number, number, Outage]>([
+    ['explains a wait as long as itself', [900, 6000, 5000], 1000, 6170, upTo(5170)],
+    ['explains failures in its aftermath', [1000, 2000, 600], 2500, 3250, upTo(750)],
+    ['is left out of a far longer outage', [2000, 3000, 600], 1000, 9000, outage(8000, 5000, 8000, 9000)],
+    ['explains nothing after its aftermath', [1000, 2000, 600], 3001, 3301, outage(300, 300, 300, 3301)],
+    ['that is short explains what it leaves 250 ms of', [1000, 2000, 300], 1100, 1650, upTo(550)],
+    ['that is short only takes its time away', [1000, 2000, 300], 1100, 1651, outage(551, 251, 551, 1651)],
+  ])('%s, in probes and in operations', (_, stalled, fromMs, untilMs, expected) => {
+    const write = stall(...stalled);
+    const ops: Op[] = [
+      ['n1', fromMs - 1, fromMs, 'ok'],
+      ['n1', fromMs, untilMs, 'ok'],
+    ];
+    expect(outagesIn({ probes: failing(fromMs, untilMs), write })).toEqual({ n1: expected });
+    expect(outagesIn({ ops, write }).n1).toEqual(expected);
   });
 
-  it('inconclusive failures count only for the upper bound', () => {
-    expect(outagesIn({ probes: failing(1000, 1400), write })).toEqual({ n1: noOutage(400) });
+  it('gives no upper bound to a failure that no success follows', () => {
+    expect(outagesIn({ ops: [['n1', 1500, 1500, 'fail']], write: stall(1000, 2000, 600) }).n1).toEqual(upTo(null));
+  });
+
+  it('leaves the upper bound of a sparse path', () => {
+    const planned: Partial<PlannedProbes> = { channels: [{ channel: 'c', keys: 2, isSparse: true }] };
+    const probes = [served(0, 10_000), ...failing(1000, 1900, 'n2', 1)];
+    expect(outagesIn({ probes, planned, write: stall(1000, 2000, 900) }).n2).toEqual(upTo(900));
+  });
+
+  it('is no outage if no request waited in it', () => {
+    const probes = [served(0, 1000), served(6000, 10_000)];
+    expect(outagesIn({ probes, write: stall(900, 6000, 5000) })).toEqual({ n1: NO_OUTAGE });
   });
 });

@@ -27,16 +27,15 @@ export function outagesOf<Cause>(
   evidence: Iterable<Evidence>,
   attribution: Attribution<Cause>,
 ): OutageTally<Cause> {
-  const tally = new OutageTally(attribution);
+  const tally = new OutageTally(attribution, context.timeline.stalls);
   const planned = context.plan.probes;
   const start = planned === undefined ? 0 : probesStartMs(context.plan, planned) * MS;
-  const isConclusive = conclusiveStreaks(context);
   for (const each of evidence) {
     const { channel, probes } = each;
     const { isSparse, keys = 1 } = planned?.channels.find((one) => one.channel === channel) ?? {};
     const isDense = ({ key }: ProbesLine): boolean => isSparse !== true || key % keys === 0;
     const end = probes.reduce((latest, { time }) => Math.max(latest, time), 0);
-    const gapsIn = (lines: readonly ProbesLine[]) => [...probeGaps(context, lines, [start, end], isConclusive)];
+    const gapsIn = (lines: readonly ProbesLine[]) => [...probeGaps(context, lines, [start, end])];
     const dense = gapsIn(probes.filter(isDense));
     const probed = [...dense, ...sparseGaps(gapsIn(probes.filter((line) => !isDense(line))), dense)];
     for (const [gap, member] of probed) tally.add(gap, member);
@@ -46,8 +45,7 @@ export function outagesOf<Cause>(
     const hasProbes = probes.some(({ served }) => served);
     if (hasProbes && coversAll && start === 0) continue;
     const failedProbes = probes.filter(({ served }) => !served);
-    // The controller stalled, or the probes were inconclusive.
-    const silences = probed.filter(([gap]) => gap.longest === undefined && gap.until - gap.from > RESPONSE_TIMEOUT_NS);
+    const silences = probed.filter(([gap]) => !gap.isServed && gap.until - gap.from > RESPONSE_TIMEOUT_NS);
     for (const [gap, member] of operationGaps(context, each, hasProbes ? failedProbes : [])) {
       if (!hasProbes) {
         // A rarely used key has long gaps that say nothing, so they count only around a failure.
@@ -64,14 +62,6 @@ export function outagesOf<Cause>(
     }
   }
   return tally;
-}
-
-/** Probes that may have waited only for a stall of the host count for the upper bound alone. */
-export function conclusiveStreaks({ timeline: { stalls } }: CheckContext): (streak: Streak) => boolean {
-  return ({ served, from, until }) => {
-    const ns = stalls.shorten(from, until);
-    return served || ns > RESPONSE_TIMEOUT_NS || (ns === until - from && !stalls.explainEvent(from, until));
-  };
 }
 
 function contains(outer: Pick<Streak, 'from' | 'until'>, { from, until }: Streak): boolean {
@@ -101,7 +91,6 @@ function* probeGaps(
   { timeline }: CheckContext,
   lines: readonly ProbesLine[],
   [start, end]: readonly [number, number],
-  isConclusive: (streak: Streak) => boolean,
 ): Generator<readonly [Gap, string]> {
   const { finalAt = Number.POSITIVE_INFINITY } = timeline;
   const paths = new Map<string, ProbesLine[]>();
@@ -112,7 +101,7 @@ function* probeGaps(
     const watched = runningIntervals(timeline, member, end)
       .filter(([, until]) => until > start)
       .map(([from, until]) => [Math.max(from, start), until] as const);
-    for (const gap of gapsOf(streaks.filter(isConclusive), watched, end)) {
+    for (const gap of gapsOf(streaks, watched, end)) {
       // The final reads are a load of hearsay's own, and the shutdown cuts probes off. An outage that was under way
       // goes on.
       const isUnderWay = gap.failures.some(({ from }) => from + RESPONSE_TIMEOUT_NS < finalAt);
@@ -137,8 +126,8 @@ function* operationGaps(
   };
   const outages = failedProbes.filter(({ from, until }) => until - from > RESPONSE_TIMEOUT_NS);
   // A request that was lost in an outage times out long after it.
-  const failedAt = (due: number, at: number): number => {
-    const around = outages.filter(({ from, until }) => from - RESPONSE_TIMEOUT_NS <= due && due <= until);
+  const failedAt = (sentAt: number, at: number): number => {
+    const around = outages.filter(({ from, until }) => from - RESPONSE_TIMEOUT_NS <= sentAt && sentAt <= until);
     return around.length === 0
       ? at
       : Math.min(
@@ -148,10 +137,11 @@ function* operationGaps(
   };
   const add = (path: string | number, op: number): void => {
     const { encoder } = entryOf(paths, path, createPath);
-    const [due, at] = [operations.plannedAt.get(op), operations.endedAt.get(op)];
-    if (operations.outcome.get(op) === OK) encoder.succeeded(due, at);
-    else if (operations.errorOf(op) === TIMEOUT_ERROR) encoder.waited(due, failedAt(due, at));
-    else encoder.failed(due, failedAt(due, at));
+    // Unlike latency, this leaves out a delay of the controller: the member had not been asked yet.
+    const [sentAt, at] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
+    if (operations.outcome.get(op) === OK) encoder.succeeded(sentAt, at);
+    else if (operations.errorOf(op) === TIMEOUT_ERROR) encoder.waited(sentAt, failedAt(sentAt, at));
+    else encoder.failed(sentAt, failedAt(sentAt, at));
   };
   const hasKeys = isKeyValueWorkload(workload);
   let end = timeline.healedAt ?? timeline.lastTime;

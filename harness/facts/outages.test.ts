@@ -3,6 +3,7 @@ import type { Outage } from '../model/verdict.ts';
 import { TestHistory } from './history.testkit.ts';
 import { type Gap, gapsOf, OutageTally, runningIntervals } from './outages.ts';
 import type { Streak } from './streaks.ts';
+import { Stalls } from './timeline/stalls.ts';
 
 const MS = 1e6;
 const span = (fromMs: number, untilMs: number) => ({ from: fromMs * MS, until: untilMs * MS });
@@ -43,7 +44,7 @@ describe('gaps', () => {
     const streaks = [served(100, 200, 30), failed(300, 400), failed(500, 600), served(700, 700), failed(800, 850)];
     expect(gapsOf(streaks, [interval(0, 900)], 900 * MS)).toEqual([
       gap(0, 100, 'success'),
-      { ...gap(100, 200, 'success'), longest: 30 * MS },
+      { ...gap(100, 200, 'success'), isServed: true },
       gap(200, 700, 'success', failed(300, 400), failed(500, 600)),
       gap(700, 900, 'end', failed(800, 850)),
     ]);
@@ -65,8 +66,12 @@ describe('gaps', () => {
 });
 
 it.each<[string, Gap[], Outage]>([
-  ['no failure', [gap(1000, 3000, 'end'), gap(4000, 4500, 'success')], { outageMs: 0, boundsMs: [0, 2000] }],
-  ['a streak of successes', [{ ...gap(1000, 3000, 'success'), longest: 90 * MS }], { outageMs: 0, boundsMs: [0, 90] }],
+  ['no failure', [gap(1000, 3000, 'end'), gap(4000, 4500, 'success')], { outageMs: 0, boundsMs: [0, 0] }],
+  [
+    'a longer gap without a failure',
+    [gap(1000, 1500, 'success', failed(1100, 1400)), gap(2000, 9000, 'success')],
+    { outageMs: 400, boundsMs: [300, 500], untilMs: 1500 },
+  ],
   [
     'a success 250 ms after the last failure',
     [gap(1000, 3000, 'success', failed(1100, 2750))],
@@ -113,7 +118,7 @@ it.each<[string, Gap[], Outage]>([
     { outageMs: 300, boundsMs: [300, 2000], untilMs: 1400 },
   ],
 ])('the longest outage with %s', (_, gaps, expected) => {
-  const tally = new OutageTally<string>({ boundaries: [], causeOf: () => undefined });
+  const tally = new OutageTally<string>({ boundaries: [], causeOf: () => undefined }, new Stalls());
   for (const each of gaps) tally.add(each, 'n1');
   expect([tally.outage(), [...tally.causes]]).toEqual([expected, []]);
 });
@@ -122,7 +127,7 @@ describe('an outage is divided among faults', () => {
   /** No fault until 1 s, `a` until 3 s, `b` until 4 s, and then `c`. */
   function tallyOf(only: Gap) {
     const causeOf = (time: number) => [undefined, 'a', 'a', 'b', 'c'][Math.floor(time / 1e9)];
-    const tally = new OutageTally<string>({ boundaries: [1e9, 2e9, 3e9, 4e9], causeOf });
+    const tally = new OutageTally<string>({ boundaries: [1e9, 2e9, 3e9, 4e9], causeOf }, new Stalls());
     tally.add(only, 'n1');
     return Object.fromEntries([...tally.causes].map((cause) => [cause, tally.outage(cause)]));
   }

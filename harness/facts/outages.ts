@@ -7,6 +7,7 @@ import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { Outage } from '../model/verdict.ts';
 import { RESPONSE_TIMEOUT_NS, type Streak } from './streaks.ts';
 import type { Intervals } from './timeline/intervals.ts';
+import type { Stalls } from './timeline/stalls.ts';
 import type { Timeline } from './timeline.ts';
 
 const MS = 1e6;
@@ -19,8 +20,8 @@ export interface Gap {
   readonly failures: readonly Streak[];
   /** `success`: the path recovered. `end`: the observation ended. `down`: its member stopped running. */
   readonly endedBy: 'success' | 'end' | 'down';
-  /** Set if this stands for the many gaps within a streak of successes: the longest of them. */
-  readonly longest?: number;
+  /** Set if this stands for the many gaps within a streak of successes. */
+  readonly isServed?: true;
 }
 
 /** Returns when a member was up, and neither paused, leaving nor being killed, up to `end`. */
@@ -54,11 +55,17 @@ export function gapsOf(streaks: readonly Streak[], watched: Intervals, end: numb
     }
     add({ from, until: streak.from, failures, endedBy: 'success' });
     if (streak.gap > 0)
-      add({ from: streak.from, until: streak.until, failures: [], endedBy: 'success', longest: streak.gap });
+      add({ from: streak.from, until: streak.until, failures: [], endedBy: 'success', isServed: true });
     [from, failures] = [streak.until, []];
   }
   add({ from, until: end, failures, endedBy: 'end' });
   return gaps;
+}
+
+/** Whether stalls of the host can explain a streak of failures, except for the time that any request may wait. */
+export function isExplained({ from, until }: Streak, stalls: Stalls): boolean {
+  const ns = stalls.shorten(from, until);
+  return ns <= RESPONSE_TIMEOUT_NS && (ns < until - from || stalls.explainEvent(from, until) !== undefined);
 }
 
 class LongestOutage {
@@ -67,15 +74,17 @@ class LongestOutage {
   #high = 0;
 
   /** Adds the part of a gap between `from` and `until`. */
-  add(gap: Gap, from: number, until: number): void {
-    this.#high = Math.max(this.#high, Math.min(until - from, gap.longest ?? Number.POSITIVE_INFINITY));
+  add(gap: Gap, from: number, until: number, stalls: Stalls): void {
+    // Without a failure, a gap only shows how seldom the path got a request.
+    if (gap.failures.length > 0) this.#high = Math.max(this.#high, until - from);
     for (const failure of gap.failures) {
       if (failure.until < from || failure.from >= until) continue;
       const [first, last] = [Math.max(from, failure.from), Math.min(until, failure.until)];
       const isOpen = gap.endedBy === 'end' && until === gap.until;
       const isClose = until - last <= RESPONSE_TIMEOUT_NS;
       if (isOpen) this.#high = Number.POSITIVE_INFINITY;
-      this.#low = Math.max(this.#low, last - first);
+      if (isExplained(failure, stalls)) continue;
+      this.#low = Math.max(this.#low, stalls.shorten(first, last));
       // The first failure is late by half an interval on average, and so is the next success.
       const end = isClose && gap.endedBy === 'success' ? until : last;
       if (end - first > (this.#longest?.ns ?? -1))
@@ -103,21 +112,24 @@ export interface Attribution<Cause> {
 /** The longest outage of one type of request: overall, and in the time that counts for each fault. */
 export class OutageTally<Cause> {
   readonly #attribution: Attribution<Cause>;
+  readonly #stalls: Stalls;
   readonly #overall = new LongestOutage();
   readonly #byCause = new Map<Cause, LongestOutage>();
 
-  constructor(attribution: Attribution<Cause>) {
+  constructor(attribution: Attribution<Cause>, stalls: Stalls) {
     this.#attribution = attribution;
+    this.#stalls = stalls;
   }
 
   /** `member` is empty for the path of a key through all members. */
   add(gap: Gap, member: string): void {
-    this.#overall.add(gap, gap.from, gap.until);
+    this.#overall.add(gap, gap.from, gap.until, this.#stalls);
     const { boundaries, causeOf } = this.#attribution;
     let from = gap.from;
     let cause = causeOf(from, member);
     const addPart = (until: number): void => {
-      if (cause !== undefined) entryOf(this.#byCause, cause, () => new LongestOutage()).add(gap, from, until);
+      if (cause !== undefined)
+        entryOf(this.#byCause, cause, () => new LongestOutage()).add(gap, from, until, this.#stalls);
     };
     const first = countBefore(boundaries.length, (index) => (boundaries[index] ?? 0) <= from);
     for (let index = first; (boundaries[index] ?? gap.until) < gap.until; index++) {

@@ -4,7 +4,7 @@
  */
 
 /**
- * A request counts as failed if its path has no success for this long after it was due. Longer gaps also separate
+ * A request counts as failed if its path has no success for this long after it was sent. Longer gaps also separate
  * streaks.
  */
 export const RESPONSE_TIMEOUT_NS = 250e6;
@@ -12,7 +12,7 @@ export const RESPONSE_TIMEOUT_NS = 250e6;
 /** Times are in ns. */
 export interface Streak {
   readonly served: boolean;
-  /** Of successes: the first and the last answer. Of failures: when the first was due, and when the last ended. */
+  /** Of successes: the first and the last answer. Of failures: when the first was sent, and when the last ended. */
   readonly from: number;
   readonly until: number;
   /** The longest time between two of its successes. 0 for failures. */
@@ -38,8 +38,8 @@ export class StreakEncoder {
     return this.#lastSuccess;
   }
 
-  succeeded(due: number, at: number): void {
-    this.waited(due, at);
+  succeeded(sentAt: number, at: number): void {
+    this.waited(sentAt, at);
     const open = this.#open;
     const time = Math.max(at, this.#lastSuccess);
     this.#lastSuccess = time;
@@ -53,12 +53,12 @@ export class StreakEncoder {
   }
 
   /** Adds a request that had no answer until `until`. */
-  waited(due: number, until: number): void {
-    if (until - Math.max(due, this.#lastSuccess) > RESPONSE_TIMEOUT_NS) this.failed(due, until);
+  waited(sentAt: number, until: number): void {
+    if (until - Math.max(sentAt, this.#lastSuccess) > RESPONSE_TIMEOUT_NS) this.failed(sentAt, until);
   }
 
-  failed(due: number, at: number): void {
-    const from = Math.max(due, this.#lastSuccess);
+  failed(sentAt: number, at: number): void {
+    const from = Math.max(sentAt, this.#lastSuccess);
     const until = Math.max(from, at);
     const open = this.#open;
     if (open?.served === false && from - open.until <= this.#joinsWithinNs) {

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { Probe } from '../../impl/protocol.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { outagesOf } from '../facts/outage-paths.ts';
+import { Stalls } from '../facts/timeline/stalls.ts';
 import type { Cluster } from '../model/cluster.ts';
 import type { ProbesLine } from '../model/history.ts';
 import type { Plan, PlannedProbes } from '../model/plan.ts';
@@ -50,7 +51,7 @@ function measure(fails: (nowMs: number, key: number) => boolean, { isSilent = fa
   const actualUptimes = new Map(MEMBERS.map((name) => [name, [{ from: 0, until: Infinity, pauses: [] }]]));
   const context = {
     plan,
-    timeline: { actualUptimes, stalls: [], longWaits: [], lastTime: now() },
+    timeline: { actualUptimes, stalls: new Stalls(), lastTime: now() },
     facts: {},
   } as unknown as CheckContext;
   const evidence = { channel: 'kv', workload: 'register', ops: [], probes: lines.filter(({ f }) => f === 'write') };
@@ -77,8 +78,8 @@ it.each(CASES)('bounds an outage of $ms ms in a shard with $shard (silent: $isSi
   expect(high - low).toBeLessThanOrEqual(dense.high - dense.low + (shard === 'a first key' ? 10 : 110));
 });
 
-it('keeps the bounds narrow if nothing fails', () => {
-  expect(measure(() => false)).toMatchObject({ low: 0, high: expect.toSatisfy((ms: number) => ms <= 110) });
+it('finds no outage if nothing fails', () => {
+  expect(measure(() => false)).toMatchObject({ low: 0, high: 0 });
 });
 
 it('takes no two chance failures of a sparse key for an outage', () => {

@@ -121,7 +121,7 @@ describe('the fraction of keys in an outage', () => {
       probed(first).member('n1', 950, 'pause').member('n1', 1500, 'resume'),
     ],
     [
-      'a failure that a wait for a CPU can explain',
+      'a failure that a stall of the host can explain',
       [0.25, 0.25, 0.5],
       probed(first, ['n2', 1, 1000, 5000]).add({ type: 'lateness', since: 1000 * MS, time: 2000 * MS, lateMs: 900 }),
     ],

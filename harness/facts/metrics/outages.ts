@@ -4,8 +4,7 @@ import type { ProbesLine } from '../../model/history.ts';
 import type { ClientSummary, Failures, Outage } from '../../model/verdict.ts';
 import type { CheckContext } from '../checker.ts';
 import { VIEW_OPERATION } from '../clients.ts';
-import { conclusiveStreaks } from '../outage-paths.ts';
-import { runningIntervals } from '../outages.ts';
+import { isExplained, runningIntervals } from '../outages.ts';
 import { RESPONSE_TIMEOUT_NS } from '../streaks.ts';
 import type { Intervals } from '../timeline/intervals.ts';
 import { OUTAGES_METRICS } from './declarations/outages.ts';
@@ -46,7 +45,7 @@ function measureShare(sink: MetricSink, context: CheckContext): void {
     timeline,
     facts: { probes },
   } = context;
-  const isConclusive = conclusiveStreaks(context);
+  const isConclusive = (line: ProbesLine): boolean => !isExplained(line, timeline.stalls);
   if (probes.length === 0) sink.notDue('outage_share', 'no key was probed');
   const byType = new Map<string, ProbesLine[]>();
   for (const line of probes) addTo(byType, `${line.channel} ${line.f}`, line);

@@ -12,21 +12,19 @@ import {
   type Span,
   without,
 } from './run.testkit.ts';
-import { longest, type Range, type Tally, unique } from './tally.testkit.ts';
+import { longest, type Range, sum, type Tally, unique } from './tally.testkit.ts';
 
 const PATIENCE = 250 * MS;
 
-type Streak = { from: number; until: number; readonly served: boolean; gap: number };
+type Streak = { from: number; until: number; readonly served: boolean };
 
-/**
- * A time in which a path was watched and had no success; or a streak of successes, whose longest such time is `atMost`.
- */
+/** A time in which a path was watched and had no success; or, with `isServed`, a streak of successes. */
 interface Silence extends Span {
   /** Undefined for the path of a key. */
   readonly member: string | undefined;
   readonly failures: readonly Span[];
   readonly endedBy: 'success' | 'down' | 'end';
-  readonly atMost: number;
+  readonly isServed: boolean;
 }
 
 function groupBy<T>(items: readonly T[], nameOf: (item: T) => string): T[][] {
@@ -47,19 +45,14 @@ function streaksOf(operations: readonly Operation[], probes: readonly ProbesLine
   const streaks: Streak[] = [];
   const add = (served: boolean, from: number, until: number): void => {
     const last = streaks.at(-1);
-    if (last?.served !== served || from - last.until > PATIENCE) streaks.push({ served, from, until, gap: 0 });
-    else
-      Object.assign(last, {
-        from: Math.min(last.from, from),
-        until: Math.max(last.until, until),
-        gap: Math.max(last.gap, until - last.until),
-      });
+    if (last?.served !== served || from - last.until > PATIENCE) streaks.push({ served, from, until });
+    else Object.assign(last, { from: Math.min(last.from, from), until: Math.max(last.until, until) });
   };
-  for (const { planned, end } of [...operations].sort((a, b) => a.end.time - b.end.time)) {
-    const from = Math.max(planned, ...streaks.filter(({ served }) => served).map(({ until }) => until));
+  for (const { time: sent, end } of [...operations].sort((a, b) => a.end.time - b.end.time)) {
+    const from = Math.max(sent, ...streaks.filter(({ served }) => served).map(({ until }) => until));
     const isError = end.type !== 'ok' && end.error !== 'no answer in time';
     const outages = probes.filter(
-      (at) => !at.served && at.until - at.from > PATIENCE && at.from - PATIENCE <= planned && planned <= at.until,
+      (at) => !at.served && at.until - at.from > PATIENCE && at.from - PATIENCE <= sent && sent <= at.until,
     );
     const until =
       end.type === 'ok' || outages.length === 0
@@ -83,7 +76,7 @@ function silencesOf(run: Run, member: string | undefined, streaks: readonly Stre
       const [previous, next] = [successes.findLast((at) => at.until <= from), successes.find((at) => at.from >= until)];
       const between = streaks.slice(previous ? streaks.indexOf(previous) + 1 : 0, next && streaks.indexOf(next));
       const endedBy = next?.from === until ? 'success' : until === end ? 'end' : 'down';
-      return { member, from, until, endedBy, failures: inStreak ? [] : between, atMost: inStreak?.gap ?? Infinity };
+      return { member, from, until, endedBy, failures: inStreak ? [] : between, isServed: inStreak !== undefined };
     });
 }
 
@@ -128,7 +121,7 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
 
   const covers = (outer: Span, { from, until }: Span) =>
     outer.from - PATIENCE <= from && until <= outer.until + PATIENCE;
-  const long = ofProbes.filter(({ from, until, atMost }) => atMost === Infinity && until - from > PATIENCE);
+  const long = ofProbes.filter(({ from, until, isServed }) => !isServed && until - from > PATIENCE);
   const unseen = ofOperations.flatMap((silence) =>
     silence.failures
       .filter((failure) => !probes.some((line) => !line.served && covers(line, failure)))
@@ -142,33 +135,58 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
 
 const probeType = ({ f, channel }: ProbesLine): string => `register ${f} ${channel}`;
 
+/** Returns what stalls leave of a span, and whether they explain it. Random runs have only stalls of the controller. */
+function afterStalls(run: Run, span: Span): { readonly left: number; readonly isExplained: boolean } {
+  const stalls = run.lines('lateness');
+  const short = stalls.filter(({ lateMs }) => lateMs >= 100 && lateMs < 500);
+  const long = stalls
+    .filter(({ lateMs }) => lateMs >= 500)
+    .map(({ since, time, lateMs }) => ({ from: since, until: time + Math.max(1000, lateMs) * MS }));
+  const lostIn = ({ from, until }: Span): number =>
+    sum(
+      short.map(({ since, time, lateMs }) =>
+        Math.max(0, Math.min(lateMs * MS, Math.min(until, time) - Math.max(from, since))),
+      ),
+    );
+  const left = Math.max(0, ...without(span, long).map((part) => part.until - part.from - lostIn(part)));
+  const isAffected = lostIn(span) > 0 || long.some(({ from, until }) => from <= span.until && span.from <= until);
+  return { left, isExplained: isAffected && left <= PATIENCE };
+}
+
 /** Returns the longest outage in a part of a silence. */
-function outageIn(silence: Silence, part: Span): Required<Range> {
-  const failures = silence.failures
-    .filter(({ from, until }) => from < part.until && part.from <= until)
+function outageIn(run: Run, silence: Silence, part: Span): Required<Range> {
+  const failures = silence.failures.filter(({ from, until }) => from < part.until && part.from <= until);
+  const certain = failures
+    .filter((failure) => !afterStalls(run, failure).isExplained)
     .map(({ from, until }) => ({ from: Math.max(from, part.from), until: Math.min(until, part.until) }));
   const isEndless = failures.length > 0 && silence.endedBy === 'end' && part.until === silence.until;
   const stopOf = (until: number) =>
     silence.endedBy === 'success' && part.until - until <= PATIENCE ? part.until : until;
   return {
-    low: Math.max(0, ...failures.map(({ from, until }) => until - from)) / MS,
-    value: Math.max(0, ...failures.map(({ from, until }) => stopOf(until) - from)) / MS,
-    high: isEndless ? Infinity : Math.min(part.until - part.from, silence.atMost) / MS,
+    low: Math.max(0, ...certain.map((failure) => afterStalls(run, failure).left)) / MS,
+    value: Math.max(0, ...certain.map(({ from, until }) => stopOf(until) - from)) / MS,
+    high: isEndless ? Infinity : silence.failures.length === 0 ? 0 : (part.until - part.from) / MS,
   };
 }
 
 function recountOutageShare(run: Run, tally: Tally): void {
-  const isOutage = ({ served, from, until }: ProbesLine): boolean => !served && until - from > PATIENCE;
+  const isLong = ({ served, from, until }: ProbesLine): boolean => !served && until - from > PATIENCE;
   const runs = (member: string, time: number): boolean =>
     run.bootAt(member, time) !== undefined && !run.pausesOf(member).some((pause) => contains(pause, time));
   const all = run.lines('probes');
-  const shares = groupBy(all, probeType).flatMap((probes) =>
-    probes.filter(isOutage).map(({ from }) => {
-      const paths = pathsOf(probes.filter(({ member }) => runs(member, from)));
-      return paths.filter((path) => path.some((line) => isOutage(line) && contains(line, from))).length / paths.length;
-    }),
-  );
-  if (all.length > 0) tally.set('outage_share', Math.max(0, ...shares));
+  const shareOf = (isOutage: (line: ProbesLine) => boolean): number => {
+    const shares = groupBy(all, probeType).flatMap((probes) =>
+      probes.filter(isOutage).map(({ from }) => {
+        const paths = pathsOf(probes.filter(({ member }) => runs(member, from)));
+        return (
+          paths.filter((path) => path.some((line) => isOutage(line) && contains(line, from))).length / paths.length
+        );
+      }),
+    );
+    return Math.max(0, ...shares);
+  };
+  const low = shareOf((line) => isLong(line) && !afterStalls(run, line).isExplained);
+  if (all.length > 0) tally.set('outage_share', { low, value: low, high: shareOf(isLong) });
 }
 
 export function recountOutages(run: Run, tally: Tally): void {
@@ -199,11 +217,11 @@ export function recountOutages(run: Run, tally: Tally): void {
     const operations = counted.filter((op) => typeOf(op) === type);
     const probes = run.lines('probes').filter((line) => probeType(line) === type && !run.isByzantine(line.member));
     for (const silence of silencesOfType(run, operations, probes)) {
-      for (const key of [...names, `${workload}/outage_ms`]) raise(key, outageIn(silence, silence));
+      for (const key of [...names, `${workload}/outage_ms`]) raise(key, outageIn(run, silence, silence));
       for (const fault of run.faults.filter((each) => isProbed || countedFor(each).length > 0)) {
         const others = pieces(silence, run.faults).filter(({ from }) => !countsFor(run, fault, silence.member, from));
         for (const part of without(silence, others))
-          for (const name of names) raise(`during:${fault.type}/${name}`, outageIn(silence, part));
+          for (const name of names) raise(`during:${fault.type}/${name}`, outageIn(run, silence, part));
       }
     }
   }

@@ -14,7 +14,7 @@ import { runPlanSync } from '../../run/run-plan.ts';
 import { split } from '../../util/rng.ts';
 import { protocolFile } from '../calibration/calibration.testkit.ts';
 import { requestOf } from '../e2e/scenario.testkit.ts';
-import { fieldOf, type Run, readRun } from './run.testkit.ts';
+import { fieldOf, type Run, readRun, SECOND } from './run.testkit.ts';
 import { unique } from './tally.testkit.ts';
 
 /** The values from which each setting of a reference protocol is drawn. */
@@ -158,6 +158,27 @@ export function randomRun(seed: string): MeasuredRun & { readonly history: reado
     return { name, role, converges };
   });
   return { run: readRun(plan, history, channels), measured, history };
+}
+
+/** A random run whose controller sent some operations late, and stalled in some seconds. */
+export function randomStalledRun(seed: string): MeasuredRun {
+  const { run, history } = randomRun(seed);
+  const pick = pickWith(split(seed, 'stalls'));
+  const lines = history.map((line) =>
+    line.type === 'invoke' ? { ...line, planned: Math.max(0, line.planned - pick([0, 0, 3e8])) } : line,
+  );
+  for (let time = SECOND; time < run.end; time += SECOND) {
+    const index = lines.findIndex((line) => 'time' in line && line.time >= time);
+    lines.splice(index, 0, {
+      type: 'lateness',
+      since: time - SECOND,
+      time,
+      lateMs: pick([0, 0, 0, 90, 150, 400, 700]),
+    });
+  }
+  const analyzer = createAnalyzer(run.plan, 'sim', protocols.analyzerDeps);
+  for (const line of lines) analyzer.line(line);
+  return { run: readRun(run.plan, lines, run.channels), measured: analyzer.end() };
 }
 
 /** A real system has the role `membership`, whatever it stores. */

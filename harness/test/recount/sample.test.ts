@@ -1,7 +1,7 @@
 /** A sample of the deep recounts. Its seeds give short histories that together exercise nearly every metric. */
 import { expect, it } from 'vitest';
 import { disagreements, isAboutStore, recount } from './compare.testkit.ts';
-import { randomRun, randomStoreRun, randomSystemRun } from './random-run.testkit.ts';
+import { randomRun, randomStalledRun, randomStoreRun, randomSystemRun } from './random-run.testkit.ts';
 
 function disagreementsIn(sample: ReturnType<typeof randomStoreRun>): string[] {
   if (sample === undefined) throw new Error('the plan of this seed no longer has the protocols; choose another seed');
@@ -14,6 +14,10 @@ it.each(['11', '15', '16', '29', '34', '36', '37'])('every metric equals a naive
 
 it.each(['15', '28', '36'])("a real system's failures and outages equal a naive recount: seed %s", (seed) => {
   expect(disagreementsIn(randomStoreRun(seed)).filter(isAboutStore)).toEqual([]);
+});
+
+it.each(['13', '15', '39'])('outages on a host that stalls equal a naive recount: seed %s', (seed) => {
+  expect(disagreementsIn(randomStalledRun(seed)).filter((text) => text.includes('outage_'))).toEqual([]);
 });
 
 it('metrics from read-back equal a naive recount', () => {

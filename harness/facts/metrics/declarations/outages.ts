@@ -7,28 +7,29 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
       `the longest streak of failed ${requests} on one path while its member runs; 0 if none failed. A path is one probed key at one ` +
       'member, in one protocol. Without probes it is the operations at one member, or those of one key; with probes of only some members or shards, these ' +
       "also count where they failed and no probe did (within 250 ms), within the probes' gap if there is one (a failed operation that was " +
-      'due in a streak of failed probes longer than 250 ms, or up to 250 ms before it, ends with that streak). A request fails if it gets an ' +
+      'sent in a streak of failed probes longer than 250 ms, or up to 250 ms before it, ends with that streak). A request fails if it gets an ' +
       'error, or if it gets a response or times out after it has waited more than 250 ms without a success on its path. A success ends a streak, ' +
       'and so do more than 250 ms between two failed operations. Probes are watched until the last final reads begin. A path that has no success then, and ' +
       'began to fail more than 250 ms earlier, is watched until it recovers or the run ends; later failures do not count. Operations are watched until the end ' +
       'of the load or of the last one. During a fault: the part in the time that counts for it, as for `failed_share`; without probes, only ' +
       'if an operation counts for it',
     clock: {
-      from: 'when the first failed request was due, or the last success on the path if that is later',
+      from: 'when the first failed request was sent, or the last success on the path if that is later',
       until: 'the next success if it follows within 250 ms, else the end of the last failed request',
       never:
         'if no success follows on the path and its member still runs at the end, the value is the lower bound and there is no upper bound',
     },
     resolution: {
       text:
-        'The lower bound ends with the last failed request. The upper bound is the longest time without a success on a path (of a key: ' +
-        'only around a failure); successes at most 250 ms apart are kept as one streak with its longest gap. ' +
-        'With probes every 100 ms they are 200 ms apart, or more if a real system responds slowly or not at all; operations alone give much wider bounds. ' +
-        'Up to 2 s of failed probes while the host stalled count only for the upper bound, as do those that last at most 250 ms longer than a CPU wait of 200 ms or more. ' +
+        'The lower bound ends with the last failed request. The upper bound is the longest time without a success on a path, around a ' +
+        'failed request. If no request failed, both are 0, so an outage that no request met is not seen. ' +
+        'With probes every 100 ms the bounds are 200 ms apart, or more if a real system responds slowly or not at all; operations alone give much wider bounds. ' +
         'Of a real system without declared shards, only the first key of each member and the oldest failure are probed that often, the first keys only until there is a longer outage. Other keys are probed ' +
         'every 2 s and when a fault begins or a member exits, and count only around a failure. If their first failure falls in a time without a success of a first ' +
         'key that failed too, they count from the start of that time (of several, the first) at the earliest. ' +
-        'Probes that cause traffic between members begin 0.7 s before the first fault, or 2.2 s with declared shards; until then only failed operations count.',
+        'Probes that cause traffic between members begin 0.7 s before the first fault, or 2.2 s with declared shards; until then only failed operations count. ' +
+        'Stalls of the host reduce the lower bound to the longest part of a streak without a long stall (500 ms or more) or its aftermath (as long again, ' +
+        'and at least 1 s), less the time lost in shorter stalls. If they affect a streak and leave at most 250 ms of it, it counts only for the upper bound.',
       absolute: 200,
     },
     changed:
@@ -71,7 +72,7 @@ export const OUTAGES_METRICS: readonly MetricSpec[] = [
     doc: 'The largest fraction of the probed keys whose reads, or whose writes, failed at the same time.',
     sample:
       'the paths (see write_outage_ms) of one type of probe at the members that are up and not paused when a path begins to fail. A path ' +
-      'fails during each of its streaks of failed probes that lasts more than 250 ms. A streak that a wait for a CPU can explain counts only for the upper bound',
+      'fails during each of its streaks of failed probes that lasts more than 250 ms. A streak of which stalls of the host leave at most 250 ms counts only for the upper bound',
     resolution: {
       text: 'One path. Unless the shards are declared, the keys are a sample: 4 per member of a real system.',
       absolute: 0.25,
