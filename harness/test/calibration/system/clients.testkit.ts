@@ -77,17 +77,6 @@ function mostIsolated(log: EventLog): number {
 }
 
 /**
- * Returns how many members may have failed a probe only because they were slow, which their own logs cannot show: a
- * request waits for a CPU in the driver and in the member, and again on its way back.
- */
-function starvedMembers(log: EventLog): number {
-  const starved = log
-    .lines('traffic')
-    .filter((line) => 2 * ((line.lateMs ?? 0) + (line.programLateMs ?? 0)) > PATIENCE_MS);
-  return new Set(starved.map(({ member }) => member)).size;
-}
-
-/**
  * Returns how many members ever stopped for long enough to fail a probe, as when a write to their log blocks. They log
  * ten times a second.
  */
@@ -103,7 +92,7 @@ function stoppedMembers(log: EventLog): number {
 export const OUTAGES: Truths = {
   outage_share: (log) => [
     mostIsolated(log) / MEMBERS.length,
-    (mostIsolated(log) + stoppedMembers(log) + starvedMembers(log)) / MEMBERS.length,
+    (mostIsolated(log) + stoppedMembers(log)) / MEMBERS.length,
   ],
   write_outage_ms: (log) => longestIsolation(log, ['suspect', 'dead']),
   read_outage_ms: (log) => longestIsolation(log, ['dead']),
