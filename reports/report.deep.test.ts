@@ -498,7 +498,7 @@ test('supports screen readers: ordered headings, table headers and labelled char
 test('warns in the header if the host was overloaded', () => {
   const head = ({ html }: Report): string => html.slice(0, html.indexOf('<main>'));
   const result = render({ operations: 2 }, (verdict) => ({ ...verdict, overrun: 'the machine was overrun: <b>' }));
-  expect(head(result)).toContain('<li class="warning">The machine was overrun: &lt;b&gt;.</li>');
+  expect(head(result)).toContain('<li class="warning">The machine was overrun: &lt;b&gt;, so times may be');
   expect(head(plainReport)).not.toContain('class="warning"');
 });
 

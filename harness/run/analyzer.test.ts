@@ -5,7 +5,6 @@ import type { Checker } from '../facts/checker.ts';
 import { claim } from '../facts/history.testkit.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
-import { OVERLOADED } from '../model/recorded/overload.ts';
 import { combineVerdicts, type PropertyResult } from '../model/verdict.ts';
 import { type AnalyzerDependencies, createAnalyzer } from './analyzer.ts';
 import { declared, MS, type PlanChanges, smallPlan } from './fakes.testkit.ts';
@@ -77,37 +76,50 @@ test.each([
   expect(measured).toMatchObject(metrics);
 });
 
-describe('on an overloaded host', () => {
-  type Found = Pick<PropertyResult, 'verdict' | 'isLate'>;
-  const analyzeOne = (found: Found, isOverloaded = true) => {
-    const one = { ...fine, reason: 'what was found', ...found };
+/** A missed time bound, and the stall that can explain it. */
+function late(stall: string | undefined): PropertyResult {
+  const witness = { summary: 'late', lines: [], stall };
+  return {
+    ...fine,
+    verdict: 'invalid',
+    isLate: true,
+    violations: 1,
+    witness,
+    forms: [{ form: 'late', count: 1, witness }],
+  };
+}
+
+describe('on a host that stalled', () => {
+  const analyzeOne = (found: PropertyResult, timeMs: number) => {
+    const one = { ...found, reason: 'what was found' };
     const deps = {
       protocols: new Map(),
       checkers: [{ name: 'one', create: () => ({ lineKinds: [], line: () => undefined, end: () => [one] }) }],
     } as unknown as AnalyzerDependencies;
     const analyzer = createAnalyzer(plan, 'local', deps);
-    // The controller was late for a third of the time, or not at all.
-    analyzer.line({ type: 'lateness', time: 3e9, since: 0, lateMs: isOverloaded ? 1000 : 0 });
-    const { properties, overrun } = analyzer.end();
-    return { verdict: properties[0]?.verdict, reason: properties[0]?.reason, overrun };
+    analyzer.line({ type: 'lateness', time: timeMs * MS, since: 0, lateMs: 1000 });
+    const { properties, overrun, isOverloaded } = analyzer.end();
+    return { verdict: properties[0]?.verdict, reason: properties[0]?.reason, overrun, isOverloaded };
   };
 
-  test('a missed time bound becomes unknown, with both reasons, and the overload is reported', () => {
-    const late: Found = { verdict: 'invalid', isLate: true };
-    const { verdict, reason, overrun } = analyzeOne(late);
-    expect(verdict).toBe('unknown');
-    expect(overrun).toContain(OVERLOADED);
-    expect(reason).toBe(`${overrun}; what was found`);
-    expect(analyzeOne(late, false)).toEqual({ verdict: 'invalid', reason: 'what was found', overrun: undefined });
+  test('a missed time bound that a stall explains is unknown, however low the mean load', () => {
+    expect(analyzeOne(late('n1 stalled'), 100_000)).toEqual({
+      verdict: 'unknown',
+      reason: 'n1 stalled; what was found',
+      overrun: 'n1 stalled',
+      isOverloaded: true,
+    });
+    expect(analyzeOne(fine, 100_000).isOverloaded).toBeUndefined();
   });
 
-  test.each<Found>([
-    { verdict: 'invalid' },
-    { verdict: 'valid' },
-    { verdict: 'unknown' },
-    { verdict: 'not-applicable' },
-  ])('other verdicts are unchanged: $verdict', (found) => {
-    expect(analyzeOne(found)).toEqual({ verdict: found.verdict, reason: 'what was found', overrun: undefined });
+  test.each<PropertyResult>([
+    late(undefined),
+    { ...fine, verdict: 'invalid' },
+    fine,
+    { ...fine, verdict: 'unknown' },
+    { ...fine, verdict: 'not-applicable' },
+  ])('other verdicts are unchanged, however high the mean load: $verdict', (found) => {
+    expect(analyzeOne(found, 3000)).toEqual({ verdict: found.verdict, reason: 'what was found', isOverloaded: true });
   });
 });
 
@@ -244,12 +256,13 @@ test('overlapping stalls count once, and one missed bound among other results is
     time: (sinceMs + 1000) * MS,
     ...counts,
   });
-  const checkers = returning(fine, { ...fine, verdict: 'invalid', isLate: true });
+  const checkers = returning(fine, late('n2 stalled'));
   expect(analysisOf({ checkers }, {}, [stall('n1', 1000), stall('n2', 1500), stall('n1', 4000)])).toMatchObject({
     stalledMs: 2500,
     isOverloaded: true,
     cpuWait: { fraction: 0.8, maxMs: 800 },
-    overrun: expect.stringContaining(OVERLOADED),
+    stall: expect.stringContaining('n1, n2 stalled for 800 ms'),
+    overrun: 'n2 stalled',
   });
 });
 

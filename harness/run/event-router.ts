@@ -122,7 +122,10 @@ export class EventRouter implements ClusterEvents {
   #recordWithStalls(line: TrafficLine | LatenessLine): void {
     this.#run.record(line);
     // The simulator measures no lateness.
-    if (line.lateMs !== undefined) for (const stall of stallsIn(line)) this.#run.stalls.add(stall);
+    if (line.lateMs === undefined) return;
+    const hasDriver = this.#run.quiescence.context.channels.some(({ isSystem }) => isSystem);
+    for (const stall of stallsIn(line, hasDriver))
+      if (line.type === 'lateness' || !this.#faults.hasDelayed(line.member, stall.from)) this.#run.stalls.add(stall);
   }
 
   clocks(line: ClocksLine): void {

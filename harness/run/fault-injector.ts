@@ -1,12 +1,13 @@
 /** Carries out the changes that the fault schedule decides: on the network, on discovery and on the members. */
 import type { Observation } from '../../impl/protocol.ts';
 import { isDiscovery } from '../../nemesis/discovery.ts';
-import { type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { drainMs, type PlannedFault, processOf } from '../../nemesis/registry.ts';
+import { delayedBy } from '../facts/timeline/fault-windows.ts';
 import type { Declarations } from '../model/claims/channel-claims.ts';
 import { DiscoveryPublisher } from './discovery-publisher.ts';
 import { FaultSchedule } from './fault-schedule.ts';
 import { RoleHolders } from './role-holders.ts';
-import type { RunState } from './run-state.ts';
+import { NS_PER_MS, type RunState } from './run-state.ts';
 import { UndecidedCrashes } from './undecided-crashes.ts';
 
 type Faults = readonly PlannedFault[];
@@ -17,6 +18,8 @@ export class FaultInjector {
   readonly #discovery: DiscoveryPublisher;
   readonly #roleHolders: RoleHolders;
   readonly #crashes: UndecidedCrashes;
+  /** Until when the faults that have ended may have kept each member from running, in ns. */
+  readonly #delayedUntil = new Map<string, number>();
 
   /** `onInjected` is called after each change, with the faults that it started. */
   constructor(run: RunState, protocols: Declarations, onInjected: (started: Faults) => void) {
@@ -73,8 +76,19 @@ export class FaultInjector {
     this.#crashes.observe(member, observation);
   }
 
+  /** Whether a fault may have kept the member from running at some time since then. */
+  hasDelayed(member: string, sinceNs: number): boolean {
+    if (sinceNs <= (this.#delayedUntil.get(member) ?? -1)) return true;
+    return [...this.#run.activeFaults.values()].some((fault) => delayedBy(fault).includes(member));
+  }
+
   #apply(expiring: Faults, starting: Faults): void {
     const { cluster, activeFaults, members } = this.#run;
+    for (const fault of expiring) {
+      const untilNs = this.#run.now() + drainMs(fault) * NS_PER_MS;
+      for (const member of delayedBy(fault))
+        this.#delayedUntil.set(member, Math.max(untilNs, this.#delayedUntil.get(member) ?? 0));
+    }
     if ([...expiring, ...starting].some(isClusterFault))
       cluster?.setFaults([...activeFaults.values()].filter(isClusterFault));
     this.#discovery.changeFaults(expiring, starting);

@@ -264,7 +264,9 @@ describe('a verdict', () => {
       overrun: 'overloaded',
       isOverloaded: true,
       cpuWait: { fraction: 0.5, maxMs: 500 },
+      stall: 'n1 stalled',
       stalledMs: 1000,
+      withoutStalls: { redundancy: 1 },
       clients: { operations: 3, failed: 0, errors: [], onDownMembers: 0, withoutEffect: 0, faults: [] },
       serving: { system: 'c', answers: 2, members: 1, refusals: 0, refused: [], silent: [] },
       members: { falsePositives: 2 },
@@ -276,6 +278,17 @@ describe('a verdict', () => {
     const slosLeftOut = [{ metric: 'm', threshold: '< 1', reason: 'not due' }];
     const verdict = verdictOf('s', 'sim', null, 'abc', { ...analysis, ...optional }, { slos: [], slosLeftOut }, false);
     expect(verdict).toStrictEqual({ ...required, ...optional, slosLeftOut, exitCode: EXIT.unknown });
+  });
+
+  it.each([
+    ['n1 stalled, so it could be 0', true],
+    ['nothing was measured', undefined],
+  ])('is worth repeating only if a stall left an SLO unknown: %s', (reason, isOverloaded) => {
+    const slos = [{ metric: 'm', threshold: '< 1', measured: 2, met: false, status: 'unknown', reason } as const];
+    const stalled = { ...analysis, stall: 'n1 stalled' };
+    expect(verdictOf('s', 'local', null, '', stalled, { slos, slosLeftOut: [] }, false).isOverloaded).toBe(
+      isOverloaded,
+    );
   });
 });
 

@@ -6,7 +6,7 @@ import { exitCode } from '../model/results/exit-code.ts';
 import type { Metrics } from '../model/results/measurements.ts';
 import { EXIT, type SloInput } from '../model/verdict.ts';
 import { prepareSlos } from './evaluate.ts';
-import { sampled } from './measured.testkit.ts';
+import { sampled, stalled } from './measured.testkit.ts';
 import { parseSloFile } from './slo-file.ts';
 
 const SCOPES = { workloads: ['register', 'broadcast', 'membership'], channels: ['swim', 'rumor', 'bracha'] };
@@ -81,46 +81,22 @@ describe('an SLO', () => {
     expect(statuses(lines, run)).toEqual(['missed', 'unknown', 'met']);
   });
 
-  it('on a time or a rate is unknown if the host was overloaded to an unknown degree', () => {
-    const metrics = { detection_ms: distribution, bytes_per_member_second: 5, redundancy: 3 };
-    const lines = [
-      'detection_ms.max: "< 1"',
-      'bytes_per_member_second: "< 9"',
-      'detection_ms.count: "> 1"',
-      'redundancy: "< 1"',
-    ];
-    expect(statuses(lines, { metrics, isOverloaded: true })).toEqual(['unknown', 'unknown', 'met', 'missed']);
-  });
-
   it.each([
-    ['forming_ms', 813, ['< 5s', '< 900', '< 500', '< 81']],
-    ['forming_ms', 813, ['> 81', '> 500', '> 900', '> 5s']],
-    ['bytes_per_member_second', 291, ['< 1 kB/s', '< 350', '< 250', '< 29']],
-    ['peak_bytes_per_second', 291, ['< 1 kB/s', '< 350', '< 170', '< 29']],
-    ['operations_info_share', 0.5, ['< 51 %', '< 49 %', '< 25 %', '< 5 %']],
-    ['operations_info', 50, ['< 51', '< 49', '< 25', '< 5']],
-    ['operations_ok_share', 0.5, ['> 49 %', '> 51 %', '> 75 %', '> 95 %']],
-    ['failed_share', 0.5, ['< 51 %', '< 49 %', '< 25 %', '< 5 %']],
-  ])('on %s of %d is decided on an overloaded host only far from its threshold', (name, value, limits) => {
-    const metrics = { operations_info_share: 0.5, [name]: value };
+    ['forming_ms', 813, 400, ['< 814', '< 813', '< 401', '< 400']],
+    ['operations_info_share', 0.5, 0.25, ['<= 50 %', '< 50 %', '<= 25 %', '< 25 %']],
+    ['operations_ok_share', 0.5, 0.75, ['>= 50 %', '> 50 %', '>= 75 %', '> 75 %']],
+  ])('on %s of %d is unknown only if the %d without stalls would have met it', (name, value, without, limits) => {
     const lines = limits.map((limit) => `${name}: "${limit}"`);
-    const cpuWait = { fraction: 0.3, maxMs: 400 };
-    expect(statuses(lines, { metrics, cpuWait, isOverloaded: true })).toEqual(['met', 'unknown', 'unknown', 'missed']);
-    expect(statuses(lines, { metrics })).not.toContain('unknown');
+    const run = { metrics: { [name]: value }, stall: 'n1 stalled' };
+    const changed = { ...run, withoutStalls: { [name]: without } };
+    expect(statuses(lines, changed)).toEqual(['met', 'unknown', 'unknown', 'missed']);
+    expect(statuses(lines, run)).toEqual(['met', 'missed', 'missed', 'missed']);
   });
 
-  it.each(['operations_info_share', 'false_deaths_per_member_hour', 'partitions_unmerged'])(
-    'on %s is not missed by what stalls can cause',
-    (name) => {
-      const statusAt = (value: number) =>
-        statuses([`${name}: "< 0.02"`], {
-          metrics: { [name]: value },
-          cpuWait: { fraction: 0.2, maxMs: 900 },
-          isOverloaded: true,
-        });
-      expect([0, 0.1].flatMap(statusAt)).toEqual(['met', 'unknown']);
-    },
-  );
+  it('does not depend on the mean load of the host', () => {
+    const run = { metrics: { forming_ms: 813 }, isOverloaded: true, cpuWait: { fraction: 0.3, maxMs: 400 } };
+    expect(statuses(['forming_ms: "< 814"', 'forming_ms: "< 813"'], run)).toEqual(['met', 'missed']);
+  });
 
   it('that is missed outranks one that is unknown, and an unknown verdict', () => {
     const evaluation = evaluateFile('convergence_ms.p99: "< 10"\nredundancy: "< 1"', { redundancy: 3 });
@@ -185,25 +161,31 @@ describe('an SLO', () => {
 });
 
 describe('the reason of an unknown SLO', () => {
-  const overloaded: SloInput = {
-    metrics: { forming_ms: 3000 },
-    isOverloaded: true,
-    cpuWait: { fraction: 0.2, maxMs: 1000 },
-  };
+  const stall = 'n1 stalled';
+  const bounded = (name: string): SloInput => ({
+    metrics: { [name]: 5000 },
+    metricBounds: { [name]: [0, 5000] },
+    stall,
+  });
+  const RESOLUTION = 'the threshold is within the resolution of the measurement; move it outside the bounds';
+  const REPEAT = 'repeat the run; if that does not help,';
   const UNMEASURED =
     'nothing was measured, although it was due; run longer, or remove this SLO if the subject cannot report it';
   const CENSORED = 'it had not completed when the observation ended';
 
   it.each<[string, SloInput, string]>([
-    ['forming_ms', overloaded, 'the machine was overloaded, so it could be 1-3.6 s; reduce the load on this machine'],
+    ['merge_ms.max', stalled('merge_ms', [3000], [1500]), 'n1 stalled, so it could be 1.5 s; repeat the run'],
+    ['outage_ms', bounded('outage_ms'), `n1 stalled, so it could be 0 ms; ${REPEAT} ${RESOLUTION}`],
     [
-      'forming_ms',
-      { metrics: { forming_ms: 1900 }, metricBounds: { forming_ms: [1800, 2100] } },
-      'the threshold is within the resolution of the measurement; move it outside the bounds',
+      'during:loss/impaired_ms',
+      bounded('during:loss/impaired_ms'),
+      `n1 stalled, so it could be 0 ms; ${REPEAT} ${RESOLUTION}`,
     ],
+    ['forming_ms', bounded('forming_ms'), RESOLUTION],
+    ['forming_ms', { metrics: { forming_ms: 1900 }, metricBounds: { forming_ms: [1800, 2100] } }, RESOLUTION],
     ['merge_ms.max', sampled('merge_ms', [], [900]), `${CENSORED}; run longer, or lower the threshold`],
     ['operation_ms.max', sampled('operation_ms', [], [900]), `${CENSORED}; set a threshold below the timeout`],
-    ['merge_ms.max', { metrics: {}, isOverloaded: true }, UNMEASURED],
+    ['merge_ms.max', { metrics: {}, stall }, UNMEASURED],
     ['merge_ms.max', { metrics: { merge_ms: 5 } }, UNMEASURED],
     ['swim/merge_ms.max', { metrics: {} }, UNMEASURED],
     [

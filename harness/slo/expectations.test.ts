@@ -13,8 +13,15 @@ const HELD: PropertyResult = {
   violations: 0,
 };
 
+/** A stall can explain the form `unreplicated`. */
+const witnessOf = (form: string) => ({
+  summary: `witness of ${form}`,
+  lines: [],
+  ...(form === 'unreplicated' && { stall: 'n1 stalled' }),
+});
+
 function lost(names: readonly string[], more: Partial<PropertyResult> = {}): PropertyResult {
-  const forms = names.map((form) => ({ form, count: 2, witness: { summary: `witness of ${form}`, lines: [] } }));
+  const forms = names.map((form) => ({ form, count: 2, witness: witnessOf(form) }));
   return { ...HELD, verdict: 'invalid', violations: 2 * forms.length, witness: forms[0]?.witness, forms, ...more };
 }
 
@@ -34,8 +41,8 @@ describe('a run with an expected failure', () => {
     ['an unknown property', 2, runOf([known, { ...HELD, name: 'detection', verdict: 'unknown' }])],
     ['missing evidence for the same property', 2, runOf([{ ...known, missing: 'no final view from n2' }])],
     ['a missed SLO', 3, runOf([known], { slos: [missed] })],
-    ['a missed bound under overload', 2, runOf([lost(['during-fault', 'unreplicated'])], { isOverloaded: true })],
-    ['a safety violation under overload', 1, runOf([lost(['during-fault', 'fault-free'])], { isOverloaded: true })],
+    ['a missed bound that a stall explains', 2, runOf([lost(['during-fault', 'unreplicated'])])],
+    ['another form on an overloaded host', 1, runOf([lost(['during-fault', 'fault-free'])], { isOverloaded: true })],
     ['an interrupt', 130, runOf([known], { exitCode: 130 })],
   ])('and %s exits with %d', (_, code, run) => {
     expect(verdictExpecting(run, [KNOWN]).exitCode).toBe(code);
@@ -85,8 +92,8 @@ it.each([
 });
 
 describe('applying an expectation', () => {
-  const applied = (result: PropertyResult, more: Partial<RunVerdict> = {}) =>
-    applyExpectations(runOf([{ ...result, reason: 'why' }], more), [KNOWN]).properties[0];
+  const applied = (result: PropertyResult) =>
+    applyExpectations(runOf([{ ...result, reason: 'why' }]), [KNOWN]).properties[0];
   const witness = { summary: 'witness of during-fault', lines: [] };
 
   it('moves the violations of its form to the expected ones', () => {
@@ -109,24 +116,19 @@ describe('applying an expectation', () => {
     expect(applied(lost([]))?.verdict).toBe('invalid');
   });
 
-  it.each<[string[], true | undefined, string]>([
-    [['unreplicated'], undefined, 'invalid'],
-    [['unreplicated'], true, 'unknown'],
-    [['unreplicated', 'fault-free'], true, 'invalid'],
-  ])('with the further forms %j (overloaded: %s) gives %s', (forms, isOverloaded, verdict) => {
-    expect(applied(lost(['during-fault', ...forms]), { isOverloaded })?.verdict).toBe(verdict);
+  it.each([
+    [['unreplicated'], 'unknown', 'n1 stalled; lost-writes (unreplicated) is not expected: witness of unreplicated'],
+    [
+      ['unreplicated', 'fault-free'],
+      'invalid',
+      'lost-writes (unreplicated, fault-free) is not expected: witness of fault-free',
+    ],
+  ])('with the further forms %j gives %s', (forms, verdict, reason) => {
+    expect(applied(lost(['during-fault', ...forms]))).toMatchObject({ verdict, reason });
   });
 
-  it('gives unknown under overload for any of the late forms of a property', () => {
-    const run = runOf([lost(['unprovoked', 'late'], { name: 'refutation' })], { isOverloaded: true });
-    expect(applyExpectations(run, [{ ...KNOWN, property: 'refutation', form: 'unprovoked' }]).properties).toMatchObject(
-      [
-        {
-          verdict: 'unknown',
-          reason: 'the machine was overloaded; refutation (late) is not expected: witness of late',
-        },
-      ],
-    );
+  it('lets no stall explain the violations without a form', () => {
+    expect(applied(lost(['unreplicated', 'during-fault'], { violations: 5 }))?.verdict).toBe('invalid');
   });
 
   it('returns the same run without expectations, or without a violation', () => {

@@ -58,7 +58,9 @@ function withoutExpected(result: PropertyResult, run: CheckedRun, expect: readon
     own.filter((each) => each.form === form && form !== UNCLASSIFIED).map((each) => ({ ...each, count, witness })),
   );
   const forms = all.filter(({ form }) => !expected.some((each) => each.form === form));
-  const [first] = forms;
+  // The witness of the violations without a form is that of another form.
+  const unexplained = forms.find(({ form, witness }) => form === UNCLASSIFIED || witness.stall === undefined);
+  const first = unexplained ?? forms[0];
   const rest = { ...result, forms, violations: sumOf(forms), witness: first?.witness, expected };
   if (first === undefined) {
     if (result.missing !== undefined) return { ...rest, verdict: 'unknown', reason: result.missing };
@@ -67,10 +69,8 @@ function withoutExpected(result: PropertyResult, run: CheckedRun, expect: readon
   const label = expectationLabel({ property: names[0], form: forms.map(({ form }) => form).join(', ') });
   if (expected.length === 0) return { ...result, reason: `${label} is not expected: ${result.reason}` };
   const reason = `${label} is not expected: ${first.witness.summary.replace(/\.$/, '')}`;
-  const isExplained = forms.every(({ witness }) => witness.stall !== undefined);
-  return isExplained
-    ? { ...rest, verdict: 'unknown', reason: `${first.witness.stall}; ${reason}` }
-    : { ...rest, reason };
+  if (unexplained !== undefined) return { ...rest, reason };
+  return { ...rest, verdict: 'unknown', reason: `${first.witness.stall}; ${reason}` };
 }
 
 /** Like `applyExpectations`, and decides the run's verdict and exit code again. */

@@ -4,7 +4,7 @@ import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { exitCode } from '../model/results/exit-code.ts';
 import { EXIT, type SloInput } from '../model/verdict.ts';
 import { prepareSlos } from './evaluate.ts';
-import { sampled } from './measured.testkit.ts';
+import { sampled, stalled } from './measured.testkit.ts';
 import { MultiRunEvaluator } from './over-runs.ts';
 import { parseSloFile } from './slo-file.ts';
 import type { Summary } from './summary.ts';
@@ -88,7 +88,7 @@ it('a pooled SLO ranks samples that never completed last, although the SLO is un
 
 it('a pooled SLO is unknown if a run in which it was due has no usable samples', () => {
   const slo = 'detection_ms.max: "< 10 over all runs"';
-  for (const unusable of [{ metrics: {} }, { ...detected([50]), isOverloaded: true as const }]) {
+  for (const unusable of [{ metrics: {} }, stalled('detection_ms', [50], [5])]) {
     const runs = [detected([5]), unusable];
     expect(evaluateRuns(slo, runs)).toMatchObject({ code: EXIT.unknown, slos: [{ status: 'unknown', unknown: 1 }] });
     expect(evaluateRuns(`${slo}\nunknown_runs: "<= 1"`, runs).code).toBe(EXIT.ok);
@@ -182,20 +182,17 @@ it('SLOs that were due in no run are named, and do not pass alone', () => {
   );
 });
 
-const overloaded = (run: SloInput, maxMs = 400): SloInput => ({
-  ...run,
-  isOverloaded: true,
-  cpuWait: { fraction: 0.3, maxMs },
-});
+const delayed = (completed: number[], without: number[], stall?: string): SloInput =>
+  stalled('detection_ms', completed, without, stall);
 
-it.each(['', ' in 9 of 10 runs', ' over all runs'])('overloaded runs decide a distant threshold%s', (clause) => {
-  const runs = times(10, overloaded(detected([790, 813])));
+it.each(['', ' in 9 of 10 runs', ' over all runs'])('stalls leave unknown only what they can explain%s', (clause) => {
+  const runs = times(10, delayed([790, 813], [400, 500]));
   const codeOf = (limit: string) => evaluateRuns(`detection_ms.max: "< ${limit}${clause}"`, runs).code;
-  expect(['5s', '900', '700', '80'].map(codeOf)).toEqual([EXIT.ok, EXIT.unknown, EXIT.unknown, EXIT.slo]);
+  expect(['814', '813', '501', '500'].map(codeOf)).toEqual([EXIT.ok, EXIT.unknown, EXIT.unknown, EXIT.slo]);
 });
 
-it('an overloaded run widens only its own samples of a pool', () => {
-  const runs = [...times(9, detected([800])), overloaded(detected([9000]), 20_000)];
+it('a stall shortens only the samples of its own run in a pool', () => {
+  const runs = [...times(9, detected([800])), delayed([9000], [0])];
   const codeOf = (line: string) => evaluateRuns(`detection_ms.${line} over all runs"`, runs).code;
   expect(['p50: "< 810', 'p50: "< 790', 'max: "< 810'].map(codeOf)).toEqual([EXIT.ok, EXIT.slo, EXIT.unknown]);
 });
@@ -254,7 +251,7 @@ it.each<[string, Run[], object]>([
   ['is missed with an unknown run', [detected([5]), inconclusive(detected([50, 50]))], { status: 'missed', count: 3 }],
   [
     'is met if a run that is undecided alone makes no difference',
-    [detected([5, 5]), overloaded(detected([9]))],
+    [detected([5, 5]), delayed([19], [9])],
     { status: 'met', count: 3, unknown: 1 },
   ],
   [
@@ -273,19 +270,19 @@ it.each<[string, Run[], object]>([
     { status: 'unknown', measured: null, reason: expect.stringContaining('nothing was measured') },
   ],
   [
-    'keeps the margin of an overloaded run that is not the last',
-    [overloaded(detected([9, 9])), detected([9])],
-    { status: 'unknown', reason: expect.stringContaining('overloaded') },
+    'names the stall that changed samples',
+    [delayed([9], [9], 'n2 stalled'), delayed([19, 19, 19], [9, 9, 9]), detected([9])],
+    { status: 'unknown', reason: expect.stringMatching(/^n1 stalled/) },
   ],
 ])('a pooled median %s', (_, runs, expected) => {
   expect(evaluateRuns('detection_ms.p50: "< 10 over all runs"', runs).slos).toMatchObject([expected]);
 });
 
-it('unknown_runs leaves out of a pool an overloaded run near the threshold, but no samples that put it in doubt', () => {
+it('unknown_runs leaves out of a pool a run whose miss a stall explains, but no samples that put it in doubt', () => {
   const resultWith = (run: Run) =>
     evaluateRuns('unknown_runs: "<= 1"\ndetection_ms.max: "< 10 over all runs"', [detected([5]), run]).slos[0];
-  expect(resultWith(overloaded(detected([9])))).toMatchObject({ status: 'met', runs: 1, count: 1 });
+  expect(resultWith(delayed([19], [9]))).toMatchObject({ status: 'met', runs: 1, count: 1 });
   expect(resultWith(inconclusive(detected([], [8])))).toMatchObject({ status: 'unknown', count: 2 });
-  expect(resultWith(overloaded(detected([2])))).toMatchObject({ status: 'met', runs: 2, count: 2 });
+  expect(resultWith(delayed([9], [2]))).toMatchObject({ status: 'met', runs: 2, count: 2 });
   expect(resultWith(detected([], [8]))).toMatchObject({ status: 'unknown', runs: 2 });
 });

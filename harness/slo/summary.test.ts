@@ -65,6 +65,15 @@ it('counts the runs that are excluded, and those with each anomaly', () => {
   expect([uncountedLines(runs), uncountedLines([run('1')])]).toEqual([[expect.stringMatching(/^1 run excluded/)], []]);
 });
 
+it.each([
+  [{ stall: 'n1 stalled' }, []],
+  [{ isOverloaded: true }, ['1 run excluded: the machine was overloaded']],
+  [{ isOverloaded: true, stall: 'n1 stalled' }, ['1 run excluded: n1 stalled (seed s)']],
+  [{ isOverloaded: true, stall: 'n1 stalled', overrun: 'n2 stalled' }, ['1 run excluded: n2 stalled (seed s)']],
+])('names the stall of an excluded run: %j', (more, lines) => {
+  expect(uncountedLines([run('1'), summaryOf('valid', [], more)])).toEqual(lines);
+});
+
 it('describes the conditions with each fault once, and the subject with its settings and configuration', () => {
   const loss = { id: 'f', type: 'loss', atMs: 0, untilMs: 1, links: 'all', probability: 0.1 } as const;
   expect(describeConditions(testPlan([], [loss, loss]), 'sim')).toMatch(/^4 members, 10 s, sim; loss 10 ?%$/);

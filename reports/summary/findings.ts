@@ -53,13 +53,14 @@ const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication)
 
 /** `rows` are those of the run's properties, in the same order. */
 export function findingsOfRun(
-  { properties }: Pick<RunVerdict, 'properties'>,
+  { properties, overrun }: Pick<RunVerdict, 'properties' | 'overrun'>,
   rows: readonly PropertyRow[],
   slos: readonly SloRow[],
 ): Finding[] {
   const causes = properties.map((property) => explainingViolation(property, properties));
   const lineOf = ({ name, protocol = MAELSTROM_PROTOCOL, reason }: PropertyRow): string =>
-    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason}`;
+    // A note has the details of the stall.
+    `${name}${protocol === MAELSTROM_PROTOCOL ? '' : ` (${protocol})`}: ${reason.replace(`${overrun}; `, 'possibly due to a stall of this machine: ')}`;
   const ofProperties = properties.flatMap((property: PropertyResult, index): Finding | [] => {
     const row = rows[index] as PropertyRow;
     if (!row.isNotable || row.status === 'valid' || causes[index] !== undefined) return [];

@@ -31,7 +31,7 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
   const isClientsNotable = clients !== undefined && (clients.failed > 0 || clients.operations === 0);
   const whyUnchecked = whyDetectionUnchecked(run);
   const isDisturbed = run.isOverloaded || run.stalledMs !== undefined;
-  const host = isDisturbed && `${run.stall ?? OVERLOADED}, so times may be longer than the cluster needs`;
+  const disturbance = run.overrun ?? (isDisturbed ? (run.stall ?? OVERLOADED) : undefined);
   return [
     ...notes('data-loss', allowed.length > 0 && `allowed anomalies: ${listed(allowed)}`),
     ...notes('data-loss', amountsText([run], reported)),
@@ -47,7 +47,7 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
-    ...notes('host', host),
+    ...notes('host', disturbance && `${disturbance}, so times may be longer than the cluster needs`),
     ...notes('setup', ...(run.caveats ?? [])),
   ];
 }

@@ -208,6 +208,18 @@ test('says that the host was overloaded, and with --verbose the reason of every 
   expect(textOf({}, { isVerbose: true }).split('so it was')).toHaveLength(HELD.length + 1);
 });
 
+test('names a stall if it was long or changed a result, in JUnit too', () => {
+  const stall = 'n1 stalled for 400 ms';
+  expect(textOf({ stall })).not.toContain(stall);
+  expect(textOf({ stall, stalledMs: 1000 })).toContain(stall);
+  const unknown = { ...held('detection', 'swim'), verdict: 'unknown', reason: `${stall}; it was late` } as const;
+  const run = { verdict: 'unknown', exitCode: 2, properties: [...HELD, unknown], overrun: stall } as const;
+  const text = textOf({ ...run, stall: 'a longer stall', isOverloaded: true });
+  expect(text).toContain('detection (swim): possibly due to a stall of this machine: it was late');
+  expect(text.split(stall)).toHaveLength(2);
+  expect(junit({ ...VALID, ...run }, 1)).toContain(stall);
+});
+
 test.each([200, 80])('fits a terminal of %d columns, whatever the length of names and commands', (columns) => {
   const long = 'a-protocol-with-a-name-that-is-much-too-long';
   const reason = 'views differed '.repeat(20).trim();

@@ -82,14 +82,15 @@ describe('the catalog of known failures', () => {
 
 it('evaluates a threshold on a metric like a property', async () => {
   const failure = await readKnownFailure('serf-new-address');
-  const resultForRejoin = (ms: number, load: Pick<BatchRunResult, 'isOverloaded'> = {}): PropertyResult | undefined => {
+  const resultForRejoin = (ms: number, load: Partial<BatchRunResult> = {}): PropertyResult | undefined => {
     const times = new Distribution();
     times.record(ms);
     return resultOf(failure, { properties: [], metrics: { return_ms: times.metric('ms') }, ...load });
   };
   expect(resultForRejoin(53_000)).toMatchObject({ verdict: 'invalid', reason: 'measured: 53 s' });
   expect(resultForRejoin(7)).toMatchObject({ verdict: 'valid' });
-  expect(resultForRejoin(53_000, { isOverloaded: true })).toBeUndefined();
+  expect(resultForRejoin(53_000, { isOverloaded: true })).toMatchObject({ verdict: 'invalid' });
+  expect(resultForRejoin(53_000, { stall: 'a stall', withoutStalls: { 'return_ms.max': 7 } })).toBeUndefined();
   // If the member never rejoined, there is no measurement to evaluate.
   expect(resultOf(failure, { properties: [], metrics: {} })).toBeUndefined();
 });

@@ -51,13 +51,12 @@ export function countRun(
 }
 
 /**
- * Returns the run's result for the failure's property. A metric threshold is checked like a property, unless the host
- * was overloaded. Exported for tests.
+ * Returns the run's result for the failure's property. A metric threshold is checked like a property, unless it is
+ * unknown. Exported for tests.
  */
 export function resultOf({ name, property, plan }: KnownFailure, run: BatchRunResult): PropertyResult | undefined {
   const [metric = '', ...threshold] = property.split(' ');
   if (threshold.length === 0) return run.properties.find((checked) => checked.name === property);
-  if (run.isOverloaded === true) return undefined;
   const scopes = { workloads: [], channels: [] };
   const slos = parseSloFile(JSON.stringify({ [metric]: threshold.join(' ') }), name, scopes);
   const [slo] = prepareSlos(slos, plan)(run).slos;

@@ -12,7 +12,7 @@ import { runLabel } from '../../model/recorded/run-label.ts';
 import { exitCode } from '../../model/results/exit-code.ts';
 import { type RunVerdict, VERDICT_FORMAT, VERDICT_VERSION } from '../../model/verdict.ts';
 import { prepareSlos } from '../../slo/evaluate.ts';
-import { sampled } from '../../slo/measured.testkit.ts';
+import { sampled, stalled } from '../../slo/measured.testkit.ts';
 import { parseSloFile } from '../../slo/slo-file.ts';
 import { callCli } from '../call-cli.testkit.ts';
 
@@ -103,8 +103,9 @@ test('the files of random series and comparisons agree with their exit codes', {
     const summaryOf = ({ runs, scale }: typeof after, name: string) => {
       const series = new RunSeries({ plan, cluster: 'sim', version: undefined, slos });
       for (const [index, { verdict, ms, isOverloaded }] of runs.entries()) {
+        const samples = [scale * ms + index];
         const measured = {
-          ...sampled('detection_ms', [scale * ms + index], []),
+          ...(isOverloaded ? stalled('detection_ms', samples, [0.4 * scale * ms]) : sampled('detection_ms', samples)),
           isOverloaded,
           cpuWait: { fraction: isOverloaded ? 0.3 : 0, maxMs: 50 },
         };

@@ -6,25 +6,28 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 export class RunQueueMonitor {
   readonly #pid: number | undefined;
+  readonly #proc: string;
   /** Cumulative wait by thread, in ns. */
   #waited: ReadonlyMap<string, number> = new Map();
   #sampledAt = performance.now();
 
-  constructor(pid: number | undefined) {
+  /** `proc` is the procfs mount point. */
+  constructor(pid: number | undefined, proc = '/proc') {
     this.#pid = pid;
+    this.#proc = proc;
   }
 
   /**
    * Returns the run queue wait within the last `spanMs`, in ms, or undefined if unknown. If the previous call was
-   * longer ago, as when a cluster waits for other members to start, the total wait is prorated to `spanMs`. Linux counts
-   * a wait when it ends, so the result can exceed `spanMs`.
+   * longer ago, as when a cluster waits for other members to start, the total wait is prorated to `spanMs`. Linux
+   * counts a wait when it ends, so the result can exceed `spanMs`.
    */
   take(spanMs: number): number | undefined {
     const before = this.#waited;
     const now = performance.now();
     const fraction = Math.min(1, spanMs / (now - this.#sampledAt));
     this.#sampledAt = now;
-    this.#waited = new Map(this.#pid === undefined ? [] : waitsOf(this.#pid));
+    this.#waited = new Map(this.#pid === undefined ? [] : waitsOf(this.#pid, this.#proc));
     if (this.#waited.size === 0) return undefined;
     // Ignore what a thread waited before it was first seen: Linux occasionally omits threads from its lists.
     const waits = [...this.#waited].map(([thread, waited]) => (waited - (before.get(thread) ?? waited)) / 1e6);
@@ -34,17 +37,17 @@ export class RunQueueMonitor {
 }
 
 /** Returns the threads of a process and of its descendants, since the command may be a wrapper shell. */
-export function threadsOf(pid: number): { readonly pid: number; readonly directory: string }[] {
-  return readOrEmpty(() => readdirSync(`/proc/${pid}/task`)).flatMap((thread) => {
-    const directory = `/proc/${pid}/task/${thread}`;
+export function threadsOf(pid: number, proc = '/proc'): { readonly pid: number; readonly directory: string }[] {
+  return readOrEmpty(() => readdirSync(`${proc}/${pid}/task`)).flatMap((thread) => {
+    const directory = `${proc}/${pid}/task/${thread}`;
     const children = readOrEmpty(() => readFileSync(`${directory}/children`, 'utf8').split(' ').filter(Boolean));
-    return [{ pid, directory }, ...children.map(Number).flatMap(threadsOf)];
+    return [{ pid, directory }, ...children.flatMap((child) => threadsOf(Number(child), proc))];
   });
 }
 
 /** Returns the cumulative wait of each thread. */
-function waitsOf(pid: number): [string, number][] {
-  return threadsOf(pid).flatMap(({ directory }) =>
+function waitsOf(pid: number, proc: string): [string, number][] {
+  return threadsOf(pid, proc).flatMap(({ directory }) =>
     readOrEmpty((): [string, number][] => [
       [directory, Number(readFileSync(`${directory}/schedstat`, 'utf8').split(' ')[1])],
     ]),

@@ -5,9 +5,9 @@ import { StallMonitor } from './stall-monitor.ts';
 const clock = { nowMs: 0, usedMs: 0 };
 let current: StallMonitor;
 
-function start(): StallMonitor {
+function start(queuedMs: () => number | undefined = () => 0): StallMonitor {
   Object.assign(clock, { nowMs: 0, usedMs: 0 });
-  current = new StallMonitor({ now: () => clock.nowMs * 1e6, usedMs: () => clock.usedMs });
+  current = new StallMonitor({ now: () => clock.nowMs * 1e6, usedMs: () => clock.usedMs, queuedMs });
   return current;
 }
 
@@ -30,6 +30,22 @@ it('subtracts the CPU time that the process used', () => {
   tick(600, 480);
   tick(600, 500);
   expect(monitor.take()).toBe(20);
+});
+
+it.each([
+  ['blocks throughout', 500, 0, 0, 0],
+  ['spins throughout', 500, 500, 0, 0],
+  ['blocks for a part', 200, 0, 0, 300],
+  ['spins for a part', 200, 200, 0, 300],
+  ['is preempted', 500, 100, 400, 400],
+  ['blocks or is preempted, which the system does not tell', 500, 0, undefined, 500],
+])('of a tick that is 500 ms late while the subject %s, only the rest counts', (_, ranMs, usedMs, queuedMs, lateMs) => {
+  const monitor = start(() => queuedMs && (clock.nowMs === 0 ? 0 : queuedMs));
+  monitor.ranSubject(ranMs);
+  tick(600, usedMs);
+  expect(monitor.take()).toBe(lateMs);
+  tick(400);
+  expect(monitor.take()).toBe(300);
 });
 
 it('counts a stall in the interval in which it ends, even before its tick fires', () => {

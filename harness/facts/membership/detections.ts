@@ -1,5 +1,4 @@
 /** How long the observers of each crash took to mark the member dead. Times are in ns. */
-
 import { elapsed } from '../metrics/sink.ts';
 import type { Crash } from '../timeline/uptimes.ts';
 import { entryAt, showsCrash } from '../views.ts';

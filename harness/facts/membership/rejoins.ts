@@ -1,5 +1,4 @@
 /** How long observers took to list a restarted member as alive. Times are in ns. */
-
 import { elapsed } from '../metrics/sink.ts';
 import type { UptimeInterval } from '../timeline/uptimes.ts';
 import { entryAt, type ViewEntry } from '../views.ts';

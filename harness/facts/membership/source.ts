@@ -1,5 +1,4 @@
 /** What the quality of service of one failure detector is derived from. */
-
 import type { Stalls } from '../timeline/stalls.ts';
 import type { Timeline } from '../timeline.ts';
 import type { ViewHistory } from '../views.ts';

@@ -6,7 +6,7 @@ import { finalWindows } from '../idle/traffic-level.ts';
 import { channelOf } from '../traffic.ts';
 import { ADAPTATION_METRICS } from './declarations/adaptation.ts';
 import { busiestKey, MIN_IDLE_SECONDS, meanKey, peakKey, RATE_KEYS, SETTLED_KEY } from './declarations/bandwidth.ts';
-import type { MetricSink } from './sink.ts';
+import { elapsed, type MetricSink } from './sink.ts';
 
 const MS = 1e6;
 
@@ -73,7 +73,7 @@ function measureBootstrap(sink: MetricSink, context: CheckContext, log: Bandwidt
   }
   if (facts.peers?.isKnown !== true) return;
   const { formedAt } = facts.peers;
-  const ms = (formedAt ?? timeline.lastTime) / MS;
+  const ms = elapsed(sink, 0, formedAt ?? timeline.lastTime) / MS;
   sink.set('forming_ms', ms, [ms, formedAt === undefined ? null : ms]);
   if (plan.channels.some(({ system }) => system === true)) {
     sink.notDue('forming_bytes_per_member', 'a real system starts before its traffic is counted');

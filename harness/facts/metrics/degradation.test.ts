@@ -157,11 +157,13 @@ it('the period does not count from a fault of another type', () => {
   expect(degradationOf(history)).toEqual([1, 300]);
 });
 
+/** Up to 21 ms is normal, so the stall has to account for 79 ms. */
 it.each([
-  [2000, 2499, false],
-  [2000, 2500, true],
-  [2600, 3000, true],
-  [2601, 3000, false],
+  [2000, 2500, false],
+  [2000, 2578, false],
+  [2000, 2579, true],
+  [2521, 3000, true],
+  [2522, 3000, false],
 ])('a stall from %i to %i ms can explain a slow read from 2,500 to 2,600 ms: %s', (fromMs, untilMs, isExplained) => {
   const history = historyOf([...BASELINE, [2500, 100], [9000, 10]]);
   const rest = { member: 'n2', life: 1, sent: {}, received: {}, dropped: {}, wallAheadMs: 0, monotonicMs: 0 };

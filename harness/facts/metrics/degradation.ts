@@ -5,6 +5,7 @@ import { OK, OPEN, type Operations } from '../operations.ts';
 import type { Timeline } from '../timeline.ts';
 import { Distribution } from './distribution.ts';
 import type { MetricSink } from './sink.ts';
+import { failedInStall } from './stalled-counts.ts';
 
 const MS = 1e6;
 
@@ -26,7 +27,7 @@ const MIN_BASELINE_OPERATIONS = 5;
 /** The normal latency of one kind of operation, as a range in ms. */
 type Baseline = readonly [low: number, high: number];
 
-/** `undecided`: slow only by the low end of its baseline, or while the host stalled. */
+/** `undecided`: slow only by the low end of its baseline, or only because the host stalled. */
 type Condition = 'normal' | 'undecided' | 'degraded';
 
 /** Counts operations of one condition or worse, and keeps the longest time from the start of a fault to one of them. */
@@ -44,7 +45,7 @@ export function measureDegradation(sink: MetricSink, context: CheckContext): voi
     for (const name of ['impaired_operations_share', 'impaired_ms']) sink.notDue(name, 'no fault was injected');
     return;
   }
-  const conditionOf = classifier(context);
+  const conditionOf = classifier(sink, context);
   const byType = new Map<string, { all: number; atLeast: Tally; atMost: Tally }>();
   let lastServedAt = Number.NEGATIVE_INFINITY;
   for (let op = 0; op < operations.size; op++) {
@@ -78,15 +79,20 @@ function add(tally: Tally, periodMs: number, invokedAt: number): void {
   tally.periodMs = Math.max(tally.periodMs, periodMs);
 }
 
-function classifier({ facts: { operations }, timeline, cluster }: CheckContext): (op: number) => Condition {
+function classifier(sink: MetricSink, context: CheckContext): (op: number) => Condition {
+  const { facts, timeline, cluster } = context;
+  const { operations } = facts;
   const allowanceMs = cluster === 'sim' ? SIM_ALLOWANCE_MS : REAL_ALLOWANCE_MS;
   const baselines = baselinesOf(operations, timeline);
   return (op) => {
-    if (operations.outcome.get(op) !== OK) return operations.wasNoOp(op) ? 'normal' : 'degraded';
+    if (operations.outcome.get(op) !== OK) {
+      if (operations.wasNoOp(op)) return 'normal';
+      return sink.stalls !== undefined && failedInStall(context, op) ? 'undecided' : 'degraded';
+    }
     const [low, high] = baselines[operations.kind.get(op)] ?? [0, 0];
-    const isSlowerThan = (ms: number): boolean => serviceMs(operations, op) > SLOW_FACTOR * ms + allowanceMs;
-    if (!isSlowerThan(low)) return 'normal';
-    return isSlowerThan(high) && !wasStalled(operations, timeline, op) ? 'degraded' : 'undecided';
+    if (serviceMs(operations, op) <= SLOW_FACTOR * low + allowanceMs) return 'normal';
+    const unstalledMs = timeline.stalls.shorten(operations.invokedAt.get(op), operations.endedAt.get(op)) / MS;
+    return unstalledMs > SLOW_FACTOR * high + allowanceMs ? 'degraded' : 'undecided';
   };
 }
 
@@ -112,8 +118,4 @@ function baselinesOf(operations: Operations, { faults }: Timeline): Baseline[] {
 /** Counts from the invocation: a controller that is late is no effect of a fault. */
 function serviceMs({ endedAt, invokedAt }: Operations, op: number): number {
   return (endedAt.get(op) - invokedAt.get(op)) / MS;
-}
-
-function wasStalled({ endedAt, invokedAt }: Operations, { stalls }: Timeline, op: number): boolean {
-  return stalls.lost(invokedAt.get(op), endedAt.get(op)) > 0;
 }

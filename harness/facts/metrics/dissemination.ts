@@ -25,10 +25,13 @@ export function measureDissemination(sink: MetricSink, context: CheckContext): v
   }
 }
 
+const toMs = (ns: number): number => ns / MS;
+
 /** Returns a function that converts a time after the operation to ms, as it counts for this sink. */
 function msAfter({ stalls }: MetricSink, { operations }: CheckContext['facts'], op: number): (ns: number) => number {
+  if (stalls === undefined) return toMs;
   const from = operations.plannedAt.get(op);
-  return (ns) => (stalls === undefined ? ns : stalls.shorten(from, from + ns, true)) / MS;
+  return (ns) => toMs(stalls.shorten(from, from + ns, true));
 }
 
 function measureWrites(sink: MetricSink, { facts, channels }: CheckContext): void {

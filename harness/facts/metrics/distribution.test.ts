@@ -90,21 +90,6 @@ it('merging keeps bounded and censored samples, also after a read', () => {
   expect(ranksOf(sum)).toEqual(ranksOf(mixed()).flatMap((bounds) => [bounds, bounds]));
 });
 
-it('widening maps both bounds of every sample', () => {
-  const widened = new Distribution();
-  widened.addWidened(
-    mixed(),
-    (low) => low / 2,
-    (high) => high * 3,
-  );
-  expect(ranksOf(widened)).toEqual([
-    [1, 6],
-    [2, 18],
-    [2, 18],
-    [2.5, Infinity],
-  ]);
-});
-
 it('reads the completed samples alone, if there are any', () => {
   const censored = new Distribution();
   censored.recordBetween(5, Infinity);

@@ -49,7 +49,7 @@ export class Distribution {
     }
   }
 
-  /** What the samples of one run could have been without its stalls. Undefined if it had none. */
+  /** What the samples of one run could have been without its stalls. Undefined if they changed none. */
   withoutStalls: Distribution | undefined;
   readonly #exact = new Samples();
   /** The bounds of the other samples that completed. */

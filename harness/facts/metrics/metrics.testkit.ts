@@ -64,7 +64,7 @@ function testRecorder(plan: Plan, cluster: string): { line(line: HistoryLine): v
   );
   const conditions = faultFreeConditions(plan.members.length);
   const recorder = new MetricRecorder();
-  const facts = new Facts({ plan, channels, conditions, sink: recorder });
+  const facts = new Facts({ plan, channels, conditions, sink: recorder, cluster });
   const planned = plannedKinds(plan.operations);
   const context = { plan, planned, cluster, channels, conditions, facts, timeline: facts.timeline };
   return { line: (line) => facts.line(line), end: () => recorder.end(context) };

@@ -103,15 +103,17 @@ export class MetricRecorder implements MetricSink {
 /** Adds the values that are lower in `without`, which leaves out what stalls can explain. */
 function compare(measured: Measurements, without: Measurements): Measurements {
   const withoutStalls: Record<string, number> = {};
+  const statistics = STATISTICS.filter((statistic) => statistic !== 'count');
   for (const [key, metric] of Object.entries(measured.metrics)) {
     const other = without.metrics[key];
-    const samples = typeof metric === 'object' ? Distribution.of(metric) : undefined;
-    if (samples !== undefined && typeof other === 'object') samples.withoutStalls = Distribution.of(other);
-    const statistics = STATISTICS.filter((statistic) => statistic !== 'count');
+    if (other === undefined) continue;
     for (const name of typeof metric === 'number' ? [key] : statistics.map((statistic) => `${key}.${statistic}`)) {
       const [low = 0, lower = 0] = [measured, without].map((one) => readMetric(one, name)?.low);
-      if (other !== undefined && lower < low) withoutStalls[name] = lower;
+      if (lower < low) withoutStalls[name] = lower;
     }
+    // The mean is lower if any sample is.
+    const samples = typeof metric === 'object' && `${key}.mean` in withoutStalls ? Distribution.of(metric) : undefined;
+    if (samples !== undefined && typeof other === 'object') samples.withoutStalls = Distribution.of(other);
   }
   return { ...measured, withoutStalls };
 }

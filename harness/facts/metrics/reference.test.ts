@@ -48,16 +48,17 @@ An SLO file has one threshold per line; [slo.yaml](../slo.yaml) is an example, a
 | unknown | the threshold lies between them, or the event was due but not measured | 2, unless another is missed |
 | not due | the run had no such fault, operation or event; the output gives the reason | 0, but 2 if none was due |
 
-An overloaded host widens the bounds of a value *v*, so only a distant threshold is decided. The margins are estimates from \`cpuWait\` in
-\`verdict.json\`: the fraction *f* of the time that processes waited for a CPU, and the longest wait *w*. Pooled samples keep the margin of their own run.
+A miss is also unknown if stalls of the host can explain it, and its reason names the run's longest stall. \`withoutStalls\` in \`verdict.json\` has
+what each value could have been. A stall is long from 500 ms on; its aftermath is as long again, and at least 1 s.
 
-| value | lower bound | upper bound |
-|---|---|---|
-| a time | (*v* − *w*) / (1 + 5*f*) | *v* (1 + *f*) |
-| a mean rate of traffic | *v* (1 − *f*) | *v* / (1 − *f*) |
-| a peak rate | *v* (1 − *f*) / (1 + *w* / 1 s) | *v* / (1 − *f*) |
-| a fraction that failed or timed out | *v* − *f* | *v* |
-| false suspicions and positives, unfinished recoveries | 0 | *v* |
+| value | without stalls |
+|---|---|
+| a time | its longest part without a long stall or its aftermath, less the time lost in short stalls. For a write or a broadcast: its first such part |
+| failed operations, missed deliveries, false positives | those that no long stall or its aftermath overlaps. A short stall also explains a suspicion |
+| what was unfinished at the end | 0, if stalls took the time that the run allowed for it |
+| failed stops and leaves | 0, if a long stall overlaps a departure |
+| a mean rate of traffic, stale reads | lower by the fraction of the run that stalls took |
+| a peak rate | divided by 1 plus the longest stall in seconds |
 
 A lost broadcast misses a threshold only if it was watched for that long, so an SLO of up to 2 minutes on \`delivery_ms\` or \`broadcast_all_ms\`
 extends a run in which one is missing (\`closing.watchMs\` in the plan).

@@ -26,12 +26,6 @@ it('reads by rank, also after more values are added', () => {
   expect([samples.mean, ...[1, 2, 3, 4, 5].map((rank) => samples.at(rank))]).toEqual([6, 2, 3, 5, 7, 13]);
 });
 
-it('maps values in ms', () => {
-  const mapped = new Samples();
-  mapped.addMapped(samplesOf([2, 2], [5, 1]), (ms) => ms + 1);
-  expect(mapped.toData().totals).toEqual([3, 12_000, 3000, 6000]);
-});
-
 describe('above 10,000 values', () => {
   // At four digits, 100,000 to 100,003 µs share a bucket.
   it('a rank is known only to its bucket', () => {

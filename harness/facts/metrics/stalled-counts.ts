@@ -1,15 +1,13 @@
 /** What counts and rates could have been without the stalls of the host. Times are measured again, in recorder.ts. */
+import { byzantineOn } from '../../../nemesis/registry.ts';
 import type { Measurements } from '../../model/results/measurements.ts';
 import type { CheckContext } from '../checker.ts';
-import { OK, OPEN } from '../operations.ts';
+import { type ClientImpact, impactOf } from '../clients.ts';
+import { FAIL, INFO } from '../operations.ts';
 import { metricSpec } from './catalogue.ts';
 
 const MS = 1e6;
 
-/** Each of these also stands for its fraction, which has the suffix `_share`. */
-const FAILED_OPERATIONS = ['failed', 'impaired_operations', 'impaired_ms', 'operations_fail', 'operations_info'];
-const SERVED_OPERATIONS = ['operations_ok', 'running_ok'];
-const MISSED_BROADCASTS = ['broadcasts_missing', 'missed_deliveries'];
 /** What was still wrong when the run had to end. */
 const UNFINISHED = [
   'partitions_unmerged',
@@ -18,36 +16,45 @@ const UNFINISHED = [
   'diverged_keys',
   'unready_members',
   'remaining_ghosts',
+  'ghost_entries',
 ];
-const TIMED_OUT = ['failed_stops', 'failed_leaves'];
+const FAILED_DEPARTURES = ['failed_stops', 'failed_leaves'];
 
 interface Failure {
   readonly scopes: readonly string[];
   readonly isExplained: boolean;
+  /** How much it counts. */
+  readonly weight: number;
+}
+
+interface FailedOperation extends Failure {
+  readonly outcome: number;
+  readonly impact: ClientImpact;
 }
 
 export function withStalledCounts(measured: Measurements, context: CheckContext): Measurements {
-  const { timeline, plan } = context;
-  const { stalls, healedAt = 0, lastTime } = timeline;
+  const { stalls, lastTime } = context.timeline;
   if (stalls.isEmpty) return measured;
-  const [operations, broadcasts] = [failedOperations(context), missedBroadcasts(context)];
+  const failures = failuresByMetric(context);
+  const [isEndStalled, isDepartureStalled] = [hasStalledEnd(context), hasStalledDeparture(context)];
   const stalledShare = Math.min(0.99, stalls.lost(0, lastTime) / lastTime);
+  const { longestMs } = stalls;
   const estimate = (key: string, value: number): number => {
     const [name = '', scope] = key.split('/').reverse();
     const stem = name.replace(/_share$/, '');
-    // A value moves towards its ideal by the fraction of the failures that stalls explain.
-    const towards = (ideal: number, failures: readonly Failure[]): number =>
-      value + (ideal - value) * explainedShare(failures, scope);
-    if (FAILED_OPERATIONS.includes(stem)) return towards(0, operations);
-    if (SERVED_OPERATIONS.includes(stem))
-      return towards(stem === name ? value / Number(measured.metrics[`${key}_share`]) : 1, operations);
-    if (MISSED_BROADCASTS.includes(stem)) return towards(0, broadcasts);
-    if (stem === 'broadcasts_complete') return towards(1, broadcasts);
-    if (UNFINISHED.includes(stem)) return stalls.explainState(healedAt, lastTime, plan.closing.deadlineMs) ? 0 : value;
-    if (TIMED_OUT.includes(stem)) return stalls.long.length > 0 ? 0 : value;
-    if (stem === 'stale_reads') return Math.max(0, value - stalledShare * (measured.amounts?.[key]?.[1] ?? 1));
+    const inScope = failures.get(stem)?.filter(({ scopes }) => scope === undefined || scopes.includes(scope));
+    if (inScope !== undefined) {
+      const explained = weightOf(inScope.filter(({ isExplained }) => isExplained));
+      if (name === 'operations_ok') return value + explained;
+      // A value moves towards its ideal by the fraction of the failures that stalls explain.
+      const ideal = /_(ok|complete)$/.test(stem) ? 1 : 0;
+      return value + (ideal - value) * (explained / Math.max(1, weightOf(inScope)));
+    }
+    if (UNFINISHED.includes(name)) return isEndStalled ? 0 : value;
+    if (FAILED_DEPARTURES.includes(name)) return isDepartureStalled ? 0 : value;
+    if (name === 'stale_reads') return Math.max(0, value - stalledShare * (measured.amounts?.[key]?.[1] ?? 1));
     // A stalled process skips rounds, and then sends its backlog at once.
-    if (name.startsWith('peak_')) return value / (1 + stalls.longestMs / 1000);
+    if (name.startsWith('peak_')) return value / (1 + longestMs / 1000);
     const unit = metricSpec(name)?.unit;
     return unit === 'bytes/s' || unit === 'messages/s' ? value * (1 - stalledShare) : value;
   };
@@ -58,30 +65,68 @@ export function withStalledCounts(measured: Measurements, context: CheckContext)
   return { ...measured, withoutStalls: { ...Object.fromEntries(changed), ...measured.withoutStalls } };
 }
 
-function explainedShare(all: readonly Failure[], scope: string | undefined): number {
-  const inScope = all.filter(({ scopes }) => scope !== undefined && scopes.includes(scope));
-  const failures = inScope.length > 0 ? inScope : all;
-  return failures.filter(({ isExplained }) => isExplained).length / Math.max(1, failures.length);
+/** Whether a stall can explain why the operation failed. None can if its member was down. */
+export function failedInStall({ facts: { operations }, timeline }: CheckContext, op: number): boolean {
+  const [from, until] = [operations.plannedAt.get(op), operations.endedAt.get(op)];
+  const isAnswerable = !operations.wasNoOp(op) && timeline.ranThroughout(operations.memberOf(op), from, until);
+  return isAnswerable && timeline.stalls.explainEvent(from, until) !== undefined;
 }
 
-function failedOperations({ facts: { operations }, timeline }: CheckContext): Failure[] {
-  const failures: Failure[] = [];
+const weightOf = (failures: readonly Failure[]): number => failures.reduce((sum, { weight }) => sum + weight, 0);
+
+/** Returns the failures that each metric counts. A name also stands for its fraction, which has the suffix `_share`. */
+function failuresByMetric(context: CheckContext): ReadonlyMap<string, readonly Failure[]> {
+  const [operations, deliveries] = [failedOperations(context), missedDeliveries(context)];
+  const broadcasts = deliveries.map((failure) => ({ ...failure, weight: 1 }));
+  return new Map<string, readonly Failure[]>([
+    ['failed', operations.filter(({ impact }) => impact === 'failed')],
+    ['running_ok', operations.filter(({ impact }) => impact === 'failed' || impact === 'no-op')],
+    ['operations_ok', operations],
+    ['operations_fail', operations.filter(({ outcome }) => outcome === FAIL)],
+    ['operations_info', operations.filter(({ outcome }) => outcome === INFO)],
+    ['broadcasts_missing', broadcasts],
+    ['broadcasts_complete', broadcasts],
+    ['missed_deliveries', deliveries],
+  ]);
+}
+
+function failedOperations(context: CheckContext): FailedOperation[] {
+  const { facts, timeline, plan, channels } = context;
+  const { operations } = facts;
+  const byzantine = new Set(channels.flatMap(({ name }) => [...byzantineOn(plan.faults, name)]));
+  const failures: FailedOperation[] = [];
   for (let op = 0; op < operations.size; op++) {
-    const [from, until] = [operations.plannedAt.get(op), operations.endedAt.get(op)];
-    if (operations.outcome.get(op) === OK || operations.outcome.get(op) === OPEN || operations.wasNoOp(op)) continue;
-    // No stall explains the failure of a request to a member that was down.
-    if (timeline.ranThroughout(operations.memberOf(op), from, until))
-      failures.push({ scopes: operations.scopes(op, -1), isExplained: !!timeline.stalls.explainEvent(from, until) });
+    const outcome = operations.outcome.get(op);
+    if (outcome !== FAIL && outcome !== INFO) continue;
+    const impact = impactOf(operations, timeline, byzantine, op);
+    const isExplained = impact === 'failed' && failedInStall(context, op);
+    failures.push({ scopes: operations.scopes(op, -1), isExplained, weight: 1, outcome, impact });
   }
   return failures;
 }
 
-function missedBroadcasts({ facts, channels, timeline }: CheckContext): Failure[] {
-  return channels.flatMap(({ name, bounds: { deliveryMs = Infinity } }) =>
+function missedDeliveries({ plan, facts, channels, timeline }: CheckContext): Failure[] {
+  return channels.flatMap(({ name, bounds: { deliveryMs = plan.closing.deadlineMs } }) =>
     [...(facts.broadcasts.get(name)?.propagation?.outcomes() ?? [])].flatMap(({ op, missed }) => {
-      const from = facts.operations.plannedAt.get(op);
       if (missed.length === 0) return [];
-      return { scopes: [name], isExplained: !!timeline.stalls.explainEvent(from, from + deliveryMs * MS) };
+      const from = facts.operations.plannedAt.get(op);
+      const isExplained = timeline.stalls.explainEvent(from, from + deliveryMs * MS) !== undefined;
+      return { scopes: [name], isExplained, weight: missed.length };
     }),
   );
+}
+
+function hasStalledEnd({ plan, timeline: { stalls, healedAt = 0, lastTime } }: CheckContext): boolean {
+  const { deadlineMs } = plan.closing;
+  // A run that ended before its deadline did not lack the time that short stalls took.
+  if (lastTime - healedAt < deadlineMs * MS) return stalls.explainEvent(healedAt, lastTime) !== undefined;
+  return stalls.explainState(healedAt, lastTime, deadlineMs) !== undefined;
+}
+
+/** A departure lasts from the request until the process has exited and the others have had the time to notice. */
+function hasStalledDeparture({ channels, timeline: { actualUptimes, stalls } }: CheckContext): boolean {
+  const noticeNs = Math.max(0, ...channels.map(({ bounds }) => bounds.detectionMs ?? 0)) * MS;
+  return [...actualUptimes.values()]
+    .flat()
+    .some(({ leftAt, until }) => leftAt !== undefined && stalls.explainEvent(leftAt, until + noticeNs) !== undefined);
 }

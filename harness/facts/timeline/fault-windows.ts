@@ -76,6 +76,9 @@ function impactOf(plan: PlanWithoutOps, fault: PlannedFault): FaultImpact {
   };
 }
 
+/** Returns the members that the fault may keep from running. */
+export const delayedBy = (fault: PlannedFault): readonly string[] => (leavesResponsive(fault) ? [] : targetsOf(fault));
+
 /** Members still respond under link, clock and discovery faults, Byzantine behaviour and operator actions. */
 function leavesResponsive(fault: PlannedFault): boolean {
   return (

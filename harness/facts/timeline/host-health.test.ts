@@ -30,8 +30,8 @@ describe('overload detection', () => {
     expect(overloads).toMatchInlineSnapshot(`
       [
         undefined,
-        "the machine was overloaded: CPU wait was 30 % for members and 5 % for the controller; above 10 %, time bounds are not checked; reduce the load on this machine",
-        "the machine was overloaded: CPU wait was 5 % for members and 30 % for the controller; above 10 %, time bounds are not checked; reduce the load on this machine",
+        "the machine was overloaded: CPU wait was 30 % for members and 5 % for the controller",
+        "the machine was overloaded: CPU wait was 5 % for members and 30 % for the controller",
       ]
     `);
   });
@@ -60,8 +60,18 @@ describe('CPU waits', () => {
       history().add({ type: 'traffic', member: 'n1', life: 1, since: 2e9, time: 3e9, ...idle, [field]: 600 }),
     );
     expect(timeline.cpuWait).toEqual({ fraction: 0.6, maxMs: 600 });
-    expect(timeline.stalls).toEqual([[2e9, 3e9]]);
-    expect(timeline.longWaits).toEqual([{ since: 2e9, time: 3e9, waitMs: 600 }]);
+    expect([timeline.stalls.long, timeline.stalls.lost(0, 9e9)]).toEqual([[[2e9, 3e9]], 600 * MS]);
+  });
+
+  it('do not include an unplanned stop, which is a stall all the same', () => {
+    const timeline = fold(history().add({ type: 'lateness', member: 'n1', since: 2e9, time: 3e9, lateMs: 1000 }));
+    expect([timeline.cpuWait, timeline.stalls.long]).toEqual([undefined, [[2e9, 3e9]]]);
+  });
+
+  it('are no stall if they are reported late, and reach back into a pause', () => {
+    const test = new TimelineFixture().pauses(2000, 4000);
+    addSecond(test, 'n1', 6000, 2000);
+    expect(fold(test).stalls.isEmpty).toBe(true);
   });
 
   it.each<[string, Scenario, number]>([
@@ -71,7 +81,7 @@ describe('CPU waits', () => {
     const stalls = [1979, 1980, lastEndMs, lastEndMs + 1].map((endMs) => {
       const test = scenario(new TimelineFixture());
       addSecond(test, 'n1', endMs, 900);
-      return fold(test, 20).stalls.length;
+      return fold(test, 20).stalls.long.length;
     });
     expect(stalls).toEqual([1, 0, 0, 1]);
   });

@@ -5,11 +5,14 @@
  * A short stall only takes time away. A long one is like a pause fault: members may mark each other dead, and requests
  * may time out, so a time bound starts over when it ends. Gossip spreads the effect, so it does not matter who stalled.
  */
-import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { formatDuration, listed, names, seconds } from '../../util/format.ts';
 import { type Intervals, mergeIntervals } from './intervals.ts';
+import { type Aftermath, type Stall, StallIndex } from './stall-index.ts';
+
+export type { Stall };
 
 const MS = 1e6;
 /** A process that loses this much in one line of the history, which is about a second, has stalled. */
@@ -27,25 +30,13 @@ const MAX_POSTPONEMENT_MS = 60_000;
 const CONTROLLER = 'the controller';
 const DRIVER = 'the driver';
 
-export interface Stall {
-  /** A member's name, or the controller or the driver. */
-  readonly who: string;
-  /** It lies within this interval. */
-  readonly from: number;
-  readonly until: number;
-  readonly lostMs: number;
-  /** Set if it is a step of the wall clock. */
-  readonly stepMs?: number;
-  /** The controller saw the member's process stopped. The member may report the same stall itself. */
-  readonly isStop?: true;
-}
-
 /** Returns the stalls that a line reports. With `hasDriver`, a member's `lateMs` is that of its driver. */
 export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): Stall[] {
   const { since, time: until } = line;
   // A wait is reported when it ends, so a long one began before the line did.
+  const startOf = (lostMs: number): number => (lostMs * MS > until - since ? Math.max(0, since - lostMs * MS) : since);
   const stall = (who: string, lostMs = 0, minMs = MIN_STALL_MS): Stall[] =>
-    lostMs < minMs ? [] : [{ who, from: lostMs * MS > until - since ? since - lostMs * MS : since, until, lostMs }];
+    lostMs < minMs ? [] : [{ who, from: startOf(lostMs), until, lostMs }];
   if (line.type === 'traffic') {
     const own = stall(hasDriver ? DRIVER : line.member, line.lateMs);
     return [...own, ...stall(line.member, line.programLateMs, MIN_THREAD_STALL_MS)];
@@ -62,40 +53,41 @@ const isLong = ({ lostMs, stepMs }: Stall, longMs = LONG_STALL_MS): boolean => l
 const aftermathOf = ({ lostMs }: Stall): number => Math.max(MIN_AFTERMATH_MS, lostMs) * MS;
 
 export class Stalls {
-  /** Ordered by their starts. */
-  readonly #all: Stall[] = [];
-  /** How far after its start a stall or its aftermath can reach. */
-  #reach = 0;
+  readonly #all = new StallIndex(aftermathOf);
+  readonly #long = new StallIndex(aftermathOf);
+  /** Processes mostly wait at the same moments, so their losses do not add up. Nor do two reports of one stop. */
+  readonly #bySource = new Map<string, StallIndex>();
 
   add(stall: Stall): void {
     // Each member's line repeats the wait of the driver.
     const isRepeat = ({ who, lostMs }: Stall): boolean => who === DRIVER && lostMs === stall.lostMs;
-    if (stall.who === DRIVER && this.#during(stall.from + 1, stall.until - 1).some(isRepeat)) return;
-    this.#all.splice(this.#countUntil(stall.from), 0, stall);
-    this.#reach = Math.max(this.#reach, stall.until - stall.from + aftermathOf(stall));
+    if (stall.who === DRIVER && this.#all.during(stall.from + 1, stall.until - 1).some(isRepeat)) return;
+    this.#all.add(stall);
+    if (isLong(stall)) this.#long.add(stall);
+    if (stall.lostMs > 0) entryOf(this.#bySource, `${stall.who} ${stall.isStop}`, () => new StallIndex()).add(stall);
   }
 
   get isEmpty(): boolean {
-    return this.#all.length === 0;
+    return this.#all.all.length === 0;
   }
 
   /** When there were long stalls. */
   get long(): Intervals {
-    return mergeIntervals(this.#all.filter((one) => isLong(one)).map(({ from, until }) => [from, until]));
+    return mergeIntervals(this.#long.all.map(({ from, until }) => [from, until]));
   }
 
   get longestMs(): number {
-    return this.#all.reduce((max, { lostMs }) => Math.max(max, lostMs), 0);
+    return this.#all.all.reduce((max, { lostMs }) => Math.max(max, lostMs), 0);
   }
 
   /** Names the longest stall, without a full stop. Undefined if there was none. */
   get text(): string | undefined {
-    return describe(this.#all);
+    return describe(this.#all.all);
   }
 
   /** Returns the longest stretch of an interval without a long stall, less the time lost in short ones. */
   usable(from: number, until: number): number {
-    return this.#stretches(from, until, () => 0).reduce((max, ns) => Math.max(max, ns), 0);
+    return this.#longestStretch(from, until, () => 0);
   }
 
   /** Returns how much longer a wait that began at `from` has to go on, to make up for the stalls until `now`. */
@@ -108,33 +100,36 @@ export class Stalls {
    * time has no room for the aftermath. What is sent only once (`isOneShot`) may also be lost in a long stall.
    */
   shorten(from: number, until: number, isOneShot = false): number {
-    const stretches = this.#stretches(from, until, aftermathOf);
-    return isOneShot ? (stretches[0] ?? 0) : stretches.reduce((max, ns) => Math.max(max, ns), 0);
+    if (!isOneShot) return this.#longestStretch(from, until, aftermathOf);
+    if (this.#long.during(from, from, aftermathOf).length > 0) return 0;
+    return this.#lessLost(from, Math.min(until, this.#long.firstAfter(from)?.from ?? until));
   }
 
   /** Returns the time that the process with the worst stalls lost in an interval, at most. */
   lost(from: number, until: number): number {
-    return lostBy(this.#during(from, until), from, until);
+    let max = 0;
+    for (const stalls of this.#bySource.values()) max = Math.max(max, stalls.lost(from, until));
+    return max;
   }
 
   // Each `explain` method names the stall that can explain a violation, or returns undefined if none can.
 
   /** For something that was pending throughout the interval, and so missed its bound. */
   explainDelay(from: number, until: number, boundMs: number): string | undefined {
-    const stalls = this.#during(from, until);
+    const stalls = this.#all.during(from, until);
     return stalls.length > 0 && this.usable(from, until) <= boundMs * MS ? describe(stalls) : undefined;
   }
 
   /** For a false positive or a timeout whose cause lies in the interval. `boundMs` is the subject's for detection. */
   explainEvent(from: number, until: number, boundMs = Infinity): string | undefined {
     const longMs = Math.min(LONG_STALL_MS, TIMEOUT_FRACTION * boundMs);
-    return describe(this.#during(from, until, aftermathOf).filter((one) => isLong(one, longMs)));
+    const stalls = (longMs < LONG_STALL_MS ? this.#all : this.#long).during(from, until, aftermathOf);
+    return describe(stalls.filter((one) => isLong(one, longMs)));
   }
 
   /** For something that was wrong at `until`, but perhaps not all the time since its bound began at `from`. */
   explainState(from: number, until: number, boundMs: number): string | undefined {
-    const recent = this.#during(until - boundMs * MS, until).filter((one) => isLong(one));
-    return describe(recent) ?? this.explainDelay(from, until, boundMs);
+    return describe(this.#long.during(until - boundMs * MS, until)) ?? this.explainDelay(from, until, boundMs);
   }
 
   /** For a suspicion, which even a short stall can cause. */
@@ -142,35 +137,18 @@ export class Stalls {
     return this.explainEvent(time, time, 0);
   }
 
-  #stretches(from: number, until: number, aftermath: (stall: Stall) => number): number[] {
-    const stalls = this.#during(from, until, aftermath);
-    const short = stalls.filter((one) => !isLong(one));
-    const long = mergeIntervals(stalls.flatMap((one) => (isLong(one) ? [[one.from, one.until + aftermath(one)]] : [])));
-    return [from, ...long.map(([, end]) => end)].map((start, index) => {
-      const end = long[index]?.[0] ?? until;
-      return Math.max(0, end - start - lostBy(short, start, end));
-    });
+  #longestStretch(from: number, until: number, aftermath: Aftermath): number {
+    let [start, longest] = [from, 0];
+    for (const one of this.#long.during(from, until, aftermath)) {
+      if (one.from > start) longest = Math.max(longest, this.#lessLost(start, one.from));
+      start = Math.max(start, one.until + aftermath(one));
+    }
+    return Math.max(longest, this.#lessLost(start, until));
   }
 
-  #during(from: number, until: number, aftermath: (stall: Stall) => number = () => 0): Stall[] {
-    const near = this.#all.slice(this.#countUntil(from - this.#reach - 1), this.#countUntil(until));
-    return near.filter((one) => one.until + aftermath(one) >= from);
+  #lessLost(from: number, until: number): number {
+    return Math.max(0, until - from - this.lost(from, until));
   }
-
-  #countUntil(time: number): number {
-    return countBefore(this.#all.length, (index) => (this.#all[index]?.from ?? 0) <= time);
-  }
-}
-
-/** Processes mostly wait at the same moments, so their losses do not add up. */
-function lostBy(stalls: readonly Stall[], from: number, until: number): number {
-  const lost = new Map<string, number>();
-  for (const one of stalls) {
-    const overlap = Math.max(0, Math.min(until, one.until) - Math.max(from, one.from));
-    const key = `${one.who} ${one.isStop}`;
-    lost.set(key, (lost.get(key) ?? 0) + Math.min(one.lostMs * MS, overlap));
-  }
-  return Math.max(0, ...lost.values());
 }
 
 function describe(stalls: readonly Stall[]): string | undefined {
@@ -187,5 +165,5 @@ function describe(stalls: readonly Stall[]): string | undefined {
   const own = [CONTROLLER, DRIVER].filter((name) => who.delete(name));
   const all = listed([...own, ...(who.size === 0 ? [] : [names([...who].sort())])]);
   const others = stalls.every(isSame) ? '' : ', among other stalls';
-  return `${OVERLOADED} or paused: ${all} stalled for ${formatDuration(lostMs)} between ${seconds(Math.max(0, from))} and ${seconds(until)}${others}`;
+  return `${OVERLOADED} or paused: ${all} stalled for ${formatDuration(lostMs)} between ${seconds(from)} and ${seconds(until)}${others}`;
 }

@@ -25,14 +25,14 @@ test.each([
   expect(reasonAt(threshold + 0.01, late)).toContain(OVERLOADED);
 });
 
-test('the reason states the wait times and what to do', () => {
+test('the reason states the wait times', () => {
   const reasons = [reasonAt(0.25, 'members'), reasonAt(0.25, 'controller'), reasonAt(0.5, 'programs')];
   expect(reasons).toEqual(['25 %', '25 %', '50 %'].map((fraction) => expect.stringContaining(fraction)));
   expect(reasons).toMatchInlineSnapshot(`
     [
-      "the machine was overloaded: CPU wait was 25 % for members and 0 % for the controller; above 10 %, time bounds are not checked; reduce the load on this machine",
-      "the machine was overloaded: CPU wait was 0 % for members and 25 % for the controller; above 10 %, time bounds are not checked; reduce the load on this machine",
-      "the machine was overloaded: CPU wait was 50 % for the system's processes; above 25 %, time bounds are not checked; reduce the load on this machine",
+      "the machine was overloaded: CPU wait was 25 % for members and 0 % for the controller",
+      "the machine was overloaded: CPU wait was 0 % for members and 25 % for the controller",
+      "the machine was overloaded: CPU wait was 50 % for the system's processes",
     ]
   `);
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
+import { readMetric } from '../../model/results/measurements.ts';
 import { EXIT, type RunVerdict } from '../../model/verdict.ts';
 import type { Summary } from '../../slo/summary.ts';
 
@@ -125,10 +126,13 @@ it('membership converges too, and an SLO that was not due is named with its reas
   expect([alone.code, alone.stdout]).toEqual([EXIT.unknown, named]);
 });
 
-it('a time from an overloaded host decides only a distant threshold', async () => {
-  const { out } = await nemesis(['--protocol', 'swim', '--kill', 'one']);
-  const check = () => callCli('check', out, '--slo', sloFile('detection_ms.max: "< 1s"'));
-  expect((await check()).code).toBe(EXIT.slo);
+it('a threshold is unknown only if the time that stalls took can explain its miss', async () => {
+  const { out, stdout } = await nemesis(['--protocol', 'swim', '--kill', 'one']);
+  const { metrics }: RunVerdict = JSON.parse(stdout);
+  const slowestMs = readMetric({ metrics }, 'detection_ms.max')?.value ?? Number.NaN;
+  const check = (fraction: number) =>
+    callCli('check', out, '--slo', sloFile(`detection_ms.max: "< ${Math.round(fraction * slowestMs)}"`));
+  expect((await check(0.85)).code).toBe(EXIT.slo);
   const path = join(out, 'history.jsonl');
   const lines = readFileSync(path, 'utf8')
     .trim()
@@ -136,12 +140,9 @@ it('a time from an overloaded host decides only a distant threshold', async () =
     .map((text) => JSON.parse(text));
   for (const line of lines) if (line.type === 'traffic') line.lateMs = (0.3 * (line.time - line.since)) / 1e6;
   writeFileSync(path, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  expect(await check()).toMatchObject({ code: EXIT.unknown, stdout: expect.stringContaining('overloaded') });
-  for (const [limit, code] of [
-    ['10s', EXIT.ok],
-    ['250ms', EXIT.slo],
-  ])
-    expect((await callCli('check', out, '--slo', sloFile(`detection_ms.max: "< ${limit}"`))).code).toBe(code);
+  // Each second loses 300 ms, and so may a part of a second at either end of a detection.
+  expect(await check(0.85)).toMatchObject({ code: EXIT.unknown, stdout: expect.stringContaining('stalled') });
+  expect([(await check(1.01)).code, (await check(0.25)).code]).toEqual([EXIT.ok, EXIT.slo]);
 });
 
 describe('check of several runs', () => {

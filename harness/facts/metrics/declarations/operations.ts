@@ -5,7 +5,7 @@ const DEGRADED =
   'it took, from invocation to response, more than twice the baseline plus 1 ms in the simulator or 100 ms on a real cluster. The ' +
   'baseline is the p99 of the ok operations of its workload and name that ended before the first fault (0 if none). If these are fewer ' +
   'than 5, the value and its lower bound use the median of all such ok operations instead, if that is higher. An operation that was slow ' +
-  'while the host stalled counts only for the upper bound';
+  'only because the host stalled counts only for the upper bound';
 const DEGRADED_CHANGED =
   'An operation must now be clearly slower than before the first fault, not just above the p99, and no-ops do not count, so the value ' +
   'usually falls.';
