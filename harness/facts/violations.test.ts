@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Form } from '../model/results/violation-forms.ts';
-import { groupByForm, mergeForms, Violations } from './violations.ts';
+import type { PropertyResult, Witness } from '../model/verdict.ts';
+import { discountStalls, explainedBy, groupByForm, mergeForms, Violations } from './violations.ts';
 
 const witness = (summary: string) => ({ summary, lines: [] });
 
@@ -112,5 +113,65 @@ describe('mergeForms', () => {
       result('late', 5, 'a'),
       result('never', 4, 'b'),
     ]);
+  });
+});
+
+describe('with stalls', () => {
+  const stalled = (summary: string): Witness => ({ ...witness(summary), stall: 'n1 stalled' });
+  const formsOf = (...witnesses: Witness[]) => witnesses.map((each) => ({ form: 'late', count: 1, witness: each }));
+
+  it.each<[Witness[], Witness]>([
+    [[stalled('a'), stalled('b')], stalled('a')],
+    [[stalled('a'), witness('b'), witness('c')], witness('b')],
+    [[witness('a'), stalled('b')], witness('a')],
+  ])('the witness is the first violation that none explains, or else the first (case %#)', (all, expected) => {
+    const violations = new Violations();
+    for (const [time, { summary, stall }] of all.entries())
+      violations.addAt(
+        'late',
+        { members: [], time, stall },
+        () => summary,
+        () => [],
+        time,
+      );
+    const grouped = groupByForm(
+      all,
+      () => 'late',
+      ({ summary }) => witness(summary),
+      ({ stall }) => stall,
+    );
+    expect(violations.witness).toEqual(expected);
+    for (const forms of [violations.forms, grouped, mergeForms(formsOf(...all))])
+      expect(forms).toEqual([{ form: 'late', count: all.length, witness: expected }]);
+  });
+
+  it('explainedBy marks every form', () => {
+    const forms = formsOf(witness('a'), witness('b'));
+    expect(explainedBy('n1 stalled', forms)).toEqual(formsOf(stalled('a'), stalled('b')));
+    expect(explainedBy(undefined, forms)).toBe(forms);
+  });
+
+  const UNKNOWN = { verdict: 'unknown', reason: 'n1 stalled; too late', witness: stalled('a') } as const;
+
+  it.each<[string, Partial<PropertyResult>, Partial<PropertyResult>]>([
+    ['no stall', { forms: formsOf(witness('a')) }, {}],
+    ['all explained', { forms: formsOf(stalled('a'), stalled('b')) }, UNKNOWN],
+    ['one unexplained', { forms: formsOf(stalled('a'), witness('b')) }, { witness: witness('b') }],
+    ['no missed bound', { forms: formsOf(stalled('a')), isLate: undefined }, { witness: stalled('a') }],
+    ['no form', { forms: [], witness: stalled('a') }, UNKNOWN],
+    ['no witness', { witness: undefined }, {}],
+    ['another verdict', { forms: formsOf(stalled('a')), verdict: 'not-applicable' }, {}],
+  ])('discountStalls, given %s', (_, given, changes) => {
+    const property: PropertyResult = {
+      name: 'detection',
+      verdict: 'invalid',
+      reason: 'too late',
+      judged: 2,
+      violations: 2,
+      isLate: true,
+      witness: witness('first'),
+      ...given,
+    };
+    expect(discountStalls(property)).toEqual({ ...property, ...changes });
   });
 });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { claim } from '../../../harness/facts/history.testkit.ts';
+import { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { faultFreeConditions } from '../../../impl/protocol.testkit.ts';
 import type { Bounds, Claim, FaultEffect } from '../../../impl/protocol.ts';
@@ -120,5 +121,21 @@ it.each([
     expect(new BoundClock([impairment], widening, [[35 * MS, 50 * MS]]).windowFrom(10 * MS, 20).start).toBe(
       startMs * MS,
     );
+  },
+);
+
+it.each<[stalledAtS: number[], untilS: number, isExplained: boolean]>([
+  [[4], 10, true],
+  [[4], 24, true],
+  [[4], 30, false],
+  [[24], 30, false],
+  [[4, 24], 30, true],
+])(
+  'with a restart from 10 to 20 s, stalls at %j s explain a miss until %i s: %s',
+  (stalledAtS, untilS, isExplained) => {
+    const stalls = new Stalls();
+    for (const at of stalledAtS) stalls.add({ who: 'n1', from: at * 1e9, until: (at + 2) * 1e9, lostMs: 2000 });
+    const clock = new BoundClock([], widening, [[10e9, 20e9]]);
+    expect(clock.explainMiss(stalls, 0, untilS * 1e9, 5000) !== undefined).toBe(isExplained);
   },
 );

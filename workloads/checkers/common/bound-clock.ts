@@ -107,6 +107,19 @@ export class BoundClock {
   }
 }
 
+/**
+ * Returns the stall that can explain why a state was wrong at `until`, if its bound began at `since` (ns). None can if
+ * it stayed wrong for a whole bound without one, from `wrongSince` on.
+ */
+export function explainWrongState(
+  stalls: Stalls,
+  { since, wrongSince, until }: { readonly since: number; readonly wrongSince: number; readonly until: number },
+  boundMs: number,
+): string | undefined {
+  const hasLasted = stalls.usable(Math.max(since, wrongSince), until) > boundMs * MS;
+  return hasLasted ? undefined : stalls.explainState(since, until, boundMs);
+}
+
 export type ClockOf = (...members: readonly string[]) => BoundClock;
 
 /** Returns the clock of a bound that involves some members. It restarts after each of their exemptions. */

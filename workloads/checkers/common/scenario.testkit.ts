@@ -40,6 +40,11 @@ export class Scenario extends TestHistory {
     return this;
   }
 
+  /** The controller loses `lateMs` of the interval, by default all of it. */
+  stall(fromMs: number, untilMs: number, lateMs = untilMs - fromMs): this {
+    return this.add({ type: 'lateness', since: fromMs * 1e6, time: untilMs * 1e6, lateMs });
+  }
+
   /** Heals at 10 s, and completes the run at `atMs`. */
   finish(atMs = 20_000): this {
     return this.phase(10_000, 'heal').phase(atMs, 'final').end(atMs);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { discountStalls } from '../../../harness/facts/violations.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { Bounds, Data } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -258,24 +259,32 @@ interface Setup extends Partial<TestOptions> {
   readonly bounds?: Bounds;
   readonly exempt?: readonly string[];
   readonly exemptUntilMs?: number;
+  readonly healMs?: number;
   readonly plan?: Partial<Plan>;
 }
 
 /** By default a membership protocol with a bound of 1 s. The heal is at 10 s, and the final reads are at 12 s. */
 class Views extends Scenario {
   #round = 0;
+  readonly #healMs: number;
 
   constructor({
     role = 'membership',
     bounds = { convergenceMs: 1000 },
     exempt = [],
     exemptUntilMs,
+    healMs = 10_000,
     plan,
     ...options
   }: Setup = {}) {
     const exemptions = () => [{ why: 'documented', members: exempt, fromMs: 0, untilMs: exemptUntilMs }];
     const claims = [claim('convergence', { exemptions })];
     super({ ...options, channels: [{ name: 'c', role, converges: true, claims, bounds }] }, plan);
+    this.#healMs = healMs;
+  }
+
+  override finish(atMs = 12_000): this {
+    return this.phase(this.#healMs, 'heal').phase(atMs, 'final').end(atMs);
   }
 
   write(atMs: number): this {
@@ -291,6 +300,19 @@ class Views extends Scenario {
       const full = typeof view === 'string' ? undefined : view;
       this.view(atMs, `n${index + 1}`, this.#round, 'c', typeof view === 'string' ? view : JSON.stringify(view), full);
     }
+    return this;
+  }
+
+  /** Polls every `stepMs` from `fromMs` on. `=` stands for equal digests, and `x` for unequal ones. */
+  polls(fromMs: number, outcomes: string, stepMs = 500): this {
+    for (const [index, outcome] of [...outcomes].entries())
+      this.poll(fromMs + index * stepMs, 'a', 'a', outcome === '=' ? 'a' : 'b');
+    return this;
+  }
+
+  /** n1 suspects n3 from each of these times on. */
+  suspect(timesMs: readonly number[], forMs = 100): this {
+    for (const atMs of timesMs) this.mark(atMs, 'n1', 'n3', 'suspect').mark(atMs + forMs, 'n1', 'n3', 'alive');
     return this;
   }
 
@@ -578,5 +600,121 @@ describe('the views of a real system', () => {
       summary: 'n1 and n3 had different data at 12.000 s; the first difference is at values.k: n1 has 1, n3 has 2.',
       lines: [{ 'values.k': '1' }, { 'values.k': '2' }],
     });
+  });
+});
+
+/** The bound of 1 s begins at time 0, when all members list each other. Polls count from the heal at 4 s on. */
+const formed = (setup: Setup = {}) => new Views({ healMs: 4000, ...setup }).meet();
+const RIGHT = [ALL, ALL, ALL];
+const discounted = (run: Views, views: readonly Data[] = RIGHT) => run.results(...views).map(discountStalls)[0];
+
+describe('views that agree and then differ', () => {
+  it.each<readonly [string, string, () => Views, Data[]?]>([
+    ['in one poll', 'valid', () => formed().polls(9000, '==x==')],
+    ['in one poll, after a stall', 'valid', () => formed().polls(9000, '==x==').stall(9600, 10_400).suspect([9900])],
+    ['in the first poll, by a new suspicion', 'valid', () => formed().suspect([3900], 300).polls(4100, 'x=')],
+    ['in the first poll, with no sign of an agreement', 'late', () => formed().polls(4100, 'x=')],
+    ['in two polls far apart', 'valid', () => formed().polls(8000, '=x===x=')],
+    ['for just the bound', 'valid', () => formed().polls(9000, '=xx=')],
+    ['for longer', 'late', () => formed().polls(9000, '=xxx=')],
+    ['briefly at the end', 'unknown', () => formed().polls(11_000, '=='), [ALL, ALL, WITHOUT_N3]],
+    ['for long at the end', 'missing-bystander', () => formed().polls(10_500, '=xx'), [ALL, ALL, WITHOUT_N3]],
+    ['for long, and briefly at the end', 'late', () => formed().polls(9500, '=xxx='), [ALL, ALL, WITHOUT_N3]],
+    ['although one was wrong all along', 'late', () => formed().suspect([5000], 5200).polls(9000, '==x=')],
+    ['twice in a row', 'valid', () => formed().polls(8000, '=x=x=')],
+    ['three times in a row', 'flapping', () => formed().polls(8000, '=x=x=x=')],
+    ['three times within the bound', 'valid', () => formed().polls(8000, '=x=x=x=', 200)],
+    ['twice, in three polls', 'valid', () => formed().suspect([8000], 700).polls(8100, 'x=x==x=', 250)],
+    ['by three suspicions', 'flapping', () => formed().suspect([5000, 5600, 6200])],
+    ['by three suspicions far apart', 'valid', () => formed().suspect([5000, 6200, 7400])],
+    ['by a poll and two suspicions', 'flapping', () => formed().suspect([5000, 5600]).polls(6000, '=x=')],
+    ['by suspicions of an exempt member', 'valid', () => formed({ exempt: ['n3'] }).suspect([5000, 5600, 6200])],
+    ['by suspicions during a fault', 'valid', () => formed({ faults: [loss(4000, 6000)] }).suspect([5000, 5600, 6200])],
+    ['by suspicions at the shutdown', 'valid', () => formed().suspect([12_100, 12_700, 13_300])],
+    [
+      'by suspicions that a Byzantine member may provoke',
+      'valid',
+      () => formed({ conditions: { byzantine: ['n2'] } }).suspect([5000, 5600, 6200]),
+    ],
+  ])('%s: %s', (_, expected, build, views) => {
+    expect(outcomeOf(discounted(build(), views))).toBe(expected);
+  });
+
+  it.each<readonly [string, () => Views, Data[]?]>([
+    ['views had agreed, but differed for 1.5 s from 9.0 s on', () => formed().polls(9000, '=xxx=')],
+    [
+      'views had agreed, but differed when the run ended, for 500 ms from 11.5 s on',
+      () => formed().polls(11_500, '='),
+      [ALL, ALL, WITHOUT_N3],
+    ],
+    ['views kept flapping, with 3 divergences between 8.0 s and 10.5 s', () => formed().polls(8000, '=x=x=x=')],
+    [
+      'data kept flapping, with 3 divergences between 8.0 s and 10.5 s',
+      () => mapWrittenAt(100, { healMs: 4000 }).polls(8000, '=x=x=x='),
+      [DATA, DATA, DATA],
+    ],
+  ])('are reported as: %s', (reason, build, views) => {
+    expect(discounted(build(), views)?.reason).toBe(`${reason}; bound: 1 s`);
+  });
+
+  it('are cited with the statuses or the polls that show each flap', () => {
+    expect(discounted(formed().suspect([5000, 5600]).polls(6000, '=x='))?.witness?.lines).toMatchObject([
+      { time: 5000e6, member: 'n1', subject: 'n3', status: 'suspect' },
+      { time: 5600e6, member: 'n1', subject: 'n3', status: 'suspect' },
+      { time: 6500e6, member: 'n1', digest: 'a' },
+      { time: 6500e6, member: 'n3', digest: 'b' },
+    ]);
+  });
+
+  it('had not agreed if their digests hide the difference', () => {
+    const run = mapWrittenAt(100).polls(11_000, '==');
+    for (const member of MEMBERS) run.view(12_000, member, 3, 'c', 'a', { k: member });
+    expect(run.finish(12_000).check(createConvergenceChecker).map(outcomeOf)).toEqual(['diverged']);
+  });
+});
+
+describe('stalls', () => {
+  const long = () => formed().polls(9000, '=xxx=');
+  const flapping = () => formed().polls(8000, '=x=x=x=');
+  const suspecting = () => formed().suspect([5000, 5600, 6200]);
+  const WRONG = [WITHOUT_N3, WITHOUT_N3, WITHOUT_N3];
+  const droppedAt = (atMs: number) => formed().mark(atMs, 'n1', 'n3', 'dead');
+
+  it.each<readonly [string, string, () => Views, Data[]?]>([
+    ['a long divergence', 'unknown', () => long().stall(9500, 10_000)],
+    ['a long divergence, if they add up', 'unknown', () => long().stall(9000, 9500, 250).stall(9500, 10_000, 250)],
+    ['a long divergence, if they are too short', 'invalid', () => long().stall(9500, 10_000, 400)],
+    ['a long divergence, if they are elsewhere', 'invalid', () => long().stall(2000, 7000)],
+    ['one of two long divergences', 'invalid', () => formed().polls(5000, '=xxx=====xxx=').stall(9500, 10_000)],
+    [
+      'a divergence until the end',
+      'unknown',
+      () => formed().polls(10_500, '=xx').stall(11_000, 11_500),
+      [ALL, ALL, WITHOUT_N3],
+    ],
+    [
+      'a divergence of a member that falls silent',
+      'unknown',
+      () => formed().polls(10_000, '=xxx').stall(10_500, 11_000),
+      [ALL, ALL, null],
+    ],
+    [
+      'flapping polls, if one lies between an equal and an unequal poll',
+      'unknown',
+      () => flapping().stall(10_200, 10_400),
+    ],
+    ['flapping polls, if they are elsewhere', 'invalid', () => flapping().stall(5000, 6000)],
+    ['flapping statuses, if one precedes a suspicion', 'unknown', () => suspecting().stall(6000, 6100)],
+    ['flapping statuses, if three others remain', 'invalid', () => suspecting().suspect([6800]).stall(6600, 6700)],
+    [
+      'flapping statuses, if they make it last',
+      'unknown',
+      () => formed().suspect([5000, 5300]).suspect([5600], 900).stall(5800, 6400),
+    ],
+    ['a view that has just become wrong', 'unknown', () => droppedAt(11_500).stall(11_000, 11_600), WRONG],
+    ['a view that has long been wrong', 'invalid', () => droppedAt(5000).stall(11_000, 11_600), WRONG],
+  ])('with %s, the verdict is %s', (_, verdict, build, views) => {
+    const result = discounted(build(), views);
+    expect([result?.verdict, result?.witness?.stall !== undefined]).toEqual([verdict, verdict === 'unknown']);
   });
 });

@@ -1,7 +1,11 @@
-/** The first point at which two views differ. */
+/** The first point at which two views differ, and a witness of it. */
 
-import { isRecord } from '../../../harness/facts/data-fields.ts';
+import { fieldsOf, isRecord } from '../../../harness/facts/data-fields.ts';
+import type { PollResponse, Polls, ViewConvergence } from '../../../harness/facts/polls.ts';
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
+import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
+import type { Witness } from '../../../harness/model/verdict.ts';
+import { formatTimestamp, names, truncate } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
 
 export interface ViewDifference {
@@ -46,4 +50,50 @@ function isList(value: Data | undefined): value is readonly Data[] {
 /** Returns whether the list is a [version, value] entry, which is reported as a unit. */
 function isEntry(value: readonly Data[]): boolean {
   return value.length === 2 && typeof value[0] === 'string';
+}
+
+export function unequalWitness(
+  { name: channel, role }: CheckedChannel,
+  polls: Polls,
+  unequal: ViewConvergence['unequal'],
+): Witness | undefined {
+  if (unequal === undefined) return undefined;
+  const [a, b] = unequal.pair;
+  const responses = polls.rounds.get(unequal.round);
+  const first = responses?.get(a);
+  const other = responses?.get(b);
+  if (first === undefined || other === undefined) return undefined;
+  const difference = firstDifference(polls.views.get(first.digest), polls.views.get(other.digest));
+  const where =
+    difference === undefined
+      ? 'their digests differ; full views were not read at that time'
+      : (describeAliveDifference(a, b, polls.views.get(first.digest), polls.views.get(other.digest)) ??
+        `the first difference is at ${difference.path}: ${a} has ${truncate(difference.left)}, ${b} has ${truncate(difference.right)}`);
+  const isData = role !== 'membership' || /^(values|numbers|stored)\b/.test(difference?.path ?? '');
+  const lineOf = (member: string, { time, digest }: PollResponse, side: 'left' | 'right'): Data => {
+    const line = { type: 'view', channel, round: unequal.round, member, time, digest };
+    return difference === undefined ? line : { ...line, [difference.path]: difference[side] };
+  };
+  return {
+    summary: `${a} and ${b} had different ${isData ? 'data' : 'views'} at ${formatTimestamp(Math.max(first.time, other.time))}; ${where}.`,
+    lines: [lineOf(a, first, 'left'), lineOf(b, other, 'right')],
+  };
+}
+
+/** Describes which members only one of two membership views lists as alive. Undefined if there are none. */
+function describeAliveDifference(a: string, b: string, viewOfA?: Data, viewOfB?: Data): string | undefined {
+  const aliveIn = (view?: Data) => new Set([...namesIn(fieldsOf(view).alive)].map(withoutLife));
+  const [ofA, ofB] = [aliveIn(viewOfA), aliveIn(viewOfB)];
+  const describeExtra = (observer: string, other: string, listed: Set<string>, others: Set<string>): string[] => {
+    const onlyHere = [...listed].filter((name) => !others.has(name));
+    return onlyHere.length === 0 ? [] : [`${observer} lists ${names(onlyHere)} as alive, and ${other} does not`];
+  };
+  return [...describeExtra(a, b, ofA, ofB), ...describeExtra(b, a, ofB, ofA)].join('; ') || undefined;
+}
+
+export const withoutLife = (item: string): string => item.replace(/\/\d+$/, '');
+
+export function namesIn(list: Data | undefined): Set<string> {
+  const items: readonly Data[] = Array.isArray(list) ? list : [];
+  return new Set(items.filter((item) => typeof item === 'string'));
 }
