@@ -47,8 +47,16 @@ export function findUnexecuted(
         `${operation.invoked.member} did not execute ${noun} at ${formatTimestamp(operation.invoked.time)}${during}: ${formatClientError(facts.operations.errorOf(op))}.`,
       () => linesOf(operation),
       undefined,
-      timeline.stalls.explainEvent(operation.invoked.time, operation.ended?.time ?? Infinity),
+      explainFailure({ timeline, plan }, operation),
     );
   }
   return checked;
+}
+
+/** Returns the stall that can explain why an operation failed or got no response. */
+export function explainFailure(
+  { timeline, plan }: Pick<CheckContext, 'timeline' | 'plan'>,
+  { invoked, ended }: ClientOperation,
+): string | undefined {
+  return timeline.stalls.explainEvent(invoked.time, ended?.time ?? invoked.time + plan.operationTimeoutMs * MS);
 }

@@ -122,9 +122,11 @@ function findMissedFailovers(
     checked += views.length;
     for (const { before } of stale) {
       const replaced = owners.find(
-        (line) => line.member === before.member && line.part === before.part && line.time > deadline,
+        ({ member, part, owner, time }) =>
+          member === before.member && part === before.part && owner !== crash.member && time > deadline,
       );
-      const until = Math.min(replaced?.time ?? Infinity, crash.until, timeline.lastTime);
+      const observerEnd = uptimeAt(timeline, before.member, deadline)?.until ?? Infinity;
+      const until = Math.min(replaced?.time ?? Infinity, crash.until, observerEnd, timeline.lastTime);
       addMiss(crash, before, deadline, clock.explainMiss(timeline.stalls, crash.at, until, failoverMs));
     }
   }

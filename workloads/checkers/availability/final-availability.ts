@@ -7,10 +7,12 @@
 import type { CheckContext, Checker, MaybeResult } from '../../../harness/facts/checker.ts';
 import { FinalReads } from '../../../harness/facts/stored-keys.ts';
 import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
+import { groupByForm } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import { formatDuration, formatTimestamp, listed, names, plural } from '../../../harness/util/format.ts';
+import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, conclude, faultFreeSince, type ResolvedClaim, whyIncomplete } from '../common/claims.ts';
 import { recoveryMs } from '../common/exempt-intervals.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
@@ -90,14 +92,15 @@ function checkChannel(context: CheckContext, channel: CheckedChannel, reads: Fin
     ...failed,
     violations: 1,
     isLate: true,
-    stall: timeline.stalls.explainState(finalAt - quietMs * MS, finalAt, boundMs),
     invalidReason: `${found}; ${bound}`,
     witness: { summary, lines },
-    forms: outages.map(({ form, text }) => ({
-      form,
-      count: 1,
-      witness: { summary: `At ${formatTimestamp(finalAt)}, ${text}.`, lines },
-    })),
+    forms: groupByForm(
+      outages,
+      ({ form }) => form,
+      ({ text }) => ({ summary: `At ${formatTimestamp(finalAt)}, ${text}.`, lines }),
+      ({ since: wrongSince = finalAt }) =>
+        explainWrongState(timeline.stalls, { since: faultFreeSince(context), wrongSince, until: finalAt }, boundMs),
+    ),
   });
 }
 

@@ -14,6 +14,7 @@ import { nonCoreMembers } from '../../../harness/model/plans/liveness-core.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import { addedBy, isPermanent } from '../../../nemesis/registry.ts';
+import { explainWrongState } from '../common/bound-clock.ts';
 import { claimOf, concludeInModel, faultFreeSince, whyIncomplete } from '../common/claims.ts';
 import { recoveryTimes, whyOutageIsAllowed } from './final-availability.ts';
 
@@ -97,13 +98,14 @@ function checkReadiness(context: CheckContext, channel: CheckedChannel): readonl
           lines: [{ type: 'member', time: from, member, life, event: 'up' }],
         };
       },
+      ({ unreadySince: wrongSince = since }) =>
+        explainWrongState(timeline.stalls, { since, wrongSince, until: timeline.lastTime }, boundMs),
     );
     const whyUndecided = first && `${unreadyText}, and ${whyAllowed ?? 'the run ended before the bound'}`;
     return {
       checked: since === Infinity && exemptions.list.length > 0 ? 0 : readyMs.length + neverReady.length,
       violations: isOverdue ? unready.length : 0,
       isLate: true,
-      stall: timeline.stalls.explainState(since, timeline.lastTime, boundMs),
       witness: forms[0]?.witness,
       forms,
       missing: whyIncomplete(context) ?? (isOverdue ? undefined : whyUndecided),

@@ -90,6 +90,16 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
   const violations = new Violations();
   const isDown = (member: string, time: number): boolean =>
     (timeline.uptimes.get(member)?.[0]?.from ?? Infinity) < time && !timeline.upThroughout(member, time, time);
+  /** A long stall restarts the bound like a pause. Short ones only extend the bound of the last event. */
+  const stallOf = (op: number): string | undefined => {
+    const at = operations.invokedAt.get(op);
+    const lastEnd = (intervals: Intervals): number => intervals.findLast(([, end]) => end <= at)?.[1] ?? 0;
+    const since = lastEnd(events);
+    return (
+      timeline.stalls.explainEvent(at - backInServiceMsAt(at) * MS, at) ??
+      timeline.stalls.explainDelay(since, at, (lastEnd(recovering) - since) / MS)
+    );
+  };
   const addFailure = (op: number): void => {
     const [at, until] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
     boundMs = Math.min(boundMs, serviceMsAt(at));
@@ -100,7 +110,7 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
         `${describeLastEvent(events, at)}${describeWallClockErrors(plan, at - serviceMsAt(at) * MS, until)}`,
       () => [],
       undefined,
-      timeline.stalls.explainState(events.findLast(([, end]) => end <= at)?.[1] ?? 0, at, backInServiceMsAt(at)),
+      stallOf(op),
     );
   };
   const stalled = timeline.stalls.long;
@@ -145,8 +155,13 @@ function findFailedWrites(context: CheckContext, channel: CheckedChannel, exempt
     } else if (impact !== 'ok') addFailure(op);
   }
   const { writes: count, expectedFailures, failed } = underLoss;
-  if (count > 0 && chernoffBound(failed.length / count, expectedFailures / count, count) < ALPHA)
-    failed.forEach(addFailure);
+  const isSignificant = (failures: number): boolean =>
+    count > 0 && chernoffBound(failures / count, expectedFailures / count, count) < ALPHA;
+  if (isSignificant(failed.length)) {
+    // The loss may account for all failures that stalls do not explain.
+    const explained = failed.filter((op) => stallOf(op) !== undefined);
+    (isSignificant(failed.length - explained.length) ? failed : explained).forEach(addFailure);
+  }
   // An outage that the next event or the end of the load cut short is undecided, and other recoveries do not make up
   // for it.
   const recoveries = [...withinBound.values()];

@@ -22,6 +22,7 @@ import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
+import { BoundClock } from '../common/bound-clock.ts';
 import { claimOf, conclude, declaredClaim, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { disturbances, downtimes, firstGapStart, mergeIntervals } from '../common/fault-free-intervals.ts';
@@ -138,7 +139,7 @@ class SafetyChecker {
       ...disturbances(plan, timeline, conditions.schedulingMs),
       ...downtimes(timeline, new Set(required.map((member) => log.member(member)))),
     ]);
-    const stalled = timeline.stalls.long;
+    const clock = new BoundClock([], () => Infinity, disturbed);
     let pending = 0;
     let checked = 0;
     for (let instance = 0; instance < log.instances; instance++) {
@@ -163,9 +164,7 @@ class SafetyChecker {
         pending++;
         continue;
       }
-      const undisturbed = firstGapStart(mergeIntervals([...disturbed, ...stalled]), since, endAt, boundNs) ?? start;
-      const until = Math.min(endAt, disturbed.find(([from]) => from > undisturbed)?.[0] ?? endAt);
-      const stall = timeline.stalls.explainDelay(undisturbed, until, boundNs / 1e6);
+      const stall = clock.explainMiss(timeline.stalls, since, endAt, boundNs / 1e6);
       const memberNames = names(undelivered.map((member) => log.member(member)));
       const lines = () => [slot < 0 ? undefined : log.invokeLine(slot), log.firstLine(instance)];
       if (accepted && !lost.includes(origin)) {

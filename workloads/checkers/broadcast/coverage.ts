@@ -7,13 +7,14 @@ import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.t
 import { reconnectMs, recoveredAt } from '../../../harness/facts/final-broadcasts.ts';
 import { FAIL } from '../../../harness/facts/operations.ts';
 import { channelOf } from '../../../harness/facts/traffic.ts';
+import { explainedBy } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
-import type { Witness } from '../../../harness/model/verdict.ts';
+import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, percent, plural } from '../../../harness/util/format.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
-import type { Findings } from '../common/claims.ts';
+import type { Findings, ResolvedClaim } from '../common/claims.ts';
 import { claimOf, conclude, whyIncomplete, whyNeverStarted, whyNotPlanned } from '../common/claims.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import type { Intervals } from '../common/fault-free-intervals.ts';
@@ -31,8 +32,25 @@ const MAX_TESTED_RATE = 0.5;
 export function checkCoverage(context: CheckContext, channel: CheckedChannel, log: BroadcastLog): MaybeResult {
   const claimed = claimOf(context, channel, 'coverage');
   if (claimed === undefined) return undefined;
-  const load = testLoad(context, channel, log, claimed.rate);
-  const final = testFinalBroadcasts(context, channel, claimed.rate);
+  const { stalls } = context.timeline;
+  const result = testCoverage(context, channel, log, claimed, []);
+  if (result.verdict !== 'invalid' || stalls.long.length === 0) return result;
+  // A long stall disturbs broadcasts as a pause does, so it explains the violation unless the others show it too.
+  const withoutStalled = testCoverage(context, channel, log, claimed, stalls.long);
+  if (withoutStalled.verdict === 'invalid') return withoutStalled;
+  return { ...result, isLate: true, forms: explainedBy(stalls.text, result.forms ?? []) };
+}
+
+/** Leaves out the broadcasts that overlap `stalled`. */
+function testCoverage(
+  context: CheckContext,
+  channel: CheckedChannel,
+  log: BroadcastLog,
+  claimed: ResolvedClaim,
+  stalled: Intervals,
+): PropertyResult {
+  const load = testLoad(context, channel, log, claimed.rate, stalled);
+  const final = testFinalBroadcasts(context, channel, claimed.rate, stalled);
   const isExempt = claimed.exemptions.ofAny.some(([, until]) => until > (context.timeline.finalAt ?? 0));
   if (final === undefined || isExempt) return conclude(claimed, load);
   // The final broadcasts do not overrule what the load showed within the fault model.
@@ -49,11 +67,12 @@ function testFinalBroadcasts(
   context: CheckContext,
   channel: CheckedChannel,
   claimedRate: number,
+  stalled: Intervals,
 ): Findings | undefined {
   const log = context.facts.finalBroadcasts?.logs.get(channel.name);
   if (log === undefined) return undefined;
   const test = (disturbed: Intervals): Findings =>
-    testSample(context, channel, log, takeSample(context, channel, log, disturbed), { claimedRate });
+    testSample(context, channel, log, takeSample(context, channel, log, [...disturbed, ...stalled]), { claimedRate });
   const faults = disturbances(context.plan, context.timeline, context.conditions.schedulingMs);
   const all = test(faults);
   const recovered = test([...faults, [0, recoveredAt(context.timeline, channel)]]);
@@ -61,10 +80,19 @@ function testFinalBroadcasts(
   return recovered.violations === 0 && passes(all) ? all : recovered;
 }
 
-function testLoad(context: CheckContext, channel: CheckedChannel, log: BroadcastLog, claimedRate: number): Findings {
+function testLoad(
+  context: CheckContext,
+  channel: CheckedChannel,
+  log: BroadcastLog,
+  claimedRate: number,
+  stalled: Intervals,
+): Findings {
   const { plan, timeline, conditions } = context;
   const test = (disturbed: Intervals, allowance?: number): Findings =>
-    testSample(context, channel, log, takeSample(context, channel, log, disturbed), { claimedRate, allowance });
+    testSample(context, channel, log, takeSample(context, channel, log, [...disturbed, ...stalled]), {
+      claimedRate,
+      allowance,
+    });
   const faultFree = test(disturbances(plan, timeline, conditions.schedulingMs));
   const faults = observedImpairments(context, undefined, conditions.schedulingMs);
   const { deliveryMs = 0 } = channel.bounds;
@@ -240,12 +268,10 @@ function takeSample(
   const formedAt = context.facts.bootstrapEnd() ?? 0;
   // A cluster that has formed before the run needs no time to recover from its start.
   const settledAt = context.plan.faults.some(hitsColdStart) || context.conditions.added?.length ? -Infinity : formedAt;
-  // A long stall of the host disturbs a broadcast as a pause does.
-  const unusable = [...disturbed, ...timeline.stalls.long];
   const isDisturbed = (sentAt: number, until: number): boolean => {
     const from = Math.min(sentAt, Math.max(settledAt, sentAt - recoveryNs));
     return (
-      unusable.some(([on, off]) => on <= until && off > from) ||
+      disturbed.some(([on, off]) => on <= until && off > from) ||
       !log.roster.every((member) => timeline.reachableThroughout(member, member, from, until)) ||
       peers?.completeThroughout(from, until) === false
     );

@@ -10,7 +10,7 @@ import { formatTimestamp, names, plural, truncate } from '../../../harness/util/
 import { addTo } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { NOTHING_TO_REQUEST } from '../../node-workloads.ts';
-import { findUnexecuted } from '../availability/availability.ts';
+import { explainFailure, findUnexecuted } from '../availability/availability.ts';
 import { claimOf, conclude, faultFreeSince, whyIncomplete } from '../common/claims.ts';
 import { type ClientOperation, linesOf } from './client-operation.ts';
 
@@ -36,8 +36,13 @@ export function checkResponsiveness(
   const faultFreeAt = faultFreeSince(context) - context.conditions.schedulingMs * 1e6;
   const sent = operations.filter(({ ended }) => ended?.type !== 'fail');
   const up = upAtEnd(context.timeline);
-  const { stalls, finalAt = 0 } = context.timeline;
-  const explainSilence = (since: number) => stalls.explainDelay(since, finalAt, context.plan.operationTimeoutMs);
+  /** Stalls explain failed requests only if the others would not be a violation. */
+  const explain = (failed: readonly ClientOperation[], min: number): string | undefined => {
+    const stalls = failed.map((operation) => explainFailure(context, operation));
+    const others = failed.filter((_, index) => stalls[index] === undefined);
+    const isViolation = others.length >= min && others.some(({ invoked }) => invoked.time >= faultFreeAt);
+    return isViolation ? undefined : stalls.findLast(Boolean);
+  };
   /** Nodes that never responded, but got too few requests for a verdict. */
   const inconclusive: string[] = [];
   for (const member of up.keys()) {
@@ -57,7 +62,7 @@ export function checkResponsiveness(
         `${member} responded to none of its last ${timedOut.length} requests, starting at ${formatTimestamp(since)}.`,
       () => timedOut.slice(0, 10).map(({ invoked }) => invoked as unknown as Data),
       undefined,
-      explainSilence(since),
+      explain(timedOut, MIN_TIMEOUTS),
     );
   }
   const silent = unresponsive.count;
@@ -79,7 +84,7 @@ export function checkResponsiveness(
         `None of ${requests.length} ${f} requests succeeded. The last, to ${last.invoked.member}: ${formatClientError(last.ended?.error ?? '')}.`,
       () => linesOf(last),
       undefined,
-      explainSilence(errors[0]?.invoked.time ?? 0),
+      explain(errors, MIN_REQUESTS),
     );
   }
   return conclude(claimed, {

@@ -28,6 +28,7 @@ interface Setup extends Partial<TestOptions> {
   readonly operations?: readonly ClientOperation[];
   readonly workloads?: readonly PlannedWorkload[];
   readonly finalAtMs?: number;
+  readonly stallMs?: readonly [from: number, until: number, lost?: number];
 }
 
 /** The heal is at 10 s, and the bound is 2 s. By default, one of two acknowledged messages is never polled. */
@@ -36,10 +37,13 @@ function check({
   operations = [send('a', 7), UNSEEN, send('a', 9, 'info'), poll('a', 7), poll('b', 8), poll('a', 8, 'info')],
   workloads = [WORKLOAD, { ...WORKLOAD, hasFinalRead: true }],
   finalAtMs = 12_000,
+  stallMs,
   ...options
 }: Setup = {}): Findings {
   const channels = [{ name: 'p', role: 'node', bounds: { convergenceMs: 2000 } }];
-  const context = new Scenario({ channels, ...options }, { workloads }).finish(finalAtMs).replay();
+  const run = new Scenario({ channels, ...options }, { workloads });
+  if (stallMs !== undefined) run.stall(...stallMs);
+  const context = run.finish(finalAtMs).replay();
   return withUnseenMessages(findings, context, context.channels[0] as CheckedChannel, operations);
 }
 
@@ -87,4 +91,13 @@ it('only adds its form to other violations, and not before the bound', () => {
   const findings = { ...FINDINGS, violations: 2, forms };
   expect(check({ findings })).toMatchObject({ ...findings, forms: [...forms, { form: 'unseen', count: 1 }] });
   expect(check({ findings, finalAtMs: 11_999 })).toMatchObject(findings);
+});
+
+it.each<[fromMs: number, untilMs: number, lostMs: number, isExplained: boolean]>([
+  [11_000, 12_000, 1000, true],
+  [11_000, 12_000, 100, false],
+  [5000, 6000, 1000, false],
+])('a stall from %i to %i ms of %i ms explains a miss by 1 s: %s', (fromMs, untilMs, lostMs, isExplained) => {
+  const { forms } = check({ finalAtMs: 13_000, stallMs: [fromMs, untilMs, lostMs] });
+  expect(forms?.map(({ witness }) => witness.stall !== undefined)).toEqual([isExplained]);
 });

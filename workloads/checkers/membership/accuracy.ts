@@ -73,7 +73,11 @@ function checkAccuracy(
     );
   }
   const until = timeline.finalAt ?? timeline.lastTime;
-  const faultFreeMs = (until - coveredLength(disturbed, until)) / MS;
+  const stalledNs = [0, ...disturbed.map(([, end]) => end)]
+    .map((from, index) => timeline.stalls.lost(from, Math.min(until, disturbed[index]?.[0] ?? until)))
+    .reduce((sum, ns) => sum + ns);
+  const faultFreeMs = (until - coveredLength(disturbed, until) - stalledNs) / MS;
+  const andStalls = stalledNs > 0 ? `, less ${formatDuration(stalledNs / MS)} of stalls` : '';
   // A false positive needs a full suspicion timeout, so a shorter fault-free period proves nothing.
   const isLongEnough = faultFreeMs >= refutationMs;
   const incomplete = whyIncomplete(context);
@@ -86,7 +90,7 @@ function checkAccuracy(
         ? 'the plan has one member, so there is no peer to mark dead'
         : isLongEnough || incomplete !== undefined
           ? undefined
-          : `too little time free of severe faults and their aftermath: ${formatDuration(faultFreeMs)}, and a suspicion can last ${formatDuration(refutationMs)}`,
+          : `too little time free of severe faults and their aftermath${andStalls}: ${formatDuration(faultFreeMs)}, and a suspicion can last ${formatDuration(refutationMs)}`,
     hasUncheckedCases: faults.some(({ effect }) => isMild([effect], scaleMs)),
     missing: incomplete,
     validReason: `no false positives in ${formatDuration(faultFreeMs)} without severe faults`,

@@ -81,6 +81,8 @@ function findMissedLeaves(context: CheckContext, channel: CheckedChannel, exempt
         () =>
           `${member} left at ${formatTimestamp(leftAt)}${joining}, but ${observer} marked it dead at ${formatTimestamp(first.time)}.`,
         () => [statusLineOf(observer, member, first)],
+        undefined,
+        timeline.stalls.explainEvent(leftAt, until, channel.bounds.detectionMs),
       );
     }
   }
@@ -89,6 +91,8 @@ function findMissedLeaves(context: CheckContext, channel: CheckedChannel, exempt
   return {
     checked,
     ...violations.findings,
+    // A member that stalls before it has announced its leave looks dead.
+    isLate: violations.forms.every(({ witness }) => witness.stall !== undefined),
     inapplicable: undisturbed.length === 0 ? whyNone : whyNotDue,
     hasUncheckedCases: leaves.length > 0,
     missing: checked === 0 ? 'no observer marked a member that left as left or dead' : whyIncomplete(context),

@@ -18,8 +18,8 @@ import { formByMember, lastState } from '../common/forms.ts';
 
 /** A process's state is recorded just before its exit. */
 const STATE_MARGIN_NS = 1e9;
-/** The shortest time for which a program must not respond before it is killed. */
-const TIMEOUT_NS = 8e9;
+/** The shortest time for which a program must not respond before it is killed. A correct one needs less than half. */
+const TIMEOUT_MS = 8000;
 
 export function createNoCrashChecker(context: CheckContext): Checker {
   const { plan, timeline } = context;
@@ -102,7 +102,9 @@ export function createNoCrashChecker(context: CheckContext): Checker {
         const reason = `${crashed} of ${members.size} members crashed`;
         const exits = crashes.map((crash) => parseExitReason(crash.reason));
         const isLate = exits.every(({ cause, isUnexpected }) => cause === 'timeout' && !isUnexpected);
-        const stalls = crashes.map(({ time }) => timeline.stalls.explainEvent(time - TIMEOUT_NS, time));
+        const stalls = crashes.map(({ time }) =>
+          timeline.stalls.explainDelay(time - TIMEOUT_MS * 1e6, time, TIMEOUT_MS / 2),
+        );
         const stall = isLate && !stalls.includes(undefined) ? stalls[0] : undefined;
         const [witness, forms] = [violations.witness, explainedBy(stall, violations.forms)];
         return [{ name, verdict: 'invalid', reason, ...counts, ...(isLate ? { isLate } : {}), witness, forms }];

@@ -102,12 +102,16 @@ it.each<readonly [string, () => Processes]>([
 });
 
 it.each([
-  [500, undefined],
-  [501, true],
-])('with a CPU wait of %i ms in a second, a miss may be due to overload: %s', (lateMs, isLate) => {
-  const [result] = new Processes().hang('n3').add({ type: 'lateness', since: 0, time: 1e9, lateMs }).results;
-  expect([result?.verdict, result?.isLate, result?.missing]).toEqual(['invalid', isLate, undefined]);
-});
+  [54_999, 70_000, true],
+  [55_001, 70_000, undefined],
+  [54_999, 69_999, undefined],
+])(
+  'a stall from %i to %i ms explains a miss if it leaves no more than half the bound: %s',
+  (fromMs, untilMs, isLate) => {
+    const [result] = new Processes().hang('n3').stall(fromMs, untilMs).results;
+    expect([result?.verdict, result?.isLate, result?.missing]).toEqual(['invalid', isLate, undefined]);
+  },
+);
 
 it('describes a first process that never responded, and one that stopped', () => {
   const [result] = new Processes()

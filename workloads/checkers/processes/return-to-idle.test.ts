@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { claim, MEMBERS, TestHistory, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { discountStalls } from '../../../harness/facts/violations.ts';
 import type { MessageCount } from '../../../harness/model/history.ts';
 import type { ResourceUsage } from '../../../harness/model/plans/idle.ts';
 import { whyPartlyChecked } from '../../../harness/model/results/verdict-display.ts';
@@ -42,6 +43,23 @@ describe('traffic', () => {
     ['has periodic full syncs', 'valid', (second) => (second % 5 === 0 ? [500, 5000] : IDLE)],
     ['carries more stored data', 'valid', () => [110, 51 * 1448]],
   ])('that %s is %s', (_, verdict, later) => expect(verdictOf(historyOf(later))).toBe(verdict));
+
+  it.each([
+    [20, 1000, 'unknown'],
+    [20, 100, 'invalid'],
+    [10, 1000, 'invalid'],
+  ])('that stays high, with a stall in second %i of %i ms, is %s', (second, lateMs, verdict) => {
+    const history = historyOf(() => BUSY).add({
+      type: 'lateness',
+      since: second * 1e9,
+      time: (second + 1) * 1e9,
+      lateMs,
+    });
+    // The history ends when the traffic is overdue.
+    expect(discountStalls(history.end(33_000).property(createReturnToIdleChecker, 'return-to-idle')).verdict).toBe(
+      verdict,
+    );
+  });
 
   it('is not checked without evidence', () => {
     const faults = [{ id: 'loss', type: 'loss', probability: 1, links: 'all', atMs: 2000, untilMs: 9000 }] as const;

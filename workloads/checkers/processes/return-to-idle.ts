@@ -3,7 +3,14 @@
  * no goroutine stays blocked on a lock. It needs no claim. Without evidence it is not applicable, and never unknown.
  */
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
-import { type Assessment, baselineOf, type Excess, idlingChannels } from '../../../harness/facts/idle/assessment.ts';
+import {
+  type Assessment,
+  baselineOf,
+  type Excess,
+  idlingChannels,
+  overdueAt,
+  settledAt,
+} from '../../../harness/facts/idle/assessment.ts';
 import { assessLocks, assessUsage } from '../../../harness/facts/idle/resource-levels.ts';
 import { assessTraffic } from '../../../harness/facts/idle/traffic-level.ts';
 import { explainedBy, groupByForm } from '../../../harness/facts/violations.ts';
@@ -33,8 +40,8 @@ function check(context: CheckContext): PropertyResult {
   const details = levels && { levels };
   if (overdue.length > 0) {
     const result = idleViolation(overdue, locks.checked + usage.checked + traffic.checked);
-    const { stalls, healedAt = 0, lastTime } = context.timeline;
-    const forms = explainedBy(result.isLate && stalls.explainEvent(healedAt, lastTime), result.forms ?? []);
+    const stall = result.isLate && context.timeline.stalls.explainEvent(settledAt(context), overdueAt(context));
+    const forms = explainedBy(stall, result.forms ?? []);
     return { ...result, forms, details: { ...result.details, ...details } };
   }
   const processes = ({ checked }: Assessment): string => plural(checked, 'process', 'processes');
