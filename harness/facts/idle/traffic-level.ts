@@ -8,6 +8,7 @@ import { segmentsOf } from '../../model/recorded/packet-headers.ts';
 import { formatNumber, seconds } from '../../util/format.ts';
 import type { CheckContext } from '../checker.ts';
 import { ghostsAt } from '../membership/ghosts.ts';
+import { overlaps } from '../timeline/intervals.ts';
 import { upAtEnd } from '../timeline/uptimes.ts';
 import { channelOf, sum, type Traffic, type TrafficTotal } from '../traffic.ts';
 import {
@@ -87,13 +88,17 @@ export function finalWindows(context: CheckContext, width: number, coverage: num
   // A real system's last second is never counted. Traffic that is low even under the last of the load will do instead.
   const faultsEnd = Math.max(0, ...timeline.faults.map(({ until }) => until));
   const afterFaults = Math.round(Math.min(faultsEnd, timeline.healedAt ?? Infinity) / traffic.bucketNs);
+  // A stalled member sends nothing, which says nothing about its idle level.
+  const stalled = timeline.stalls.long;
+  const isStalled = (first: number): boolean =>
+    overlaps(stalled, first * traffic.bucketNs, (first + width) * traffic.bucketNs);
   const windows: Buckets[] = [];
   for (
     let first = Math.max(afterFaults, bucketOf(settledAt(context)) - QUIET_WINDOW);
     first + width - 1 <= last;
     first++
   )
-    if (secondsOf([first, first + width]) >= minSeconds) windows.push([first, first + width]);
+    if (secondsOf([first, first + width]) >= minSeconds && !isStalled(first)) windows.push([first, first + width]);
   return windows;
 }
 

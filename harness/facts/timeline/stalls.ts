@@ -39,7 +39,9 @@ export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): S
     lostMs < minMs ? [] : [{ who, from: startOf(lostMs), until, lostMs }];
   if (line.type === 'traffic') {
     const own = stall(hasDriver ? DRIVER : line.member, line.lateMs);
-    return [...own, ...stall(line.member, line.programLateMs, MIN_THREAD_STALL_MS)];
+    // A request passes through both processes, so a wait of the driver that is no stall by itself adds to the member's.
+    const programMs = line.programLateMs && line.programLateMs + (own.length > 0 ? 0 : (line.lateMs ?? 0));
+    return [...own, ...stall(line.member, programMs, MIN_THREAD_STALL_MS)];
   }
   const { member, lateMs, wallStepMs: stepMs } = line;
   if (member !== undefined) return [{ who: member, from: since, until, lostMs: lateMs, isStop: true }];
