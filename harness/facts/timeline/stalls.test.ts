@@ -29,7 +29,8 @@ describe('the stalls in a line', () => {
 
   it.each<[string, TrafficLine | LatenessLine, Stall[]]>([
     ['of the simulator', traffic, []],
-    ['with brief waits', { ...traffic, lateMs: 99, programLateMs: 249 }, []],
+    ['with brief waits', { ...traffic, lateMs: 99, programLateMs: 150 }, []],
+    ['with brief waits that add up', { ...traffic, lateMs: 99, programLateMs: 151 }, [stall(5000, 6000, 250)]],
     ['with a wait of the member', { ...traffic, lateMs: 100 }, [stall(5000, 6000, 100)]],
     ['with a wait of a thread', { ...traffic, programLateMs: 250 }, [stall(5000, 6000, 250)]],
     ['with a wait that began earlier', { ...traffic, lateMs: 3000 }, [stall(2000, 6000, 3000)]],

@@ -272,11 +272,11 @@ describe.each<readonly [violation: string, explains: Interval, doesNot: Interval
     () => new Run(createNoCrashChecker, 'no-crash', {}).event(9000, 'n3', 'crash', exit('timeout')),
   ],
 ])('%s', (_, explains, doesNot, build) => {
-  it.each<readonly [string, string, Interval, lostMs?: number]>([
+  it.for<readonly [string, string, Interval, lostMs?: number]>([
     ['unknown', 'that explains it', explains],
     ['invalid', 'at another time', doesNot],
     ['invalid', 'that is too short', explains, 100],
-  ])('is %s with a stall %s', (verdict, _, [fromMs, untilMs], lostMs) => {
+  ])('is %s with a stall %s', ([verdict, _, [fromMs, untilMs], lostMs]) => {
     const { result } = build().stall(fromMs, untilMs, lostMs);
     const stall = verdict === 'unknown' ? expect.stringContaining('the controller stalled') : undefined;
     expect([result.verdict, result.witness?.stall]).toEqual([verdict, stall]);

@@ -529,7 +529,7 @@ describe('the forms of wrong membership views', () => {
   const paused = () => new Views().member('n3', 500, 'pause').member('n3', 600, 'resume');
   const suspecting = { alive: ['n1', 'n2'], suspect: ['n3'] };
 
-  it.each<readonly [string, Record<string, number>, () => Views, Data[]]>([
+  it.for<readonly [string, Record<string, number>, () => Views, Data[]]>([
     ['a bystander is missing', { 'missing-bystander': 2 }, () => new Views(), [WITHOUT_N3, WITHOUT_N3, ALL]],
     ['the target of a fault is missing', { 'missing-member': 2 }, paused, [WITHOUT_N3, WITHOUT_N3, ALL]],
     ['a running member is suspected', { 'suspected-member': 1 }, () => new Views(), [ALL, suspecting, ALL]],
@@ -547,7 +547,7 @@ describe('the forms of wrong membership views', () => {
       () => new Views({ faults: [loss(9000, 10_000)] }).poll(10_500, 'a', 'a', 'b'),
       [WITHOUT_N3, WITHOUT_N3, WITHOUT_N3],
     ],
-  ])('if %s: %j', (_, expected, build, views) => {
+  ])('if %s: %j', ([_, expected, build, views]) => {
     const forms = build().result(...views)?.forms ?? [];
     expect(Object.fromEntries(forms.map(({ form, count }) => [form, count]))).toEqual(expected);
   });
@@ -640,7 +640,7 @@ describe('views that agree and then differ', () => {
     expect(outcomeOf(discounted(build(), views))).toBe(expected);
   });
 
-  it.each<readonly [string, () => Views, Data[]?]>([
+  it.for<readonly [string, () => Views, Data[]?]>([
     ['views had agreed, but differed for 1.5 s from 9.0 s on', () => formed().polls(9000, '=xxx=')],
     [
       'views had agreed, but differed when the run ended, for 500 ms from 11.5 s on',
@@ -653,7 +653,7 @@ describe('views that agree and then differ', () => {
       () => mapWrittenAt(100, { healMs: 4000 }).polls(8000, '=x=x=x='),
       [DATA, DATA, DATA],
     ],
-  ])('are reported as: %s', (reason, build, views) => {
+  ])('are reported as: %s', ([reason, build, views]) => {
     expect(discounted(build(), views)?.reason).toBe(`${reason}; bound: 1 s`);
   });
 
@@ -680,7 +680,7 @@ describe('stalls', () => {
   const WRONG = [WITHOUT_N3, WITHOUT_N3, WITHOUT_N3];
   const droppedAt = (atMs: number) => formed().mark(atMs, 'n1', 'n3', 'dead');
 
-  it.each<readonly [string, string, () => Views, Data[]?]>([
+  it.for<readonly [string, string, () => Views, Data[]?]>([
     ['a long divergence', 'unknown', () => long().stall(9500, 10_000)],
     ['a long divergence, if they add up', 'unknown', () => long().stall(9000, 9500, 250).stall(9500, 10_000, 250)],
     ['a long divergence, if they are too short', 'invalid', () => long().stall(9500, 10_000, 400)],
@@ -713,7 +713,7 @@ describe('stalls', () => {
     ],
     ['a view that has just become wrong', 'unknown', () => droppedAt(11_500).stall(11_000, 11_600), WRONG],
     ['a view that has long been wrong', 'invalid', () => droppedAt(5000).stall(11_000, 11_600), WRONG],
-  ])('with %s, the verdict is %s', (_, verdict, build, views) => {
+  ])('with %s, the verdict is %s', ([_, verdict, build, views]) => {
     const result = discounted(build(), views);
     expect([result?.verdict, result?.witness?.stall !== undefined]).toEqual([verdict, verdict === 'unknown']);
   });
