@@ -2,6 +2,7 @@
  * Tests the playground in a real browser with mouse, touch and keyboard. HEARSAY_SEEDS sets the number of random
  * playground URLs.
  */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

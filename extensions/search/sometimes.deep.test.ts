@@ -3,6 +3,7 @@
  * declared `sometimes` condition is reachable: most within a few random trials, the rest with handwritten plans for
  * cases that the generator does not produce, such as large data or a limit that is off by default.
  */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../harness/app/registry.testkit.ts';

@@ -1,4 +1,5 @@
 /** Library calls leave the caller's process unchanged and do not affect each other. */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * A program that floods its peers is stopped, and the report says why. In a file of its own, because it starves
  * concurrent runs of CPU.
  */
+// @module-tag slow
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';

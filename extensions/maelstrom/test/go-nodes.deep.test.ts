@@ -1,4 +1,5 @@
 /** Go programs run unmodified in the simulator. Skipped if Go is not installed. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { argumentsOf } from '../../../harness/model/systems/api.ts';

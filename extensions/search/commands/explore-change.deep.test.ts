@@ -1,4 +1,5 @@
 /** `explore --against` for two checkouts of a Go library. */
+// @module-tag slow
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

@@ -1,4 +1,5 @@
 /** Random plans with kills and permanent partitions: correct Maelstrom programs pass, and seeded bugs are found. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { protocolSubject } from '../../../harness/app/subjects/protocols.ts';

@@ -1,6 +1,7 @@
 /**
  * Start scripts that put a Serf agent in the background. `TestController.end` rejects if a process outlives the run.
  */
+// @module-tag slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
 /** Runs real Serf and Alertmanager with configurations that turn encryption on. */
+// @module-tag slow
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';

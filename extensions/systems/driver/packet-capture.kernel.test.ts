@@ -1,4 +1,5 @@
 /** Compares the bandwidth metrics of real systems with what tcpdump sees on each member's interface. */
+// @module-tag slow
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

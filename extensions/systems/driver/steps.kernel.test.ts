@@ -1,4 +1,5 @@
 /** Operator steps that fail halfway and are tried again, and a preloaded state, on real processes. */
+// @module-tag slow
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';

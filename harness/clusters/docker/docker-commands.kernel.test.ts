@@ -1,4 +1,5 @@
 /** Tests `hearsay image` and `hearsay clean` against a real engine. */
+// @module-tag slow
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callCli } from '../../cli/call-cli.testkit.ts';
 import { skipLoudly, startTestEngine, type TestEngine } from './engine.testkit.ts';

@@ -1,6 +1,7 @@
 /**
  * Go services meet the same network and process in the simulator as on Linux. program/ reports what it sees in both.
  */
+// @module-tag slow
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -1,4 +1,5 @@
 /** The fault `preempt` exposes the seeded bugs of program/, and fails none of their corrections. */
+// @module-tag slow
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
