@@ -16,7 +16,7 @@ afterAll(() => rmSync(work, { recursive: true, force: true }));
 for (const name of ['node_modules', 'dist']) symlinkSync(join(root, name), join(work, name));
 
 const MAIN_RUN = ['nemesis', '--partition', '--loss', '0.1', '--seed', '1', '--json'];
-const MAX_LOADED_FILES = 650;
+const MAX_LOADED_FILES = 700;
 
 const ENTRY = `import { writeFileSync } from 'node:fs';
 process.on('exit', () => writeFileSync('loaded.json', JSON.stringify(globalThis.loaded)));

@@ -609,7 +609,7 @@ const RIGHT = [ALL, ALL, ALL];
 const discounted = (run: Views, views: readonly Data[] = RIGHT) => run.results(...views).map(discountStalls)[0];
 
 describe('views that agree and then differ', () => {
-  it.each<readonly [string, string, () => Views, Data[]?]>([
+  it.for<readonly [string, string, () => Views, Data[]?]>([
     ['in one poll', 'valid', () => formed().polls(9000, '==x==')],
     ['in one poll, after a stall', 'valid', () => formed().polls(9000, '==x==').stall(9600, 10_400).suspect([9900])],
     ['in the first poll, by a new suspicion', 'valid', () => formed().suspect([3900], 300).polls(4100, 'x=')],
@@ -636,7 +636,7 @@ describe('views that agree and then differ', () => {
       'valid',
       () => formed({ conditions: { byzantine: ['n2'] } }).suspect([5000, 5600, 6200]),
     ],
-  ])('%s: %s', (_, expected, build, views) => {
+  ])('%s: %s', ([_, expected, build, views]) => {
     expect(outcomeOf(discounted(build(), views))).toBe(expected);
   });
 
