@@ -34,8 +34,8 @@ const BUGS = [
   '--protocol antiEntropyDropsKey',
   '--protocol rumorDeliversTwice',
   '--protocol brachaDeliversTwice',
-  `${SERVICE} --set flaw=drop`,
-  `${SERVICE} --set flaw=garble`,
+  `${SERVICE} --set service.flaw=drop`,
+  `${SERVICE} --set service.flaw=garble`,
 ];
 
 const TIMES = [
