@@ -78,7 +78,9 @@ export class StallDraws {
 
   async #draw(seed: string, command: string, hasSlos: boolean): Promise<Draw> {
     const words = await Promise.all(command.split(' ').map((word) => this.#withMutant(word)));
-    const flags = [...words, '--members', '4', '--time', '10s', '--seed', '1'];
+    // Only a run of the default length extends a crash until its detection is overdue.
+    const time = !hasSlos && words.includes('--kill') ? [] : ['--time', '10s'];
+    const flags = [...words, ...time, '--members', '4', '--seed', '1'];
     const options = { cli: this.#cli, directory: this.#directory, flags };
     const control = await entryOf(this.#controls, command, () => stalledRun(options));
     if (control.verdict === undefined) throw new Error(`${command} failed: ${control.output}`);
