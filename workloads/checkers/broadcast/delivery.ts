@@ -137,6 +137,8 @@ function missingDeliveries({ hasAdapterDeliveries }: CheckedChannel, log: Broadc
 function checkViews(context: CheckContext, channel: CheckedChannel, log: BroadcastLog, violations: Violations): number {
   const byzantineMembers = byzantineOn(context.plan.faults, channel.name);
   const polls = context.facts.polls.get(channel.name);
+  // A member that stalled may respond to the final read, and deliver, after the final broadcasts have begun.
+  const logs = [log, context.facts.finalBroadcasts?.logs.get(channel.name) ?? []].flat();
   let listed = 0;
   for (const [name, { digest, time }] of polls?.last ?? []) {
     const member = log.memberIndex.get(name);
@@ -144,7 +146,7 @@ function checkViews(context: CheckContext, channel: CheckedChannel, log: Broadca
     for (const { origin, life, from, until } of deliveredRangesIn(polls?.views.get(digest))) {
       for (let sequence = from; sequence <= until; sequence++) {
         listed++;
-        if (log.hasDelivered(member, origin, life, sequence)) continue;
+        if (logs.some((each) => each.hasDelivered(member, origin, life, sequence))) continue;
         violations.add(
           'undelivered',
           () =>
