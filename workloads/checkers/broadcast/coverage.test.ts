@@ -313,6 +313,16 @@ describe('mild faults', () => {
 describe('final broadcasts', () => {
   const faults = [loss(2000, 3000)];
 
+  it('do not hide a late delivery from a view that lists it', () => {
+    const verdictWith = (receivers: string[]) => {
+      const run = new Broadcasts({ channel: { claims: [claim('delivery')] } });
+      run.send(1000, ['n1']).send(1100, receivers, { afterMs: 11_950 }).send(13_000);
+      run.view(13_100, 'n2', 9, 'r', 'late', { 'n1/1': '1' });
+      return run.finish().property(createDeliveryChecker, 'delivery').verdict;
+    };
+    expect([verdictWith(['n2']), verdictWith([])]).toEqual(['valid', 'invalid']);
+  });
+
   it.each<readonly [name: string, verdict: string, judged: number, build: () => Broadcasts]>([
     ['both pass', 'valid', 2, () => new Broadcasts().send(1000).series(13_000, 2)],
     ['the load has none', 'valid', 2, () => new Broadcasts().series(13_000, 2)],
