@@ -134,6 +134,7 @@ export function createPlanSchema(z: typeof Zod) {
       core: names.optional(),
       watchMs: timeMs.optional(),
       afterDetectionMs: timeMs.optional(),
+      waitRevision: z.int().min(0).optional(),
       awaitsCompleteEpoch: z.literal(true).optional(),
       hasFinalBroadcasts: z.literal(true).optional(),
     }),

@@ -1,7 +1,6 @@
 /**
  * Decides, after each poll, whether a healed run keeps waiting before its final read. To wait for something else, add
- * an entry to CONDITIONS, and the text of its progress line to harness/cli/common/progress.ts. A stored plan must keep
- * its history, so a condition that would prolong such a run applies only if the plan asks for it, as with `watchMs`.
+ * an entry to CONDITIONS, with the next `revision`. It can read the checkers' facts in `quiescence.context.facts`.
  */
 import type { QuiescenceOptions } from '../../model/plan.ts';
 import type { QuiescenceDetector } from '../quiescence.ts';
@@ -16,7 +15,7 @@ export interface WaitState {
   readonly nowNs: number;
   readonly healedAtMs: number;
   readonly sinceHealMs: number;
-  readonly limits: Pick<QuiescenceOptions, 'deadlineMs' | 'pollEveryMs' | 'watchMs'>;
+  readonly limits: Pick<QuiescenceOptions, 'deadlineMs' | 'pollEveryMs' | 'watchMs' | 'waitRevision'>;
   /** How long after the heal a member was last seen starting. */
   readonly startingMs: number;
   /** How long after the heal the run's deadline began to count. */
@@ -43,6 +42,10 @@ export interface WaitState {
 
 interface WaitCondition<Reason extends string = string> {
   readonly reason: Reason;
+  /** For the progress line. */
+  readonly text: string;
+  /** A stored plan must keep its history, so this applies only to plans of this revision or later. Defaults to 0. */
+  readonly revision?: number;
   isPending(state: WaitState): boolean;
   /** Whether its time is up, so that the run goes on without it. */
   isOverdue(state: WaitState): boolean;
@@ -79,12 +82,14 @@ const CONDITIONS = [
   {
     // A process of a real system does not respond.
     reason: 'response',
+    text: 'waiting for a member that does not respond',
     isPending: ({ silentSinceMs }) => silentSinceMs.length > 0,
     isOverdue: (state) => state.silentSinceMs.every((sinceMs) => isResponseOverdue(state, sinceMs)),
   },
   {
     // All else is over, but a member lacks a broadcast that its protocol need not deliver. It may still arrive.
     reason: 'broadcasts',
+    text: 'waiting for undelivered broadcasts',
     isPending: (state) => hasAgreed(state) && !isWithinBounds(state) && state.quiescence.isBroadcastMissing,
     // A member that restarted at the heal came up at most one poll after it was last seen starting.
     isOverdue: ({ sinceHealMs, startingMs, limits: { watchMs, pollEveryMs } }) =>
@@ -94,23 +99,27 @@ const CONDITIONS = [
   {
     // A member has yet to deliver a reliable broadcast.
     reason: 'broadcasts',
+    text: 'waiting for undelivered broadcasts',
     isPending: ({ quiescence }) => quiescence.isDeliveryPending,
     isOverdue: isPastDeadline,
   },
   {
     reason: 'agreement',
+    text: 'waiting until all members agree',
     isPending: (state) => !hasAgreed(state),
     isOverdue: isPastDeadline,
   },
   {
     // A checker lacks the outcome of an API call.
     reason: 'calls',
+    text: 'waiting for API calls and their messages',
     isPending: (state) => state.quiescence.missingEvidence === 'calls' && isWithinBounds(state),
     isOverdue: isPastDeadline,
   },
   {
     // Aggregation has not completed an epoch since the heal.
     reason: 'epoch',
+    text: 'waiting for a fresh cluster-wide average',
     isPending: (state) =>
       (state.quiescence.missingEvidence === 'epoch' || state.quiescence.isEpochPending) && isWithinBounds(state),
     isOverdue: isPastDeadline,
@@ -118,18 +127,21 @@ const CONDITIONS = [
   {
     // The protocols still have time for a detection or a delivery.
     reason: 'bounds',
+    text: 'waiting out the time bounds',
     isPending: isWithinBounds,
     isOverdue: isPastDeadline,
   },
   {
     // A view lists a departed member. That is pending only until the protocol's retention time has passed.
     reason: 'retention',
+    text: 'waiting until departed members are forgotten',
     isPending: ({ quiescence, nowNs }) => quiescence.isGhostPending(nowNs),
     isOverdue: () => false,
   },
   {
     // A restarted program may crash again. It is watched only for a limited time after its start.
     reason: 'restart',
+    text: 'watching restarted members for a crash',
     isPending: ({ quiescence, nowNs }) => quiescence.isRestartPending(nowNs),
     isOverdue: () => false,
   },
@@ -137,8 +149,26 @@ const CONDITIONS = [
 
 type PollReason = (typeof CONDITIONS)[number]['reason'];
 
+const conditions: readonly WaitCondition<PollReason>[] = CONDITIONS;
+
+/** New plans have this as their `closing.waitRevision`, unless it is 0. */
+export const WAIT_REVISION = Math.max(...conditions.map(({ revision = 0 }) => revision));
+
+const LATER_PHASES = {
+  reads: 'waiting until all keys can be read',
+  idle: 'waiting for the return to idle',
+  coverage: 'sending the final broadcasts',
+};
+
 /** What keeps a run going after the heal: a condition, or one of the phases after the first final read. */
-export type WaitReason = PollReason | 'reads' | 'idle' | 'coverage';
+export type WaitReason = PollReason | keyof typeof LATER_PHASES;
+
+/** Returns the text for the progress line, and whether the run's deadline ends the wait. */
+export function describeWait(reason: WaitReason): { readonly text: string; readonly endsByDeadline: boolean } {
+  const own = conditions.filter((one) => one.reason === reason);
+  const text = own[0]?.text ?? LATER_PHASES[reason as keyof typeof LATER_PHASES];
+  return { text, endsByDeadline: reason === 'reads' || own.some(({ isOverdue }) => isOverdue === isPastDeadline) };
+}
 
 export interface Wait {
   readonly reason: PollReason;
@@ -147,8 +177,8 @@ export interface Wait {
 
 /** Returns what the run waits for, or undefined if it is time for the final read. */
 export function decideWait(state: WaitState): Wait | undefined {
-  const conditions: readonly WaitCondition<PollReason>[] = CONDITIONS;
-  const holds = (condition: WaitCondition): boolean => !condition.isOverdue(state) && condition.isPending(state);
+  const holds = ({ revision = 0, isOverdue, isPending }: WaitCondition): boolean =>
+    revision <= (state.limits.waitRevision ?? 0) && !isOverdue(state) && isPending(state);
   const reason = conditions.find(holds)?.reason;
   return reason && { reason, restartsDeadline: conditions.some((one) => one.restartsDeadline && holds(one)) };
 }
