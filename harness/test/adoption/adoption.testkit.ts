@@ -1,5 +1,5 @@
 /** Runs the CLI on the services of this directory, which stand for a team's own. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -8,6 +8,7 @@ import { afterAll } from 'vitest';
 import { readHistoryLines } from '../../cli/command-run.testkit.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import { retryIfOverloaded } from '../e2e/overload.testkit.ts';
 
 /** The path of a file in this directory, such as `adapter.mjs`. */
 export const fixture = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
@@ -35,14 +36,14 @@ interface StoredRun extends CommandResult {
 
 /**
  * Returns a function that runs `nemesis` on `netns` with a built-in adapter or one of this directory. Call it at the
- * top level of a test file.
+ * top level of a test file. A run is repeated if a stall of the host made a violation unknown.
  */
 export function useNemesis(): (adapter: string, ...flags: readonly string[]) => Promise<StoredRun> {
   const directories: string[] = [];
   afterAll(() => {
     for (const directory of directories) rmSync(directory, { recursive: true, force: true });
   });
-  return async (adapter, ...flags) => {
+  const runOnce = async (adapter: string, flags: readonly string[]): Promise<StoredRun> => {
     const directory = mkdtempSync(join(tmpdir(), 'hearsay-adoption-'));
     directories.push(directory);
     const out = join(directory, 'run');
@@ -63,5 +64,13 @@ export function useNemesis(): (adapter: string, ...flags: readonly string[]) => 
       verdict: () => JSON.parse(readFileSync(join(out, 'verdict.json'), 'utf8')) as RunVerdict,
       lines: () => readHistoryLines(out),
     };
+  };
+  return async (adapter, ...flags) => {
+    const attempt = async () => {
+      const run = await runOnce(adapter, flags);
+      const { isOverloaded, overrun } = existsSync(join(run.out, 'verdict.json')) ? run.verdict() : ({} as RunVerdict);
+      return { run, isOverloaded, overrun };
+    };
+    return (await retryIfOverloaded(attempt, ({ overrun }) => overrun === undefined)).run;
   };
 }

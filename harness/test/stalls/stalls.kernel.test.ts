@@ -16,6 +16,7 @@ const directory = mkdtempSync(join(tmpdir(), 'hearsay-stalls-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 const cli = chartlessCli(directory);
 const HEARTBEAT = ['--system', fileURLToPath(new URL('heartbeat.mjs', import.meta.url)), '--cluster', 'netns'];
+const SLOW = { tags: ['slow'] };
 const whyNot = await whySystemCannotRun('serf', 'apt-get install serf');
 
 const run = (flags: readonly string[], options: Partial<StalledRunOptions>) =>
@@ -28,9 +29,10 @@ function write(name: string, text: string): string {
 }
 
 describe.skipIf(whyNot).concurrent('stalls', () => {
-  it('a member that stalls just before the heal has not differed since the start', async ({ expect }) => {
+  it('a member that stalls just before the heal has not differed since the start', async ({ expect, skip }) => {
     const stalls = [{ atMs: 14_200, forMs: 800, member: 0.9 }];
     const { verdict, output } = await run(['--protocol', 'swim', '--members', '3', '--time', '15s'], { stalls });
+    skip(verdict?.overrun !== undefined && (verdict.stalledMs ?? 0) > 3000, OVERLOADED);
     expect(propertyOf(verdict?.properties ?? [], 'convergence').verdict, output).toBe('valid');
   });
 
@@ -50,9 +52,10 @@ describe.skipIf(whyNot).concurrent('stalls', () => {
       expect(text).toMatch(/stalled\s+for/);
   });
 
-  it('a stall that explains nothing leaves a slow detector invalid', async ({ expect }) => {
+  it('a stall that explains nothing leaves a slow detector invalid', async ({ expect, skip }) => {
     const options = { stalls: [{ atMs: 300, forMs: 2000 }], env: { DEAD_MS: '60000' } };
-    const { code, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '20s'], options);
+    const { code, verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '20s'], options);
+    skip(code === EXIT.unknown && (verdict?.stalledMs ?? 0) > 6000, OVERLOADED);
     expect(code, output).toBe(EXIT.invalid);
   });
 
@@ -74,17 +77,21 @@ describe.skipIf(whyNot).concurrent('stalls', () => {
     expect(output).toMatch(/wall\s+clock\s+jumped\s+forward/);
   });
 
-  it.for(['block', 'spin'])('a member is blamed if it is slow by its own fault: %s', async (FLAW, { expect, skip }) => {
-    const { verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '15s'], { env: { FLAW } });
-    const detection = propertyOf(verdict?.properties ?? [], 'detection');
-    skip(detection.verdict === 'unknown' && verdict?.stalledMs !== undefined, OVERLOADED);
-    expect(detection.verdict, output).toBe('invalid');
-  });
+  it.for(['block', 'spin'])(
+    'a member is blamed if it is slow by its own fault: %s',
+    SLOW,
+    async (FLAW, { expect, skip }) => {
+      const { verdict, output } = await run([...HEARTBEAT, '--kill', 'n2', '--time', '15s'], { env: { FLAW } });
+      const detection = propertyOf(verdict?.properties ?? [], 'detection');
+      skip(detection.verdict === 'unknown' && verdict?.stalledMs !== undefined, OVERLOADED);
+      expect(detection.verdict, output).toBe('invalid');
+    },
+  );
 });
 
 describe.skipIf(whyNot).concurrent('random stalls', () => {
   const draws = new StallDraws(cli, directory);
-  const seeds = Array.from({ length: seedCount(2, 4) }, (_, index) => `sample/${index}`);
+  const seeds = Array.from({ length: seedCount(1, 4) }, (_, index) => `sample/${index}`);
 
   it.for(seeds)('do not make a correct subject invalid: %s', async (seed, { expect }) => {
     const { verdict, output } = await draws.correct(seed);

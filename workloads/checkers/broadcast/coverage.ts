@@ -6,6 +6,7 @@ import type { BroadcastLog } from '../../../harness/facts/broadcasts.ts';
 import type { CheckContext, MaybeResult } from '../../../harness/facts/checker.ts';
 import { reconnectMs, recoveredAt } from '../../../harness/facts/final-broadcasts.ts';
 import { FAIL } from '../../../harness/facts/operations.ts';
+import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import { channelOf } from '../../../harness/facts/traffic.ts';
 import { explainedBy } from '../../../harness/facts/violations.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
@@ -28,29 +29,31 @@ const ALPHA = 1e-9;
 const INCONCLUSIVE_P = 0.01;
 /** A test that allows for a larger residue could hardly fail. */
 const MAX_TESTED_RATE = 0.5;
+/** How long a broadcast depends on single messages, before enough members have it. */
+const SPREAD_NS = 1e9;
 
 export function checkCoverage(context: CheckContext, channel: CheckedChannel, log: BroadcastLog): MaybeResult {
   const claimed = claimOf(context, channel, 'coverage');
   if (claimed === undefined) return undefined;
   const { stalls } = context.timeline;
-  const result = testCoverage(context, channel, log, claimed, []);
+  const result = testCoverage(context, channel, log, claimed, undefined);
   if (result.verdict !== 'invalid' || stalls.long.length === 0) return result;
-  // A long stall disturbs broadcasts as a pause does, so it explains the violation unless the others show it too.
-  const withoutStalled = testCoverage(context, channel, log, claimed, stalls.long);
+  // Stalls explain the violation unless the broadcasts that they did not disturb show it too.
+  const withoutStalled = testCoverage(context, channel, log, claimed, stalls);
   if (withoutStalled.verdict === 'invalid') return withoutStalled;
   return { ...result, isLate: true, forms: explainedBy(stalls.text, result.forms ?? []) };
 }
 
-/** Leaves out the broadcasts that overlap `stalled`. */
+/** Leaves out the broadcasts that `stalls` may have disturbed. */
 function testCoverage(
   context: CheckContext,
   channel: CheckedChannel,
   log: BroadcastLog,
   claimed: ResolvedClaim,
-  stalled: Intervals,
+  stalls: Stalls | undefined,
 ): PropertyResult {
-  const load = testLoad(context, channel, log, claimed.rate, stalled);
-  const final = testFinalBroadcasts(context, channel, claimed.rate, stalled);
+  const load = testLoad(context, channel, log, claimed.rate, stalls);
+  const final = testFinalBroadcasts(context, channel, claimed.rate, stalls);
   const isExempt = claimed.exemptions.ofAny.some(([, until]) => until > (context.timeline.finalAt ?? 0));
   if (final === undefined || isExempt) return conclude(claimed, load);
   // The final broadcasts do not overrule what the load showed within the fault model.
@@ -67,12 +70,12 @@ function testFinalBroadcasts(
   context: CheckContext,
   channel: CheckedChannel,
   claimedRate: number,
-  stalled: Intervals,
+  stalls: Stalls | undefined,
 ): Findings | undefined {
   const log = context.facts.finalBroadcasts?.logs.get(channel.name);
   if (log === undefined) return undefined;
   const test = (disturbed: Intervals): Findings =>
-    testSample(context, channel, log, takeSample(context, channel, log, [...disturbed, ...stalled]), { claimedRate });
+    testSample(context, channel, log, takeSample(context, channel, log, disturbed, stalls), { claimedRate });
   const faults = disturbances(context.plan, context.timeline, context.conditions.schedulingMs);
   const all = test(faults);
   const recovered = test([...faults, [0, recoveredAt(context.timeline, channel)]]);
@@ -85,11 +88,11 @@ function testLoad(
   channel: CheckedChannel,
   log: BroadcastLog,
   claimedRate: number,
-  stalled: Intervals,
+  stalls: Stalls | undefined,
 ): Findings {
   const { plan, timeline, conditions } = context;
   const test = (disturbed: Intervals, allowance?: number): Findings =>
-    testSample(context, channel, log, takeSample(context, channel, log, [...disturbed, ...stalled]), {
+    testSample(context, channel, log, takeSample(context, channel, log, disturbed, stalls), {
       claimedRate,
       allowance,
     });
@@ -254,6 +257,7 @@ function takeSample(
   channel: CheckedChannel,
   log: BroadcastLog,
   disturbed: Intervals,
+  stalls: Stalls | undefined,
 ): CoverageSample {
   const { timeline } = context;
   const { peers } = context.facts;
@@ -276,6 +280,10 @@ function takeSample(
       peers?.completeThroughout(from, until) === false
     );
   };
+  // A broadcast that is sent into a long stall may be lost. A later stall only takes from the time that it was watched.
+  const isStalled = (sentAt: number): boolean =>
+    (stalls?.explainEvent(sentAt, sentAt + Math.min(windowNs, SPREAD_NS)) ??
+      stalls?.explainDelay(sentAt, endAt, windowNs / 1e6)) !== undefined;
   const members = new Map(receivers.map((i) => [log.member(i), { delivered: 0, missed: 0 }]));
   const sample: CoverageSample = {
     members,
@@ -302,7 +310,7 @@ function takeSample(
     const missedBy = required.filter((member) => !log.everDelivered.has(instance, member));
     // The run waits out the bound of a final broadcast only while a delivery is missing.
     const until = isFinal && missedBy.length === 0 ? log.lastAt.get(instance) : from + windowNs;
-    if (isDisturbed(from, Math.min(until, endAt))) {
+    if (isDisturbed(from, Math.min(until, endAt)) || isStalled(from)) {
       sample.disturbed++;
       for (const member of required) {
         if (!timeline.upThroughout(log.member(member), from, endAt)) continue;

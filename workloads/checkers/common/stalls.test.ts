@@ -292,6 +292,12 @@ it.each<readonly [string, () => Run]>([
   expect([result.verdict, result.witness?.stall]).toEqual(['invalid', undefined]);
 });
 
+it('a stall does not explain a lost rumor that had its whole bound afterwards', () => {
+  const claims = [claim('coverage', { strength: 'probable', rate: () => 0 })];
+  const run = new Run(createDeliveryChecker, 'coverage', { deliveryMs: 4000 }, { role: 'dissemination', claims });
+  expect(run.loseBroadcast(2000, 'broadcast').stall(4000, 5000).result.verdict).toBe('invalid');
+});
+
 it('a stall explains failed writes if mild loss accounts for the others', () => {
   const run = service({ serviceMs: 1000 }, [loss(0, 10_000, 0.001)]).stall(4000, 5000);
   for (let index = 0; index < 20; index++) write(write(run, 5100 + 20 * index), 8000 + 20 * index, 'ok');
