@@ -2,6 +2,7 @@
  * Tests the report in a real browser: nothing is blocked, no other file is loaded, nothing overflows, and axe-core
  * finds nothing serious.
  */
+// @module-tag slow
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

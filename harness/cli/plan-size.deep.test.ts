@@ -1,4 +1,5 @@
 /** Oversized plans are rejected before they are built. The tests prove this with a heap too small to build them. */
+// @module-tag slow
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** A Go service and its adapter in the simulator: examples/go-service, and a copy with a seeded bug. */
+// @module-tag slow
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -2,6 +2,7 @@
  * Every fault that Maelstrom programs support takes effect on a real process, and a correct program tolerates those
  * that it should.
  */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { checkNodes, exampleNode, nodesPlan } from './nodes.testkit.ts';
 

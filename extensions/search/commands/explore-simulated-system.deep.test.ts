@@ -1,4 +1,5 @@
 /** Searches and shrinks the example Go service in the simulator. Skipped if Go is not installed. */
+// @module-tag slow
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

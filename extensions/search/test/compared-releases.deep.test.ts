@@ -3,6 +3,7 @@
  * traffic are detected with 20 runs per side, and between two searches over the same plans. HEARSAY_SEEDS sets the
  * number of self-comparisons, and makes the searches cover all such mutants instead of three.
  */
+// @module-tag slow
 import { expect, it } from 'vitest';
 import { ANALYZER_DEPENDENCIES, PLAN_CATALOG } from '../../../harness/app/registry.testkit.ts';
 import { createOpenSim } from '../../../harness/clusters/sim/sim.ts';

@@ -1,4 +1,5 @@
 /** A project expects old generations to stay in views. A second bug keeps departed members there too. */
+// @module-tag slow
 
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 /** A run with CPU quotas leaves no cgroup behind, however it ends. */
+// @module-tag slow
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { addNodeImages } from '../../test/machines/engines.testkit.ts';

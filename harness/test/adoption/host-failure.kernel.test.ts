@@ -1,4 +1,5 @@
 /** A failed host is silent, so the time to detect it is that of the system's timeouts. */
+// @module-tag slow
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Runs many random plans in two processes, in opposite orders, and expects equal hashes. The same comparison must catch
  * a protocol that reads the wall clock. HEARSAY_SEEDS sets the number of plans.
  */
+// @module-tag slow
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
