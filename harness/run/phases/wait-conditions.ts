@@ -12,6 +12,7 @@ const RESPONSE_MARGIN_MS = 1000;
 
 /** What is known after a poll. Times are in ms since the start of the run, unless their names say otherwise. */
 export interface WaitState {
+  /** Behind the cluster's clock by the time that stalls of the host took since the heal. So is `sinceHealMs`. */
   readonly nowNs: number;
   readonly healedAtMs: number;
   readonly sinceHealMs: number;

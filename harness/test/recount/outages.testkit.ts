@@ -14,7 +14,7 @@ import {
 } from './run.testkit.ts';
 import { longest, type Range, sum, type Tally, unique } from './tally.testkit.ts';
 
-const PATIENCE = 250 * MS;
+const RESPONSE_TIMEOUT = 250 * MS;
 
 type Streak = { from: number; until: number; readonly served: boolean };
 
@@ -45,20 +45,21 @@ function streaksOf(operations: readonly Operation[], probes: readonly ProbesLine
   const streaks: Streak[] = [];
   const add = (served: boolean, from: number, until: number): void => {
     const last = streaks.at(-1);
-    if (last?.served !== served || from - last.until > PATIENCE) streaks.push({ served, from, until });
+    if (last?.served !== served || from - last.until > RESPONSE_TIMEOUT) streaks.push({ served, from, until });
     else Object.assign(last, { from: Math.min(last.from, from), until: Math.max(last.until, until) });
   };
   for (const { time: sent, end } of [...operations].sort((a, b) => a.end.time - b.end.time)) {
     const from = Math.max(sent, ...streaks.filter(({ served }) => served).map(({ until }) => until));
     const isError = end.type !== 'ok' && end.error !== 'no answer in time';
     const outages = probes.filter(
-      (at) => !at.served && at.until - at.from > PATIENCE && at.from - PATIENCE <= sent && sent <= at.until,
+      (at) =>
+        !at.served && at.until - at.from > RESPONSE_TIMEOUT && at.from - RESPONSE_TIMEOUT <= sent && sent <= at.until,
     );
     const until =
       end.type === 'ok' || outages.length === 0
         ? end.time
         : Math.min(end.time, Math.max(...outages.map((at) => at.until)));
-    if (isError || until - from > PATIENCE) add(false, from, Math.max(from, until));
+    if (isError || until - from > RESPONSE_TIMEOUT) add(false, from, Math.max(from, until));
     if (end.type === 'ok') add(true, end.time, end.time);
   }
   return streaks;
@@ -103,7 +104,8 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
   const final = run.lines('phase').findLast(({ phase }) => phase === 'final')?.time ?? Infinity;
   const watched = (lines: readonly ProbesLine[]): Silence[] =>
     silencesOf(run, lines[0]?.member, lines, run.end).flatMap((silence) => {
-      if (silence.until <= final || silence.failures.some(({ from }) => final - from > PATIENCE)) return [silence];
+      if (silence.until <= final || silence.failures.some(({ from }) => final - from > RESPONSE_TIMEOUT))
+        return [silence];
       return silence.from < final ? [{ ...silence, until: final, failures: [] }] : [];
     });
   const dense = pathsOf(probes.filter((line) => !isSparse(run, line))).flatMap(watched);
@@ -120,8 +122,8 @@ function silencesOfType(run: Run, operations: readonly Operation[], probes: read
   if (usable.length === 0) return [...ofProbes, ...ofOperations];
 
   const covers = (outer: Span, { from, until }: Span) =>
-    outer.from - PATIENCE <= from && until <= outer.until + PATIENCE;
-  const long = ofProbes.filter(({ from, until, isServed }) => !isServed && until - from > PATIENCE);
+    outer.from - RESPONSE_TIMEOUT <= from && until <= outer.until + RESPONSE_TIMEOUT;
+  const long = ofProbes.filter(({ from, until, isServed }) => !isServed && until - from > RESPONSE_TIMEOUT);
   const unseen = ofOperations.flatMap((silence) =>
     silence.failures
       .filter((failure) => !probes.some((line) => !line.served && covers(line, failure)))
@@ -150,7 +152,7 @@ function afterStalls(run: Run, span: Span): { readonly left: number; readonly is
     );
   const left = Math.max(0, ...without(span, long).map((part) => part.until - part.from - lostIn(part)));
   const isAffected = lostIn(span) > 0 || long.some(({ from, until }) => from <= span.until && span.from <= until);
-  return { left, isExplained: isAffected && left <= PATIENCE };
+  return { left, isExplained: isAffected && left <= RESPONSE_TIMEOUT };
 }
 
 /** Returns the longest outage in a part of a silence. */
@@ -161,7 +163,7 @@ function outageIn(run: Run, silence: Silence, part: Span): Required<Range> {
     .map(({ from, until }) => ({ from: Math.max(from, part.from), until: Math.min(until, part.until) }));
   const isEndless = failures.length > 0 && silence.endedBy === 'end' && part.until === silence.until;
   const stopOf = (until: number) =>
-    silence.endedBy === 'success' && part.until - until <= PATIENCE ? part.until : until;
+    silence.endedBy === 'success' && part.until - until <= RESPONSE_TIMEOUT ? part.until : until;
   return {
     low: Math.max(0, ...certain.map((failure) => afterStalls(run, failure).left)) / MS,
     value: Math.max(0, ...certain.map(({ from, until }) => stopOf(until) - from)) / MS,
@@ -170,7 +172,7 @@ function outageIn(run: Run, silence: Silence, part: Span): Required<Range> {
 }
 
 function recountOutageShare(run: Run, tally: Tally): void {
-  const isLong = ({ served, from, until }: ProbesLine): boolean => !served && until - from > PATIENCE;
+  const isLong = ({ served, from, until }: ProbesLine): boolean => !served && until - from > RESPONSE_TIMEOUT;
   const runs = (member: string, time: number): boolean =>
     run.bootAt(member, time) !== undefined && !run.pausesOf(member).some((pause) => contains(pause, time));
   const all = run.lines('probes');
