@@ -42,4 +42,17 @@ describe('opening a cluster fails with a member program', () => {
     expect((await rejectionOf(opening)).replace(/\bn\d\b/g, 'n#')).toMatchSnapshot();
     expect(await childrenOf(process.pid)).toEqual([]);
   });
+
+  it('only when no member has become ready for the whole deadline', async () => {
+    // Each member becomes ready 1 s after the one before it, and n5 never does.
+    const program = join(directory, 'one-by-one.mjs');
+    const code = `process.stdin.once('data', (line) => {
+      const number = Number(/"n(\\d)"/.exec(line)[1]);
+      if (number < 5) setTimeout(console.log, 1000 * number, JSON.stringify({ type: 'ready', port: 1 }));
+    });`;
+    writeFileSync(program, code);
+    const open = createOpenLocal({ program, startDeadlineMs: 3900, startConcurrency: 5 });
+    const opening = open({ plan: planOf(5, 'kv', antiEntropy), events: deafEvents, directory: undefined });
+    await expect(opening).rejects.toThrow('member n5 did not start');
+  });
 });
