@@ -12,8 +12,11 @@ import type { Resources } from './plans/idle.ts';
 import type { EffectCounts } from './recorded/effects.ts';
 
 export const HISTORY_FORMAT = 'hearsay-history';
-/** Version 3 adds `process` lines. A history without them keeps version 2, so that earlier releases can read it. */
-export const HISTORY_VERSIONS = [2, 3] as const;
+/**
+ * Version 3 adds `process` lines, and version 4 `usage` lines. A history has the lowest version that it can, so that
+ * earlier releases can read it.
+ */
+export const HISTORY_VERSIONS = [2, 3, 4] as const;
 
 export interface EnvironmentLine {
   readonly type: 'environment';
@@ -37,6 +40,7 @@ export interface EnvironmentLine {
  */
 export interface InvokeLine {
   readonly type: 'invoke';
+  /** When the request was sent. Latency is measured from here. */
   readonly time: number;
   /** Jepsen's process: it runs one operation at a time, and is retired after an `info`. */
   readonly process: number;
@@ -46,7 +50,7 @@ export interface InvokeLine {
   readonly channel: string;
   readonly f: string;
   readonly value: Data;
-  /** The planned time, in ns. Latency is measured from here. */
+  /** The planned time, in ns. Until `time`, the request waited in hearsay. */
   readonly planned: number;
 }
 export interface CompletionLine {
@@ -294,6 +298,27 @@ export interface ResourcesLine extends Resources {
   readonly member: string;
 }
 
+/** What a member's process tree or container uses, measured from outside. What cannot be measured is undefined. */
+export interface Usage {
+  /** CPU time since the process started, in user and kernel mode, including that of children that have exited. */
+  readonly cpuMs?: number | undefined;
+  /** The resident memory of all processes or, for a container, its working set. */
+  readonly memoryBytes?: number | undefined;
+  /** Open file descriptors, including sockets. */
+  readonly openFiles?: number | undefined;
+  /** The space that the member's files take up, without the output that hearsay stores as its log. */
+  readonly diskBytes?: number | undefined;
+}
+
+/** Written about once a second for each running member of a real cluster. `time` is when the values were read. */
+export interface UsageLine extends Usage {
+  readonly type: 'usage';
+  readonly time: number;
+  readonly member: string;
+  readonly life: number;
+  readonly boot: number;
+}
+
 export interface EndLine {
   readonly type: 'end';
   readonly time: number;
@@ -317,6 +342,7 @@ export type HistoryLine =
   | ViewLine
   | ProbesLine
   | ResourcesLine
+  | UsageLine
   | EndLine;
 
 export type LineType = HistoryLine['type'];

@@ -3,7 +3,7 @@ import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { hitsColdStart } from '../../nemesis/discovery.ts';
 import { stallsIn } from '../facts/timeline/stalls.ts';
 import type { ClusterEvents, ProcessReport } from '../model/cluster.ts';
-import type { ClocksLine, LatenessLine, ObserveLine, TrafficLine } from '../model/history.ts';
+import type { ClocksLine, LatenessLine, ObserveLine, TrafficLine, UsageLine } from '../model/history.ts';
 import type { FaultInjector } from './fault-injector.ts';
 import type { Load } from './load.ts';
 import { Readiness } from './readiness.ts';
@@ -109,6 +109,10 @@ export class EventRouter implements ClusterEvents {
   traffic(line: TrafficLine): void {
     if (this.#run.foreign.has(line.member)) this.#run.foreign.traffic(line);
     else this.#recordWithStalls(line);
+  }
+
+  usage(line: UsageLine): void {
+    if (!this.#run.foreign.has(line.member)) this.#run.record(line);
   }
 
   paused(member: string, time: number): void {
