@@ -4,7 +4,7 @@
  * https://github.com/hashicorp/serf/blob/master/docs/agent/rpc.html.markdown
  */
 import { connect, type Socket } from 'node:net';
-import { decodeMultiStream, encode } from '@msgpack/msgpack';
+import { Decoder, encode } from '@msgpack/msgpack';
 
 export const PORT = 7373;
 
@@ -34,7 +34,7 @@ export class SerfRpc {
       if (this.#connection === undefined) {
         // Nagle's algorithm would hold a request's arguments back until its header is acknowledged, which takes 40 ms.
         const socket = connect(this.#port, this.#host).setNoDelay();
-        this.#connection = { socket, responses: decodeMultiStream(socket) };
+        this.#connection = { socket, responses: decodeResponses(socket) };
         await this.#request(this.#connection, 'handshake', { Version: 1 }, false);
         if (this.#key !== undefined) await this.#request(this.#connection, 'auth', { AuthKey: this.#key }, false);
       }
@@ -75,6 +75,24 @@ export class SerfRpc {
     if (header.Error !== '')
       throw Object.assign(new Error(`serf refused ${command}: ${header.Error}`), { isRejection: true });
     return hasBody ? await readNext(responses) : undefined;
+  }
+}
+
+/** The library's stream decoder ends each chunk with an exception, which costs more than a member list. */
+async function* decodeResponses(chunks: AsyncIterable<Buffer>): SerfConnection['responses'] {
+  const decoder = new Decoder();
+  let incomplete: Buffer | undefined;
+  for await (const chunk of chunks) {
+    incomplete = incomplete === undefined ? chunk : Buffer.concat([incomplete, chunk]);
+    let values: unknown[];
+    try {
+      values = [...decoder.decodeMulti(incomplete)];
+    } catch (error) {
+      if ((error as Error).name === 'RangeError') continue;
+      throw error;
+    }
+    incomplete = undefined;
+    yield* values;
   }
 }
 
