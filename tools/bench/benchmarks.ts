@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { YOUNG_GENERATION_MB } from '../../harness/gates/runner/threads.ts';
 import { median } from '../../harness/slo/compare.ts';
 import { SUITE } from '../../impl/suite.ts';
+import { costOfRun, cpuRatio, growth, latencyRatio, sentPerAnswered } from './load.ts';
 import {
   checkLongRun,
   GO_SEARCH,
@@ -171,5 +172,42 @@ export const BENCHMARKS: readonly PerfBenchmark[] = [
     wanted: 5,
     what: '25 programs with 100 broadcasts a second and a delay of 100 ms: upper bound of the median latency that the router adds',
     measure: (isTiny) => routerDelay(isTiny ? 3 : 25, isTiny ? 2000 : 15_000),
+  },
+  {
+    name: 'load-latency',
+    unit: 'times a bare client',
+    wanted: 3,
+    what: 'p99 of dissemination at 2,000 broadcasts a second, among 3 relays in network namespaces',
+    measure: latencyRatio,
+  },
+  {
+    name: 'load-cpu',
+    unit: 'times a bare client',
+    wanted: 2,
+    what: 'CPU time for each of those broadcasts, with all checks and the report, less that of a run at 5 a second',
+    measure: cpuRatio,
+  },
+  {
+    name: 'load-timeouts',
+    unit: 'sent for each ok',
+    wanted: 1,
+    what: '5,000 broadcasts a second; 1 means that none timed out',
+    measure: sentPerAnswered,
+  },
+  ...(['cpuS', 'memoryMB'] as const).map((cost) => ({
+    name: cost === 'cpuS' ? 'load-growth' : 'load-growth-memory',
+    unit: 'times',
+    wanted: 10,
+    what: `${cost === 'cpuS' ? 'CPU time' : 'peak memory'} of a run at 5,000 broadcasts a second, relative to 500`,
+    measure: (isTiny: boolean) => growth(isTiny, cost),
+  })),
+  {
+    name: 'load-serf',
+    usesCli: true,
+    unit: 's',
+    wanted: 3.6,
+    what: "nemesis --system serf; hearsay's own CPU time; needs serf",
+    measure: async (isTiny, cli) =>
+      (await costOfRun(['--system', 'serf', ...(isTiny ? ['--time', '3s'] : [])], cli)).cpuS,
   },
 ];

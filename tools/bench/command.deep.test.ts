@@ -6,19 +6,24 @@ import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { hasGo } from '../../extensions/go/services/build/go-modules.testkit.ts';
 import { programPath } from '../../harness/host/program-path.ts';
+import { BENCHMARKS } from './benchmarks.ts';
 
 const bench = (...flags: string[]) => execa(process.execPath, [programPath('bench.js'), ...flags], { reject: false });
 
-it.runIf(hasGo)('runs every benchmark and reports its ratio to the target (needs go)', async () => {
-  const { exitCode, stdout } = await bench('--tiny', '--json');
-  const { machine, rows } = JSON.parse(stdout);
-  expect([exitCode, rows.length]).toEqual([0, 15]);
-  expect(machine).toContain('cores');
-  for (const { name, measured, wanted, ratio } of rows) {
-    expect([name, measured > 0 && Number.isFinite(measured)]).toEqual([name, true]);
-    expect(ratio).toBeCloseTo(wanted / measured, 6);
-  }
-});
+it.runIf(hasGo)(
+  'runs every benchmark that needs no namespaces, and reports its ratio to the target (needs go)',
+  async () => {
+    const names = BENCHMARKS.map(({ name }) => name).filter((name) => !name.startsWith('load-'));
+    const { exitCode, stdout } = await bench('--tiny', '--json', '--only', ...names);
+    const { machine, rows } = JSON.parse(stdout);
+    expect([exitCode, rows.length]).toEqual([0, 15]);
+    expect(machine).toContain('cores');
+    for (const { name, measured, wanted, ratio } of rows) {
+      expect([name, measured > 0 && Number.isFinite(measured)]).toEqual([name, true]);
+      expect(ratio).toBeCloseTo(wanted / measured, 6);
+    }
+  },
+);
 
 it('rejects an unknown benchmark in one line that lists the valid names', async () => {
   const { exitCode, stdout, stderr } = await bench('--only', 'nothing');

@@ -1,5 +1,5 @@
 /**
- * `npm run bench` prints a table of performance benchmarks, in about three minutes. Each result is shown as a ratio to
+ * `npm run bench` prints a table of performance benchmarks, in about seven minutes. Each result is shown as a ratio to
  * its target, or to another checkout, but not asserted; the exit code only says whether all could be measured.
  * CPU-bound work is measured in CPU time, which is least sensitive to other load.
  */
