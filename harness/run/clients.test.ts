@@ -160,3 +160,76 @@ test('unplanned broadcasts get new ids, do not count as done, and report a rejec
   runUntil(2000);
   expect([rejected, clients.done, clients.pending]).toEqual([['n3'], 0, 0]);
 });
+
+/** Like `scenario`, on a cluster that sends operations itself. The test confirms them. */
+function scheduled(operations: readonly PlannedOperation[]) {
+  const clock = fakeClock();
+  const events: string[] = [];
+  const down = new Set(['n3']);
+  const cluster: Partial<Cluster> = {
+    ...clock,
+    schedule: (member, timed) =>
+      void events.push(`${clock.now() / MS} ${member} gets ${timed.map(({ id, at }) => `${id}@${at / MS}`)}`),
+  };
+  const plan = smallPlan({ operations });
+  const record = (line: HistoryLine): void => {
+    if ('op' in line)
+      events.push(`${line.time / MS} ${line.type} ${line.op}${'error' in line ? `: ${line.error}` : ''}`);
+  };
+  const closing = { ...plan.closing, healAtMs: 3000 };
+  const clients = new ClientPool({ ...plan, closing }, cluster as Cluster, record, (member) => !down.has(member));
+  clients.begin();
+  return { clients, events, down, runUntil: clock.runUntil };
+}
+
+test('a cluster that can schedule gets operations in advance, in batches by member, but none past the heal', () => {
+  const planned = [700, 750, 800, 801, 3100].map((atMs, id) => operation(id, atMs, id === 1 ? 'n2' : 'n1'));
+  const { clients, events, runUntil } = scheduled(planned);
+  runUntil(3000);
+  expect(events).toEqual(['200 n1 gets 0@700,2@800', '200 n2 gets 1@750', '301 n1 gets 3@801']);
+  expect(clients.pending).toBe(4);
+});
+
+test('an operation is invoked when it was sent, and its timeout runs from the news of that', () => {
+  const { clients, events, runUntil } = scheduled([operation(0, 700, 'n1'), operation(1, 700, 'n1')]);
+  runUntil(2000);
+  clients.sent(0, 703 * MS);
+  clients.sent(1, 704 * MS);
+  runUntil(2999);
+  clients.reply('n1', 0, { type: 'ok' }, 705 * MS);
+  runUntil(3000);
+  expect(events.slice(1)).toEqual(['703 invoke 0', '704 invoke 1', '705 ok 0', `3000 info 1: ${TIMEOUT_ERROR}`]);
+});
+
+test('whether a member is down is decided at the planned time', () => {
+  const planned = [operation(0, 700, 'n1'), operation(1, 710, 'n3'), operation(2, 790, 'n3')];
+  const { clients, events, down, runUntil } = scheduled(planned);
+  runUntil(600);
+  down.add('n1');
+  clients.unsent(0);
+  runUntil(750);
+  down.delete('n3');
+  runUntil(800);
+  expect(events.slice(1)).toEqual([
+    '700 invoke 0',
+    `700 fail 0: ${MEMBER_DOWN}`,
+    '710 invoke 1',
+    `710 fail 1: ${MEMBER_DOWN}`,
+    '790 n3 gets 2@790',
+  ]);
+});
+
+test('an operation that was never confirmed is indeterminate, unless the run ends before it is due', () => {
+  const planned = [operation(0, 700, 'n1'), operation(1, 710, 'n2'), operation(2, 790, 'n2')];
+  const { clients, events, runUntil } = scheduled(planned);
+  runUntil(750);
+  clients.memberDown('n1', 720 * MS);
+  clients.abandon(750 * MS);
+  expect(events.slice(2)).toEqual([
+    '700 invoke 0',
+    '720 info 0: member went down',
+    '710 invoke 1',
+    '750 info 1: run ended',
+  ]);
+  expect(clients.pending).toBe(0);
+});

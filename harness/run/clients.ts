@@ -8,12 +8,20 @@ import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { isApiOperation } from '../model/systems/api.ts';
 
 const NS_PER_MS = 1e6;
+/** How early a cluster with `schedule` gets an operation: longer than the controller pauses under a heavy load. */
+const LEAD_MS = 500;
+/** It gets the operations of this much time at once. */
+const BATCH_MS = 100;
 
-interface PendingOperation {
+interface Request {
   readonly operation: PlannedOperation;
+  readonly onRejected?: (() => void) | undefined;
+}
+
+interface PendingOperation extends Request {
   readonly process: number;
+  readonly sentAt: number;
   readonly deadline: number;
-  readonly onRejected: (() => void) | undefined;
 }
 
 export class ClientPool {
@@ -24,6 +32,8 @@ export class ClientPool {
   readonly #operations: readonly PlannedOperation[];
   #next = 0;
   #stopped = false;
+  /** Those that the cluster was given to send, and has not confirmed. */
+  readonly #scheduled = new Map<number, Request>();
   /** Insertion order is deadline order, because all operations have the same timeout. */
   readonly #pending = new Map<number, PendingOperation>();
   /** Idle client processes, by member. */
@@ -48,7 +58,7 @@ export class ClientPool {
   }
 
   get pending(): number {
-    return this.#pending.size;
+    return this.#pending.size + this.#scheduled.size;
   }
 
   begin(): void {
@@ -57,17 +67,51 @@ export class ClientPool {
 
   #schedule(): void {
     const next = this.#operations[this.#next];
-    if (next !== undefined && !this.#stopped) this.#cluster.at(next.atMs * NS_PER_MS, () => this.#issueDue(next.atMs));
+    if (next === undefined || this.#stopped) return;
+    const { atMs } = next;
+    // Whether a later operation is sent at all depends on when the heal comes.
+    if (this.#cluster.schedule === undefined || atMs >= this.#plan.closing.healAtMs)
+      this.#cluster.at(atMs * NS_PER_MS, () => this.#takeDue(atMs, (due) => this.#invokeAll(due)));
+    else {
+      const untilMs = Math.min(atMs + BATCH_MS, this.#plan.closing.healAtMs);
+      this.#cluster.at((atMs - LEAD_MS) * NS_PER_MS, () => this.#takeDue(untilMs, (due) => this.#sendAhead(due)));
+    }
   }
 
-  #issueDue(atMs: number): void {
-    for (;;) {
-      const operation = this.#operations[this.#next];
-      if (operation === undefined || operation.atMs > atMs || this.#stopped) break;
-      this.#next++;
-      this.#invoke(operation);
-    }
+  #takeDue(untilMs: number, send: (due: readonly PlannedOperation[]) => void): void {
+    const first = this.#next;
+    while ((this.#operations[this.#next]?.atMs ?? Number.POSITIVE_INFINITY) <= untilMs) this.#next++;
+    if (!this.#stopped) send(this.#operations.slice(first, this.#next));
     this.#schedule();
+  }
+
+  #invokeAll(operations: readonly PlannedOperation[]): void {
+    for (const operation of operations) if (!this.#stopped) this.#invoke({ operation });
+  }
+
+  #sendAhead(operations: readonly PlannedOperation[]): void {
+    const byMember = new Map<string, Request[]>();
+    for (const operation of operations) {
+      if (this.#isUp(operation.member)) addTo(byMember, operation.member, { operation });
+      else this.#invokeWhenDue({ operation });
+    }
+    for (const [member, requests] of byMember) this.#handOver(member, requests);
+  }
+
+  /** The member may be up by then. */
+  #invokeWhenDue(request: Request): void {
+    this.#cluster.at(request.operation.atMs * NS_PER_MS, () => {
+      if (!this.#stopped || request.onRejected !== undefined) this.#invoke(request);
+    });
+  }
+
+  #handOver(member: string, requests: readonly Request[]): void {
+    const timed = requests.map((request) => {
+      const { id, atMs, channel, f, value } = request.operation;
+      this.#scheduled.set(id, request);
+      return { id, at: atMs * NS_PER_MS, channel, f, value };
+    });
+    this.#cluster.schedule?.(member, timed);
   }
 
   /** Invokes a broadcast that is not in the plan, and returns its unique value. */
@@ -75,25 +119,49 @@ export class ClientPool {
     this.#nextId ??= this.#plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
     const [id, atMs] = [this.#nextId++, this.#cluster.now() / NS_PER_MS];
     const value = `${member}:${id}`;
-    this.#invoke({ id, atMs, member, workload: 'broadcast', channel, f: 'broadcast', value }, onRejected);
+    const operation = { id, atMs, member, workload: 'broadcast', channel, f: 'broadcast', value };
+    this.#invoke({ operation, onRejected });
     return value;
   }
 
-  #invoke(operation: PlannedOperation, onRejected?: () => void): void {
-    const { id: op, member, workload, channel, f, value } = operation;
-    const process = this.#idle.get(member)?.pop() ?? this.#processes++;
-    const time = this.#cluster.now();
-    const planned = operation.atMs * NS_PER_MS;
-    this.#record({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned });
-    const deadline = time + this.#plan.operationTimeoutMs * NS_PER_MS;
-    this.#pending.set(op, { operation, process, deadline, onRejected });
+  #invoke(request: Request): void {
+    const { id, member, channel, f, value } = request.operation;
     if (!this.#isUp(member)) {
       // Nothing was sent, so the operation certainly did not take effect.
-      this.#complete(op, { type: 'fail', error: MEMBER_DOWN }, time);
-      return;
+      const time = this.#cluster.now();
+      this.#open(request, time);
+      this.#complete(id, { type: 'fail', error: MEMBER_DOWN }, time);
+    } else if (this.#cluster.schedule !== undefined) this.#handOver(member, [request]);
+    else {
+      this.#open(request, this.#cluster.now());
+      this.#cluster.invoke(member, id, channel, f, value);
+      this.#watchDeadlines();
     }
-    this.#cluster.invoke(member, op, channel, f, value);
+  }
+
+  sent(op: number, time: number): void {
+    const request = this.#scheduled.get(op);
+    if (request === undefined) return;
+    this.#scheduled.delete(op);
+    this.#open(request, time);
     this.#watchDeadlines();
+  }
+
+  unsent(op: number): void {
+    const request = this.#scheduled.get(op);
+    if (request === undefined) return;
+    this.#scheduled.delete(op);
+    this.#invokeWhenDue(request);
+  }
+
+  #open({ operation, onRejected }: Request, time: number): void {
+    const { id: op, member, workload, channel, f, value } = operation;
+    const process = this.#idle.get(member)?.pop() ?? this.#processes++;
+    const planned = operation.atMs * NS_PER_MS;
+    this.#record({ type: 'invoke', time, process, op, member, workload, channel, f, value, planned });
+    // If the news that it was sent came late, so does the response.
+    const deadline = this.#cluster.now() + this.#plan.operationTimeoutMs * NS_PER_MS;
+    this.#pending.set(op, { operation, process, sentAt: time, deadline, onRejected });
   }
 
   /** Keeps a single timer, for the oldest pending operation, which is the next to time out. */
@@ -117,14 +185,9 @@ export class ClientPool {
     this.#complete(op, outcome, time);
   }
 
-  /** Completes the member's pending operations as `info`: after a crash they may or may not have taken effect. */
+  /** Completes the member's operations as `info`: after a crash they may or may not have taken effect. */
   memberDown(member: string, time: number): void {
-    for (const [op, { operation, deadline }] of this.#pending) {
-      if (operation.member !== member) continue;
-      // Crashes are often reported late, so the operation may have been sent after the crash time.
-      const sentAt = deadline - this.#plan.operationTimeoutMs * NS_PER_MS;
-      this.#complete(op, { type: 'info', error: 'member went down' }, Math.max(time, sentAt));
-    }
+    this.#giveUp('member went down', time, member);
   }
 
   stopInvoking(): void {
@@ -134,7 +197,19 @@ export class ClientPool {
   /** Completes all pending operations as `info` at the end of the run. */
   abandon(time: number): void {
     this.#stopped = true;
-    for (const op of [...this.#pending.keys()]) this.#complete(op, { type: 'info', error: 'run ended' }, time);
+    for (const [op, { operation }] of this.#scheduled)
+      if (operation.atMs * NS_PER_MS > time) this.#scheduled.delete(op);
+    this.#giveUp('run ended', time);
+  }
+
+  #giveUp(error: string, time: number, member?: string): void {
+    const isConcerned = ({ operation }: Request): boolean => member === undefined || operation.member === member;
+    // Without a confirmation, nothing shows that an operation was not sent.
+    for (const [op, request] of this.#scheduled)
+      if (isConcerned(request)) this.sent(op, Math.min(request.operation.atMs * NS_PER_MS, this.#cluster.now()));
+    // Crashes are often reported late, so the operation may have been sent after the crash time.
+    for (const [op, pending] of this.#pending)
+      if (isConcerned(pending)) this.#complete(op, { type: 'info', error }, Math.max(time, pending.sentAt));
   }
 
   #complete(op: number, outcome: Outcome, time: number): void {
@@ -144,15 +219,17 @@ export class ClientPool {
     const { operation, process, onRejected } = pending;
     if (onRejected === undefined) this.#done++;
     else if (outcome.type === 'fail') this.#cluster.at(this.#cluster.now(), onRejected);
-    const line = { time, process, op, member: operation.member, f: operation.f };
+    const { member, f } = operation;
     if (outcome.type === 'ok') {
-      const { value } = outcome;
-      this.#record(value === undefined ? { type: 'ok', ...line } : { type: 'ok', ...line, value });
+      const { type, value } = outcome;
+      this.#record(
+        value === undefined ? { type, time, process, op, member, f } : { type, time, process, op, member, f, value },
+      );
     } else {
       const noOp = outcome.type === 'fail' && outcome.nothingToDo === true ? { value: { nothingToDo: true } } : {};
-      this.#record({ type: outcome.type, ...line, ...noOp, error: outcome.error });
+      this.#record({ type: outcome.type, time, process, op, member, f, ...noOp, error: outcome.error });
     }
     // As in Jepsen, a process is retired after an `info`.
-    if (outcome.type !== 'info') addTo(this.#idle, operation.member, process);
+    if (outcome.type !== 'info') addTo(this.#idle, member, process);
   }
 }

@@ -76,6 +76,14 @@ export class EventRouter implements ClusterEvents {
     this.#run.members.returned(member);
   }
 
+  sent(operation: number, time: number): void {
+    this.#load.clients?.sent(operation, time);
+  }
+
+  unsent(operation: number): void {
+    this.#load.clients?.unsent(operation);
+  }
+
   reply(member: string, operation: number, outcome: Outcome, time: number): void {
     this.#load.reply(member, operation, outcome, time);
   }

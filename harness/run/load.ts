@@ -30,6 +30,10 @@ export class Load {
     this.#protocols = protocols;
   }
 
+  get clients(): Pick<ClientPool, 'sent' | 'unsent'> | undefined {
+    return this.#clients;
+  }
+
   get operationsDone(): number {
     return this.#clients?.done ?? 0;
   }

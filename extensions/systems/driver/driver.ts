@@ -26,8 +26,10 @@ import { LineSplitter } from '../../../harness/util/line-splitter.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import { loadSystem, systems } from '../registry.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
+import { ReportWriter } from './driver-lines.ts';
 import { keyPrefixOf } from './member-proxy.ts';
 import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
+import { OperationScheduler } from './operation-scheduler.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
 import { readAllSettings } from './read-settings.ts';
 import { type RejoinCommand, type RejoinResponse, rejoinMembers } from './rejoin.ts';
@@ -74,9 +76,17 @@ export interface AdapterOutput {
   readonly printed: string;
 }
 
+/** The response to `stop`. No report of this boot that matters comes after it. */
+export interface StopResponse {
+  readonly stopped: string;
+}
+
 const COUNT_EVERY_MS = 1000;
 
 for (const flag of V8_FLAGS) setFlagsFromString(flag);
+
+const writer = new ReportWriter((line) => process.stdout.write(line));
+process.on('exit', () => writer.flush());
 
 // Stdout carries JSON reports, so wrap console output.
 for (const level of ['log', 'info', 'debug', 'warn', 'error'] as const) {
@@ -104,6 +114,7 @@ const driver = new RunDriver({
   onStart: (originNs) => void countTraffic(originNs),
   onAddressReused: (address) => void trafficCounter?.discard(address),
 });
+const scheduler = new OperationScheduler(driver, send);
 const nameServer = new NameServer((lookedUp, fault) => send({ lookedUp, fault }));
 let trafficCounter: TrafficCounter | undefined;
 
@@ -124,9 +135,17 @@ function send(
     | ClientCheckResponse
     | RejoinResponse
     | PreloadResponse
+    | StopResponse
     | NameServerReport,
 ): void {
-  process.stdout.write(`${JSON.stringify(line)}\n`);
+  writer.add(line);
+}
+
+function handleBootCommand(driverCommand: DriverCommand): void {
+  const { boot, command } = driverCommand;
+  driver.handle(driverCommand);
+  if (command !== undefined) scheduler.handle(boot, command);
+  if (command?.type === 'stop') send({ stopped: boot });
 }
 
 if (isCustomAdapter) process.on('uncaughtException', (error) => driver.reportUncaught(error));
@@ -194,7 +213,7 @@ process.stdin.on('data', (chunk: string) => {
     else if ('serveNamesAt' in command)
       void nameServer.listen(command.serveNamesAt).then(() => send({ servesNames: true }));
     else if ('watch' in command) watchMembers(system, command.watch);
-    else driver.handle(command);
+    else handleBootCommand(command);
   }
 });
 process.stdin.on('end', async () => {

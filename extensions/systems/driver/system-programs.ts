@@ -7,6 +7,7 @@ import type { ControllerCommand, MemberReport } from '../../../harness/clusters/
 import type { Launch, MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
 import { diskErrorsIn, exitedOnDiskError } from '../../../harness/clusters/common/disk-errors.ts';
 import { RunQueueMonitor } from '../../../harness/clusters/common/run-queue-monitor.ts';
+import { withTimeout } from '../../../harness/clusters/common/timeout.ts';
 import type { Termination } from '../../../harness/model/cluster.ts';
 import { excerpt, UnavailableError, type UserError } from '../../../harness/model/errors.ts';
 import type { ProcessState } from '../../../harness/model/history.ts';
@@ -26,6 +27,7 @@ import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { accessHintOf } from './describe-error.ts';
+import type { StopResponse } from './driver.ts';
 import { onReport } from './driver-lines.ts';
 import type { NameServerCommand, NameServerReport } from './name-server.ts';
 import type { PreloadCommand, PreloadResponse } from './preload.ts';
@@ -33,6 +35,13 @@ import { stateOf } from './process-state.ts';
 import type { RejoinCommand, RejoinResponse } from './rejoin.ts';
 import type { DriverCommand, DriverReport } from './run-driver.ts';
 import { explainExit, SystemMembers } from './system-members.ts';
+
+type DriverMessage = DriverReport | PreloadResponse | NameServerReport | ClientCheckResponse | StopResponse;
+
+/** How long an exit waits for the driver's last reports of the process. */
+const LAST_REPORTS_TIMEOUT_MS = 2000;
+/** What the driver saw before the exit, and may still hold. Its other reports only say that the process is gone. */
+const LAST_REPORTS: ReadonlySet<MemberReport['type']> = new Set(['sent', 'unsent', 'reply', 'observe']);
 
 interface SystemLauncherContext {
   readonly plan: Plan;
@@ -58,6 +67,8 @@ export class SystemLauncher implements Launcher {
   readonly #driver: RunningProgram;
   /** Listeners for the driver's reports, by boot. */
   readonly #listeners = new Map<string, BootListener>();
+  /** By boot, for processes that have exited: gets the driver's last reports, and then its response to `stop`. */
+  readonly #exited = new Map<string, Pick<MemberEvents, 'report'> & { done(): void }>();
   readonly #members: SystemMembers;
   /** The events of each member's latest boot. */
   readonly #latestEvents = new Map<string, MemberEvents>();
@@ -71,17 +82,14 @@ export class SystemLauncher implements Launcher {
     this.#context = context;
     this.#driver = context.driver;
     this.#members = new SystemMembers(context.plan, context.system, context.backend, context.access);
-    onReport(this.#driver, (message: DriverReport | PreloadResponse | NameServerReport | ClientCheckResponse) => {
+    onReport(this.#driver, (message: DriverMessage) => {
+      if ('boot' in message) return this.#onBootReport(message);
+      if ('stopped' in message) return this.#exited.get(message.stopped)?.done();
       if ('servesNames' in message) return this.#onServingNames();
       if ('lookedUp' in message)
         return this.#countLookup(this.#members.seeds.memberNamed(message.lookedUp), message.fault, true);
       if ('clientFailures' in message) return this.#onClientsChecked(message);
       if ('isPreloaded' in message) return this.#onPreloaded();
-      const listener = this.#listeners.get(message.boot);
-      if ('adapterProblem' in message)
-        listener?.adapterFailed(toUserError(context.system.name, message.adapterProblem));
-      else if ('isSilent' in message) listener?.probed(message.isSilent);
-      else listener?.report(message.report);
     });
     void this.#driver.ended.then((output) => {
       if (this.#isClosing) return;
@@ -89,6 +97,22 @@ export class SystemLauncher implements Launcher {
       const fatalError = new UnavailableError('lost the connection to the members', excerpt(output ?? ''), hint);
       for (const events of this.#listeners.values()) events.lost?.(fatalError);
     });
+  }
+
+  #onBootReport(message: DriverReport): void {
+    const listener = this.#listeners.get(message.boot);
+    if ('adapterProblem' in message)
+      listener?.adapterFailed(toUserError(this.#context.system.name, message.adapterProblem));
+    else if ('isSilent' in message) listener?.probed(message.isSilent);
+    else if (listener !== undefined) listener.report(message.report);
+    else if (LAST_REPORTS.has(message.report.type)) this.#exited.get(message.boot)?.report(message.report);
+  }
+
+  /** Passes on the reports that the driver batched before a process exited, so that none is lost with it. */
+  async #awaitLastReports(boot: string, { report }: MemberEvents): Promise<void> {
+    const stopped = new Promise<void>((done) => this.#exited.set(boot, { report, done }));
+    await withTimeout<unknown>(Promise.race([stopped, this.#driver.ended]), LAST_REPORTS_TIMEOUT_MS, undefined);
+    this.#exited.delete(boot);
   }
 
   launch(launch: Launch, events: MemberEvents): MemberHandle {
@@ -109,6 +133,8 @@ export class SystemLauncher implements Launcher {
     // On other backends, the process ID is not of the member's network namespace.
     const readState = () => stateOf(readOutput(), backend.kind === 'netns' ? started.pid : undefined);
     let lastState: ProcessState | undefined;
+    let [isUp, isResponding] = [false, false];
+    let exitReported: Promise<void> | undefined;
     const wrappedEvents: MemberEvents = {
       ...events,
       ended: (exitReason, details) => {
@@ -119,10 +145,14 @@ export class SystemLauncher implements Launcher {
         const isByDisk = backend.hadFullDisk?.(name) === true && exitedOnDiskError(exitReason, output ?? '');
         const detail = explainExit(system, exitReason, isByDisk ? diskErrorsIn(output ?? '').at(-1) : output);
         const why = isByDisk ? formatExitReason({ cause: 'disk', detail }) : detail;
-        events.ended(
-          exitReason === 'SIGKILL' ? exitReason : why,
-          fatalError === undefined ? details : { infraError: fatalError },
-        );
+        const exitedAtMs = performance.now() - (details?.agoMs ?? 0);
+        const reportExit = (): void =>
+          events.ended(exitReason === 'SIGKILL' ? exitReason : why, {
+            infraError: fatalError ?? details?.infraError,
+            agoMs: performance.now() - exitedAtMs,
+          });
+        if (isUp) exitReported = this.#awaitLastReports(id, events).then(reportExit);
+        else reportExit();
       },
     };
     this.#latestEvents.set(name, events);
@@ -142,6 +172,8 @@ export class SystemLauncher implements Launcher {
       ...events,
       probed: (result) => probes.shift()?.(result),
       report: (report) => {
+        if (report.type === 'up') isUp = isResponding = true;
+        else if (report.type === 'responsiveness') isResponding = report.isResponding;
         const withCpu = withCpuWait(report, cpuWait);
         const completed = backend.enrichReport === undefined ? withCpu : backend.enrichReport(name, withCpu);
         if (completed?.type === 'failed') events.report(withState(completed, name, readState()));
@@ -163,12 +195,18 @@ export class SystemLauncher implements Launcher {
     };
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
-    const sendCommand = (command: ControllerCommand): void => sendToDriver({ command });
+    const sendCommand = (command: ControllerCommand): void => {
+      if (command.type !== 'schedule' || this.#listeners.has(id)) sendToDriver({ command });
+      // The driver's response would come after its last reports.
+      else for (const operation of command.operations) events.report({ type: 'unsent', id: operation.id });
+    };
     const beforeStop = (): void => {
-      lastState = readState();
+      // Listing the ports takes the kernel tens of ms, and they only explain a process that does not respond.
+      if (!isResponding) lastState = readState();
     };
     const probe = started.needsPauseProbe && isSilent;
-    return new SystemMember(started, { sendCommand, beforeStop }, gracefulStopOf(system), probe);
+    const ended = started.ended.then(() => exitReported);
+    return new SystemMember(started, { sendCommand, beforeStop, ended }, gracefulStopOf(system), probe);
   }
 
   /** Resolves once the driver answers the members' name lookups, if they make any. */
@@ -288,6 +326,8 @@ interface MemberHooks {
   /** Sends it to the driver. */
   sendCommand(command: ControllerCommand): void;
   beforeStop(): void;
+  /** Resolves once the exit has been reported. */
+  readonly ended: Promise<void>;
 }
 
 function killOrRelease(handle: MemberHandle): void {
@@ -314,7 +354,7 @@ class SystemMember implements MemberHandle {
     this.#process = started;
     this.#hooks = hooks;
     this.#gracefulStop = gracefulStop;
-    this.ended = started.ended;
+    this.ended = hooks.ended;
   }
 
   get pid(): number | undefined {
@@ -333,6 +373,7 @@ class SystemMember implements MemberHandle {
   }
 
   #stop(): void {
+    this.#hooks.sendCommand({ type: 'withdraw' });
     if (!this.#isLeaving) {
       this.#hooks.beforeStop();
       killOrRelease(this.#process);
@@ -344,6 +385,7 @@ class SystemMember implements MemberHandle {
   }
 
   terminate(termination: Termination): void {
+    this.#hooks.sendCommand({ type: 'withdraw' });
     const { stopSignal: signal } = this.#gracefulStop;
     if (this.#process.terminate === undefined) this.#process.signal(signal);
     else this.#process.terminate({ ...termination, signal });

@@ -6,7 +6,7 @@
 import { createHmac } from 'node:crypto';
 import type { Data, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
-import type { ProcessReport } from '../../model/cluster.ts';
+import type { ProcessReport, TimedOperation } from '../../model/cluster.ts';
 import type { TrafficLine } from '../../model/history.ts';
 import type { BaseLink, PlannedChannel } from '../../model/plan.ts';
 import type { Discovery } from '../../model/plans/seeds.ts';
@@ -80,6 +80,9 @@ export type ControllerCommand =
       readonly f: string;
       readonly value: Data;
     }
+  /** Only for a real system's driver; see `Cluster.schedule`. `withdraw` takes back those that are not due yet. */
+  | { readonly type: 'schedule'; readonly operations: readonly TimedOperation[] }
+  | { readonly type: 'withdraw' }
   | { readonly type: 'probes'; readonly channel: string; readonly probes: readonly Probe[] }
   /**
    * The active faults from now on. `elsewhere` has the ids of those that are injected outside the member's process, as
@@ -104,6 +107,8 @@ export type MemberReport =
   /** The result of a real system's readiness probe: once after `up`, and on each change. */
   | { readonly type: 'readiness'; readonly time: number; readonly isReady: boolean }
   | ProcessReport
+  | { readonly type: 'sent'; readonly id: number; readonly time: number }
+  | { readonly type: 'unsent'; readonly id: number }
   | StepReport
   /**
    * The reports of event handlers that persisted something. `batch` counts from 1 within a life. If a process may have

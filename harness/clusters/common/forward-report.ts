@@ -37,6 +37,12 @@ export function forwardReport(
     case 'state':
       events.process?.(member, report);
       break;
+    case 'sent':
+      events.sent?.(report.id, report.time);
+      break;
+    case 'unsent':
+      events.unsent?.(report.id);
+      break;
     case 'reply':
       events.reply(member, report.id, report.outcome, report.time);
       break;
