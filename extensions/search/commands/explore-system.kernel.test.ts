@@ -49,6 +49,10 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
     return { child, ended, output: () => output };
   };
 
+  /** A process that was killed may outlast the controller by a moment. */
+  const untilAllGone = (): Promise<void> =>
+    until(async () => (await machine.survivors()).length === 0, 'every process of the search is gone');
+
   it('runs fault-free plans, finds nothing, and resumes in the same directory', async () => {
     const out = join(root, 'still');
     const flags = ['--faults', 'none', '--time', '2s', '--for', '1s', '--worlds', '1'];
@@ -57,7 +61,7 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
       expect([0, 2], output()).toContain(await ended);
       const record = recordIn(out);
       if (record.void === 0) expect(output()).toMatch(/^valid: no violation; /m);
-      expect(await machine.survivors()).toEqual([]);
+      await untilAllGone();
       expect(record.held + record.void, output()).toBe(plans);
       expect(record.finds).toEqual([]);
     }
@@ -84,7 +88,7 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
     const [first, second] = afterPlans.slice(-2);
     expect(first?.members, output()).toHaveLength(6);
     expect(second?.members).toEqual(first?.members);
-    expect(await machine.survivors()).toEqual([]);
+    await untilAllGone();
   });
 
   it('leaves nothing behind after SIGKILL, even with five clusters', async () => {
@@ -97,7 +101,7 @@ describe.skipIf(skipReason !== undefined)('a search against a real system', { ti
     expect(existsSync(join(out, 'runs')), output()).toBe(true);
     child.kill('SIGKILL');
     await ended;
-    await until(async () => (await machine.survivors()).length === 0, 'every process of the search is gone');
+    await untilAllGone();
     expect(await machine.state()).toBe(before);
   });
 });

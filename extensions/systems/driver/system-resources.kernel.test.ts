@@ -24,7 +24,8 @@ const control = findCpuControl();
 const reason =
   'missing' in control ? control.missing : await whySystemCannotRun('redis-server', 'apt-get install redis-server');
 
-const WINDOW = { atMs: 1000, untilMs: 9000 };
+/** On a busy host, a container takes over 5 s to restart. */
+const WINDOW = { atMs: 1000, untilMs: 17_000 };
 const FAULTS = [
   { type: 'cpu', id: 'cpu', targets: ['n1', 'n5'], share: 0.01, ...WINDOW },
   { type: 'slow', id: 'slow', targets: ['n4'], blockMs: 500, everyMs: 600, ...WINDOW },
@@ -41,7 +42,7 @@ describe.skipIf(skipLoudly(TITLE, reason))(TITLE, { timeout: 240_000 }, () => {
     engine = await startTestEngine();
     root = mkdtempSync(join(tmpdir(), 'hearsay-resources-'));
     const { stdout } = await callCli(
-      ...'nemesis --system redis --profile quick --time 12s --rate 100 --seed a --cpu 1% --plan-only'.split(' '),
+      ...'nemesis --system redis --profile quick --time 20s --rate 100 --seed a --cpu 1% --plan-only'.split(' '),
     );
     writeFileSync(join(root, 'plan.json'), JSON.stringify({ ...JSON.parse(stdout), faults: FAULTS }));
   });
