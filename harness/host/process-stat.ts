@@ -11,16 +11,25 @@ export interface ProcessStat {
 
 const STATES: Readonly<Record<string, ProcessStat['state']>> = { T: 'stopped', t: 'stopped', Z: 'exited', X: 'exited' };
 
-/** Linux only. Returns undefined if there is no such process. `proc` is the procfs mount point. */
-export function readProcessStat(pid: number, proc = '/proc'): ProcessStat | undefined {
-  let text: string;
+/** Returns undefined if the file cannot be read, as when its process has exited. */
+export function readText(file: string): string | undefined {
   try {
-    text = readFileSync(`${proc}/${pid}/stat`, 'utf8');
+    return readFileSync(file, 'utf8');
   } catch {
     return undefined;
   }
-  // The name in parentheses may itself contain spaces and parentheses. Field 3 follows it.
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
+/** Returns the fields from the third on. They follow a name, which may itself contain spaces and parentheses. */
+export function readStatFields(pid: number, proc = '/proc'): string[] | undefined {
+  const text = readText(`${proc}/${pid}/stat`);
+  return text?.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
+/** Linux only. Returns undefined if there is no such process. `proc` is the procfs mount point. */
+export function readProcessStat(pid: number, proc = '/proc'): ProcessStat | undefined {
+  const fields = readStatFields(pid, proc);
+  if (fields === undefined) return undefined;
   return { parent: Number(fields[1]), startTime: fields[19] ?? '', state: STATES[fields[0] ?? ''] ?? 'running' };
 }
 

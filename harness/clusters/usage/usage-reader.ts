@@ -1,0 +1,56 @@
+/** Reads what one boot of a member uses, on the member's host: in the controller, or in an agent. Linux only. */
+import { readProcessStat, readText } from '../../host/process-stat.ts';
+import type { Usage } from '../../model/history.ts';
+import { cgroupReader } from './container-cgroup.ts';
+import { diskReader, writableDirectories } from './disk-space.ts';
+import { ProcessTree } from './process-tree.ts';
+
+export interface UsageSource {
+  /** The member's first process, in the reader's pid namespace. */
+  readonly pid: number;
+  /** The full id of its container, if no other member runs there. */
+  readonly container?: string | undefined;
+  /** No other member is in its network namespace. */
+  readonly hasOwnNetwork?: boolean | undefined;
+  /** Its working directory as it sees it, without symbolic links. Undefined if it has none of its own. */
+  readonly directory?: string | undefined;
+  /** Also counts the container's writable layer and volumes. Of the volume with `directory`, only that counts. */
+  readonly countsVolumes?: boolean | undefined;
+}
+
+/** Resolves to undefined if the member is exiting, or nothing can be measured. `agoMs` is the age of the values. */
+export type ReadUsage = () => Promise<(Usage & { readonly agoMs?: number }) | undefined>;
+
+/** With `diskMayHang`, a file system that does not respond cannot block this process. */
+export function usageReader(source: UsageSource, { diskMayHang = false } = {}): ReadUsage {
+  const { pid, container, hasOwnNetwork, directory, countsVolumes } = source;
+  const tree = new ProcessTree(pid, hasOwnNetwork);
+  const readCgroup = container === undefined ? undefined : cgroupReader(pid, container);
+  const root = `/proc/${pid}/root`;
+  const volumes =
+    countsVolumes && container !== undefined
+      ? writableDirectories(readText(`/proc/${pid}/mountinfo`) ?? '', root, hostRootOf(pid, container), directory)
+      : [];
+  const readDisk = diskReader(directory === undefined ? volumes : [root + directory, ...volumes], diskMayHang);
+  /** A cgroup may be older than the member's process, as in a pod in which hearsay restarts it. */
+  let earlierMs: number | undefined;
+  return async () => {
+    const diskBytes = await readDisk();
+    const cgroup = readCgroup?.();
+    // Last, because it also shows that the member was not exiting while the rest was read.
+    const usage = tree.read();
+    if (readCgroup === undefined) return usage && { ...usage, diskBytes };
+    if (usage === undefined || cgroup === undefined) return undefined;
+    earlierMs ??= cgroup.cpuMs - usage.cpuMs;
+    return { ...usage, cpuMs: Math.round(cgroup.cpuMs - earlierMs), memoryBytes: cgroup.memoryBytes, diskBytes };
+  };
+}
+
+/**
+ * Returns the root of the first ancestor outside the container: the runtime's shim, which sees the engine's files. From
+ * within the container's pid namespace there is none, and the path does not exist.
+ */
+function hostRootOf(pid: number, container: string): string {
+  const isInside = readText(`/proc/${pid}/cgroup`)?.includes(container);
+  return isInside ? hostRootOf(readProcessStat(pid)?.parent ?? 0, container) : `/proc/${pid}/root`;
+}
