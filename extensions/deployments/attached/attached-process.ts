@@ -50,6 +50,7 @@ export class AttachedProcess implements MemberHandle {
     });
     const acquiring = acquire().then(async (handle) => {
       this.#handle = handle;
+      if (handle.readUsage !== undefined) events.measurable?.(handle.readUsage);
       await platform.followLogs(server, this.#log, this.#logAbort.signal);
       void this.#handle.exited.then(this.#onExit);
     });

@@ -6,6 +6,7 @@ import type { Writable } from 'node:stream';
 import type { ProcessId, Scope } from '../../../harness/clusters/agents/container-processes.ts';
 import type { Injector } from '../../../harness/clusters/agents/injector-client.ts';
 import type { DeploymentClocks } from '../../../harness/clusters/common/deployment.ts';
+import type { ReadUsage } from '../../../harness/clusters/usage/usage-reader.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 
 /** IPv4 addresses, keyed by network name. */
@@ -114,6 +115,8 @@ export interface ProcessHandle {
   /** For SIGKILL, resolves once the process has exited. */
   signal(signal: NodeJS.Signals): Promise<void>;
   isStopped(): Promise<boolean>;
+  /** Undefined without an injector. */
+  readonly readUsage?: ReadUsage;
   /** Stops watching the process and leaves it running. */
   release(): Promise<void>;
 }

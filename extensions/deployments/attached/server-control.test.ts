@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { HostProcess } from '../../../harness/clusters/agents/container-processes.ts';
-import { processesToPause } from './server-control.ts';
+import { processesToPause, usageSourceOf } from './server-control.ts';
 
 const process = (pid: number, parent: number, command: string, container = 'main') =>
   ({ pid, parent, command, container }) as HostProcess;
@@ -20,4 +20,16 @@ test('a pause stops the server, its start scripts and its forks, parents first, 
   const paused = (withAncestors: boolean) => processesToPause(all, server, withAncestors).map(({ command }) => command);
   expect(paused(true)).toEqual(['tini', 'run.sh', 'redis-server', 'redis-rdb-bgsave']);
   expect(paused(false)).toEqual(['redis-server', 'redis-rdb-bgsave']);
+});
+
+test("a member's usage is that of its server's container, unless other members share it", () => {
+  const server = process(30, 20, 'redis-server');
+  const all = [
+    process(5, 2, 'pause', 'sandbox'),
+    process(20, 5, 'run.sh'),
+    server,
+    process(50, 5, 'exporter', 'other'),
+  ];
+  expect(usageSourceOf(all, server, false)).toEqual({ pid: 20, container: 'main', countsVolumes: true });
+  expect(usageSourceOf(all, server, true)).toEqual({ pid: 30 });
 });

@@ -2,6 +2,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { HostProcess } from '../../../harness/clusters/agents/container-processes.ts';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
+import { agentUsageReader } from '../../../harness/clusters/usage/agent-usage.ts';
+import type { UsageSource } from '../../../harness/clusters/usage/usage-reader.ts';
 import { MAX_GRACE_MS } from '../../../nemesis/restart.ts';
 import type { InjectorPool } from './injector-pool.ts';
 import type { Container, MemberContainer, Platform, ProcessHandle, Server, ServerControl } from './platform.ts';
@@ -32,15 +34,23 @@ export function processesToPause(all: readonly HostProcess[], server: HostProces
     .sort((a, b) => lineage(a).length - lineage(b).length);
 }
 
+/** A member is its server's container, without the rest of a pod. In a shared container, it is only the server. */
+export function usageSourceOf(all: readonly HostProcess[], server: HostProcess, isShared: boolean): UsageSource {
+  if (isShared) return { pid: server.pid };
+  const [first = server] = processesToPause(all, server, true);
+  return { pid: first.pid, container: server.container, countsVolumes: true };
+}
+
 export function injectorControl(platform: Platform, injectors: InjectorPool): ServerControl {
   return {
     isRunning: async (server) => findServerProcess(await injectors.processes(server.id), server)?.state === 'running',
     async acquire(server) {
       const target = await injectors.target(server.id);
-      const process =
-        target && findServerProcess(await target.injector.call('processes', { scope: target.scope }), server);
+      const all = (await target?.injector.call('processes', { scope: target.scope })) ?? [];
+      const process = findServerProcess(all, server);
       if (target === undefined || process === undefined) throw new Error('its server is not running');
-      return new ServerHandle(platform, target, server, process);
+      const readUsage = agentUsageReader(target.injector, usageSourceOf(all, process, server.sharesContainer === true));
+      return Object.assign(new ServerHandle(platform, target, server, process), { readUsage });
     },
   };
 }

@@ -8,6 +8,7 @@ import type { MemberHostMethods } from '../../../harness/clusters/agents/member-
 import type { MemberEvents, MemberHandle } from '../../../harness/clusters/common/deployment.ts';
 import { NODE_PATH } from '../../../harness/clusters/common/image-layout.ts';
 import { ReportReader } from '../../../harness/clusters/common/report-reader.ts';
+import { agentUsageReader } from '../../../harness/clusters/usage/agent-usage.ts';
 import { UnavailableError } from '../../../harness/model/errors.ts';
 import type { Kubectl } from './kubectl.ts';
 import { type ManagedPodSpec, podAddress, startPod } from './managed-pod.ts';
@@ -53,7 +54,10 @@ export class MemberPod {
         onEnded();
       });
     });
-    agent.notify('startMember', { program, args: [file], environment });
+    agent.call('startMember', { program, args: [file], environment }).then(
+      (pid) => pid !== undefined && events.measurable?.(agentUsageReader(agent, { pid })),
+      () => undefined,
+    );
     return {
       pid: undefined,
       ended: new Promise((resolve) => (onEnded = resolve)),

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
+import { readHistoryLines } from '../../../harness/cli/command-run.testkit.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { kubeconfigOf } from './fake-kubectl.testkit.ts';
@@ -67,6 +68,10 @@ test('members run in one pod per schedulable node, and faults take effect there'
     [],
   ]);
   expect(verdict.properties.find(({ name }) => name === 'fault-effect')).toMatchObject({ verdict: 'valid' });
+  const measured = readHistoryLines(join(dir, 'run')).flatMap((line) =>
+    line.type === 'usage' && line.memoryBytes !== undefined ? line.member : [],
+  );
+  expect(new Set(measured).size).toBe(process.platform === 'linux' ? 5 : 0);
   const calls = readFileSync(join(dir, 'calls'), 'utf8').trim().split('\n');
   expect(calls.filter((call) => call === 'hearsay attach --stdin')).toHaveLength(2);
   expect(calls.at(-1)).toBe('hearsay delete pods,configmaps');

@@ -1,10 +1,12 @@
 /** The fake kubectl runs the pod's shell as a local process. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
 import type { MemberTask } from '../../../harness/clusters/common/backend.ts';
+import { until } from '../../../harness/clusters/common/context.testkit.ts';
 import { stubProgramsDir } from '../../../harness/clusters/stub-programs.testkit.ts';
+import type { ReadUsage } from '../../../harness/clusters/usage/usage-reader.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
 import { installationOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { SKIP_FLAGS, testKubectl } from './fake-kubectl.testkit.ts';
@@ -84,6 +86,27 @@ test('a killed member can be restarted in the same pod', async () => {
   const [exitReason] = await run(pod, 1, { args: ['-c', 'echo $$; exec sleep 60'] }, 'SIGKILL');
   expect(exitReason).toBe('SIGKILL');
   expect(await run(pod, 1, { args: ['-c', 'printf done'] })).toEqual(['exit code 0', 'done']);
+  await pod.end();
+});
+
+test("a member's usage is read on its node, from its program and the directory of its life", async () => {
+  stubKubectl('sh');
+  const pod = await startPod('sh');
+  const pidFile = join(dir, '3/pid');
+  const sources: unknown[] = [];
+  const call = async (method: string, { source }: { source?: unknown }) => {
+    if (method === 'readUsage') return { usage: { cpuMs: sources.push(source) }, atMs: 0 };
+    if (method !== 'processes') return undefined;
+    await until(() => existsSync(pidFile) && readFileSync(pidFile, 'utf8') !== '', 'it runs');
+    return [1, Number(readFileSync(pidFile, 'utf8'))].map((innerPid, i) => ({ pid: 70 + i, innerPid, container: 'c' }));
+  };
+  const task = { life: 3, log: join(dir, '3.log'), system: { command: { args: ['-c', 'echo $$ > pid'] } } };
+  const read = await new Promise<ReadUsage>((measurable) => {
+    const events = { ended: () => undefined, report: () => undefined, garbled: () => undefined, measurable };
+    pod.start(task as unknown as MemberTask, events, { injector: { call } } as unknown as InjectionTarget);
+  });
+  expect(await read()).toMatchObject({ cpuMs: 1 });
+  expect(sources).toEqual([{ pid: 71, container: 'c', directory: '/hearsay-state/3', countsVolumes: true }]);
   await pod.end();
 });
 

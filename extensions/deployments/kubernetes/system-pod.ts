@@ -8,6 +8,7 @@ import { constants } from 'node:os';
 import type { InjectionTarget } from '../../../harness/clusters/agents/injector-client.ts';
 import { directoriesOf, type MemberTask } from '../../../harness/clusters/common/backend.ts';
 import type { MemberEvents, MemberHandle, Signal } from '../../../harness/clusters/common/deployment.ts';
+import { agentUsageReader } from '../../../harness/clusters/usage/agent-usage.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import type { MemberCommand } from '../../../harness/model/system.ts';
 import type { Installation } from '../../../harness/model/systems/system-capabilities.ts';
@@ -114,6 +115,13 @@ export class SystemPod {
       });
     });
     this.#shell.write(launchScript(this.#program, String(life), system?.command ?? { args: [] }));
+    void pid.then(async (programPid) => {
+      const all = await injector.call('processes', { scope }).catch(() => []);
+      const program = all.find(({ innerPid }) => innerPid === programPid);
+      if (program === undefined) return;
+      const files = { directory: `${STATE_DIRECTORY}/${life}`, countsVolumes: true };
+      events.measurable?.(agentUsageReader(injector, { ...files, pid: program.pid, container: program.container }));
+    });
     let signals: Promise<unknown> = pid;
     return {
       pid: undefined,

@@ -31,7 +31,8 @@ export class ChildPrograms {
     },
   };
 
-  start(program: number, [file = '', ...args]: readonly string[], environment: NodeJS.ProcessEnv = {}): void {
+  /** Returns the pid, unless the program could not be started. */
+  start(program: number, [file = '', ...args]: readonly string[], environment: NodeJS.ProcessEnv = {}) {
     // `detached` creates a process group, so that signals also reach the child's descendants.
     const child = spawn(file, args, { detached: true, env: { ...process.env, ...environment } });
     child.stdin.on('error', () => undefined);
@@ -45,6 +46,7 @@ export class ChildPrograms {
       send({ program, type: 'exit', status, code: child.exitCode });
     });
     this.#children.set(program, { process: child, exited });
+    return child.pid;
   }
 
   /** Sends SIGKILL to the programs (default: all) and resolves once they have exited. */

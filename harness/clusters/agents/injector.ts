@@ -9,6 +9,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readProcessStat } from '../../host/process-stat.ts';
+import { usageMethods } from '../usage/agent-usage.ts';
 import { ChildPrograms } from './child-programs.ts';
 import { listProcesses, type ProcessId, type Scope, scopeKey } from './container-processes.ts';
 import { FaultTarget, type FaultTargetSpec } from './fault-target.ts';
@@ -60,6 +61,7 @@ function stateOf({ pid, startTime }: ProcessId) {
 
 const methods = {
   ...programs.methods,
+  ...usageMethods(),
   processes: ({ scope }: ScopeParams) => listProcesses(scope),
   stateOf,
   /** Long poll: resolves to true as soon as the process exits, or to false after LONG_POLL_MS. */

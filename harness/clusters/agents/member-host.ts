@@ -3,6 +3,7 @@
  * dist/member-host.cjs.
  */
 import { writeFileSync } from 'node:fs';
+import { usageMethods } from '../usage/agent-usage.ts';
 import { ChildPrograms } from './child-programs.ts';
 import { serve } from './rpc.ts';
 
@@ -17,6 +18,7 @@ const members = new ChildPrograms();
 
 const methods = {
   ...members.methods,
+  ...usageMethods(),
   writeFile: ({ path, text }: { readonly path: string; readonly text: string }) => writeFileSync(path, text),
   startMember: ({ program, args, environment }: StartMemberParams) =>
     members.start(program, [process.execPath, ...args], environment),

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BALLAST, readDiskUsage } from '../../../nemesis/linux/disk-usage.ts';
 import { clockShifterOf } from '../../../nemesis/linux/process-clock.ts';
+import { usageMethods } from '../usage/agent-usage.ts';
 import { serve } from './rpc.ts';
 
 const CONNECT_TIMEOUT_MS = 250;
@@ -48,6 +49,8 @@ function fillDisk(path: string): void {
 const shiftFirstClock = clockShifterOf(1);
 
 const methods = {
+  ...usageMethods(),
+
   /** Concatenates the named files in /proc/net, skipping missing ones. */
   readNetworkCounters: ({ files }: { readonly files: readonly string[] }): string =>
     files

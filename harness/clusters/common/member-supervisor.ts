@@ -9,6 +9,7 @@ import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts'
 import { neighboursOf } from '../../model/plans/overlay.ts';
 import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
 import { channelAt, firstVersionOf } from '../../model/plans/upgrade.ts';
+import type { ReadUsage } from '../usage/usage-reader.ts';
 import { type ControllerCommand, type InitCommand, type PeerAddress, pairKey } from './control.ts';
 import type { Address, EndDetails } from './deployment.ts';
 import type { FaultChanges } from './fault-changes.ts';
@@ -19,6 +20,7 @@ export class MemberSupervisor {
   readonly #run: RunState;
   readonly #changes: FaultChanges;
   readonly #slots = new Map<string, MemberSlot>();
+  readonly #usageReaders = new WeakMap<Boot, ReadUsage>();
   #discovery: Discovery | undefined;
 
   constructor(run: RunState, changes: FaultChanges) {
@@ -54,6 +56,10 @@ export class MemberSupervisor {
     return boot?.started ? boot : undefined;
   }
 
+  async readUsage(boot: Boot): ReturnType<ReadUsage> {
+    return this.#usageReaders.get(boot)?.();
+  }
+
   sendToRunning(command: ControllerCommand): void {
     for (const { boot } of this.#slots.values()) if (boot?.running) boot.process.send(command);
   }
@@ -73,6 +79,7 @@ export class MemberSupervisor {
     const version = options?.version ?? firstVersionOf(plan, slot.name);
     const { activeFaults } = run;
     const launched = { member: slot.name, version, life, boot: number, restore, options, activeFaults };
+    let readUsage: ReadUsage = async () => undefined;
     const handle = deployment.launch(launched, {
       report: (report) => run.guarded(() => boot.onReport(report)),
       ended: (exitStatus, details) => run.guarded(() => this.#onExit(slot, boot, exitStatus, details)),
@@ -87,9 +94,11 @@ export class MemberSupervisor {
         boot.ready({ reason: infraError.message, portInUse: undefined });
         if (boot.started) run.fail(infraError);
       },
+      measurable: (read) => (readUsage = read),
     });
     const boot: Boot = new Boot(run, slot, life, number, handle);
     slot.boot = boot;
+    this.#usageReaders.set(boot, () => readUsage());
     if (boot.process.pid !== undefined) guard.watch(boot.process.pid);
     const init = this.#initCommand(slot, boot, address, restore);
     const channels = init.channels.map((channel) => channelAt(channel, version));

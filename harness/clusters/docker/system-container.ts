@@ -21,6 +21,8 @@ import { type Placement, withStaticAddress } from './member-container.ts';
  */
 const STATE_DIRECTORY = '/hearsay-state';
 
+export const workingDirectoryOf = (life: number): string => `${STATE_DIRECTORY}/${life}`;
+
 export interface SystemContainerSpec extends Placement, SystemImage {
   readonly command: MemberCommand;
   readonly life: number;
@@ -44,7 +46,7 @@ export function systemContainerSettings(spec: SystemContainerSpec): Docker.Conta
       : {
           Entrypoint: [program],
           Cmd: args.map((arg) => paths.get(arg) ?? arg),
-          WorkingDir: `${STATE_DIRECTORY}/${life}`,
+          WorkingDir: workingDirectoryOf(life),
         }),
     Labels: labelsOf(run, 'member', member),
     Env: Object.entries({ ...environment, [CONTAINER_NAME_VARIABLE]: name }).map(([key, value]) => `${key}=${value}`),

@@ -222,6 +222,10 @@ describe.skipIf(isSkipped)('real systems in containers', { timeout: 240_000 }, (
     expect(attached.stderr).toContain(`serf in your containers (Docker host ${server.host}): a, b, c`);
     expect(verdicts.get('fault-effect')).toBe('valid');
     expect(verdicts.get('convergence')).not.toBe('invalid');
+    const measured = readHistoryLines(attached.run).flatMap((line) =>
+      line.type === 'usage' && line.memoryBytes && line.openFiles ? `${line.member}/${line.boot}` : [],
+    );
+    expect(new Set(measured)).toEqual(new Set(['a/1', 'b/1', 'b/2', 'c/1']));
     expect(await areAllRunning()).toBe(true);
     expect(await leftoversOf(server.host)).toEqual([]);
 
