@@ -256,6 +256,8 @@ export interface Declaration<Settings> {
    * the limit.
    */
   readonly sharedState?: { readonly maxBytes?: number };
+  /** Returns the largest value that it accepts in a workload, if known. A larger `--message-size` is refused. */
+  readonly messageLimit?: (settings: Settings, conditions: Conditions, workload: string) => MessageLimit | undefined;
   /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
   readonly hasAddresses?: true;
   /**
@@ -284,6 +286,12 @@ export interface Declaration<Settings> {
    * a few keys.
    */
   readonly probing?: Probing<Settings> | false;
+}
+
+export interface MessageLimit {
+  readonly maxBytes: number;
+  /** Names the limit, such as `a value must fit into one datagram`. */
+  readonly reason: string;
 }
 
 export interface Probing<Settings> {

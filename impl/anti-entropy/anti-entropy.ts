@@ -9,6 +9,8 @@
  * causing phantom values or version regressions. With `signed`, tampered and forged entries are rejected, and the
  * correct members converge.
  */
+
+import { datagramLimit } from '../primitives/datagram-groups.ts';
 import { parseVersion } from '../primitives/hybrid-clock.ts';
 import { entriesOf } from '../primitives/map-entry.ts';
 import {
@@ -38,6 +40,7 @@ export const antiEntropy: Protocol<MapReplica, AntiEntropyMessage, Data, AntiEnt
   source: 'Demers et al. 1987, sections 1.3 and 2',
   role: 'map',
   workloads: ['register'],
+  messageLimit: datagramLimit,
   sharedState: {},
   probing: { answersLocally: true },
   settings: antiEntropySettings,

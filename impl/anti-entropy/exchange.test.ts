@@ -132,7 +132,7 @@ describe('decode', () => {
       ['k', 'v1', 'v'],
       ['k', version(1), {}],
       ['k', version(1), Number.NaN],
-      ['k', version(1), 'x'.repeat(513)],
+      ['k', version(1), 'x'.repeat(1025)],
       ['k'.repeat(129), version(1), 'v'],
       ['k', version(1)],
       ['k', version(1), '\ud800'],

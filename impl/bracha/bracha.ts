@@ -26,6 +26,8 @@
  * Tolerates f Byzantine members with arbitrary behaviour. Links must be authenticated, so that no member can vote as
  * another.
  */
+
+import { datagramLimit } from '../primitives/datagram-groups.ts';
 import { addTo, entryOf } from '../primitives/entries.ts';
 import type { Context, Data, Protocol, ProtocolEvent } from '../protocol.ts';
 import { brachaBehaviours } from './byzantine.ts';
@@ -314,6 +316,7 @@ export const bracha: BrachaProtocol = {
   source: 'Bracha 1987; Cachin, Guerraoui, Rodrigues 2011, algorithm 3.18',
   role: 'reliable-broadcast',
   workloads: ['reliable-broadcast'],
+  messageLimit: datagramLimit,
   settings: brachaSettings,
   authenticated: true,
   // A member restarted without state never learns of earlier deliveries.

@@ -77,10 +77,10 @@ describe('decode', () => {
 });
 
 describe('values and kinds', () => {
-  it('accepts text up to 512 encoded bytes', () => {
+  it('accepts text up to 1,028 encoded bytes', () => {
     expect(validateValue('x'.repeat(MAX_VALUE_BYTES - 3))).toBeUndefined();
-    expect(validateValue('x'.repeat(MAX_VALUE_BYTES - 2))).toMatch(/512/);
-    expect(validateValue('ü'.repeat(300))).toMatch(/512/);
+    expect(validateValue('x'.repeat(MAX_VALUE_BYTES - 2))).toMatch(/1028/);
+    expect(validateValue('ü'.repeat(600))).toMatch(/1028/);
     expect(validateValue('\u{1f600}')).toBeUndefined();
   });
 

@@ -1,3 +1,4 @@
+import { MAX_VALUE_BYTES as MAX_TEXT_BYTES } from '../primitives/datagram-groups.ts';
 import { isIntegerIn, isRecord } from '../primitives/message-shape.ts';
 import { isWellFormed } from '../primitives/text-size.ts';
 import { messageBytes } from '../wire/data.ts';
@@ -28,8 +29,8 @@ export interface BrachaMessage {
   readonly ackedLife: number;
 }
 
-/** Maximum encoded size of a value. */
-export const MAX_VALUE_BYTES = 512;
+/** Maximum encoded size of a value: the text, its header, and the marker of a forgery. */
+export const MAX_VALUE_BYTES = MAX_TEXT_BYTES + 4;
 /** Maximum encoded size of the votes and acks in one message. Leaves room in a datagram for the frame and auth tag. */
 export const MAX_BATCH_BYTES = 1200;
 

@@ -231,7 +231,7 @@ mapConformance(createCluster, BOUND_MS);
 
 it('rejects broadcasts that are too long or not strings', () => {
   const cluster = createCluster();
-  for (const value of ['x'.repeat(513), { text: 'no' }])
+  for (const value of ['x'.repeat(1025), { text: 'no' }])
     expect(invoke(cluster, 'n1', 'broadcast', value).type).toBe('fail');
   expect(cluster.seen).toEqual([]);
 });

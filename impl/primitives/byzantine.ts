@@ -2,6 +2,8 @@
  * Protocol-agnostic Byzantine behaviours: withhold, flap, replay and flood. Protocol-specific ones live in each
  * protocol's directory.
  */
+
+import { SIZED_PREFIX } from '../member/value-codec.ts';
 import type { ActiveBehaviour, BehaviourContext, ByzantineBehaviour, OutgoingMessage } from '../protocol.ts';
 
 /** Messages per second that a flood sends to each peer. */
@@ -120,4 +122,13 @@ export function flood<M>(context: BehaviourContext): ActiveBehaviour<M> {
       return out;
     },
   };
+}
+
+/**
+ * Marks a value as forged. One above `maxLength` must not grow: a value of `--message-size` gets the marker in place of
+ * its last character, and any other stays as it is.
+ */
+export function markForged(value: string, maxLength: number): string {
+  if (value.length <= maxLength) return `${value}~`;
+  return value.startsWith(SIZED_PREFIX) ? `${value.slice(0, -1)}~` : value;
 }

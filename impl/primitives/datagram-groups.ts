@@ -1,3 +1,13 @@
+import type { MessageLimit } from '../protocol.ts';
+
+/** Maximum UTF-8 size of a broadcast or written value. With the longest key, names and signature it fits a datagram. */
+export const MAX_VALUE_BYTES = 1024;
+
+export const datagramLimit = (): MessageLimit => ({
+  maxBytes: MAX_VALUE_BYTES,
+  reason: 'a value must fit into one datagram',
+});
+
 /**
  * Greedily packs items, in order, into groups of at most `maxBytes`. An oversized item gets its own group. Items that
  * do not fit in `maxGroups` groups are dropped.

@@ -1,12 +1,10 @@
-import { flood, replay, rewriting, withhold } from './byzantine.ts';
+import { flood, markForged, replay, rewriting, withhold } from './byzantine.ts';
 import { encodeVersion, parseVersion, WALL_LIMIT_MS } from './hybrid-clock.ts';
 import { entriesOf, type Items } from './map-entry.ts';
 import type { MapEntry } from './versioned-map.ts';
 
-const FORGED = '~';
 /** How far a forged version is ahead of the real one. */
 const AHEAD_MS = 60_000;
-/** Longer strings are left unmarked, so that no entry exceeds its size limit. */
 const MAX_MARKED_LENGTH = 64;
 
 type EntryValue = MapEntry['value'];
@@ -14,7 +12,7 @@ type EntryValue = MapEntry['value'];
 /** Returns a corrupted copy of a value, which no client wrote. */
 export function corruptValue(value: EntryValue): EntryValue {
   if (typeof value === 'number') return value + 1_000_000;
-  if (typeof value === 'string') return value.length > MAX_MARKED_LENGTH ? value : value + FORGED;
+  if (typeof value === 'string') return markForged(value, MAX_MARKED_LENGTH);
   return value;
 }
 

@@ -1,14 +1,14 @@
 /** Wire format, validation and size limits for the entries and client operations of a replicated map. */
 import type { Data, Observation } from '../protocol.ts';
 import { utf8Bytes } from '../wire/data.ts';
+import { MAX_VALUE_BYTES } from './datagram-groups.ts';
 import { isVersion } from './hybrid-clock.ts';
 import { fieldsOf } from './message-shape.ts';
 import { isWellFormed, packedTextBytes } from './text-size.ts';
 import type { MapEntry, StoredValue } from './versioned-map.ts';
 
-/** Maximum UTF-8 sizes of a key and a string value, chosen so that an entry always fits in a datagram. */
+/** Maximum UTF-8 size of a key, chosen so that an entry always fits in a datagram. */
 export const MAX_KEY_BYTES = 128;
-export const MAX_VALUE_BYTES = 512;
 
 /** Entries flattened for the wire: key, version, value, key, version, value, ... A null value is a tombstone. */
 export type Items = readonly (StoredValue | null)[];

@@ -9,6 +9,7 @@
  * Any number of Byzantine members may withhold, replay or flood. Forged and tampered messages are not detected.
  */
 
+import { datagramLimit } from '../primitives/datagram-groups.ts';
 import { entriesOf } from '../primitives/map-entry.ts';
 import {
   createReplica,
@@ -34,6 +35,7 @@ export const push: Protocol<MapReplica, PushMessage, Data, PushSettings> = {
   source: 'Demers et al. 1987, section 1.3',
   role: 'map',
   workloads: ['register'],
+  messageLimit: datagramLimit,
   // Every round sends the whole map in one burst of datagrams, which must fit into the receiver's socket buffer.
   sharedState: { maxBytes: 64 * 1024 },
   probing: { answersLocally: true },

@@ -79,7 +79,7 @@ export function mapConformance(
     it('get a failure for invalid operations', () => {
       const cluster = createCluster();
       for (const [f, value] of [
-        ['write', { key: 'k', value: 'x'.repeat(513) }],
+        ['write', { key: 'k', value: 'x'.repeat(1025) }],
         ['write', { key: 'k', value: { deep: 1 } }],
         ['write', { key: '7', value: 'v' }],
         ['write', { key: '', value: 'v' }],

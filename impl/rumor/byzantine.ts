@@ -2,6 +2,7 @@
 import {
   type Behaviours,
   flood,
+  markForged,
   othersOf,
   outgoingMessage,
   ReplayBuffer,
@@ -10,10 +11,10 @@ import {
   withhold,
 } from '../primitives/byzantine.ts';
 import type { ActiveBehaviour, BehaviourContext, ByzantineBehaviour, OutgoingMessage } from '../protocol.ts';
-import { MAX_VALUE_BYTES, ORIGIN, type Rumor, type RumorMessage, rumorOf, signedText } from './messages.ts';
+import { ORIGIN, type Rumor, type RumorMessage, rumorOf, signedText } from './messages.ts';
 import type { RumorSettings } from './settings.ts';
 
-const FORGED = '~';
+const MAX_MARKED_LENGTH = 127;
 const FORGE_EVERY_MS = 500;
 /** Far above any real sequence number. */
 const FORGED_SEQUENCE = 1_000_000;
@@ -29,13 +30,9 @@ function rewritingRumors(change: (rumor: Rumor, to: string) => Rumor | undefined
   });
 }
 
-function markForged(value: string): string {
-  return value.length + FORGED.length > MAX_VALUE_BYTES / 4 ? value : value + FORGED;
-}
-
 /** Returns the rumor with a corrupted value and its original signature. */
 function corruptRumor([origin, life, sequence, value, signature]: Rumor): Rumor {
-  return rumorOf([origin, life, sequence, markForged(value)], signature);
+  return rumorOf([origin, life, sequence, markForged(value, MAX_MARKED_LENGTH)], signature);
 }
 
 /** Sends half of the members a different value for its own broadcasts, validly signed if signing is on. */
@@ -43,7 +40,7 @@ const equivocate: ByzantineBehaviour<RumorMessage, RumorSettings> = ({ self, ros
   rewritingRumors((rumor, to) => {
     const [origin, life, sequence, original] = rumor;
     if (origin !== self || roster.indexOf(to) % 2 === 0) return rumor;
-    const value = markForged(original);
+    const value = markForged(original, MAX_MARKED_LENGTH);
     const signature = settings.signed ? signer?.sign(signedText(origin, life, sequence, value)) : undefined;
     return rumorOf([origin, life, sequence, value], signature);
   });

@@ -1,11 +1,12 @@
 import { DELIVERED_ONCE } from '../primitives/common-claims.ts';
+import { MAX_VALUE_BYTES } from '../primitives/datagram-groups.ts';
 import { combinedDelayMs, combinedLossRate } from '../primitives/effects.ts';
 import { slowTimerMs } from '../primitives/timer-drift.ts';
 import { allButOne, allButTwo, whereSigned } from '../primitives/tolerance.ts';
 import type { Bounds, Claim, Conditions, Tolerance } from '../protocol.ts';
 import { pushResidue } from '../theory/dissemination.ts';
 import { diameterOf, disseminationRounds, maxDegree, overlayProblem, pathMissProbability } from '../theory/overlay.ts';
-import { DATAGRAM_BYTES, entryBytes, MAX_VALUE_BYTES } from './messages.ts';
+import { DATAGRAM_BYTES, entryBytes } from './messages.ts';
 import type { RumorSettings } from './settings.ts';
 
 const DEMERS = 'Demers et al. 1987, section 1.4';
@@ -79,7 +80,8 @@ function overloadReason(settings: RumorSettings, conditions: Conditions): string
   const seconds = Math.ceil(Math.min(maxHotMs, deliveryMs / feedbackRate) / 1000);
   // Longer values are rejected.
   const valueBytes = Math.min(planned.valueBytes, MAX_VALUE_BYTES);
-  const perDatagram = Math.floor(DATAGRAM_BYTES / entryBytes(conditions.nameBytes, valueBytes, settings.signed));
+  const rumorBytes = entryBytes(conditions.nameBytes, valueBytes, settings.signed);
+  const perDatagram = Math.max(1, Math.floor(DATAGRAM_BYTES / rumorBytes));
   const perRound = perDatagram * settings.maxDatagramsPerRound;
   if (planned.perSecond * seconds <= perRound) return undefined;
   return `the plan has ${planned.perSecond} broadcasts per second, and a rumor can be hot for ${seconds} s: at most ${Math.floor(perRound / seconds)} per second fit into the ${settings.maxDatagramsPerRound} datagrams of a round`;

@@ -1,11 +1,10 @@
+import { MAX_VALUE_BYTES } from '../primitives/datagram-groups.ts';
 import { isName } from '../primitives/membership-updates.ts';
 import { fieldsOf, isIntegerIn } from '../primitives/message-shape.ts';
 import { isWellFormed } from '../primitives/text-size.ts';
 import { utf8Bytes } from '../wire/data.ts';
 
-/** Maximum UTF-8 size of a broadcast value, chosen so that a rumor always fits in a datagram. */
-export const MAX_VALUE_BYTES = 512;
-/** Maximum encoded size of a message's rumors, so that the whole message fits in 1,200 bytes. */
+/** Maximum encoded size of a batch of rumors, so that the whole message fits in 1,200 bytes. */
 export const DATAGRAM_BYTES = 1120;
 const MAX_RUMORS = 200;
 

@@ -155,7 +155,7 @@ describe('operations', () => {
     expect(cluster.view('n1')).toEqual({ 'n1/1': '1-2' });
     for (const [id, value] of [
       [3, 5],
-      [4, 'x'.repeat(513)],
+      [4, 'x'.repeat(1025)],
       [5, '\ud800'],
     ] as const) {
       cluster.operate('n1', 'rumor', id, 'broadcast', value);

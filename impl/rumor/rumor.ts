@@ -10,6 +10,7 @@
  * setting.
  */
 
+import { datagramLimit, MAX_VALUE_BYTES } from '../primitives/datagram-groups.ts';
 import { byKey, entryOf } from '../primitives/entries.ts';
 import { PeerLimiter } from '../primitives/rate-limit.ts';
 import { handlerOf } from '../primitives/steps.ts';
@@ -22,7 +23,6 @@ import {
   decodeMessage,
   isBroadcastValue,
   isRumor,
-  MAX_VALUE_BYTES,
   type Rumor,
   type RumorMessage,
   rumorOf,
@@ -58,6 +58,7 @@ export const rumor: Protocol<RumorState, RumorMessage, Data, RumorSettings> = {
   source: 'Demers et al. 1987, section 1.4',
   role: 'dissemination',
   workloads: ['broadcast'],
+  messageLimit: datagramLimit,
   settings: rumorSettings,
   converges: false,
   sparse: true,

@@ -8,6 +8,7 @@
  */
 import { antiEntropyBounds, antiEntropyClaims } from '../anti-entropy/claims.ts';
 import { type AntiEntropySettings, antiEntropySettings } from '../anti-entropy/settings.ts';
+import { datagramLimit } from '../primitives/datagram-groups.ts';
 import { applyObservation, isKey } from '../primitives/map-entry.ts';
 import { fieldsOf } from '../primitives/message-shape.ts';
 import { handlerOf } from '../primitives/steps.ts';
@@ -62,6 +63,7 @@ export const textbookAntiEntropy: Protocol<CountedMap, NaiveAntiEntropyMessage, 
   source: 'hearsay: the naive form of anti-entropy',
   role: 'map',
   workloads: ['register'],
+  messageLimit: datagramLimit,
   probing: { answersLocally: true },
   settings,
   converges: true,

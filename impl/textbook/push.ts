@@ -10,6 +10,7 @@
  * - The full state is sent every round.
  */
 
+import { datagramLimit } from '../primitives/datagram-groups.ts';
 import { applyObservation } from '../primitives/map-entry.ts';
 import { fieldsOf } from '../primitives/message-shape.ts';
 import { handlerOf } from '../primitives/steps.ts';
@@ -46,6 +47,7 @@ export const textbookPush: Protocol<NaivePushState, NaivePushMessage, Data, Push
   source: 'hearsay: the naive form of simple push gossip',
   role: 'map',
   workloads: ['register'],
+  messageLimit: datagramLimit,
   probing: { answersLocally: true },
   settings: pushSettings,
   converges: true,

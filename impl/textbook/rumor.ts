@@ -9,6 +9,7 @@
  * - A rumor gets at most ten rounds with one contact each, and the residue is never repaired.
  */
 
+import { datagramLimit } from '../primitives/datagram-groups.ts';
 import { byKey, entryOf } from '../primitives/entries.ts';
 import { fieldsOf } from '../primitives/message-shape.ts';
 import { handlerOf } from '../primitives/steps.ts';
@@ -92,6 +93,7 @@ export const textbookRumor: Protocol<NaiveRumorState, NaiveRumorMessage, Data, N
   source: SOURCE,
   role: 'dissemination',
   workloads: ['broadcast'],
+  messageLimit: datagramLimit,
   settings,
   converges: false,
   claims: claimsLike(rumorClaims, toRealSettings),

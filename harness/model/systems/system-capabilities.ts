@@ -8,7 +8,7 @@ import type { AnySystem, SkippedDataChecks } from '../system.ts';
 const FIELDS = {
   // What a system declares as any protocol does.
   description: ['name', 'summary', 'source', 'role', 'words', 'caveat', 'assistance'],
-  workloads: ['workloads', 'usualWorkloads', 'hasKeyPerMember', 'sharedState', 'probing'],
+  workloads: ['workloads', 'usualWorkloads', 'hasKeyPerMember', 'sharedState', 'messageLimit', 'probing'],
   settings: ['settings', 'checkSettings', 'ignoredSettings', 'tuning', 'timers', 'syncIntervalScale'],
   claims: ['claims', 'bounds', 'converges', 'retentionMs', 'restartMs', 'byzantineBehaviours', 'tolerates'],
   membership: ['sparse', 'startsFormed', 'endsWithAll', 'hasFixedMembers', 'cannotLeave'],
