@@ -80,6 +80,22 @@ export function parseBandwidth(text: string, label: string): number {
   return value;
 }
 
+const BYTES: Readonly<Record<string, number>> = { b: 1, kb: 1e3, mb: 1e6, gb: 1e9, kib: 2 ** 10, mib: 2 ** 20 };
+
+/** Parses a size in [min, max] into bytes: `100B`, `1kB`, `64KiB`, or a number of bytes. */
+export function parseBytes(text: string, label: string, min: number, max: number): number {
+  const [, digits, unit = 'b'] = /^(\d+(?:\.\d+)?)\s*([a-z]+)?$/.exec(text.trim().toLowerCase()) ?? [];
+  const value = Math.round(Number(digits) * (BYTES[unit] ?? Number.NaN));
+  if (value >= min && value <= max) return value;
+  const what = `${label} is not a size from ${bytesText(min)} to ${bytesText(max)}`;
+  throw new UserError(what, text, 'write it as 100B, 1kB or 64KiB');
+}
+
+/** Formats a size without rounding it: `100 B`, `1.024 kB`. */
+export function bytesText(bytes: number): string {
+  return bytes < 1e3 ? `${bytes} B` : bytes < 1e6 ? `${bytes / 1e3} kB` : `${bytes / 1e6} MB`;
+}
+
 /** Parses `10/s`, `6/min`, `3/h` or `10` into events per second. With `suggestedUnit`, a bare number is an error. */
 export function parseRate(text: string, label: string, options: { suggestedUnit?: '/min'; max?: number } = {}): number {
   const match = /^(\d+(?:\.\d+)?)\s*(?:\/\s*(s|m|min|h))?$/.exec(text.trim().toLowerCase());

@@ -38,6 +38,8 @@ export interface PlanRequest {
   readonly workloads?: readonly string[] | undefined;
   /** Per workload, summed over all members. Defaults to each workload's own rate. */
   readonly ratePerSecond?: number | undefined;
+  /** The size of broadcast and written values. By default they have a few bytes. */
+  readonly messageBytes?: number | undefined;
   readonly faults: readonly RequestedFault[];
   /** Faults that are already planned, in place of `faults`. */
   readonly plannedFaults?: readonly PlannedFault[] | undefined;

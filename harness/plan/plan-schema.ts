@@ -5,6 +5,7 @@
 import type * as Zod from 'zod';
 import { FAULT_KINDS } from '../../nemesis/registry.ts';
 import { PLAN_FORMAT, PLAN_VERSION } from '../model/plan.ts';
+import { MAX_MESSAGE_BYTES, MIN_MESSAGE_BYTES } from '../model/plans/message-size.ts';
 import { NAME_PATTERN, PLAN_LIMITS, PLAN_SEED_PATTERN, PROTOCOL_PATTERN } from '../model/plans/plan-limits.ts';
 import { MAX_PRELOAD_KEYS } from '../model/plans/preload.ts';
 
@@ -70,6 +71,7 @@ export function createPlanSchema(z: typeof Zod) {
     system: z.literal(true).optional(),
     options: z.record(z.string(), data).optional(),
     settings: z.record(z.string(), data),
+    messageBytes: z.int().min(MIN_MESSAGE_BYTES).max(MAX_MESSAGE_BYTES).optional(),
     config: config.optional(),
     attached: z
       .strictObject({

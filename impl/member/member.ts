@@ -19,11 +19,14 @@ import type {
 } from '../protocol.ts';
 import { dryRun } from './dry-run.ts';
 import { PeerSet } from './peers.ts';
+import type { ValueCodec } from './value-codec.ts';
 
 export interface MemberChannel {
   readonly name: string;
   readonly protocol: AnyProtocol;
   readonly settings: unknown;
+  /** Set if the plan gives the values of its operations a size. */
+  readonly values?: ValueCodec | undefined;
 }
 
 /** The I/O that the environment provides to a member. `channel` is the index of one of the member's protocols. */
@@ -83,6 +86,8 @@ interface ChannelSlot {
   /** Incremented on each change of behaviour, so that stale timers can be ignored. */
   generation: number;
   snapshot: ViewSnapshot | undefined;
+  /** The protocol's own view, which `snapshot` was made from. */
+  view: Data | undefined;
   /** Whether the protocol has taken a step since `snapshot` was made. */
   isStale: boolean;
 }
@@ -116,6 +121,7 @@ export class ProtocolHost {
   #createSlot(channel: MemberChannel, index: number, hasMembership: boolean): ChannelSlot {
     const identity = this.#identity;
     const ports = this.#ports;
+    const { values } = channel;
     const random = ports.random(channel.name);
     const peers = new PeerSet(identity.name, ports.random(`${channel.name}.peers`));
     const isSampling = samplesPeers(channel.protocol);
@@ -149,8 +155,8 @@ export class ProtocolHost {
       },
       setTimer: (delayMs, timer) => ports.setTimer(delayMs, index, timer),
       persist: (record) => ports.persist(index, record),
-      reply: (operation, outcome) => ports.reply(operation, outcome),
-      emit: (observation) => ports.observe(index, observation),
+      reply: (operation, outcome) => ports.reply(operation, values?.shorten(outcome) ?? outcome),
+      emit: (observation) => ports.observe(index, values?.shorten(observation) ?? observation),
       announce: (member, life, up) => {
         if (this.#samplesPeers) this.#announced.push({ from: index, member, life, up });
       },
@@ -170,6 +176,7 @@ export class ProtocolHost {
       behaviour: undefined,
       generation: 0,
       snapshot: undefined,
+      view: undefined,
       isStale: false,
     };
     return slot;
@@ -230,8 +237,9 @@ export class ProtocolHost {
   /** Invokes a client operation. Replies `fail` if this member does not run the protocol. */
   operate(channelName: string, operation: number, f: string, value: Data): void {
     const index = this.channelIndex(channelName);
+    const expanded = this.#slots[index]?.channel.values?.expand(f, value) ?? value;
     if (index < 0) this.#ports.reply(operation, { type: 'fail', error: `no channel ${channelName}` });
-    else this.#step(index, { type: 'operation', id: operation, f, value });
+    else this.#step(index, { type: 'operation', id: operation, f, value: expanded });
   }
 
   /** Answers availability probes without changing the protocol's state. */
@@ -298,7 +306,9 @@ export class ProtocolHost {
     const slot = this.#slots[channel] as ChannelSlot;
     if (slot.snapshot === undefined || slot.isStale) {
       const view = slot.channel.protocol.view(slot.state) as Data;
-      if (slot.snapshot?.view !== view || !Object.isFrozen(view)) slot.snapshot = { view };
+      if (slot.snapshot === undefined || slot.view !== view || !Object.isFrozen(view))
+        slot.snapshot = { view: slot.channel.values?.shorten(view) ?? view };
+      slot.view = view;
       slot.isStale = false;
     }
     return slot.snapshot;

@@ -2,6 +2,7 @@
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import { linksOf, targetsOf } from '../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
+import { describeMessageSize } from '../../harness/model/plans/message-size.ts';
 import { describeRoleTargets } from '../../harness/model/plans/role-targets.ts';
 import { describeUpgrade } from '../../harness/model/plans/upgrade.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
@@ -16,6 +17,8 @@ export function setupOf(plan: PlanWithoutOps, verdict: RunVerdict, version: stri
     name === MAELSTROM_PROTOCOL ? 'program' : actualSystemName(name, verdict.product),
   );
   const conditions = [plural(plan.members.length, 'member'), verdict.cluster, formatDuration(plan.closing.healAtMs)];
+  const size = describeMessageSize(plan);
+  if (size !== undefined) conditions.push(`${size} messages`);
   const tested = [version ?? [], describeUpgrade(plan) ?? []].flat();
   return { subject: names.join(', '), conditions, version: tested.length === 0 ? undefined : tested.join('; ') };
 }

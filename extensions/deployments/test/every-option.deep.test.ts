@@ -94,6 +94,7 @@ const RUN: Samples<RunOptions> = {
     scenario: 'sensors',
     between: '33ms',
     preload: 10,
+    messageSize: '100B',
     preformed: true,
     formed: true,
   },

@@ -25,6 +25,7 @@ import { createStepRunner } from './operators.ts';
 import { type PreloadResponse, type PreloadResult, preloadKeys, writeOnce } from './preload.ts';
 import { ProbeKeys, TRIAL_VALUES } from './probe-keys.ts';
 import { PublishedValues } from './published-values.ts';
+import { withSizedValues } from './sized-client.ts';
 import { StoredKeyReads } from './stored-key-reads.ts';
 import { formTimeoutMs, setStallAwareTimeout } from './timeouts.ts';
 import { findDisagreement } from './view-disagreement.ts';
@@ -45,6 +46,8 @@ export interface DriverCommand {
   readonly isColdStart?: boolean | undefined;
   /** With `member`: the plan has broadcasts, so deliveries are reported. */
   readonly hasBroadcasts?: boolean | undefined;
+  /** With `member`: the size of broadcast and written values. */
+  readonly messageBytes?: number | undefined;
   readonly command?: ControllerCommand | undefined;
   /** Requests a check whether the member has stopped responding. */
   readonly probe?: true;
@@ -240,7 +243,8 @@ export class RunDriver {
     this.#options.send({ boot, adapterProblem: { what, hint } });
   }
 
-  #register(member: Member, { boot, absent, life = 0, viewEveryMs, hasBroadcasts }: DriverCommand): void {
+  #register(member: Member, command: DriverCommand): void {
+    const { boot, absent, life = 0, viewEveryMs, hasBroadcasts, messageBytes } = command;
     const { send, existing, isCustomAdapter } = this.#options;
     const { name, address, ifRefused } = member;
     const { members, foreign } = this.lists;
@@ -250,8 +254,9 @@ export class RunDriver {
     else if (!member.isBack && member.isForeign !== true) this.#pendingJoins.add(name);
     const lastHolder = memberByAlias(address) ?? name;
     if (lastHolder !== name) this.#options.onAddressReused?.(address);
-    const client = this.#tryConnect(boot, this.lists.launched(member, absent));
-    if (client === undefined) return;
+    const connected = this.#tryConnect(boot, this.lists.launched(member, absent));
+    if (connected === undefined) return;
+    const client = withSizedValues(connected, messageBytes);
     const isAttached = existing?.isAttached === true;
     const onAdapterProblem = (adapterProblem: AdapterProblem): void => send({ boot, adapterProblem });
     if (hasBroadcasts === true && member.isForeign !== true) {

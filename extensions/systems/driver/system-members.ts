@@ -82,6 +82,7 @@ export class SystemMembers {
       viewEveryMs: this.#plan.viewEveryMs,
       data: this.#plan.systemData && { ...this.#plan.systemData, healAtMs: this.#plan.closing.healAtMs },
       ...(this.#plan.workloads.some((load) => BROADCAST_WORKLOADS.includes(load.name)) && { hasBroadcasts: true }),
+      messageBytes: this.#channelOf(name)?.messageBytes,
       isColdStart: this.#plan.faults.some(hitsColdStart),
     });
     return { member, ...this.#commandOf(member), registration };

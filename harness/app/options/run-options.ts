@@ -3,6 +3,7 @@
  * of hearsay.yaml and the types of the parsed values follow from this table. After changing it, run `npm test -- -u`.
  */
 
+import { parseMessageSize } from '../../model/plans/message-size.ts';
 import { parsePreload } from '../../model/plans/preload.ts';
 import { parseInteger } from '../../model/units.ts';
 import { parseBetween, parseRegions } from '../../plan/regions.ts';
@@ -95,6 +96,12 @@ export const OPTION_GROUPS = {
       'startCluster',
       'noPreload',
     ]),
+    messageSize: parsed(
+      '<size>',
+      parseMessageSize,
+      'size of broadcast and written values: 1kB (default: a few bytes)',
+      ['planning', 'startCluster', 'noPreload'],
+    ),
     preload: parsed('<size>', parsePreload, 'fill the shared state first: 10000 (keys) or 20MB', [
       'planning',
       'startCluster',

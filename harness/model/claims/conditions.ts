@@ -56,7 +56,7 @@ export function conditionsOf(plan: Plan, cluster: string): Conditions {
     linkLatencyMs: latencyMs + maxBaseLatencyMs(plan),
     schedulingMs: hasExactTimes({ plan, cluster }) ? 0 : SCHEDULING_MS,
     nameBytes: plan.members.reduce((max, { name }) => Math.max(max, textBytes(name)), 0),
-    load: loadOf(plan.operations),
+    load: loadOf(plan),
     overlay: overlayOf(plan),
     ...(plan.faults.some(isFounding) && { seedless: plan.faults.filter(isFounding).flatMap(targetsOf) }),
     config: plan.channels.map(configLinesOf).find((lines) => lines !== undefined),
@@ -172,10 +172,11 @@ export const SEEDS = 3;
 
 const SECOND_MS = 1000;
 
-function loadOf(operations: readonly PlannedOperation[]): Map<string, PlannedLoad> {
+function loadOf({ operations, channels: planned }: Plan): Map<string, PlannedLoad> {
   // By kind of operation, then protocol. Protocols are not summed, because each sends its own datagrams.
   const times = new Map<string, Map<string, number[]>>();
   const bytes = new Map<string, number>();
+  const sizes = new Map(planned.map(({ name, messageBytes }) => [name, messageBytes]));
   for (const { f, channel, atMs, value } of operations) {
     let channels = times.get(f);
     if (channels === undefined) {
@@ -186,7 +187,8 @@ function loadOf(operations: readonly PlannedOperation[]): Map<string, PlannedLoa
     if (list === undefined) channels.set(channel, [atMs]);
     else list.push(atMs);
     const size = textBytes(typeof value === 'string' ? value : JSON.stringify(value));
-    bytes.set(f, Math.max(bytes.get(f) ?? 0, size));
+    const expanded = f === 'broadcast' || f === 'write' ? sizes.get(channel) : undefined;
+    bytes.set(f, Math.max(bytes.get(f) ?? 0, expanded ?? size));
   }
   return new Map(
     [...times].map(([f, channels]) => [

@@ -8,7 +8,7 @@ import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { flagValue, specificAddress } from '../shared/command-line.ts';
-import { TOPIC, userEventClaims } from '../shared/event-claims.ts';
+import { TOPIC, userEventClaims, userEventLimit } from '../shared/event-claims.ts';
 import { unlessProbesAreFast, unlessStarted, unlessWorkload } from '../shared/ignored-settings.ts';
 import { requestWith } from '../shared/member-tls.ts';
 import { memberByAlias, namesByAddress, registerAlias } from '../shared/names-by-address.ts';
@@ -319,6 +319,12 @@ export const consul: System<ConsulSettings> = {
   role: 'membership',
   workloads: ['membership', 'register', 'broadcast'],
   usualWorkloads: ['membership', 'register'],
+  messageLimit(_, { config }, workload) {
+    // The name gets the prefix `consul:event:`, and the payload 60 bytes with an id (`UserEvent` in user_event.go).
+    if (workload === 'broadcast') return userEventLimit(13 + 60);
+    const maxBytes = Number(keysOfLines(config)['limits.kv_max_value_size'] ?? 512 * 1024);
+    return { maxBytes, reason: 'a value has at most limits.kv_max_value_size bytes' };
+  },
   probing: { shards: () => 1 },
   settings: consulSettings,
   timers: [RECONNECT_MS, 'retryIntervalMs', 'probeIntervalMs'],

@@ -22,7 +22,7 @@ import { encryptSetting, gossipKeyOf, isolatedByKey } from '../shared/cluster-id
 import { flagSettings, flagValue, parseEndpoint } from '../shared/command-line.ts';
 import { configValue } from '../shared/config-rules.ts';
 import { successorOf } from '../shared/disruptions.ts';
-import { TOPIC, userEventClaims } from '../shared/event-claims.ts';
+import { TOPIC, userEventClaims, userEventLimit } from '../shared/event-claims.ts';
 import { unlessStarted } from '../shared/ignored-settings.ts';
 import { MEMBER_METADATA, metadataClaims } from '../shared/member-metadata.ts';
 import { memberlistBounds, serfReconnectMs } from '../shared/memberlist.ts';
@@ -334,6 +334,12 @@ export const serf: System<SerfSettings> = {
   workloads: ['membership', 'register', 'broadcast'],
   usualWorkloads: ['membership'],
   ...MEMBER_METADATA,
+  messageLimit(_, { config = [], nameBytes }, workload) {
+    // memberlist's MetaMaxSize holds the encoded tags, with the key and 6 bytes of MessagePack (`SetTags` in serf.go).
+    if (workload === 'register') return { maxBytes: 506 - nameBytes, reason: 'encoded tags have at most 512 bytes' };
+    const configured = /"user_event_size_limit":\s*(\d+)/.exec(config.join())?.[1];
+    return userEventLimit(0, Number(configured) || undefined);
+  },
   settings,
   timers: ['reconnectIntervalMs', 'retryIntervalMs'],
   syncIntervalScale: pushPullScale,

@@ -2,7 +2,7 @@
 import type { ConsulGossipSettings } from '../../../../impl/consul/settings.ts';
 import { retransmitLimit } from '../../../../impl/consul/suspicion.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
-import type { Claim } from '../../../../impl/protocol.ts';
+import type { Claim, MessageLimit } from '../../../../impl/protocol.ts';
 
 /** The name of the event or channel that carries the workload `broadcast`. */
 export const TOPIC = 'hearsay';
@@ -40,3 +40,15 @@ export const publishClaims: readonly Claim[] = [
     source: "Redis' documentation: PUBLISH",
   }),
 ];
+
+/** The default of Serf's `UserEventSizeLimit`. */
+const USER_EVENT_BYTES = 512;
+
+/**
+ * Serf limits the encoded event (`UserEvent` in serf.go). Besides its name and payload, that has 34 bytes of
+ * MessagePack, with a Lamport time of 32 bits. `wrapperBytes` is what the system adds to those two.
+ */
+export function userEventLimit(wrapperBytes: number, limit = USER_EVENT_BYTES): MessageLimit {
+  const reason = `an encoded user event has at most ${limit} bytes`;
+  return { maxBytes: limit - 34 - TOPIC.length - wrapperBytes, reason };
+}
