@@ -26,6 +26,7 @@ import { BoundClock } from '../common/bound-clock.ts';
 import { claimOf, conclude, declaredClaim, unplannedLosses, whyIncomplete, whyNotPlanned } from '../common/claims.ts';
 import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { disturbances, downtimes, firstGapStart, mergeIntervals } from '../common/fault-free-intervals.ts';
+import { withError } from '../common/rejections.ts';
 
 export function createBroadcastSafetyChecker(context: CheckContext): Checker {
   const channels = context.channels.filter(
@@ -245,7 +246,9 @@ class SafetyChecker {
     const { unmatchedCount } = this.log;
     if (unmatchedCount > 0)
       return `the response to ${plural(unmatchedCount, 'accepted broadcast')} has no broadcast id`;
-    return checked === 0 ? 'no broadcast was accepted' : undefined;
+    return checked > 0
+      ? undefined
+      : withError('no broadcast was accepted', this.#context, this.#channel.name, 'broadcast');
   }
 
   #tally(): string {

@@ -21,6 +21,7 @@ import { NO_EXEMPTIONS } from '../common/exemptions.ts';
 import type { Intervals } from '../common/fault-free-intervals.ts';
 import { disturbances } from '../common/fault-free-intervals.ts';
 import { isMild, observedImpairments, severeIntervals, spansOf } from '../common/mild-faults.ts';
+import { withError } from '../common/rejections.ts';
 import { chernoffBound } from '../common/tail-bound.ts';
 
 /** Maximum probability of flagging a correct protocol, per sample. Half of it is spent on the per-member tests. */
@@ -161,7 +162,7 @@ function testSample(
       },
     ],
     inapplicable: whyNotPlanned('broadcasts', context, channel.name) ?? (isNoneCheckable ? noneCheckedText : undefined),
-    missing: missingData ?? (checked === 0 ? missingReason(sample) : inconclusive),
+    missing: missingData ?? (checked === 0 ? missingReason(context, channel.name, sample) : inconclusive),
     validReason:
       residue > rate
         ? `${residueText}; ${claim}; the difference is not statistically significant`
@@ -205,8 +206,8 @@ function whyNoTraffic({ facts, conditions }: CheckContext, channel: string): str
   return `members rejected all ${refused} messages as malformed: check the protocol's decode function`;
 }
 
-function missingReason(sample: CoverageSample): string {
-  if (sample.accepted === 0) return 'no broadcast was accepted';
+function missingReason(context: CheckContext, channel: string, sample: CoverageSample): string {
+  if (sample.accepted === 0) return withError('no broadcast was accepted', context, channel, 'broadcast');
   return `${plural(sample.unfinished, 'broadcast')} had no time to propagate before the history ended`;
 }
 

@@ -169,10 +169,10 @@ describe('delivery checker', () => {
     test.complete(101, test.invoke(100, 'n1', 'broadcast', 'r', 'broadcast', 'a'), 'fail');
     const delivery = check(finish(test), 'delivery');
     expect(delivery.verdict).toBe('unknown');
-    expect(delivery.reason).toMatchInlineSnapshot(`"no broadcast was delivered"`);
+    expect(delivery.reason).toMatchInlineSnapshot(`"no broadcast was delivered: refused"`);
     const coverage = check(finish(test), 'coverage');
     expect(coverage.verdict).toBe('unknown');
-    expect(coverage.reason).toMatchInlineSnapshot(`"no broadcast was accepted"`);
+    expect(coverage.reason).toMatchInlineSnapshot(`"no broadcast was accepted: refused"`);
   });
 });
 

@@ -25,6 +25,7 @@ import { formatTimestamp, memberInLife, plural } from '../../../harness/util/for
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { claimOf, conclude, whyNotPlanned } from '../common/claims.ts';
+import { withError } from '../common/rejections.ts';
 import { checkCoverage } from './coverage.ts';
 
 export function createDeliveryChecker(context: CheckContext): Checker {
@@ -119,7 +120,7 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
     checked: log.deliveries,
     ...violations.findings,
     inapplicable: whyNotPlanned('broadcasts', context, channel.name),
-    missing: missingDeliveries(channel, log),
+    missing: missingDeliveries(context, channel, log),
     validReason: `every broadcast was delivered unchanged and at most once (${plural(log.deliveries, 'delivery', 'deliveries')})`,
     invalidReason: `${violations.count} of ${plural(log.deliveries, 'delivery', 'deliveries')} invalid: duplicated, never sent, or only listed in a view`,
     details: { broadcasts: log.operations, deliveries: log.deliveries, listed },
@@ -127,9 +128,9 @@ function checkDelivery(context: CheckContext, channel: CheckedChannel, log: Broa
 }
 
 /** Faults may leave no broadcast for `coverage` to check, and a system that forwards nothing must not pass then. */
-function missingDeliveries({ hasAdapterDeliveries }: CheckedChannel, log: BroadcastLog): string | undefined {
-  if (log.deliveries === 0) return 'no broadcast was delivered';
-  const isLocalOnly = hasAdapterDeliveries && log.roster.length > 1 && log.remoteDeliveries === 0;
+function missingDeliveries(context: CheckContext, channel: CheckedChannel, log: BroadcastLog): string | undefined {
+  if (log.deliveries === 0) return withError('no broadcast was delivered', context, channel.name, 'broadcast');
+  const isLocalOnly = channel.hasAdapterDeliveries && log.roster.length > 1 && log.remoteDeliveries === 0;
   return isLocalOnly ? 'no broadcast reached another member' : undefined;
 }
 

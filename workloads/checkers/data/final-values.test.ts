@@ -294,7 +294,7 @@ describe('final reads of several keys', () => {
 
   it('are no evidence without an acknowledged write', () => {
     expect(new Store().write(100, 'k', 'a', 'info').final('n1', { k: null }).results('lost-writes')).toMatchObject([
-      { verdict: 'unknown', reason: 'no write was acknowledged' },
+      { verdict: 'unknown', reason: 'no write was acknowledged: timeout' },
     ]);
   });
 

@@ -32,6 +32,7 @@ import {
 } from '../common/claims.ts';
 import { type Exemptions, NO_EXEMPTIONS } from '../common/exemptions.ts';
 import { formByTime } from '../common/forms.ts';
+import { whyNoWrite } from '../common/rejections.ts';
 import { DataExemptions, withRecovery } from './data-exemptions.ts';
 import { type KeyUpdate, KeyUpdates } from './key-updates.ts';
 
@@ -226,7 +227,7 @@ class FinalValuesChecker {
         (unread.length > 0
           ? `${plural(unread.length, keyNoun)} could not be read at the end: ${names(unread)}`
           : undefined) ??
-        (checked === 0 ? 'no write was acknowledged' : undefined),
+        whyNoWrite(context, this.#channel.name, checked),
       validReason: `${plural(checked, keyNoun)} had the last acknowledged ${change}${required}, or a later one, at the end`,
       invalidReason: `${formatNumber(lost.count)} of ${plural(checked, keyNoun)} lost the last acknowledged ${change}${required}${ofStored}`,
     };

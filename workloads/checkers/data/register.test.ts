@@ -176,7 +176,7 @@ describe('register checker', () => {
     failed.complete(101, failed.invoke(100, 'n1', 'register', 'map', 'write', { key: 'k1', value: 'a' }), 'fail');
     const result = property(finish(failed, {}), 'lost-writes');
     expect(result.verdict).toBe('unknown');
-    expect(result.reason).toMatchInlineSnapshot(`"no write was acknowledged"`);
+    expect(result.reason).toMatchInlineSnapshot(`"no write was acknowledged: refused"`);
   });
 
   it('returns no result for a property that is not claimed', () => {

@@ -42,6 +42,7 @@ import {
 } from '../common/claims.ts';
 import type { Exemptions } from '../common/exemptions.ts';
 import { formByTime } from '../common/forms.ts';
+import { whyNoWrite } from '../common/rejections.ts';
 import { createFinalValuesChecker } from './final-values.ts';
 import { finalVersion, finalViewsOf, registerAmounts } from './final-versions.ts';
 
@@ -175,7 +176,7 @@ function findLostWrites(context: CheckContext, history: RegisterHistory, exempti
     if (stillPropagating > 0)
       return `${plural(stillPropagating, 'write')} had not reached every member when the run ended, before the convergence bound expired`;
     if (unversioned > 0) return `the response to ${plural(unversioned, 'acknowledged write')} has no version`;
-    return checked === 0 ? 'no write was acknowledged' : undefined;
+    return whyNoWrite(context, history.channel.name, checked);
   };
   return {
     checked,
