@@ -2,6 +2,7 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
+import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
 import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedChecker } from '../facts/checker.ts';
 import { clientsOf } from '../facts/clients.ts';
@@ -164,6 +165,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(planWithoutOps.caveats ?? []),
         ...(assumed.caveats ?? []),
         ...defenceCaveats(context),
+        ...datagramCaveats(context),
       ];
       const configReadBack = facts.config.readBack;
       const overrun = properties.find(({ verdict, witness }) => verdict === 'unknown' && witness?.stall)?.witness
@@ -249,4 +251,11 @@ function defenceCaveats(context: CheckContext): string[] {
     return lost.length === 0 ? [] : [`no member attacked ${name}: ${limit}`];
   });
   return [...(defences.length === 0 ? [] : [`defences against Byzantine members: ${defences.join(', ')}`]), ...limits];
+}
+
+/** Explains the losses of a custom protocol that sends the values of `--message-size` in datagrams. */
+function datagramCaveats({ plan, facts }: CheckContext): string[] {
+  const count = facts.traffic.dropped.get('oversized');
+  if (count === undefined || plan.channels.every(({ messageBytes }) => messageBytes === undefined)) return [];
+  return [`${plural(count, 'message')} exceeded a datagram of ${MAX_DATAGRAM_BYTES} bytes: use ctx.stream`];
 }

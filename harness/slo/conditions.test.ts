@@ -118,3 +118,13 @@ test('ignores the kinds of fault under churn, and details that one side does not
   expect(() => checkSameConditions({ ran: SETUP }, detailed)).not.toThrow();
   expect(() => checkSameConditions(detailed, { ran: SETUP })).not.toThrow();
 });
+
+test('runs with different message sizes are not comparable, even if the baseline has no details', () => {
+  const plan = testPlan([], []);
+  const channel = { name: 'p', protocol: 'p', settings: {} };
+  const sideOf = (messageBytes?: number) =>
+    runConditionsOf({ ...plan, workloads: [], channels: [{ ...channel, messageBytes }] }, 'sim');
+  expect(() => checkSameConditions(sideOf(1000), sideOf(1000))).not.toThrow();
+  userErrorMessage(() => checkSameConditions(sideOf(1000), sideOf(1001)), '1 kB messages', '1.001 kB messages');
+  userErrorMessage(() => checkSameConditions({ ran: sideOf().ran }, sideOf(100)), '100 B messages');
+});
