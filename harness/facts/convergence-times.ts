@@ -104,8 +104,8 @@ function byDeliveries({ facts }: CheckContext, channel: string): (moment: number
     let [earliest, latest] = [moment, moment];
     for (const { op, acknowledgedAt, reachedAllAt, slowestAtLeast } of broadcasts) {
       if (acknowledgedAt > moment || reachedAllAt === undefined) continue;
-      const plannedAt = facts.operations.plannedAt.get(op);
-      earliest = Math.max(earliest, slowestAtLeast === undefined ? reachedAllAt : plannedAt + slowestAtLeast);
+      const sentAt = facts.operations.invokedAt.get(op);
+      earliest = Math.max(earliest, slowestAtLeast === undefined ? reachedAllAt : sentAt + slowestAtLeast);
       latest = Math.max(latest, reachedAllAt);
     }
     return [earliest, latest];

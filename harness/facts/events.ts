@@ -7,7 +7,7 @@ export interface RunEvent {
   readonly channel: string;
   /** The member that crashed or received the request. Undefined for a partition recovery. */
   readonly member: string | undefined;
-  /** When the member crashed, the partition ended, or the operation was planned, in ns. */
+  /** When the member crashed, the partition ended, or the operation was sent, in ns. */
   readonly at: number;
   /**
    * Time until all members had detected the crash, recovered from the partition or received the data, in ns. Undefined
@@ -33,7 +33,7 @@ export function* eventsOf({ facts }: CheckContext): Generator<RunEvent> {
       const f = operations.kinds[operations.kind.get(op)]?.f;
       const kind = f === 'write' || f === 'delete' ? f : 'broadcast';
       const after = reachedAllAt === undefined ? undefined : slowest;
-      yield { kind, channel, member: operations.memberOf(op), at: operations.plannedAt.get(op), after };
+      yield { kind, channel, member: operations.memberOf(op), at: operations.invokedAt.get(op), after };
     }
   }
 }

@@ -137,7 +137,6 @@ function* operationGaps(
   };
   const add = (path: string | number, op: number): void => {
     const { encoder } = entryOf(paths, path, createPath);
-    // Unlike latency, this leaves out a delay of the controller: the member had not been asked yet.
     const [sentAt, at] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
     if (operations.outcome.get(op) === OK) encoder.succeeded(sentAt, at);
     else if (operations.errorOf(op) === TIMEOUT_ERROR) encoder.waited(sentAt, failedAt(sentAt, at));

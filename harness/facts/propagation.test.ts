@@ -34,7 +34,7 @@ function propagate(
 const ACKNOWLEDGED = { op: 0, acknowledgedAt: 110 * MS };
 
 describe('Propagation', () => {
-  it('times an item from its planned time until the last receiver has it', () => {
+  it('times an item from its request until the last receiver has it', () => {
     const arrivals: number[][] = [];
     const propagation = propagationOf({
       includesOrigin: false,

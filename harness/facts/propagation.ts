@@ -106,9 +106,9 @@ export class Propagation {
   #count(item: number, op: number, member: number, time: number, earliest: number): void {
     const expected = this.#expected.get(item);
     if (expected < 0 || !this.#isReceiver(op, member)) return;
-    const plannedAt = this.#operations.plannedAt.get(op);
-    const waited = this.#receivers.waited(member, plannedAt, time);
-    const atLeast = earliest === time ? waited : this.#receivers.waited(member, plannedAt, earliest);
+    const sentAt = this.#operations.invokedAt.get(op);
+    const waited = this.#receivers.waited(member, sentAt, time);
+    const atLeast = earliest === time ? waited : this.#receivers.waited(member, sentAt, earliest);
     const reached = this.#reached.get(item) + 1;
     this.#reached.set(item, reached);
     if (!(this.#lastAt.get(item) >= time)) this.#lastAt.set(item, time);
@@ -151,7 +151,7 @@ export class Propagation {
       if (Number.isNaN(acknowledgedAt)) continue;
       const [op, reached] = [this.#op.get(item), this.#reached.get(item)];
       const missed = this.#lacking(item, remaining)
-        .map((member) => this.#receivers.watched(member, this.#operations.plannedAt.get(op)))
+        .map((member) => this.#receivers.watched(member, this.#operations.invokedAt.get(op)))
         .sort((a, b) => a - b);
       const lastAt = reached === 0 ? acknowledgedAt : this.#lastAt.get(item);
       const slowestAtLeast = this.#slowestAtLeast.get(item);

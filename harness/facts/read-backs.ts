@@ -48,22 +48,22 @@ export class ReadBacks {
     const remaining = new Set(this.#receivers.remaining());
     return [...this.#lines].flatMap(([op, lines]) => {
       if (this.#operations.outcome.get(op) !== OK) return [];
-      const [plannedAt, acknowledgedAt] = [this.#operations.plannedAt.get(op), this.#operations.endedAt.get(op)];
+      const [sentAt, acknowledgedAt] = [this.#operations.invokedAt.get(op), this.#operations.endedAt.get(op)];
+      const plannedAt = this.#operations.plannedAt.get(op);
       const receivers = [...lines].filter(([member]) => this.#receivers.includes(member, plannedAt));
       const arrivals = receivers.filter(([, { found }]) => found);
       const missed = receivers
         .filter(([member, { found }]) => !found && remaining.has(member))
-        .map(([member]) => this.#receivers.watched(member, plannedAt))
+        .map(([member]) => this.#receivers.watched(member, sentAt))
         .sort((a, b) => a - b);
       const outcomeBy = (timeOf: (line: ReadBackLine) => number): Propagated => {
         const waits = arrivals
-          .map(([member, line]) => this.#receivers.waited(member, plannedAt, timeOf(line)))
+          .map(([member, line]) => this.#receivers.waited(member, sentAt, timeOf(line)))
           .sort((a, b) => a - b);
         return {
           op,
           acknowledgedAt,
-          reachedAllAt:
-            missed.length > 0 ? undefined : Math.max(plannedAt, ...arrivals.map(([, line]) => timeOf(line))),
+          reachedAllAt: missed.length > 0 ? undefined : Math.max(sentAt, ...arrivals.map(([, line]) => timeOf(line))),
           reached: waits.length,
           slowest: waits.at(-1) ?? 0,
           missed,
@@ -72,7 +72,7 @@ export class ReadBacks {
           ),
         };
       };
-      return [[outcomeBy(({ after = plannedAt }) => after), outcomeBy(({ time }) => time)] as const];
+      return [[outcomeBy(({ after = sentAt }) => after), outcomeBy(({ time }) => time)] as const];
     });
   }
 }

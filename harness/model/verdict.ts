@@ -110,7 +110,7 @@ export interface SkippedSlo {
 }
 
 /** What SLOs are evaluated against. */
-export type SloInput = Measurements & Pick<RunVerdict, 'stall'>;
+export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog'>;
 
 /** The result of evaluating an SLO file against a run. */
 export interface SloEvaluation {
@@ -145,12 +145,12 @@ export interface Failures {
   readonly operations: number;
   readonly failed: number;
   /**
-   * From the planned time of the first failed operation to the end of the last, in ms since the start. Undefined if
+   * From the sending of the first failed operation to the end of the last, in ms since the start. Undefined if
    * none failed.
    */
   readonly fromMs?: number | undefined;
   readonly untilMs?: number | undefined;
-  /** The planned time of the last failed operation. Undefined if none failed, and in older files. */
+  /** When the last failed operation was sent. Undefined if none failed, and in older files. */
   readonly sentUntilMs?: number | undefined;
   /** Most frequent first. */
   readonly errors: readonly { readonly text: string; readonly count: number }[];
@@ -291,6 +291,30 @@ export interface MembershipAnomalies {
   readonly of?: number | undefined;
 }
 
+/** The load exceeded a limit; see facts/saturation.ts. */
+export interface Backlog {
+  /** Whose limit it is. */
+  readonly limit: 'service' | 'host' | 'hearsay';
+  /** What operations wait for: to be sent, for their response, or to reach the other members. */
+  readonly stage: 'send' | 'response' | 'propagation';
+  readonly workload: string;
+  /** Set if it shows only in the operations that were sent to these members. */
+  readonly members?: readonly string[] | undefined;
+  /** The types of the faults that were active meanwhile. Undefined if there were none. */
+  readonly faults?: readonly string[] | undefined;
+  /** The part of the load in which it grew, in ms since the start. */
+  readonly fromMs: number;
+  readonly untilMs: number;
+  /** The median wait at the beginning and at the end. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** The wait stopped growing at `lastMs`, because operations failed or were dropped from then on. */
+  readonly isCapped?: true | undefined;
+  /** The metrics of these names, for the workload. */
+  readonly offeredPerSecond: number;
+  readonly carriedPerSecond: number;
+}
+
 export interface RunVerdict extends Measurements {
   readonly format: typeof VERDICT_FORMAT;
   readonly version: typeof VERDICT_VERSION;
@@ -312,6 +336,8 @@ export interface RunVerdict extends Measurements {
   readonly stall?: string | undefined;
   /** Total time of the long stalls, which may have delayed clients. Undefined if there were none. */
   readonly stalledMs?: number | undefined;
+  /** Undefined if none was found. Of several, the one of the workload with the lowest carried share. */
+  readonly backlog?: Backlog | undefined;
   readonly properties: readonly PropertyResult[];
   readonly slos: readonly SloResult[];
   /** The SLOs that were skipped. Undefined if none was. */

@@ -8,8 +8,10 @@ import { type CheckContext, type Checker, type LineKind, lineKindOf, type NamedC
 import { clientsOf } from '../facts/clients.ts';
 import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
+import { measureLoad } from '../facts/metrics/load.ts';
 import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
 import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
+import { loadOf } from '../facts/saturation.ts';
 import { discountStalls } from '../facts/violations.ts';
 import {
   checkedChannels,
@@ -27,7 +29,14 @@ import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Measurements } from '../model/results/measurements.ts';
 import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';
 import { configCaveats } from '../model/systems/omitted-keys.ts';
-import type { ClientSummary, ConfigReadBack, MembershipAnomalies, PropertyResult, Serving } from '../model/verdict.ts';
+import type {
+  Backlog,
+  ClientSummary,
+  ConfigReadBack,
+  MembershipAnomalies,
+  PropertyResult,
+  Serving,
+} from '../model/verdict.ts';
 import { listed, plural } from '../util/format.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
@@ -59,7 +68,8 @@ export interface Analysis extends Measurements {
   readonly configReadBack?: ConfigReadBack | undefined;
   /** The version that the system under test reports. */
   readonly product?: string | undefined;
-  /** See RunVerdict for these five. */
+  /** See RunVerdict for the rest. */
+  readonly backlog?: Backlog | undefined;
   readonly overrun?: string | undefined;
   readonly isOverloaded?: true;
   readonly cpuWait?: CpuWait | undefined;
@@ -126,6 +136,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       let clients: ClientSummary | undefined;
       let serving: Serving | undefined;
       let members: MembershipAnomalies | undefined;
+      let backlog: Backlog | undefined;
       let metricsError = factsError;
       try {
         if (factsError === undefined && recorder !== undefined) {
@@ -133,6 +144,9 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
           const reported = facts.serving.end(timeline);
           serving = reported && { ...reported, unserved: facts.ownership.gaps(timeline, reported.refused) };
           members = membershipAnomalies(context);
+          const load = loadOf(context);
+          backlog = load.backlog;
+          measureLoad(recorder, context, load.rates);
           const counted = guarded.flatMap(({ checker, error }) => (error ? [] : [...(checker?.amounts?.() ?? [])]));
           measurements = withStalledCounts(withAmounts(recorder.end(context, clients), counted), context);
         }
@@ -155,7 +169,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       const properties = [...assumed.properties, ...metricsFailure].map((result) => {
         const property = tested.has(result.name) ? openIfExempt(result) : result;
         const isGuaranteed = extraGuarantees.get(property.channel ?? '')?.has(property.name) === true;
-        return discountStalls(isGuaranteed ? { ...property, isPromised: isGuaranteed } : property);
+        return discountBacklog(discountStalls(isGuaranteed ? { ...property, isPromised: true } : property), backlog);
       });
       const withoutGuarantees = channels.filter(hasDefaultClaims).map(({ name }) => name);
       const caveats = [
@@ -182,7 +196,8 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(configReadBack && { configReadBack }),
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
         ...(overrun === undefined ? {} : { overrun }),
-        ...((overload ?? overrun) === undefined ? {} : { isOverloaded: true as const }),
+        ...(((overload ?? overrun) !== undefined || backlog?.limit === 'host') && { isOverloaded: true as const }),
+        ...(backlog && { backlog }),
         ...(cpuWait === undefined ? {} : { cpuWait }),
         ...(stalls.isEmpty ? {} : { stall: stalls.text }),
         ...(stalledMs === 0 ? {} : { stalledMs }),
@@ -197,6 +212,12 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
  */
 function openIfExempt(property: PropertyResult): PropertyResult {
   return isUnchecked(property) && isExempt(property) && property.judged > 0 ? { ...property, isOpen: true } : property;
+}
+
+/** If hearsay cannot keep up, it also sees late what members do, so a missed bound proves nothing. */
+function discountBacklog(property: PropertyResult, backlog: Backlog | undefined): PropertyResult {
+  if (backlog?.limit !== 'hearsay' || property.verdict !== 'invalid' || !property.isLate) return property;
+  return { ...property, verdict: 'unknown', reason: `hearsay could not keep up with the load; ${property.reason}` };
 }
 
 function createGuarded({ name, create }: NamedChecker, context: CheckContext): GuardedChecker {

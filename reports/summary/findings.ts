@@ -16,6 +16,7 @@ import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts'
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
+import { backlogFindings } from './load.ts';
 import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
 import { amountsText } from './notes.ts';
 import { sloDetail } from './slos.ts';
@@ -53,7 +54,7 @@ const SAFETY_CLAUSE = /^(Validity|Totality|Consistency|Integrity|No duplication)
 
 /** `rows` are those of the run's properties, in the same order. */
 export function findingsOfRun(
-  { properties, overrun }: Pick<RunVerdict, 'properties' | 'overrun'>,
+  { properties, overrun, backlog }: Pick<RunVerdict, 'properties' | 'overrun' | 'backlog'>,
   rows: readonly PropertyRow[],
   slos: readonly SloRow[],
 ): Finding[] {
@@ -78,7 +79,7 @@ export function findingsOfRun(
     verdict === 'invalid' ? { name, cause: causes[index]?.name } : [],
   );
   const ofSlos = slos.flatMap((slo) => sloFinding(slo, []));
-  return inOrder(withCountsUnderCauses([...ofProperties, ...ofSlos], () => [broken]));
+  return inOrder(withCountsUnderCauses([...ofProperties, ...backlogFindings(backlog), ...ofSlos], () => [broken]));
 }
 
 export function findingsOfRuns(

@@ -149,7 +149,8 @@ export interface Note {
     | 'membership'
     | 'evidence'
     | 'host'
-    | 'setup';
+    | 'setup'
+    | 'load';
   readonly text: string;
 }
 

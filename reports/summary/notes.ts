@@ -17,6 +17,7 @@ import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/re
 import { servingText } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
+import { ratesText } from './load.ts';
 import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
 import type { Note } from './model.ts';
 import { readValue } from './values.ts';
@@ -49,6 +50,7 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
     ...notes('host', disturbance && `${disturbance}, so times may be longer than the cluster needs`),
     ...notes('setup', ...(run.caveats ?? [])),
+    ...notes('load', ratesText(run, faults.length > 0)),
   ];
 }
 

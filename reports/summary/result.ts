@@ -92,7 +92,7 @@ function explained({ status, name, measured, threshold, reason, overRuns }: SloR
 }
 
 export function runResult(
-  run: Pick<RunVerdict, 'verdict' | 'exitCode' | 'seed' | 'properties' | 'caveats'>,
+  run: Pick<RunVerdict, 'verdict' | 'exitCode' | 'seed' | 'properties' | 'caveats' | 'backlog'>,
   counts: PropertyCounts,
   slos: readonly SloRow[],
   columns?: number,
@@ -115,13 +115,13 @@ export function runResult(
     const held = [heldText(counts, detail), ...(expected === 0 ? [] : [plural(expected, 'expected failure')])];
     return [...(exitCode === EXIT.ok ? held : []), ...sloPhrases(slos, detail)].join(', ');
   };
-  const config = configPhrase(run.caveats);
+  const caveats = `${run.backlog === undefined ? '' : '; saturated'}${configPhrase(run.caveats)}`;
   const result = fitResult(
     isInterrupted ? verdict : wordOf(exitCode),
     exitCode,
-    (detail) => `${reasonAt(detail)}${config}${isInterrupted ? '; interrupted' : ''}`,
+    (detail) => `${reasonAt(detail)}${caveats}${isInterrupted ? '; interrupted' : ''}`,
     columns,
     seed,
   );
-  return withWarning(result, expected + counts.open + counts.excused > 0 || config !== '');
+  return withWarning(result, expected + counts.open + counts.excused > 0 || caveats !== '');
 }

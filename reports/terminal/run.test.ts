@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Distribution } from '../../harness/facts/metrics/distribution.ts';
+import { BACKLOG } from '../../harness/facts/saturation.testkit.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { PropertyResult, RunVerdict, SloResult } from '../../harness/model/verdict.ts';
@@ -117,6 +118,25 @@ test('prints setup, faults, properties, latency, bandwidth, SLOs, failures, next
 
     report  runs/a/report.html
     invalid: 1 of 4 properties violated (detection); seed 42, exit code 1
+    "
+  `);
+});
+
+test('a backlog is a finding with its limit and its rates, also with --verbose', () => {
+  const metrics = { offered_per_second: 100, carried_per_second: 75 };
+  const text = textOf({ metrics, backlog: BACKLOG }, { isVerbose: true });
+  expect(text.slice(text.indexOf('Notes'))).toMatchInlineSnapshot(`
+    "Notes
+      Operations: 100/s offered, 75/s carried, faults included.
+
+    SLOs  none (the command init proposes some)
+
+    ! The backlog grows, and the limit is the service's
+        Workload broadcast: 100/s offered, 75/s carried; the time to reach all members rose from 90 ms
+        to 2.7 s. Latency percentiles therefore only reflect the length of the run.
+        Lower --rate, or make the service faster.
+
+    valid: 3 properties hold; saturated; seed 42, exit code 0
     "
   `);
 });

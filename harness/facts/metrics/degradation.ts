@@ -115,7 +115,6 @@ function baselinesOf(operations: Operations, { faults }: Timeline): Baseline[] {
   });
 }
 
-/** Counts from the invocation: a controller that is late is no effect of a fault. */
 function serviceMs({ endedAt, invokedAt }: Operations, op: number): number {
   return (endedAt.get(op) - invokedAt.get(op)) / MS;
 }

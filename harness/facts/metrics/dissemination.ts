@@ -30,7 +30,7 @@ const toMs = (ns: number): number => ns / MS;
 /** Returns a function that converts a time after the operation to ms, as it counts for this sink. */
 function msAfter({ stalls }: MetricSink, { operations }: CheckContext['facts'], op: number): (ns: number) => number {
   if (stalls === undefined) return toMs;
-  const from = operations.plannedAt.get(op);
+  const from = operations.invokedAt.get(op);
   return (ns) => toMs(stalls.shorten(from, from + ns, true));
 }
 

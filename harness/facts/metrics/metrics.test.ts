@@ -19,11 +19,11 @@ class HistoryBuilder {
     return this;
   }
 
-  invoke(plannedMs: number, workload: string, channel: string, f: string, value: Data = null): number {
+  invoke(sentMs: number, workload: string, channel: string, f: string, value: Data = null): number {
     const op = this.#op++;
-    // Invoked 1 ms late, to show that latency counts from the planned time.
-    const time = (plannedMs + 1) * MS;
-    const planned = plannedMs * MS;
+    // Sent 1 ms late, to show that latency does not count from the planned time.
+    const time = sentMs * MS;
+    const planned = (sentMs - 1) * MS;
     this.add({ type: 'invoke', time, process: op, op, member: 'n1', workload, channel, f, value, planned });
     return op;
   }
@@ -92,7 +92,7 @@ describe('Distribution', () => {
 });
 
 describe('operations', () => {
-  it('are timed from the planned time, per workload and per fault', () => {
+  it('are timed from the request, per workload and per fault', () => {
     const lines = new HistoryBuilder();
     const first = lines.invoke(100, 'register', 'anti-entropy', 'read');
     lines.complete(110, first, 'ok');

@@ -38,7 +38,9 @@ it('counts all outcomes, and times the operations on running members that ended 
 it('is not due without operations, and unmeasured if none ended', () => {
   const history = new TestHistory({ channels: [] });
   const keys = ['ok', 'fail', 'info'].flatMap((type) => [`operations_${type}`, `operations_${type}_share`]);
-  const unsent = Object.fromEntries(['operation_ms', ...keys].map((key) => [key, 'no operation was sent']));
+  const unsent = Object.fromEntries(
+    ['operation_ms', 'send_delay_ms', 'carried_share', ...keys].map((key) => [key, 'no operation was sent']),
+  );
   expect(reportedFor(history, measureOperations).notDue).toEqual({ ...NO_FAULT, ...NONE_RUNNING, ...unsent });
   history.invoke(100, 'n1', 'a', 'p', 'read', null);
   const notDue = { ...NO_FAULT, ...NONE_RUNNING };

@@ -17,7 +17,8 @@ export function measureOperations(sink: MetricSink, context: CheckContext): void
   measureDegradation(sink, context);
   if (context.facts.operations.size > 0) return;
   const outcomes = COMPLETIONS.flatMap((type) => [`operations_${type}`, `operations_${type}_share`]);
-  for (const name of ['operation_ms', ...outcomes]) sink.notDue(name, 'no operation was sent');
+  for (const name of ['operation_ms', 'send_delay_ms', 'carried_share', ...outcomes])
+    sink.notDue(name, 'no operation was sent');
 }
 
 /**
@@ -32,7 +33,7 @@ function addRunningMetrics(sink: MetricSink, { facts: { operations }, timeline, 
     if (outcome === OPEN) continue;
     const impact = impactOf(operations, timeline, byzantine, op);
     counts[impact]++;
-    const ms = elapsed(sink, operations.plannedAt.get(op), operations.endedAt.get(op)) / MS;
+    const ms = elapsed(sink, operations.invokedAt.get(op), operations.endedAt.get(op)) / MS;
     if (impact === 'ok') sink.record('operation_ms', operations.scopes(op, -1), ms);
     else if (impact === 'failed' && outcome === INFO)
       sink.recordBetween('operation_ms', operations.scopes(op, -1), ms, Number.POSITIVE_INFINITY);

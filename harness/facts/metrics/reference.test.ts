@@ -60,6 +60,9 @@ what each value could have been. A stall is long from 500 ms on; its aftermath i
 | a mean rate of traffic, stale reads | lower by the fraction of the run that stalls took |
 | a peak rate | divided by 1 plus the longest stall in seconds |
 
+While [a backlog grows](results.md#saturation), no SLO on the latency of operations, writes or broadcasts is met: it is unknown unless it is already missed.
+If the limit is the host's or hearsay's, a missed SLO on operations or on convergence is unknown too.
+
 A lost broadcast misses a threshold only if it was watched for that long, so an SLO of up to 2 minutes on \`delivery_ms\` or \`broadcast_all_ms\`
 extends a run in which one is missing (\`closing.watchMs\` in the plan).
 

@@ -53,6 +53,9 @@ export function withStalledCounts(measured: Measurements, context: CheckContext)
     if (UNFINISHED.includes(name)) return isEndStalled ? 0 : value;
     if (FAILED_DEPARTURES.includes(name)) return isDepartureStalled ? 0 : value;
     if (name === 'stale_reads') return Math.max(0, value - stalledShare * (measured.amounts?.[key]?.[1] ?? 1));
+    if (name === 'offered_per_second') return value;
+    // What a stall made fail was not carried.
+    if (name.startsWith('carried_')) return value / (1 - stalledShare);
     // A stalled process skips rounds, and then sends its backlog at once.
     if (name.startsWith('peak_')) return value / (1 + longestMs / 1000);
     const unit = metricSpec(name)?.unit;
@@ -67,7 +70,7 @@ export function withStalledCounts(measured: Measurements, context: CheckContext)
 
 /** Whether a stall can explain why the operation failed. None can if its member was down. */
 export function failedInStall({ facts: { operations }, timeline }: CheckContext, op: number): boolean {
-  const [from, until] = [operations.plannedAt.get(op), operations.endedAt.get(op)];
+  const [from, until] = [operations.invokedAt.get(op), operations.endedAt.get(op)];
   const isAnswerable = !operations.wasNoOp(op) && timeline.ranThroughout(operations.memberOf(op), from, until);
   return isAnswerable && timeline.stalls.explainEvent(from, until) !== undefined;
 }
@@ -109,7 +112,7 @@ function missedDeliveries({ plan, facts, channels, timeline }: CheckContext): Fa
   return channels.flatMap(({ name, bounds: { deliveryMs = plan.closing.deadlineMs } }) =>
     [...(facts.broadcasts.get(name)?.propagation?.outcomes() ?? [])].flatMap(({ op, missed }) => {
       if (missed.length === 0) return [];
-      const from = facts.operations.plannedAt.get(op);
+      const from = facts.operations.invokedAt.get(op);
       const isExplained = timeline.stalls.explainEvent(from, from + deliveryMs * MS) !== undefined;
       return { scopes: [name], isExplained, weight: missed.length };
     }),

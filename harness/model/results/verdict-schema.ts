@@ -143,6 +143,20 @@ export function createVerdictSchema(z: typeof Zod) {
     probes: z.strictObject({ members: count, of: count, addsTraffic: z.boolean() }).optional(),
     faults: z.array(faultImpact),
   });
+  const backlog = z.strictObject({
+    limit: z.enum(['service', 'host', 'hearsay']),
+    stage: z.enum(['send', 'response', 'propagation']),
+    workload: z.string(),
+    members: z.array(z.string()).optional(),
+    faults: z.array(z.string()).optional(),
+    fromMs: z.number(),
+    untilMs: z.number(),
+    firstMs: z.number(),
+    lastMs: z.number(),
+    isCapped: z.literal(true).optional(),
+    offeredPerSecond: z.number(),
+    carriedPerSecond: z.number(),
+  });
   return z.strictObject({
     format: z.literal(VERDICT_FORMAT),
     version: z.literal(VERDICT_VERSION),
@@ -158,6 +172,7 @@ export function createVerdictSchema(z: typeof Zod) {
     cpuWait: z.object({ fraction: z.number().min(0), maxMs: z.number().min(0) }).optional(),
     stall: z.string().optional(),
     stalledMs: z.number().min(0).optional(),
+    backlog: backlog.optional(),
     properties: z.array(property),
     slos: z.array(slo),
     slosLeftOut: z.array(z.strictObject({ metric: z.string(), threshold: z.string(), reason: z.string() })).optional(),

@@ -15,8 +15,11 @@ function uncalibrated(calibrations: readonly Calibration[], metrics = METRICS): 
 }
 
 it('every metric has a calibration, also on real clusters', () => {
-  // Only real systems have unreadable keys; see system/.
-  expect(uncalibrated(CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal))).toEqual(['unreadable_keys']);
+  // Only real systems have unreadable keys, and the simulator has no send delay; see system/.
+  expect(uncalibrated(CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal))).toEqual([
+    'unreadable_keys',
+    'send_delay_ms',
+  ]);
 });
 
 it('every time has a calibration in which the event never completes', async () => {
@@ -27,6 +30,6 @@ it('every time has a calibration in which the event never completes', async () =
     );
     censored.push({ ...calibration, truths: Object.fromEntries(truths) });
   }
-  const times = METRICS.filter(({ unit }) => unit === 'ms');
+  const times = METRICS.filter(({ name, unit }) => unit === 'ms' && name !== 'send_delay_ms');
   expect(uncalibrated(censored, times)).toEqual([]);
 });

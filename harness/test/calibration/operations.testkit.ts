@@ -7,6 +7,9 @@ type Selector = (operation: PlannedOperation) => boolean;
 const count = (isSelected: Selector) => (plan: Plan) => plan.operations.filter(isSelected).length;
 const share = (isSelected: Selector) => (plan: Plan) => count(isSelected)(plan) / plan.operations.length;
 
+const offeredRate = ({ operations }: Plan): number =>
+  (1000 * (operations.length - 1)) / ((operations.at(-1)?.atMs ?? 0) - (operations[0]?.atMs ?? 0));
+
 function duringFault({ operations, faults }: Plan): PlannedOperation[] {
   return operations.filter(({ atMs }) => faults.some((fault) => fault.atMs <= atMs && atMs < fault.untilMs));
 }
@@ -42,6 +45,9 @@ export const OPERATIONS_CALIBRATIONS: readonly Calibration[] = [
       operations_ok: count(isOk),
       operations_ok_share: share(isOk),
       running_ok_share: share(isOk),
+      offered_per_second: offeredRate,
+      carried_per_second: (plan) => offeredRate(plan) * share(isOk)(plan),
+      carried_share: share(isOk),
       operations_fail: count(isRefused),
       operations_fail_share: share(isRefused),
       operations_info: count(isIgnored),

@@ -6,6 +6,7 @@ import { recountBandwidth } from './bandwidth.testkit.ts';
 import { recountConvergence } from './convergence.testkit.ts';
 import { recountDetection, recountPartitionDetection, recountRejoin } from './detection.testkit.ts';
 import { recountDissemination } from './dissemination.testkit.ts';
+import { recountLoad } from './load.testkit.ts';
 import { recountOperations } from './operations.testkit.ts';
 import { recountOutages } from './outages.testkit.ts';
 import type { Run } from './run.testkit.ts';
@@ -20,6 +21,7 @@ const FAMILIES = [
   recountDetection,
   recountPartitionDetection,
   recountDissemination,
+  recountLoad,
   recountOperations,
   recountOutages,
   recountRejoin,

@@ -90,7 +90,7 @@ export function readBacksOf(run: Run): (readonly [Update, Update])[] {
     const last = (member: string) => all.findLast((line) => line.operation === write.op && line.member === member);
     const by = (field: 'after' | 'time'): Update => {
       const update = withArrivals(run, write, (member) =>
-        last(member)?.found ? (last(member)?.[field] ?? write.planned) : undefined,
+        last(member)?.found ? (last(member)?.[field] ?? write.time) : undefined,
       );
       return { ...update, arrivals: update.arrivals.filter(({ member }) => last(member) !== undefined) };
     };
@@ -98,18 +98,18 @@ export function readBacksOf(run: Run): (readonly [Update, Update])[] {
   });
 }
 
-function clocksOf(run: Run, { planned, arrivals }: Update): Range[] {
+function clocksOf(run: Run, { time: sentAt, arrivals }: Update): Range[] {
   return arrivals.map(({ member, time }) => {
     const downs = run.boots
       .filter((boot) => boot.member === member)
       .map(({ exit, next }) => ({ from: exit, until: next }));
-    const ms = lengthMs(without({ from: planned, until: Math.min(time, run.end) }, downs));
+    const ms = lengthMs(without({ from: sentAt, until: Math.min(time, run.end) }, downs));
     return time < Infinity ? exactly(ms) : atLeast(ms);
   });
 }
 
 export function recountDissemination(run: Run, tally: Tally): void {
-  const scopesOf = ({ workload, channel, planned }: Update) => [workload, channel, ...run.during(planned)];
+  const scopesOf = ({ workload, channel, time }: Update) => [workload, channel, ...run.during(time)];
   const broadcasts = broadcastsOf(run);
   if (run.operations.some(({ f }) => f === 'broadcast')) for (const name of BROADCAST_METRICS) tally.due.add(name);
   for (const broadcast of broadcasts) {

@@ -27,9 +27,9 @@ function degradedOf(run: Run): [certain: Operation[], possible: Operation[]] {
 
 export function recountOperations(run: Run, tally: Tally): void {
   for (const operation of run.operations) {
-    const { member, workload, planned, end } = operation;
+    const { member, workload, time, end } = operation;
     if (run.isByzantine(member) || wasPaused(run, operation)) continue;
-    const [scopes, ms] = [[workload, ...run.during(planned)], (end.time - planned) / MS];
+    const [scopes, ms] = [[workload, ...run.during(time)], (end.time - time) / MS];
     if (end.type === 'ok') tally.add('operation_ms', scopes, exactly(ms));
     if (end.type === 'info' && stayedUp(run, operation)) tally.add('operation_ms', scopes, atLeast(ms));
   }

@@ -16,8 +16,9 @@ it.each(['15', '28', '36'])("a real system's failures and outages equal a naive 
   expect(disagreementsIn(randomStoreRun(seed)).filter(isAboutStore)).toEqual([]);
 });
 
-it.each(['13', '15', '39'])('outages on a host that stalls equal a naive recount: seed %s', (seed) => {
-  expect(disagreementsIn(randomStalledRun(seed)).filter((text) => text.includes('outage_'))).toEqual([]);
+it.each(['13', '15', '39'])('outages and latency of late requests equal a naive recount: seed %s', (seed) => {
+  const names = /outage_|operation_ms|delivery_ms|_all_ms/;
+  expect(disagreementsIn(randomStalledRun(seed)).filter((text) => names.test(text))).toEqual([]);
 });
 
 it('metrics from read-back equal a naive recount', () => {

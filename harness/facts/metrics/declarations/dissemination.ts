@@ -9,8 +9,7 @@ const BROADCAST =
   'broadcast that a member accepted, unless that member is excepted as Byzantine or for losing its state';
 const BROADCAST_RECEIVERS = `${RECEIVERS}. The origin is not a receiver`;
 
-const FROM =
-  "the operation's planned time; each receiver has its own clock, which is paused while that receiver is down";
+const FROM = 'the sending of the request; each receiver has its own clock, which is paused while that receiver is down';
 const DELIVERY_RESOLUTION = {
   text: 'exact; includes scheduling delays on a real cluster. Maelstrom programs are read every 100 ms. A polled list of an adapter gives bounds, 25 ms or more apart',
   absolute: 100,
@@ -48,7 +47,7 @@ function writePropagation(
     resolution: {
       text:
         `exact${fraction === 'all' ? '' : ', or to 1% above 256 members'}; includes scheduling delays on a real cluster. For a real system, ` +
-        "each arrival lies between that line's `after` (or else the planned time) and its time. Reads are a quarter of the write's age apart, " +
+        "each arrival lies between that line's `after` (or else the sending of the request) and its time. Reads are a quarter of the write's age apart, " +
         'at least 5 ms, and at most 100 ms or a twentieth of that age, unless that takes more than 300 reads per second, or more CPU than is free. ' +
         'From an age of 1 s, they are 8 times as far apart at a member that has failed them all, or that last returned a concurrent write',
       absolute: 100,

@@ -1,4 +1,5 @@
 import { distribution, type MetricSpec, number } from '../declaration.ts';
+import { LOAD_METRICS } from './load.ts';
 
 const DEGRADED =
   'An operation is degraded if it ended as fail (except a no-op, such as a compare-and-set that found another value) or as info, or if ' +
@@ -22,7 +23,7 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
       'invocation and response; or one that ended as info, if the member was up, not paused and not leaving or being killed for all of ' +
       'that time (on a real cluster, with a margin of 50 ms)',
     clock: {
-      from: "the operation's planned time (open loop)",
+      from: 'the sending of the request. Any wait in hearsay before that is `send_delay_ms`',
       until: 'its ok response',
       never: 'an operation that ended as info, such as by a timeout, has no result and is censored at that moment',
     },
@@ -88,4 +89,5 @@ export const OPERATIONS_METRICS: readonly MetricSpec[] = [
     resolution: { text: 'the time between two operations', absolute: 100 },
     changed: DEGRADED_CHANGED,
   }),
+  ...LOAD_METRICS,
 ];

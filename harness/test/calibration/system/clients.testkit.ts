@@ -14,6 +14,7 @@ const outcomes = (outcome: string): Truths => ({
 });
 
 export const CLIENTS: Truths = {
+  ...distribution('send_delay_ms', (log) => log.lines('invoke').map(({ time, planned }) => (time - planned) / MS)),
   ...outcomes('ok'),
   ...outcomes('fail'),
   ...outcomes('info'),
@@ -21,7 +22,7 @@ export const CLIENTS: Truths = {
   failed_share: (log) => 1 - countOf(log, 'ok') / log.operations.length,
   ...distribution('operation_ms', (log) =>
     log.operations.flatMap(
-      ({ invoke, response: { outcome, at } }) => ({ ok: at - invoke.planned / MS, info: Infinity })[outcome] ?? [],
+      ({ invoke, response: { outcome, at } }) => ({ ok: at - invoke.time / MS, info: Infinity })[outcome] ?? [],
     ),
   ),
 };

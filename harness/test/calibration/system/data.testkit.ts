@@ -32,8 +32,8 @@ function arrivalsOf(log: EventLog, acceptsAmbiguous = false) {
         ...deletedAt.filter(isEmptyAt),
       );
     });
-    const plannedAt = invoke.planned / MS;
-    return { isBroadcast, plannedAt, acknowledgedAt, times, waits: times.map((time) => time - plannedAt) };
+    const sentAt = invoke.time / MS;
+    return { isBroadcast, sentAt, acknowledgedAt, times, waits: times.map((time) => time - sentAt) };
   });
 }
 
@@ -70,10 +70,10 @@ const DECLARED_BACKOFF = 8;
 
 function visibleWritesTo(key: string, share: number): Truths {
   const samples = (end: 0 | 1) => (log: EventLog) =>
-    arrivalsOf(log, end === 0).flatMap(({ isBroadcast, plannedAt, waits }) => {
+    arrivalsOf(log, end === 0).flatMap(({ isBroadcast, sentAt, waits }) => {
       const visible = waits.map((wait, index): Range => {
         const hiding = refusalsOf(log, MEMBERS[index])
-          .map(([from, until]) => [Math.max(0, from - plannedAt), until - plannedAt] as const)
+          .map(([from, until]) => [Math.max(0, from - sentAt), until - sentAt] as const)
           .filter(([, until]) => until > 0)
           .map(
             ([from, until]): Range => [from - readIntervalMs(from), until + DECLARED_BACKOFF * readIntervalMs(until)],
@@ -106,7 +106,17 @@ const broadcasts = (log: EventLog): number[][] =>
   arrivalsOf(log).flatMap(({ isBroadcast, waits }) => (isBroadcast ? [waits] : []));
 const missing = (log: EventLog): number => broadcasts(log).filter((waits) => waits.includes(Infinity)).length;
 
+/** Returns how many broadcasts were planned per second, and the share of them that reached all members. */
+function broadcastLoad(log: EventLog): { rate: number; share: number } {
+  const times = log.lines('invoke').flatMap(({ f, planned }) => (f === 'broadcast' ? planned / MS : []));
+  const rate = (1000 * (times.length - 1)) / (Math.max(...times) - Math.min(...times));
+  return { rate, share: (broadcasts(log).length - missing(log)) / times.length };
+}
+
 export const PROPAGATION: Truths = {
+  'broadcast/offered_per_second': (log) => broadcastLoad(log).rate,
+  'broadcast/carried_per_second': (log) => broadcastLoad(log).rate * broadcastLoad(log).share,
+  'broadcast/carried_share': (log) => broadcastLoad(log).share,
   ...ofWriteMetrics(writesTo),
   ...distribution('delivery_ms', (log) => broadcasts(log).flat()),
   ...distribution('broadcast_all_ms', (log) => broadcasts(log).map((waits) => Math.max(...waits))),
