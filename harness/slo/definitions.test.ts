@@ -1,29 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { METRICS } from '../facts/metrics/catalogue.ts';
-import { DEFINITIONS, isComparable, isEstimatedTraffic, isOutdated } from './definitions.ts';
+import { DEFINITIONS, isComparable, isEstimatedTraffic } from './definitions.ts';
 
 test('a stored value is comparable only if its definition is known to be the same', () => {
   const revisions = [undefined, DEFINITIONS, DEFINITIONS + 1];
   expect(revisions.map((revision) => isComparable('delivery_ms.p99', revision))).toEqual([false, true, false]);
   expect(revisions.map((revision) => isComparable('usefulness.p50', revision))).toEqual([true, true, false]);
   expect(['detection_ms.max', 'merge_ms.max'].map((name) => isComparable(name, 2))).toEqual([false, true]);
-});
-
-test('latency that counted from the planned time is comparable only if it was simulated', () => {
-  const names = ['operation_ms.p99', 'delivery_ms.p95', 'write_all_ms.p50', 'detection_ms.max', 'merge_ms.max'];
-  const outdated = (definitions: number, ran: string) =>
-    names.filter((name) =>
-      isOutdated({ definitions, ran, runs: [{ seed: '', verdict: '', figures: { [name]: 1 } }] }, name),
-    );
-  expect(outdated(3, '3 members, 12 s, netns; kill')).toEqual(names.slice(0, 3));
-  expect(outdated(3, '3 members, 12 s, sim; kill')).toEqual([]);
-  expect(outdated(2, '3 members, 12 s, sim')).toEqual(['detection_ms.max']);
-  expect(outdated(DEFINITIONS, '3 members, 12 s, netns')).toEqual([]);
-});
-
-test('a value that a summary lacks is outdated only before revision 3', () => {
-  expect([2, 3].map((definitions) => isOutdated({ definitions, runs: [] }, 'merge_ms.max'))).toEqual([true, false]);
 });
 
 test('stored traffic is an estimate only in a run whose mean bandwidth has bounds', () => {

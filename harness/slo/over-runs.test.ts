@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { summarizeRuns } from '../../reports/summary/runs.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
+import { BACKLOG } from '../facts/saturation.testkit.ts';
 import { exitCode } from '../model/results/exit-code.ts';
 import { EXIT, type SloInput } from '../model/verdict.ts';
 import { prepareSlos } from './evaluate.ts';
@@ -34,6 +35,26 @@ function evaluateRuns(text: string, runs: readonly Run[]) {
   const summary = { runs: ended, slos: evaluator.end() };
   return { slos: summary.slos, ...outcomeOf(summary) };
 }
+
+it.for([
+  ['service', 'delivery_ms.max: "< 9"', 'unknown'],
+  ['service', 'delivery_ms.max: "< 9 over all runs"', 'unknown'],
+  ['service', 'delivery_ms.max: "< 2"', 'missed'],
+  ['service', 'delivery_ms.max: "< 2 over all runs"', 'missed'],
+  ['service', 'delivery_ms.count: "> 0"', 'met'],
+  ['hearsay', 'delivery_ms.max: "< 2"', 'unknown'],
+  ['host', 'delivery_ms.max: "< 2 over all runs"', 'unknown'],
+  ['hearsay', 'send_delay_ms.max: "< 2"', 'missed'],
+] as const)('with a backlog at the limit of the %s, %s is %s', ([limit, text, status]) => {
+  const backlog = { ...BACKLOG, limit };
+  const slos = parseSloFile(text, 'slo.yaml', { workloads: [], channels: [] });
+  const operation = { id: 0, atMs: 0, member: 'n1', workload: 'broadcast', channel: 'rumor', f: 'broadcast', value: 1 };
+  const run = { ...sampled(text.split('.')[0] ?? '', [3]), backlog };
+  const evaluator = new MultiRunEvaluator(slos);
+  evaluator.add({ ...run, ...prepareSlos(slos, testPlan([operation]))(run), verdict: 'valid' });
+  expect(evaluator.end()).toMatchObject([{ status }]);
+  expect(outcomeOf({ runs: [{ seed: 's', verdict: 'valid', figures: {}, backlog }] }).failures).toHaveLength(1);
+});
 
 function outcomeOf(runs: Pick<Summary, 'runs' | 'slos'>) {
   const { result, findings } = summarizeRuns({ format: 'hearsay-summary', version: 1, hearsay: '1', ran: '', ...runs });

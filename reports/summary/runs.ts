@@ -19,6 +19,7 @@ import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
 import { findingsOfRuns, reasonsOf } from './findings.ts';
 import { latencyRows } from './latency.ts';
+import { backlogFindings } from './load.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
 import { amountsText, notes, outagesText } from './notes.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
@@ -60,7 +61,9 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     ...row,
     runMedians: rangeText(totals, `${row.key}.p50`),
   }));
-  const findings = findingsOfRuns(summary.runs, runs, slos, context.comparison?.findings);
+  const backlogs = summary.runs.flatMap(({ backlog }) => backlog ?? []);
+  const saturated = backlogFindings(backlogs[0], ` in ${backlogs.length} of ${plural(runs.length, 'run')}`);
+  const findings = findingsOfRuns(summary.runs, runs, slos, [...saturated, ...(context.comparison?.findings ?? [])]);
   const peaks = totals && withHighestPeaks(totals);
   return {
     setup: {
@@ -234,6 +237,6 @@ function resultOfRuns(
       config !== '' ||
       expected.length > 0 ||
       excused > 0 ||
-      runs.some(({ open }) => open !== undefined),
+      runs.some(({ open, backlog }) => (open ?? backlog) !== undefined),
   );
 }

@@ -72,9 +72,8 @@ export async function compareSearches(
     );
   }
   const [older, newer] = [metricsOf(a), metricsOf(b)];
-  // A search stores no histories, so values of another definition cannot be computed again. All are simulated.
-  const isOutdated = (name: string): boolean =>
-    ![a, b].every(({ definitions }) => isComparable(name, definitions, true));
+  // A search stores no histories, so values of another definition cannot be computed again.
+  const isOutdated = (name: string): boolean => ![a, b].every(({ definitions }) => isComparable(name, definitions));
   const notComparable = [...new Set([...older.names, ...newer.names])].filter(isOutdated);
   const trials = older.trials.filter(([trial]) => haveSamePlan(a, b, trial));
   const comparable = { trials, names: older.names.map((name) => (isOutdated(name) ? '' : name)) };

@@ -27,7 +27,7 @@ export async function readResults(out: string, cells: readonly BenchmarkCell[]):
   const rows: BenchmarkRow[] = [];
   for (const cell of cells) {
     const runs: BenchmarkRun[] = [];
-    for (const run of storedRuns(out, cell)) runs.push(await withCurrentValues(out, run, cell));
+    for (const run of storedRuns(out, cell)) runs.push(await withCurrentValues(out, run, cell.scenario));
     const discardReason = discardReasonOf(out, cell);
     if (runs.length > 0 || discardReason !== undefined) rows.push({ cell, runs, discardReason });
   }
@@ -45,7 +45,7 @@ export const isCurrent = ({ definitions, figures }: BenchmarkRun): boolean =>
 async function withCurrentValues(
   out: string,
   stored: BenchmarkRun,
-  { scenario, contender }: BenchmarkCell,
+  scenario: BenchmarkScenario,
 ): Promise<BenchmarkRun> {
   if (isCurrent(stored)) return stored;
   const { folder, version, build, where, definitions, figures } = stored;
@@ -59,8 +59,7 @@ async function withCurrentValues(
     const run = summarizeForBenchmark(rechecked.verdict, context, scenario);
     return { ...run, folder, version, build, where, definitions: DEFINITIONS };
   }
-  const isSimulated = contender.protocol !== undefined;
-  const comparable = Object.entries(figures).filter(([name]) => isComparable(name, definitions, isSimulated));
+  const comparable = Object.entries(figures).filter(([name]) => isComparable(name, definitions));
   return { ...stored, figures: Object.fromEntries(comparable) };
 }
 
