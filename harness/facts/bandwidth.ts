@@ -173,27 +173,40 @@ export class BandwidthLog {
 
   /** Classifies the lines added so far. Call this before reading the results. */
   flush(): void {
-    this.#bootstrapEnd ??= this.#findBootstrapEnd();
-    const bootstrapEnd = this.#bootstrapEnd ?? Number.POSITIVE_INFINITY;
-    const loadEnd = Math.min(this.#timeline.healedAt ?? Number.POSITIVE_INFINITY, this.#loadEnd);
-    const faults = faultsByKind(this.#timeline);
-    for (const line of this.#pending.splice(0)) this.#classify(line, bootstrapEnd, loadEnd, faults);
+    const [bootstrapEnd, loadEnd, scopesOf] = [this.#formedAt(), this.loadEnd, this.classifier()];
+    for (const line of this.#pending.splice(0)) {
+      const { since, time } = line;
+      if (since < bootstrapEnd) this.#addToBootstrap(line, bootstrapEnd);
+      if (time > since && (this.#pollsAddTraffic ? time : (since + time) / 2) < loadEnd)
+        this.#addToScopes(line, scopesOf(since, time));
+    }
   }
 
-  #classify(line: TrafficLine, bootstrapEnd: number, loadEnd: number, faults: ReturnType<typeof faultsByKind>): void {
-    const { since, time } = line;
-    if (since < bootstrapEnd) this.#addToBootstrap(line, bootstrapEnd);
-    if (time <= since || (this.#pollsAddTraffic ? time : (since + time) / 2) >= loadEnd) return;
-    const scopes = [''];
-    let isSteady = since >= bootstrapEnd;
-    for (const { scope, windows } of faults) {
-      const window = windows.find(({ 0: from, 1: until }) => from < time && until > since);
-      if (window === undefined) continue;
-      isSteady = false;
-      if (window[0] <= since && window[1] >= time) scopes.push(scope);
-    }
-    if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
-    this.#addToScopes(line, scopes);
+  /** In ns; Infinity while the load goes on. */
+  get loadEnd(): number {
+    return Math.min(this.#timeline.healedAt ?? Number.POSITIVE_INFINITY, this.#loadEnd);
+  }
+
+  /** Returns a function that gives the scopes of a span of the load so far: `''`, and its faults or its phase. */
+  classifier(): (since: number, time: number) => string[] {
+    const [bootstrapEnd, faults] = [this.#formedAt(), faultsByKind(this.#timeline)];
+    return (since, time) => {
+      const scopes = [''];
+      let isSteady = since >= bootstrapEnd;
+      for (const { scope, windows } of faults) {
+        const window = windows.find(({ 0: from, 1: until }) => from < time && until > since);
+        if (window === undefined) continue;
+        isSteady = false;
+        if (window[0] <= since && window[1] >= time) scopes.push(scope);
+      }
+      if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
+      return scopes;
+    };
+  }
+
+  #formedAt(): number {
+    this.#bootstrapEnd ??= this.#findBootstrapEnd();
+    return this.#bootstrapEnd ?? Number.POSITIVE_INFINITY;
   }
 
   #addToScopes(line: TrafficLine, scopes: readonly string[]): void {

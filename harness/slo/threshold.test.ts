@@ -8,6 +8,13 @@ it.each<[string, MetricSpec['unit'], number]>([
   ['< 2 MiB/s', 'bytes/s', 2_097_152],
   ['< 120/min', 'messages/s', 2],
   ['< 48/day', '1/h', 2],
+  ['< 200MB', 'bytes', 2e8],
+  ['< 1.5 GiB', 'bytes', 1_610_612_736],
+  ['< 6 MB/min', 'bytes/s', 100_000],
+  ['< 30/min', '1/s', 0.5],
+  ['< 0.25 cores', 'cores', 0.25],
+  ['< 250m', 'cores', 0.25],
+  ['< 25%', 'cores', 0.25],
 ])('"%s" in %s is %d', (text, unit, value) => {
   expect(parseThreshold(text, unit)).toEqual({ operator: '<', value });
 });

@@ -15,10 +15,22 @@ const BYTE_UNITS = { B: 1, kB: 1000, MB: 1e6, KiB: 1024, MiB: 1024 ** 2 };
 /** The units that a threshold may use, as multiples of the metric's own unit, which is the default. */
 export const UNITS: Readonly<Record<MetricSpec['unit'], Readonly<Record<string, number>>>> = {
   ms: { us: 0.001, ms: 1, s: 1000, m: 60_000, min: 60_000, h: 3_600_000 },
-  bytes: BYTE_UNITS,
-  'bytes/s': { ...BYTE_UNITS, 'B/s': 1, 'kB/s': 1000, 'MB/s': 1e6, 'KiB/s': 1024, 'MiB/s': 1024 ** 2 },
+  bytes: { ...BYTE_UNITS, GB: 1e9, GiB: 1024 ** 3 },
+  'bytes/s': {
+    ...BYTE_UNITS,
+    'B/s': 1,
+    'kB/s': 1000,
+    'MB/s': 1e6,
+    'KiB/s': 1024,
+    'MiB/s': 1024 ** 2,
+    'MB/min': 1e6 / 60,
+    'MB/h': 1e6 / 3600,
+  },
   'messages/s': { '/s': 1, '/min': 1 / 60 },
+  '1/s': { '/s': 1, '/min': 1 / 60, '/h': 1 / 3600 },
   '1/h': { '/h': 1, '/min': 60, '/day': 1 / 24 },
+  // Kubernetes writes a thousandth of a core as `m`, and `top` a hundredth as `%`.
+  cores: { cores: 1, core: 1, m: 0.001, '%': 0.01 },
   share: { '%': 0.01 },
   count: {},
   ratio: {},

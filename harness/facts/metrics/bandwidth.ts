@@ -23,24 +23,34 @@ export function measureBandwidth(sink: MetricSink, context: CheckContext): void 
   for (const { name } of ADAPTATION_METRICS) sink.notDue(name, 'no member adapted its parameters');
 }
 
-function measureRates(sink: MetricSink, { facts, timeline }: CheckContext, log: BandwidthLog): void {
+function measureRates(sink: MetricSink, context: CheckContext, log: BandwidthLog): void {
   const seconds = log.scopes.get('')?.seconds;
   if (seconds === undefined) return;
-  for (const kind of [...facts.traffic.kinds.keys()].sort()) {
+  for (const kind of [...context.facts.traffic.kinds.keys()].sort()) {
     for (const count of ['messages', 'bytes'] as const)
       sink.set(`${kind}/${meanKey(count)}`, (log.kinds.get(kind)?.[count] ?? 0) / seconds);
   }
   const scopes = new Map(log.scopes);
-  const notDue = (phase: string, reason: string): void => {
+  for (const [phase, reason] of phasesNotDue(context, log, scopes)) {
     scopes.delete(phase);
     for (const key of RATE_KEYS) sink.notDue(`${phase}/${key}`, reason);
-  };
-  if (timeline.faults.length > 0 && facts.bootstrapEnd() !== undefined) {
-    for (const phase of ['idle', 'load']) if (!scopes.has(phase)) notDue(phase, 'faults were active throughout');
   }
-  if (log.firstDataOperationAt === Number.POSITIVE_INFINITY) notDue('load', 'no client read or wrote data');
-  else if (log.firstDataOperationAt < MIN_IDLE_SECONDS * 1000 * MS) notDue('idle', 'clients read or wrote data');
   for (const [scope, traffic] of scopes) setRates(sink, scope === '' ? '' : `${scope}/`, traffic);
+}
+
+/** Returns the phases that the run did not have, with the reason. `sampled` are the scopes that have lines. */
+export function phasesNotDue(
+  { facts, timeline }: CheckContext,
+  { firstDataOperationAt }: BandwidthLog,
+  sampled: ReadonlyMap<string, unknown>,
+): Map<string, string> {
+  const reasons = new Map<string, string>();
+  if (timeline.faults.length > 0 && facts.bootstrapEnd() !== undefined) {
+    for (const phase of ['idle', 'load']) if (!sampled.has(phase)) reasons.set(phase, 'faults were active throughout');
+  }
+  if (firstDataOperationAt === Number.POSITIVE_INFINITY) reasons.set('load', 'no client read or wrote data');
+  else if (firstDataOperationAt < MIN_IDLE_SECONDS * 1000 * MS) reasons.set('idle', 'clients read or wrote data');
+  return reasons;
 }
 
 function measureSettledRate(sink: MetricSink, context: CheckContext): void {

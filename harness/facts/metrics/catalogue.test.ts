@@ -26,7 +26,8 @@ it('a higher value is better only for fractions of successes', () => {
 
 it('a baseline may lack only the metrics that earlier versions did not measure for every subject', () => {
   const names = namesWhere(({ compared }) => compared?.every(({ mayLackBaseline }) => mayLackBaseline));
-  expect(names).toEqual(['write_all_ms', 'running_ok_share', 'settled_messages_per_member_second']);
+  const resources = namesWhere(({ resource }) => resource);
+  expect(names).toEqual(['write_all_ms', 'running_ok_share', 'settled_messages_per_member_second', ...resources]);
 });
 
 it('the amounts of keys, deliveries and reads are about data', () => {
@@ -45,8 +46,8 @@ it('an amount names the operations that it needs, if any', () => {
   expect(metricSpec('failed_starts')).not.toHaveProperty('operations');
 });
 
-it('of the byte rates, only the payload sent is compared, and has a scope for kinds of message', () => {
-  expect(namesWhere(({ unit, compared }) => unit === 'bytes/s' && compared)).toEqual([
+it('of the rates of traffic, only the payload sent is compared, and has a scope for kinds of message', () => {
+  expect(namesWhere(({ unit, resource, compared }) => unit === 'bytes/s' && !resource && compared)).toEqual([
     'bytes_per_member_second',
     'peak_bytes_per_second',
   ]);

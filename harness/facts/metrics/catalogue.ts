@@ -8,6 +8,7 @@ import { DISSEMINATION_METRICS } from './declarations/dissemination.ts';
 import { MEMBERSHIP_METRICS } from './declarations/membership.ts';
 import { OPERATIONS_METRICS } from './declarations/operations.ts';
 import { OUTAGES_METRICS } from './declarations/outages.ts';
+import { RESOURCE_METRICS } from './declarations/resources.ts';
 import { VIEW_SIZE_METRICS } from './declarations/view-size.ts';
 
 /** Ordered as in release comparisons: most important first. */
@@ -20,6 +21,7 @@ export const METRICS: readonly MetricSpec[] = [
   ...DISSEMINATION_METRICS,
   ...OPERATIONS_METRICS,
   ...BANDWIDTH_METRICS,
+  ...RESOURCE_METRICS,
   ...ADAPTATION_METRICS,
 ];
 

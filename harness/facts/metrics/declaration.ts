@@ -2,6 +2,7 @@
  * What a metric declares about itself. The terminal, reports, SLOs, comparisons, the library and the reference all read
  * this.
  */
+import type { Usage } from '../../model/history.ts';
 import type { Statistic } from '../../model/results/measurements.ts';
 
 /**
@@ -18,7 +19,7 @@ export interface MetricSpec {
   readonly name: string;
   /** The display name, the same in every format. */
   readonly title: string;
-  readonly unit: 'ms' | 'bytes' | 'bytes/s' | 'messages/s' | '1/h' | 'share' | 'count' | 'ratio';
+  readonly unit: 'ms' | 'bytes' | 'bytes/s' | 'messages/s' | '1/s' | '1/h' | 'cores' | 'share' | 'count' | 'ratio';
   /** A distribution with percentiles, or a single number. */
   readonly shape: 'distribution' | 'number';
   readonly scopes: readonly ScopeKind[];
@@ -27,6 +28,8 @@ export interface MetricSpec {
    * planned.
    */
   readonly operations?: 'any' | readonly string[];
+  /** The field of `usage` lines that it is measured from. Only real clusters have such metrics. */
+  readonly resource?: keyof Usage;
   /** One sentence for lists. */
   readonly doc: string;
   /**
@@ -69,6 +72,8 @@ interface ComparisonSpec {
   readonly least: number;
   /** Earlier versions did not measure it for every subject, so a baseline without any value does not hold up a gate. */
   readonly mayLackBaseline?: true;
+  /** The same build gives another value while the host is faster or slower, so a change must be larger to count. */
+  readonly dependsOnSpeed?: true;
 }
 
 type MetricDetails = Omit<MetricSpec, 'name' | 'unit' | 'shape' | 'scopes'>;

@@ -14,7 +14,11 @@ export const SCOPE_FORMS: Readonly<Record<ScopeKind, { readonly form: string; re
   phase: { form: 'idle/, load/', selects: 'the time without faults: without client operations, or with them' },
 };
 
-const UNITS: Partial<Record<MetricSpec['unit'], string>> = { share: 'fraction (0 to 1, or %)', '1/h': 'per hour' };
+const UNITS: Partial<Record<MetricSpec['unit'], string>> = {
+  share: 'fraction (0 to 1, or %)',
+  '1/s': 'per second',
+  '1/h': 'per hour',
+};
 
 /** Returns the parts of a declaration that follow its title and its sentence, as labelled phrases. */
 export function metricFields(spec: MetricSpec): (readonly [label: string, text: string])[] {

@@ -23,12 +23,19 @@ export function formatMetric(name: string, value: number): string {
   if (unit === 'share') return percent(value);
   if (unit === 'bytes/s' || unit === 'bytes') {
     if (value < 1000) return `${formatNumber(value)} B`;
-    return value < 1e6 ? `${formatNumber(value / 1000)} kB` : `${formatNumber(value / 1e6)} MB`;
+    if (value < 1e6) return `${formatNumber(value / 1000)} kB`;
+    return value < 1e9 ? `${formatNumber(value / 1e6)} MB` : `${formatNumber(value / 1e9)} GB`;
   }
+  if (unit === 'cores') return `${formatNumber(value)} cores`;
   return formatNumber(value);
 }
 
-const PERIODS: Partial<Record<MetricSpec['unit'], string>> = { 'bytes/s': '/s', 'messages/s': '/s', '1/h': '/h' };
+const PERIODS: Partial<Record<MetricSpec['unit'], string>> = {
+  'bytes/s': '/s',
+  'messages/s': '/s',
+  '1/s': '/s',
+  '1/h': '/h',
+};
 
 /**
  * Formats a reading so that only an exact value looks exact: `2.91 s`, `2 kB/s`, `> 12 s` without an upper bound, and

@@ -29,9 +29,11 @@ it('counts a sample once overall and once in each scope, sorts the scopes, and o
   expect(metricBounds).toMatchObject({ 'usefulness.max': [4, 6], 'a/usefulness.min': [4, 6] });
 });
 
-it('gives a reason for every metric of an empty run, except for traffic and amounts', () => {
+it('gives a reason for every metric of an empty run, except for traffic, resources and amounts', () => {
   const { notDue = {} } = end(new MetricRecorder());
-  const others = METRICS.filter(({ name, unit }) => !unit.endsWith('/s') && !AMOUNT_SPECS.has(name));
+  const others = METRICS.filter(
+    ({ name, unit, resource }) => !unit.endsWith('/s') && !resource && !AMOUNT_SPECS.has(name),
+  );
   expect(others.map(({ name }) => name).filter((name) => !(name in notDue))).toEqual([]);
 });
 

@@ -22,6 +22,7 @@ import { Distribution } from './distribution.ts';
 import { measureMembership } from './membership.ts';
 import { measureOperations } from './operations.ts';
 import { measureOutages } from './outages.ts';
+import { measureResources } from './resources.ts';
 import type { MetricSink } from './sink.ts';
 import { measureViewSize } from './view-size.ts';
 
@@ -67,6 +68,7 @@ export class MetricRecorder implements MetricSink {
     measureConvergence(this, context);
     measureDissemination(this, context);
     measureBandwidth(this, context);
+    measureResources(this, context);
     measureOperations(this, context);
     measureOutages(this, context, clients);
     for (const [scope, distributions] of [...this.#byScope()].sort(([a], [b]) => (a < b ? -1 : 1))) {

@@ -4,6 +4,7 @@ import { STATISTICS } from '../../model/results/measurements.ts';
 import { METRICS } from './catalogue.ts';
 import type { MetricSpec } from './declaration.ts';
 import { AMOUNT_METRICS } from './declarations/amounts.ts';
+import { MEMORY, MIN_GROWTH_SECONDS, MIN_SAMPLES } from './declarations/resources.ts';
 import { SCOPE_FORMS } from './describe-metric.ts';
 
 const code = (list: string): string => `\`${list.replaceAll(', ', '`, `')}\``;
@@ -39,7 +40,7 @@ ${Object.values(SCOPE_FORMS)
 const SLOS = `## SLOs
 
 An SLO file has one threshold per line; [slo.yaml](../slo.yaml) is an example, and shows how to let an editor complete the keys. The operators are
-\`<\`, \`<=\`, \`>\` and \`>=\`. A value is in the metric's unit, or names one: \`2s\`, \`5%\`, \`20 kB/s\`.
+\`<\`, \`<=\`, \`>\` and \`>=\`. A value is in the metric's unit, or names one: \`2s\`, \`5%\`, \`20 kB/s\`, \`200MB\`, \`0.5 cores\`.
 
 | an SLO is | if | exit code |
 |---|---|---|
@@ -88,9 +89,36 @@ keys that could have been lost. \`amounts\` in \`verdict.json\` has both: \`"los
 A [comparison](releases.md#read-the-comparison) fails if one of them rises. To allow no loss at all, write \`lost_keys: "<= 0"\`.
 `;
 
+const RESOURCES = `## Resources
+
+On a real cluster, hearsay samples each member's CPU time, memory, open files and disk space about once a second. The summary has them in one line, and the report
+charts those that changed. The simulator measures none. A resource that was not measured has no value, and an SLO on it is unknown.
+
+\`\`\`yaml
+load/cpu_cores: "< 0.25 cores"                 # also 250m or 25%
+memory_bytes: "< 200MB"                        # also GB, MiB or GiB
+memory_growth_bytes_per_second: "< 500 kB/s"   # also MB/min or MB/h
+retained_open_files: "< 20"
+\`\`\`
+
+\`cpu_cores\` is the mean of the members, over the time in which they ran. All others are those of the worst member, since a leak may be in only one.
+
+| kind | is | does not count |
+|---|---|---|
+| level | the highest sample of the load | the time after the heal |
+| growth | how fast a process's floor rose in both the middle and the last third of its load. The floor is the lowest value from then on | a garbage collector's sawtooth, a single step, early warm-up, a restart |
+| retained | the lowest sample after the last fault, less the highest before the first | a sawtooth, and what the process's steady growth explains, such as stored data |
+
+Growth needs a process that ran for ${MIN_GROWTH_SECONDS} s of the load. Retention needs one that ran through all faults, and for ${MIN_SAMPLES} s before and after them; for memory, ${MEMORY.retained?.samplesBefore} s before.
+Otherwise they are not due, and the output says why.
+
+Growth is not always a leak. It includes the data that the load stores, a sawtooth whose period is over a third of the run, and a warm-up that outlasts the run, as a JVM's can.
+To find a leak, [compare two builds](comparisons.md#resources), which get the same load, or run longer with \`--workload membership\`, which stores nothing.
+`;
+
 test('docs/metrics.md is current', async () => {
   const table = ['| key | name | definition |', '|---|---|---|', ...METRICS.map(row)].join('\n');
-  await expect([INTRODUCTION, SLOS, AMOUNTS, `## All metrics\n\n${table}\n`].join('\n')).toMatchFileSnapshot(
+  await expect([INTRODUCTION, SLOS, AMOUNTS, RESOURCES, `## All metrics\n\n${table}\n`].join('\n')).toMatchFileSnapshot(
     '../../../docs/metrics.md',
   );
 });

@@ -58,8 +58,8 @@ export function withStalledCounts(measured: Measurements, context: CheckContext)
     if (name.startsWith('carried_')) return value / (1 - stalledShare);
     // A stalled process skips rounds, and then sends its backlog at once.
     if (name.startsWith('peak_')) return value / (1 + longestMs / 1000);
-    const unit = metricSpec(name)?.unit;
-    return unit === 'bytes/s' || unit === 'messages/s' ? value * (1 - stalledShare) : value;
+    const { unit, resource } = metricSpec(name) ?? {};
+    return resource === undefined && (unit === 'bytes/s' || unit === 'messages/s') ? value * (1 - stalledShare) : value;
   };
   const changed = Object.entries(measured.metrics).flatMap(([key, value]) => {
     const without = typeof value === 'number' ? estimate(key, value) : Number.NaN;

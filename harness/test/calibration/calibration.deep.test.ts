@@ -15,11 +15,11 @@ function uncalibrated(calibrations: readonly Calibration[], metrics = METRICS): 
 }
 
 it('every metric has a calibration, also on real clusters', () => {
-  // Only real systems have unreadable keys, and the simulator has no send delay; see system/.
-  expect(uncalibrated(CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal))).toEqual([
-    'unreadable_keys',
-    'send_delay_ms',
-  ]);
+  // Only real systems have unreadable keys, and the simulator has no send delay; see system/. Resources are calibrated
+  // in ../load/.
+  const simulated = METRICS.filter(({ resource }) => resource === undefined);
+  const real = CALIBRATIONS.filter(({ isAlsoReal }) => isAlsoReal);
+  expect(uncalibrated(real, simulated)).toEqual(['unreadable_keys', 'send_delay_ms']);
 });
 
 it('every time has a calibration in which the event never completes', async () => {

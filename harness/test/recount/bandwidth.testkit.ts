@@ -127,6 +127,29 @@ function recountSettledRate(run: Run, tally: Tally): void {
   if (rates.length > 0) tally.set('settled_messages_per_member_second', Math.min(...rates));
 }
 
+/** Returns the lines of each fault and phase, by the prefix of its keys. */
+export function byFaultAndPhase<Line extends { since: number; time: number }>(run: Run, lines: readonly Line[]) {
+  const groups = new Map<string, Line[]>();
+  for (const type of unique(run.faults.map((fault) => fault.type))) {
+    const faults = run.faults.filter((fault) => fault.type === type);
+    const isWithin = ({ since, time }: Line): boolean =>
+      since === time
+        ? faults.some(({ from, until }) => from < time && time < until)
+        : without({ from: since, until: time }, faults).length === 0;
+    groups.set(`during:${type}/`, lines.filter(isWithin));
+  }
+  const started = Math.max(...run.boots.filter(({ isRestart }) => !isRestart).map(({ from }) => from));
+  const formed = formedAt(run) ?? started;
+  const calm = lines.filter(
+    ({ since, time }) => since >= formed && !run.faults.some(({ from, until }) => from < time && since < until),
+  );
+  const firstData = run.lines('invoke').find(({ f }) => f !== 'members')?.time ?? Infinity;
+  const [idle, loaded] = [calm.filter(({ time }) => time <= firstData), calm.filter(({ time }) => time > firstData)];
+  groups.set('load/', loaded);
+  if (firstData >= 10 * SECOND) groups.set('idle/', idle);
+  return groups;
+}
+
 export function recountBandwidth(run: Run, tally: Tally): void {
   recountSettledRate(run, tally);
   const formed = formedAt(run);
@@ -139,20 +162,7 @@ export function recountBandwidth(run: Run, tally: Tally): void {
   const kinds = unique(run.lines('traffic').flatMap(({ sent }) => Object.keys(sent)));
   recountRates(tally, '', lines);
   for (const part of [...run.channels.map(({ name }) => name), ...kinds]) recountRates(tally, `${part}/`, lines, part);
-  for (const type of unique(run.faults.map((fault) => fault.type))) {
-    const faults = run.faults.filter((fault) => fault.type === type);
-    const within = lines.filter(({ since, time }) => without({ from: since, until: time }, faults).length === 0);
-    recountRates(tally, `during:${type}/`, within);
-  }
-  const started = Math.max(...run.boots.filter(({ isRestart }) => !isRestart).map(({ from }) => from));
-  const calm = lines.filter(
-    ({ since, time }) =>
-      since >= (formed ?? started) && !run.faults.some(({ from, until }) => from < time && since < until),
-  );
-  const firstData = run.lines('invoke').find(({ f }) => f !== 'members')?.time ?? Infinity;
-  const [idle, loaded] = [calm.filter(({ time }) => time <= firstData), calm.filter(({ time }) => time > firstData)];
-  recountRates(tally, 'load/', loaded);
-  if (firstData >= 10 * SECOND) recountRates(tally, 'idle/', idle);
+  for (const [prefix, within] of byFaultAndPhase(run, lines)) recountRates(tally, prefix, within);
   recountRatios(run, tally);
 
   for (const line of run.observed('adapt')) {

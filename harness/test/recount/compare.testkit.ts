@@ -9,6 +9,7 @@ import { recountDissemination } from './dissemination.testkit.ts';
 import { recountLoad } from './load.testkit.ts';
 import { recountOperations } from './operations.testkit.ts';
 import { recountOutages } from './outages.testkit.ts';
+import { recountResources } from './resources.testkit.ts';
 import type { Run } from './run.testkit.ts';
 import { recountSuspicions } from './suspicions.testkit.ts';
 import { isCensored, type Range, statisticOf, Tally, unique } from './tally.testkit.ts';
@@ -25,6 +26,7 @@ const FAMILIES = [
   recountOperations,
   recountOutages,
   recountRejoin,
+  recountResources,
   recountSuspicions,
   recountViewSize,
 ];

@@ -181,6 +181,37 @@ export function randomStalledRun(seed: string): MeasuredRun {
   return { run: readRun(run.plan, lines, run.channels), measured: analyzer.end() };
 }
 
+/**
+ * A random run whose processes were sampled, often enough for its short faults. Lines and fields are missing, some lines
+ * come late, and CPU time may fall.
+ */
+export function randomSampledRun(seed: string): MeasuredRun {
+  const { run, history } = randomRun(seed);
+  const random = split(seed, 'usage');
+  const lines = [...history];
+  const ups = run.lines('member').filter(({ event }) => event === 'up');
+  ups.forEach(({ member, life, boot = 1, time: from }, index) => {
+    const until = Math.min(run.end, run.boots[index]?.exit ?? 0);
+    const walk = (start: number) => {
+      const [values, drift] = [{ now: start }, random.int(4)];
+      return () => {
+        values.now += drift - 2 + random.int(5) + (random.next() < 0.02 ? random.int(200) - 60 : 0);
+        return random.next() < 0.1 ? undefined : values.now;
+      };
+    };
+    const [cpuMs, memoryBytes, openFiles, diskBytes] = [walk(5000), walk(9000), walk(1000), walk(3000)];
+    for (let time = from + 1 + random.int(1e8); time < until; time += 1e8 + random.int(2e8)) {
+      const usage = { cpuMs: cpuMs(), memoryBytes: memoryBytes(), openFiles: openFiles(), diskBytes: diskBytes() };
+      const arrival = time + (random.next() < 0.1 ? 5e8 : 0);
+      const at = lines.findIndex((line) => line.type === 'end' || ('time' in line && line.time > arrival));
+      lines.splice(at, 0, { type: 'usage', time, member, life, boot, ...usage });
+    }
+  });
+  const analyzer = createAnalyzer(run.plan, 'sim', protocols.analyzerDeps);
+  for (const line of lines) analyzer.line(line);
+  return { run: readRun(run.plan, lines, run.channels), measured: analyzer.end() };
+}
+
 /** A real system has the role `membership`, whatever it stores. */
 const STORES_AS_SYSTEMS = new Map(
   [...protocols.byName].map(([name, one]) => [

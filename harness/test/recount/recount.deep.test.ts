@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { seedCount } from '../e2e/scenario.testkit.ts';
 import { disagreements, recount } from './compare.testkit.ts';
-import { randomRun } from './random-run.testkit.ts';
+import { randomRun, randomSampledRun } from './random-run.testkit.ts';
 import { isCensored } from './tally.testkit.ts';
 
 it('every metric equals a naive recount of random histories', () => {
@@ -16,7 +16,7 @@ it('every metric equals a naive recount of random histories', () => {
   const [nonZero, censored] = [new Set<string>(), new Set<string>()];
   for (let index = 0; index < seedCount(90); index++) {
     const seed = `${prefix}${index}`;
-    const { run, measured } = randomRun(seed);
+    const { run, measured } = (index % 3 === 0 ? randomSampledRun : randomRun)(seed);
     const tally = recount(run);
     found.push(...disagreements(run, tally, measured).map((text) => `seed ${seed}: ${text}`));
     for (const [key, values] of [...tally.samples, ...tally.numbers]) {

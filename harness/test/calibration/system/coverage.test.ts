@@ -5,5 +5,7 @@ import { PROTOCOL_ONLY, SYSTEM_CALIBRATIONS } from './cases.testkit.ts';
 
 it('every metric has either a calibration through an adapter, or a reason why no system can have it', () => {
   const calibrated = new Set(SYSTEM_CALIBRATIONS.flatMap(({ truths }) => Object.keys(truths).map(metricOf)));
-  expect([...calibrated, ...Object.keys(PROTOCOL_ONLY)].sort()).toEqual(METRICS.map(({ name }) => name).sort());
+  // Resources need nothing of an adapter, and are calibrated in ../../load/.
+  const names = METRICS.flatMap(({ name, resource }) => (resource === undefined ? name : []));
+  expect([...calibrated, ...Object.keys(PROTOCOL_ONLY)].sort()).toEqual(names.sort());
 });
