@@ -2,7 +2,7 @@
 import type { Chart, Layers } from '../../../reports/chart.ts';
 import { specOfName } from '../../facts/metrics/format-metric.ts';
 import { median } from '../../slo/compare.ts';
-import { formatNumber, plural } from '../../util/format.ts';
+import { displayUnit, formatNumber, plural } from '../../util/format.ts';
 
 type HistogramLayer = Layers[number];
 
@@ -30,7 +30,8 @@ const BINS_PER_SQRT_RUNS = 3;
 const MAX_BAR_HEIGHT = 0.72;
 
 export function distributionChart({ id, label, name, sides }: DistributionChart): Chart {
-  const { unit, size: unitSize } = scaleOf(name, Math.max(...sides.flatMap(({ values }) => values)));
+  const max = Math.max(...sides.flatMap(({ values }) => values));
+  const [unit, unitSize] = displayUnit(specOfName(name)?.unit ?? 'count', max);
   const scaled = sides.map((side) => ({ ...side, values: side.values.map((value) => value / unitSize) }));
   const all = scaled.flatMap(({ values }) => values);
   const bins = Math.min(MAX_BINS, BINS_PER_SQRT_RUNS * Math.sqrt(all.length / sides.length));
@@ -100,16 +101,6 @@ export function distributionChart({ id, label, name, sides }: DistributionChart)
     ];
   });
   return { id, label, heightPx: HISTOGRAM_PX * sides.length, layers };
-}
-
-/** Returns the axis unit, and its size in the metric's base unit. */
-function scaleOf(name: string, max: number): { readonly unit: string; readonly size: number } {
-  const unit = specOfName(name)?.unit ?? 'count';
-  if (unit === 'ms') return max >= 1000 ? { unit: 's', size: 1000 } : { unit, size: 1 };
-  if (unit === 'share') return { unit: '%', size: 0.01 };
-  if (unit === 'bytes' && max >= 1000) return { unit: 'kB', size: 1000 };
-  if (unit === 'bytes/s' && max >= 1000) return { unit: 'kB/s', size: 1000 };
-  return { unit: unit === '1/h' ? 'per hour' : unit === 'count' || unit === 'ratio' ? '' : unit, size: 1 };
 }
 
 /** Returns the smallest of 1, 2, 5, 10, 20, ... that is not below `width`. */

@@ -7,7 +7,7 @@ import { alignRows, type Terminal, wrap } from '../../../reports/terminal/layout
 import { storedCaveats } from '../../app/text/caveat-lines.ts';
 import { formatMetric } from '../../facts/metrics/format-metric.ts';
 import { isSameBuild } from '../../model/recorded/build.ts';
-import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange } from '../../slo/compare.ts';
+import { ALPHA, type ComparedRow, DEFAULT_CHANGE, type MetricChange, marginOf } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import type { Summary } from '../../slo/summary.ts';
@@ -93,6 +93,7 @@ function caveatsOf({ figure, sides, change, isBelowLeast, isWithinWait }: Compar
     const [a, b] = sides.map((side) => side[field]);
     return a === 0 && b === 0 ? [] : [`${plural(a ?? 0, 'run')} before and ${b} after ${what}`];
   };
+  const cause = figure.dependsOnSpeed ? 'one side may have had a slower CPU' : 'one side waited longer for a CPU';
   return [
     ...counted('notDue', `left out, not due (${sides[0].notDueReason ?? sides[1].notDueReason})`),
     ...counted('unmeasured', 'left out, not measured'),
@@ -101,7 +102,8 @@ function caveatsOf({ figure, sides, change, isBelowLeast, isWithinWait }: Compar
     ...(figure.isBetterWhenHigher && change !== 'same'
       ? [`the ${percent(margin)} threshold applies to the change in failures, not in successes`]
       : []),
-    ...(isWithinWait ? ['one side waited longer for a CPU, which can explain the change; use nemesis --against'] : []),
+    ...(figure.dependsOnSpeed ? [`a change must exceed ${percent(marginOf(figure, margin))}`] : []),
+    ...(isWithinWait ? [`${cause}, which can explain the change; use nemesis --against`] : []),
     ...(isBelowLeast ? [`a change below ${formatMetric(figure.name, figure.least)} does not count`] : []),
   ];
 }

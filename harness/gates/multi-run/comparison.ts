@@ -33,6 +33,8 @@ export interface ComparedRuns extends RunComparison {
 
 /** Counts of failures are tested as a family of their own, at this fraction of the metrics' significance level. */
 const ANOMALY_LEVEL = 0.5;
+/** So are resources, which therefore cost the other metrics no power, and never make the runs too few. */
+const RESOURCE_LEVEL = 0.5;
 
 type ComparedSummary = Pick<Summary, 'runs' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
 
@@ -62,10 +64,13 @@ export function compareRuns(
     const reason = has([...a, ...b], figure.name) && whySampledApart(figure.name, before, after);
     return reason ? { figure, reason, isDue: false } : [];
   });
-  const metrics = current
-    .filter((metric) => sampledApart.every(({ figure }) => figure !== metric))
-    .map(({ name }) => name);
-  const scope = { metrics, comparisons, look };
+  const comparable = current.filter((metric) => sampledApart.every(({ figure }) => figure !== metric));
+  const scope = { metrics: comparable.flatMap(({ name, isResource }) => (isResource ? [] : name)), comparisons, look };
+  const resources = compareMetrics(a, b, change, {
+    metrics: comparable.flatMap(({ name, isResource }) => (isResource ? name : [])),
+    comparisons: comparisons / RESOURCE_LEVEL,
+    look,
+  });
   const counted = compareMetrics(a, b, change, {
     ...scope,
     floorsOf: look && waitedAlike(a, b) ? undefined : floorsOf(a, b),
@@ -80,11 +85,15 @@ export function compareRuns(
   const all = [
     ...failures.skipped,
     ...skipped.filter(isOpen),
+    ...resources.skipped,
     ...sampledApart,
     ...outdated.map((figure) => ({ figure, reason: OUTDATED, isDue: true })),
   ];
   const [data, others] = [failures.rows.filter(isDataRow), failures.rows.filter((row) => !isDataRow(row))];
-  const inOrderOfHarm = [...data, ...newViolations(before.runs, after.runs), ...others, ...rows];
+  // A build that wastes a resource often gets slower too, and a result line has room for few names.
+  const causes = resources.rows.filter((row) => row.change === 'worse');
+  const costs = resources.rows.filter((row) => row.change !== 'worse');
+  const inOrderOfHarm = [...data, ...newViolations(before.runs, after.runs), ...others, ...causes, ...rows, ...costs];
   const comparison = { rows: inOrderOfHarm, skipped: all, isConclusive };
   if (look !== undefined && !hasRegression(comparison)) {
     const isUndecided = tooFew !== undefined || comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
@@ -192,13 +201,17 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
   if (missing !== undefined) return missing;
   const inconclusive = rows.filter(({ change }) => change === 'unclear').length;
   const uncompared = skipped.filter(({ figure }) => figure.property !== undefined).length;
+  const lacksResources = skipped.some(isResourceRow) && !rows.some(isResourceRow);
   return [
     `no regression${inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`}`,
     ...atRisk.slice(0, 1).map(describeChange),
     ...(uncompared === 0 ? [] : [`${plural(uncompared, 'count')} of failures not compared`]),
+    ...(lacksResources ? ['resources not compared'] : []),
     ...improvements,
   ].join('; ');
 }
+
+const isResourceRow = ({ figure }: Pick<ComparedRow, 'figure'>): boolean => figure.isResource === true;
 
 /**
  * Whether the new side loses keys at all, or may lose more of any data. No improvement is then named in the conclusion.
@@ -222,8 +235,9 @@ export function medianText({ figure, sides, before, after, totals }: ComparedRow
   return formatReading(figure.name, median);
 }
 
-/** Whether a change can be given in percent of the value before. */
-const isRelative = ({ before }: ComparedRow): boolean => before !== 0 && Number.isFinite(before);
+/** Whether a change can be given in percent of the value before. Without a leak, growth is noise just above 0. */
+export const isRelative = ({ before, figure }: ComparedRow): boolean =>
+  before !== 0 && Number.isFinite(before) && !(figure.isResource && before < figure.least);
 
 /**
  * Formats an amount by which a row's metric changes: `+67 %`, or `+250 ms` if it was 0 before. It is infinite if one

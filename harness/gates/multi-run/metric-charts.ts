@@ -11,7 +11,7 @@ import { type RunSample, sampleOf } from '../../slo/run-values.ts';
 import { countedRuns, type Summary } from '../../slo/summary.ts';
 import { capitalize, formatChange, plural } from '../../util/format.ts';
 import { distributionChart, type HistogramSeries } from './chart.ts';
-import { type ComparedRuns, isMetric, medianText } from './comparison.ts';
+import { type ComparedRuns, isMetric, isRelative, medianText } from './comparison.ts';
 import { shownMetricsOf } from './metrics.ts';
 
 export interface ChartedRuns {
@@ -98,7 +98,7 @@ function metricCard(
         ];
   const row = comparison?.rows.find(({ figure: metric }) => metric.name === name);
   const changed =
-    row && row.before !== 0 && Number.isFinite(row.before) && Number.isFinite(row.after)
+    row && isRelative(row) && Number.isFinite(row.after)
       ? `, ${formatChange((row.after - row.before) / Math.abs(row.before))}`
       : '';
   const caption = [

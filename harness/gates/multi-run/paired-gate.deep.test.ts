@@ -9,7 +9,7 @@ import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
 
 const GATES = seedCount(100);
 const CHANGED = 'detection_ms.p50';
-const METRICS = COMPARED_METRICS.map(({ name }) => name)
+const METRICS = COMPARED_METRICS.flatMap(({ name, isResource }) => (isResource ? [] : name))
   .filter((name) => /_ms|bytes/.test(name) && !name.includes('share') && name !== CHANGED)
   .slice(0, 19);
 /** The other metrics vary by 5%. */

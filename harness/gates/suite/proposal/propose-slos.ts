@@ -2,9 +2,11 @@
  * Derives thresholds from measured runs, such that the same build meets them and one that is three times slower does
  * not.
  */
-import { formatMetric, formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
+import { CPU, MEMORY } from '../../../facts/metrics/declarations/resources.ts';
+import { formatReading, specOfName } from '../../../facts/metrics/format-metric.ts';
 import type { Plan } from '../../../model/plan.ts';
 import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
+import { HOST_SPEED_FACTOR } from '../../../slo/compare.ts';
 import { median } from '../../../slo/rank-tests.ts';
 import { plural } from '../../../util/format.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';
@@ -23,13 +25,18 @@ const MIN_RECOVERY_MS = 2000;
  */
 const MAX_RESOLUTION_MS = 1000;
 
+/** A resource gets this many times the smallest change that a comparison counts, at least. */
+const RESOURCE_SLACK = 4;
+/** A runtime that is still warming up can grow by this fraction of its memory in a second. */
+const WARM_UP_GROWTH = 0.01;
+
 export interface Candidate {
   readonly name: string;
   /**
    * A `tail` depends on the slowest member or sample, and a `recovery` is a single event. Now and then either waits for
    * a retry or a full sync, which a few runs need not show.
    */
-  readonly kind: 'typical' | 'tail' | 'recovery';
+  readonly kind: 'typical' | 'tail' | 'recovery' | 'resource';
 }
 
 export interface ProposedSlo {
@@ -42,6 +49,8 @@ export interface OmittedSlo {
   readonly name: string;
   readonly reason: string;
 }
+
+const resources = (...names: string[]): Candidate[] => names.map((name) => ({ name, kind: 'resource' }));
 
 const STEADY: readonly Candidate[] = [
   { name: 'write_all_ms.p50', kind: 'tail' },
@@ -61,10 +70,16 @@ const RECOVERY: readonly Candidate[] = [
 
 /** Under a fault, propagation mostly tells how long the fault lasted. A quick restart is detected only by chance. */
 export function candidatesFor({ faults }: Pick<Plan, 'faults'>): Candidate[] {
+  const isSteady = faults.every(({ type }) => type.startsWith('clock-'));
   return [
     ...(faults.some(({ type }) => type === 'kill' || type === 'host-failure') ? [DETECTION] : []),
-    ...(faults.every(({ type }) => type.startsWith('clock-')) ? STEADY : RECOVERY),
+    ...(isSteady ? STEADY : RECOVERY),
     { name: 'bytes_per_member_second', kind: 'typical' },
+    // The number of open files depends on the host: an event loop for each core has several.
+    ...resources(CPU.name, MEMORY.level.name),
+    ...(isSteady
+      ? resources(MEMORY.growth.name, 'open_files_growth_per_second', 'disk_growth_bytes_per_second')
+      : resources('retained_open_files')),
   ];
 }
 
@@ -99,21 +114,34 @@ export function proposeSlo(
       : Math.max(TIGHT_MS + 1, typical + resolution + HOST_DELAY_MS);
   // One slow run must not loosen a threshold so much that a slower build meets it.
   const tail = isRecovery || runs.length < 2 * MIN_RUNS ? highest : second;
-  const limit = roundUp(Math.max(MEDIAN_HEADROOM * typical, tailHeadroom(runs.length) * tail, isTime ? floor : 0));
-  if (limit === 0) return undefined;
+  const least = kind === 'resource' ? resourceFloor(name, typical, runs) : isTime ? floor : 0;
+  const needed = Math.max(MEDIAN_HEADROOM * typical, tailHeadroom(runs.length) * tail, least);
+  if (needed === 0) return undefined;
+  const limit = roundUp(kind === 'resource' ? needed : Math.ceil(needed));
   const [unit, thousand] = isTime ? ['ms', 's'] : [' B/s', ' kB/s'];
+  const text = limit < 1000 ? limit + unit : limit / 1000 + thousand;
   return {
     name,
-    threshold: `< ${limit < 1000 ? limit + unit : limit / 1000 + thousand} in 2 of 3 runs`,
+    threshold: `< ${kind === 'resource' ? valueText(name, limit).replaceAll(',', '') : text} in 2 of 3 runs`,
     comment: `measured ${rangeOf(name, readings)} in ${plural(runs.length, 'run')}; ${headroomOf(name, limit, typical)}`,
   };
 }
 
+/** The threshold must also hold on another host, which has another speed, and by which a runtime sizes its heap. */
+function resourceFloor(name: string, typical: number, runs: readonly Measurements[]): number {
+  const memory =
+    name === MEMORY.growth.name ? median(runs.map((run) => readMetric(run, MEMORY.level.name)?.high ?? 0)) : 0;
+  const slack = Math.max(RESOURCE_SLACK * (specOfName(name)?.compared?.[0]?.least ?? 0), WARM_UP_GROWTH * memory);
+  return Math.max(HOST_SPEED_FACTOR * typical, typical + slack);
+}
+
 /** Keeps two significant digits. */
 function roundUp(value: number): number {
-  const step = 10 ** Math.max(0, Math.floor(Math.log10(value)) - 1);
-  return Math.ceil(value / step) * step;
+  const step = 10 ** (Math.floor(Math.log10(value)) - 1);
+  return Number((Math.ceil(value / step - 1e-9) * step).toPrecision(2));
 }
+
+const valueText = (name: string, value: number): string => formatReading(name, { low: value, high: value });
 
 const rangeOf = (name: string, readings: readonly Reading[]): string =>
   formatReading(name, {
@@ -123,5 +151,5 @@ const rangeOf = (name: string, readings: readonly Reading[]): string =>
 
 const headroomOf = (name: string, limit: number, typical: number): string =>
   limit > 10 * typical
-    ? `${formatMetric(name, limit - typical)} above the median`
+    ? `${valueText(name, limit - typical)} above the median`
     : `${(limit / typical).toFixed(1)} times the median`;
