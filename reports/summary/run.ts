@@ -10,6 +10,7 @@ import { latencyRows } from './latency.ts';
 import type { NextStep, Result, RunSummary } from './model.ts';
 import { notes, notesOf } from './notes.ts';
 import { propertyCounts, propertyRows } from './properties.ts';
+import { resourcesText, type WithResources } from './resources.ts';
 import { runResult } from './result.ts';
 import { faultRows, setupOf } from './setup.ts';
 import { sloRows } from './slos.ts';
@@ -23,7 +24,11 @@ export interface RunContext {
   readonly next?: readonly NextStep[];
 }
 
-export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context: RunContext = {}): RunSummary {
+export function summarizeRun(
+  plan: PlanWithoutOps,
+  verdict: RunVerdict,
+  context: RunContext = {},
+): RunSummary & WithResources {
   const protocols = plan.channels.map(({ name }) => name);
   const [properties, slos] = [propertyRows(verdict), sloRows(verdict)];
   return {
@@ -33,6 +38,7 @@ export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context:
     counts: propertyCounts(verdict),
     latency: latencyRows(verdict, protocols),
     bandwidth: bandwidthRows(verdict, protocols),
+    resources: resourcesText(verdict),
     slos,
     findings: findingsOfRun(verdict, properties, slos),
     notes: [...notesOf(verdict, plan), ...notes('setup', context.caveat)],

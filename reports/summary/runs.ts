@@ -22,6 +22,7 @@ import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
 import { amountsText, notes, outagesText } from './notes.ts';
+import { resourcesText, type WithResources } from './resources.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
 import { sloRowOverRuns, worstBounds } from './slos.ts';
 import { readValue } from './values.ts';
@@ -46,7 +47,7 @@ export interface RunsContext {
   readonly interruptedOf?: number | undefined;
 }
 
-export function summarizeRuns(summary: Summary, context: RunsContext = {}): RunsSummary {
+export function summarizeRuns(summary: Summary, context: RunsContext = {}): RunsSummary & WithResources {
   const { totals, subject = {} } = summary;
   const runs = summary.runs.map(({ seed, verdict }, index) => ({
     number: index + 1,
@@ -78,6 +79,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     properties: totals?.properties,
     latency,
     bandwidth: peaks === undefined ? [] : bandwidthRows(peaks, totals?.protocols ?? []),
+    resources: totals && resourcesText(totals),
     slos,
     notes: [...notesOfRuns(summary, slos, findings), ...notes('setup', context.caveat)],
     findings,

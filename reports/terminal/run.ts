@@ -2,6 +2,7 @@
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { FaultRow, PropertyRow, RunSummary } from '../summary/model.ts';
 import { propertyGroups, worstFirst } from '../summary/properties.ts';
+import type { WithResources } from '../summary/resources.ts';
 import { effectText } from '../summary/setup.ts';
 import { joinSections, markOf, paintMark, printable, type Terminal, widthOf, wrap } from './layout.ts';
 import {
@@ -10,6 +11,7 @@ import {
   findingSections,
   latencyLines,
   noteLines,
+  resourceLines,
   setupLines,
   sloLines,
 } from './sections.ts';
@@ -19,7 +21,11 @@ const MAX_FAULTS = 8;
 const BANDWIDTH_LEGEND = "Payload, unless on the wire. Mean: over the load. Peak: the busiest member's busiest second.";
 
 /** `remarks` are the caller's own lines, such as a similar known failure. They follow the failures. */
-export function runText(summary: RunSummary, terminal: Terminal, remarks: readonly string[] = []): string {
+export function runText(
+  summary: RunSummary & WithResources,
+  terminal: Terminal,
+  remarks: readonly string[] = [],
+): string {
   // With --verbose, the list of properties has the reasons of the others.
   const findings = summary.findings.filter(({ harm }) => !terminal.isVerbose || harm === 'data' || harm === 'recovery');
   return joinSections([
@@ -28,6 +34,7 @@ export function runText(summary: RunSummary, terminal: Terminal, remarks: readon
     propertyLines(summary.properties, terminal),
     latencyLines('Latency', summary.latency, terminal),
     bandwidthLines(summary.bandwidth, BANDWIDTH_LEGEND, terminal),
+    resourceLines(summary.resources, terminal),
     noteLines(summary.notes, terminal),
     sloLines(summary.slos, terminal),
     ...findingSections(findings, terminal),

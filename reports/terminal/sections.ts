@@ -28,6 +28,12 @@ export function bandwidthLines(all: readonly BandwidthRow[], legend: string, ter
   return [...table('Bandwidth per member', tables.BANDWIDTH_COLUMNS, rows, terminal), ...wrap('  ', legend, terminal)];
 }
 
+export function resourceLines(text: string | undefined, terminal: Terminal): string[] {
+  const heading = 'Cost per member';
+  const lines = text === undefined ? [] : wrap(`${heading}  `, text, terminal);
+  return lines.map((line) => line.replace(heading, terminal.paint('bold', heading)));
+}
+
 /** A finding lists this many of its runs. */
 const MAX_RUNS = 5;
 
