@@ -176,6 +176,8 @@ interface CommonSummary {
   readonly setup: Setup;
   readonly latency: readonly LatencyRow[];
   readonly bandwidth: readonly BandwidthRow[];
+  /** `CPU 0.02 cores, memory 78 MB (+2 MB/s), open files 23`. Undefined if nothing was measured. */
+  readonly resources?: string | undefined;
   readonly slos: readonly SloRow[];
   /** In the order of harm. */
   readonly findings: readonly Finding[];

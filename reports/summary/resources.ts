@@ -3,11 +3,6 @@ import { CPU, HELD_RESOURCES } from '../../harness/facts/metrics/declarations/re
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import { readValue } from './values.ts';
 
-export interface WithResources {
-  /** `CPU 0.02 cores, memory 78 MB (+2 MB/s), open files 23`. Undefined if nothing was measured. */
-  readonly resources?: string | undefined;
-}
-
 /** Growth is shown from the size at which a comparison counts it. */
 export function resourcesText(measurements: Measurements): string | undefined {
   const cpu = readValue(measurements, CPU.name);

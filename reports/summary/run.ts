@@ -10,7 +10,7 @@ import { latencyRows } from './latency.ts';
 import type { NextStep, Result, RunSummary } from './model.ts';
 import { notes, notesOf } from './notes.ts';
 import { propertyCounts, propertyRows } from './properties.ts';
-import { resourcesText, type WithResources } from './resources.ts';
+import { resourcesText } from './resources.ts';
 import { runResult } from './result.ts';
 import { faultRows, setupOf } from './setup.ts';
 import { sloRows } from './slos.ts';
@@ -24,11 +24,7 @@ export interface RunContext {
   readonly next?: readonly NextStep[];
 }
 
-export function summarizeRun(
-  plan: PlanWithoutOps,
-  verdict: RunVerdict,
-  context: RunContext = {},
-): RunSummary & WithResources {
+export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context: RunContext = {}): RunSummary {
   const protocols = plan.channels.map(({ name }) => name);
   const [properties, slos] = [propertyRows(verdict), sloRows(verdict)];
   return {

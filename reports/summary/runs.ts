@@ -22,7 +22,7 @@ import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
 import { amountsText, notes, outagesText } from './notes.ts';
-import { resourcesText, type WithResources } from './resources.ts';
+import { resourcesText } from './resources.ts';
 import { type Detail, excusedPhrase, fitResult, inBrackets, sloPhrases, withWarning, wordOf } from './result.ts';
 import { sloRowOverRuns, worstBounds } from './slos.ts';
 import { readValue } from './values.ts';
@@ -47,7 +47,7 @@ export interface RunsContext {
   readonly interruptedOf?: number | undefined;
 }
 
-export function summarizeRuns(summary: Summary, context: RunsContext = {}): RunsSummary & WithResources {
+export function summarizeRuns(summary: Summary, context: RunsContext = {}): RunsSummary {
   const { totals, subject = {} } = summary;
   const runs = summary.runs.map(({ seed, verdict }, index) => ({
     number: index + 1,

@@ -2,7 +2,6 @@
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { FaultRow, PropertyRow, RunSummary } from '../summary/model.ts';
 import { propertyGroups, worstFirst } from '../summary/properties.ts';
-import type { WithResources } from '../summary/resources.ts';
 import { effectText } from '../summary/setup.ts';
 import { joinSections, markOf, paintMark, printable, type Terminal, widthOf, wrap } from './layout.ts';
 import {
@@ -21,11 +20,7 @@ const MAX_FAULTS = 8;
 const BANDWIDTH_LEGEND = "Payload, unless on the wire. Mean: over the load. Peak: the busiest member's busiest second.";
 
 /** `remarks` are the caller's own lines, such as a similar known failure. They follow the failures. */
-export function runText(
-  summary: RunSummary & WithResources,
-  terminal: Terminal,
-  remarks: readonly string[] = [],
-): string {
+export function runText(summary: RunSummary, terminal: Terminal, remarks: readonly string[] = []): string {
   // With --verbose, the list of properties has the reasons of the others.
   const findings = summary.findings.filter(({ harm }) => !terminal.isVerbose || harm === 'data' || harm === 'recovery');
   return joinSections([

@@ -1,7 +1,6 @@
 /** Prints the summary of several runs. */
 import { plural } from '../../harness/util/format.ts';
 import type { RunsSummary } from '../summary/model.ts';
-import type { WithResources } from '../summary/resources.ts';
 import { joinSections, type Terminal, wrap } from './layout.ts';
 import {
   bandwidthLines,
@@ -18,11 +17,7 @@ const BANDWIDTH_LEGEND =
   'Payload, unless on the wire. Mean: the median of the runs. Peak: the busiest second of any run.';
 
 /** `remarks` are the caller's own lines, such as a comparison with a baseline. They follow the failures as they are. */
-export function runsText(
-  summary: RunsSummary & WithResources,
-  terminal: Terminal,
-  remarks: readonly string[] = [],
-): string {
+export function runsText(summary: RunsSummary, terminal: Terminal, remarks: readonly string[] = []): string {
   return joinSections([
     setupLines(summary.setup, terminal),
     verdictLines(summary, terminal),

@@ -30,5 +30,6 @@ export function measureLoad(
   }
   const { size, kind, plannedAt, invokedAt } = facts.operations;
   for (let op = 0; op < size; op++)
-    if (kind.get(op) >= 0) sink.record('send_delay_ms', NO_SCOPES, (invokedAt.get(op) - plannedAt.get(op)) / MS);
+    if (kind.get(op) >= 0)
+      sink.record('send_delay_ms', NO_SCOPES, Math.max(0, invokedAt.get(op) - plannedAt.get(op)) / MS);
 }
