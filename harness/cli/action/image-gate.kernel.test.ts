@@ -48,7 +48,7 @@ describe.skipIf(whyNot !== undefined && skipLoudly('the action with an image', w
     afterAll(() => server?.stop());
 
     it.each([
-      ['fails a slower commit', 6000, EXIT.slo],
+      ['fails a slower commit', 3000, EXIT.slo],
       ['passes an equal commit', 2000, EXIT.ok],
     ])('%s', { timeout: 1_200_000 }, async (_, timeoutMs, expected) => {
       const root = enterProject({});
@@ -58,9 +58,9 @@ describe.skipIf(whyNot !== undefined && skipLoudly('the action with an image', w
       const env = {
         ...{ GITHUB_ACTION_PATH: ROOT, GITHUB_RUN_ID: String(Date.now()), GITHUB_RUN_ATTEMPT: '1', RUNNER_TEMP: root },
         ...{ GITHUB_OUTPUT: join(root, 'output'), GITHUB_STEP_SUMMARY: summary, DOCKER_HOST: server.host },
-        ...{ BUILD, OUT: out, RUNS: '6', BASELINE: 'HEAD^1' },
-        // This tests which images run. With the usual margin, equal builds can take 30 pairs on a busy host.
-        ARGS: '--system redis --image app --members 3 --set redis.nodeTimeoutMs=6000 --kill one --time 20s --parallel 3 --min-change 50%',
+        ...{ BUILD, OUT: out, RUNS: '10', BASELINE: 'HEAD^1' },
+        // On a busy host, equal builds may stay undecided for 30 pairs.
+        ARGS: '--system redis --image app --members 3 --set redis.nodeTimeoutMs=3000 --kill one --time 15s --parallel 2 --max-runs 10',
       };
       const step = async (name: string) => {
         const script = STEPS.find((each) => each.name.startsWith(name))?.run ?? 'false';
