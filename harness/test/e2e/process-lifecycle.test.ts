@@ -289,7 +289,7 @@ test('only a plan that tracks processes has process lines, and history version 3
   const flaws = { killed: ['n2'], restartMs: 2000 };
   const { tracksProcesses: _, ...older } = planFor(flaws);
   const formatOf = (plan: Plan) => [
-    environmentOf({ plan, cluster: 'netns', version: '0' }).version,
+    environmentOf({ plan, cluster: 'sim', version: '0' }).version,
     run(flaws, plan).lines.some(({ type }) => type === 'process'),
   ];
   expect(formatOf(planFor(flaws))).toEqual([3, true]);
