@@ -199,7 +199,8 @@ export class BandwidthLog {
         isSteady = false;
         if (window[0] <= since && window[1] >= time) scopes.push(scope);
       }
-      if (isSteady) scopes.push(time > this.firstDataOperationAt ? 'load' : 'idle');
+      if (isSteady && time <= this.firstDataOperationAt) scopes.push('idle');
+      else if (isSteady && (since + time) / 2 > this.firstDataOperationAt) scopes.push('load');
       return scopes;
     };
   }

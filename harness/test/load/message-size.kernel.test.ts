@@ -12,13 +12,12 @@ const nemesis = useNemesis();
 
 describe.skipIf(skipReason !== undefined).concurrent('the relay', { timeout: 180_000 }, () => {
   it.for([100, 1000, 50_000])('has the bandwidth of its formula with %i bytes', async (bytes, { expect }) => {
-    // No broadcast is planned in the first second, which lowers the mean by 2.5 %.
-    const [members, rate, seconds] = [3, 10, 40];
+    const [members, rate, seconds] = [3, 20, 12];
     const flags = ['--workload', 'broadcast', '--rate', `${rate}/s`, '--message-size', `${bytes}B`];
     const { code, output, out, verdict } = await nemesis('../load/adapter.mjs', ...flags, '--time', `${seconds}s`);
     expect(code, output).toBe(EXIT.ok);
     const expected = ((rate * (members - 1)) / members) * (bytes + 25) + 5 * (members - 1);
-    expect(Math.abs(Number(verdict().metrics.bytes_per_member_second) / expected - 1)).toBeLessThan(0.05);
+    expect(Math.abs(Number(verdict().metrics['load/bytes_per_member_second']) / expected - 1)).toBeLessThan(0.05);
     // A broadcast takes one line of the plan and six of the history, whatever its size.
     const stored = statSync(join(out, 'plan.json')).size + statSync(join(out, 'history.jsonl')).size;
     expect(stored).toBeLessThan(seconds * rate * 2000);

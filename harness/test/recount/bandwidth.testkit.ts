@@ -144,7 +144,10 @@ export function byFaultAndPhase<Line extends { since: number; time: number }>(ru
     ({ since, time }) => since >= formed && !run.faults.some(({ from, until }) => from < time && since < until),
   );
   const firstData = run.lines('invoke').find(({ f }) => f !== 'members')?.time ?? Infinity;
-  const [idle, loaded] = [calm.filter(({ time }) => time <= firstData), calm.filter(({ time }) => time > firstData)];
+  const [idle, loaded] = [
+    calm.filter(({ time }) => time <= firstData),
+    calm.filter(({ since, time }) => since + time > 2 * firstData),
+  ];
   groups.set('load/', loaded);
   if (firstData >= 10 * SECOND) groups.set('idle/', idle);
   return groups;

@@ -20,8 +20,8 @@ const LINES =
   'Over the `traffic` lines whose midpoint is before the end of the load, or whose end is, if polls compare data by reads that may not be local. ' +
   '`during:FAULT/` takes those that lie entirely within ' +
   'faults of that type. `idle/` and `load/` take those that overlap no fault and begin at or after the end of bootstrap (where ' +
-  '`forming_ms` is not due or no member reports a status: once every member has started). Of these, `load/` has the lines that end after the first data operation ' +
-  `(any \`f\` but \`members\`) was invoked, and \`idle/\` the others; \`idle/\` is not due if that operation came in the first ${MIN_IDLE_SECONDS} s`;
+  '`forming_ms` is not due or no member reports a status: once every member has started). Of these, `load/` has the lines whose midpoint is after the first data operation ' +
+  `(any \`f\` but \`members\`) was invoked, and \`idle/\` those that end by then; \`idle/\` is not due if that operation came in the first ${MIN_IDLE_SECONDS} s`;
 const SAME_LINES = `Over the same lines as \`${MEAN}\``;
 const HEADERS =
   '28 bytes of IPv4 and UDP for each message, except that a message in `streamed` or of the kind `tcp` has 52 bytes of IPv4 and TCP ' +
