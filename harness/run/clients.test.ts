@@ -231,5 +231,16 @@ test('an operation that was never confirmed is indeterminate, unless the run end
     '710 invoke 1',
     '750 info 1: run ended',
   ]);
+  // The driver may not have learnt of the end yet.
+  clients.sent(2, 790 * MS);
+  expect(events.slice(6)).toEqual(['790 invoke 2', '790 info 2: run ended']);
   expect(clients.pending).toBe(0);
+});
+
+test('an overdue operation that comes back is offered again after a pause', () => {
+  const { clients, events, runUntil } = scheduled([operation(0, 700, 'n1')]);
+  runUntil(800);
+  clients.unsent(0);
+  runUntil(900);
+  expect(events).toEqual(['200 n1 gets 0@700', '810 n1 gets 0@700']);
 });

@@ -8,10 +8,13 @@ import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { isApiOperation } from '../model/systems/api.ts';
 
 const NS_PER_MS = 1e6;
+const RUN_ENDED = 'run ended';
 /** How early a cluster with `schedule` gets an operation: longer than the controller pauses under a heavy load. */
 const LEAD_MS = 500;
 /** It gets the operations of this much time at once. */
 const BATCH_MS = 100;
+/** A member counts as up until its exit is reported, so an operation that comes back must not be retried at once. */
+const RETRY_MS = 10;
 
 interface Request {
   readonly operation: PlannedOperation;
@@ -32,6 +35,7 @@ export class ClientPool {
   readonly #operations: readonly PlannedOperation[];
   #next = 0;
   #stopped = false;
+  #hasEnded = false;
   /** Those that the cluster was given to send, and has not confirmed. */
   readonly #scheduled = new Map<number, Request>();
   /** Insertion order is deadline order, because all operations have the same timeout. */
@@ -99,8 +103,8 @@ export class ClientPool {
   }
 
   /** The member may be up by then. */
-  #invokeWhenDue(request: Request): void {
-    this.#cluster.at(request.operation.atMs * NS_PER_MS, () => {
+  #invokeWhenDue(request: Request, notBefore = 0): void {
+    this.#cluster.at(Math.max(request.operation.atMs * NS_PER_MS, notBefore), () => {
       if (!this.#stopped || request.onRejected !== undefined) this.#invoke(request);
     });
   }
@@ -144,14 +148,15 @@ export class ClientPool {
     if (request === undefined) return;
     this.#scheduled.delete(op);
     this.#open(request, time);
-    this.#watchDeadlines();
+    if (this.#hasEnded) this.#complete(op, { type: 'info', error: RUN_ENDED }, time);
+    else this.#watchDeadlines();
   }
 
   unsent(op: number): void {
     const request = this.#scheduled.get(op);
     if (request === undefined) return;
     this.#scheduled.delete(op);
-    this.#invokeWhenDue(request);
+    this.#invokeWhenDue(request, this.#cluster.now() + RETRY_MS * NS_PER_MS);
   }
 
   #open({ operation, onRejected }: Request, time: number): void {
@@ -187,29 +192,27 @@ export class ClientPool {
 
   /** Completes the member's operations as `info`: after a crash they may or may not have taken effect. */
   memberDown(member: string, time: number): void {
-    this.#giveUp('member went down', time, member);
+    this.#giveUp('member went down', time, (operation) => operation.member === member);
   }
 
   stopInvoking(): void {
     this.#stopped = true;
   }
 
-  /** Completes all pending operations as `info` at the end of the run. */
+  /** Completes all operations as `info` at the end of the run, also those that turn out to be sent after it. */
   abandon(time: number): void {
     this.#stopped = true;
-    for (const [op, { operation }] of this.#scheduled)
-      if (operation.atMs * NS_PER_MS > time) this.#scheduled.delete(op);
-    this.#giveUp('run ended', time);
+    this.#giveUp(RUN_ENDED, time, ({ id, atMs }) => !this.#scheduled.has(id) || atMs * NS_PER_MS <= time);
+    this.#hasEnded = true;
   }
 
-  #giveUp(error: string, time: number, member?: string): void {
-    const isConcerned = ({ operation }: Request): boolean => member === undefined || operation.member === member;
+  #giveUp(error: string, time: number, isConcerned: (operation: PlannedOperation) => boolean): void {
     // Without a confirmation, nothing shows that an operation was not sent.
-    for (const [op, request] of this.#scheduled)
-      if (isConcerned(request)) this.sent(op, Math.min(request.operation.atMs * NS_PER_MS, this.#cluster.now()));
+    for (const [op, { operation }] of this.#scheduled)
+      if (isConcerned(operation)) this.sent(op, Math.min(operation.atMs * NS_PER_MS, this.#cluster.now()));
     // Crashes are often reported late, so the operation may have been sent after the crash time.
-    for (const [op, pending] of this.#pending)
-      if (isConcerned(pending)) this.#complete(op, { type: 'info', error }, Math.max(time, pending.sentAt));
+    for (const [op, { operation, sentAt }] of this.#pending)
+      if (isConcerned(operation)) this.#complete(op, { type: 'info', error }, Math.max(time, sentAt));
   }
 
   #complete(op: number, outcome: Outcome, time: number): void {

@@ -137,6 +137,8 @@ export class SystemLauncher implements Launcher {
     let exitReported: Promise<void> | undefined;
     const wrappedEvents: MemberEvents = {
       ...events,
+      // The director adopts only a member that it knows to be down.
+      restartedExternally: () => void Promise.resolve(exitReported).then(() => events.restartedExternally?.()),
       ended: (exitReason, details) => {
         sendToDriver({ command: { type: 'stop' } });
         this.#listeners.delete(id);
@@ -196,7 +198,7 @@ export class SystemLauncher implements Launcher {
     if (started.addressKnown === undefined) register();
     else void started.addressKnown.then(register);
     const sendCommand = (command: ControllerCommand): void => {
-      if (command.type !== 'schedule' || this.#listeners.has(id)) sendToDriver({ command });
+      if (command.type !== 'schedule' || !hasExited()) sendToDriver({ command });
       // The driver's response would come after its last reports.
       else for (const operation of command.operations) events.report({ type: 'unsent', id: operation.id });
     };
@@ -205,8 +207,9 @@ export class SystemLauncher implements Launcher {
       if (!isResponding) lastState = readState();
     };
     const probe = started.needsPauseProbe && isSilent;
+    const hasExited = (): boolean => !this.#listeners.has(id);
     const ended = started.ended.then(() => exitReported);
-    return new SystemMember(started, { sendCommand, beforeStop, ended }, gracefulStopOf(system), probe);
+    return new SystemMember(started, { sendCommand, beforeStop, ended, hasExited }, gracefulStopOf(system), probe);
   }
 
   /** Resolves once the driver answers the members' name lookups, if they make any. */
@@ -326,6 +329,7 @@ interface MemberHooks {
   /** Sends it to the driver. */
   sendCommand(command: ControllerCommand): void;
   beforeStop(): void;
+  hasExited(): boolean;
   /** Resolves once the exit has been reported. */
   readonly ended: Promise<void>;
 }
@@ -355,6 +359,10 @@ class SystemMember implements MemberHandle {
     this.#hooks = hooks;
     this.#gracefulStop = gracefulStop;
     this.ended = hooks.ended;
+  }
+
+  get hasExited(): boolean {
+    return this.#hooks.hasExited();
   }
 
   get pid(): number | undefined {

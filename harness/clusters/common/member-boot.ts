@@ -60,21 +60,26 @@ export class Boot {
     this.process = handle;
   }
 
+  /** A process that has exited already did so by itself. */
+  expectExit(reason: string): void {
+    if (this.process.hasExited !== true) this.exitReason ??= reason;
+  }
+
   kill(): void {
     this.checkStopped(true);
-    this.exitReason ??= 'killed';
+    this.expectExit('killed');
     this.process.signal('SIGKILL');
   }
 
   stop(): void {
     this.checkStopped();
-    this.exitReason ??= 'stopped';
+    this.expectExit('stopped');
     this.process.send({ type: 'stop' });
   }
 
   terminate(termination: Termination): void {
     this.checkStopped(true);
-    this.exitReason ??= 'terminated';
+    this.expectExit('terminated');
     this.moves ||= termination.moves;
     const { process: handle } = this;
     if (handle.terminate !== undefined) handle.terminate(termination);
