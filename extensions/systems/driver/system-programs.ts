@@ -63,6 +63,7 @@ interface BootListener extends Pick<MemberEvents, 'report' | 'lost'> {
 }
 
 export class SystemLauncher implements Launcher {
+  readonly schedulesOperations = true;
   readonly #context: SystemLauncherContext;
   readonly #driver: RunningProgram;
   /** Listeners for the driver's reports, by boot. */
