@@ -12,7 +12,8 @@ const nemesis = useNemesis();
 
 describe.skipIf(skipReason !== undefined).concurrent('the relay', { timeout: 180_000 }, () => {
   it.for([100, 1000, 50_000])('has the bandwidth of its formula with %i bytes', async (bytes, { expect }) => {
-    const [members, rate, seconds] = [3, 20, 12];
+    // The first traffic line may be half without load, and on a busy host it is long.
+    const [members, rate, seconds] = [3, 10, 40];
     const flags = ['--workload', 'broadcast', '--rate', `${rate}/s`, '--message-size', `${bytes}B`];
     const { code, output, out, verdict } = await nemesis('../load/adapter.mjs', ...flags, '--time', `${seconds}s`);
     expect(code, output).toBe(EXIT.ok);
