@@ -288,6 +288,9 @@ export interface Declaration<Settings> {
   readonly probing?: Probing<Settings> | false;
 }
 
+/** Starts each value of `--message-size`. */
+export const SIZED_PREFIX = 'v.';
+
 export interface MessageLimit {
   readonly maxBytes: number;
   /** Names the limit, such as `a value must fit into one datagram`. */

@@ -1,9 +1,6 @@
 /** With `--message-size`, a protocol carries large values, while its clients and the history have short ones. */
 import type { Data } from '../protocol.ts';
 
-/** Starts each of the large values. */
-export const SIZED_PREFIX = 'v.';
-
 export interface ValueCodec {
   /** Returns an operation's argument with the large value. */
   expand(f: string, argument: Data): Data;

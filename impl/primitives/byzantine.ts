@@ -3,7 +3,7 @@
  * protocol's directory.
  */
 
-import { SIZED_PREFIX } from '../member/value-codec.ts';
+import { SIZED_PREFIX } from '../declaration.ts';
 import type { ActiveBehaviour, BehaviourContext, ByzantineBehaviour, OutgoingMessage } from '../protocol.ts';
 
 /** Messages per second that a flood sends to each peer. */

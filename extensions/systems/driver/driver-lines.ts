@@ -1,6 +1,10 @@
 /** The driver's output: each line is a JSON array of reports, or what a custom adapter printed. */
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
-import type { AdapterOutput } from './driver.ts';
+
+/** Console output of an adapter. */
+export interface AdapterOutput {
+  readonly printed: string;
+}
 
 /** Every line costs a system call and wakes the controller, so under load one is written at this interval. */
 const LINE_EVERY_MS = 20;

@@ -26,7 +26,7 @@ import { LineSplitter } from '../../../harness/util/line-splitter.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import { loadSystem, systems } from '../registry.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
-import { ReportWriter } from './driver-lines.ts';
+import { type AdapterOutput, ReportWriter } from './driver-lines.ts';
 import { keyPrefixOf } from './member-proxy.ts';
 import { NameServer, type NameServerCommand, type NameServerReport } from './name-server.ts';
 import { OperationScheduler } from './operation-scheduler.ts';
@@ -70,11 +70,6 @@ type ClusterCommand =
   | RejoinCommand
   | NameServerCommand
   | PreloadCommand;
-
-/** Console output of an adapter. */
-export interface AdapterOutput {
-  readonly printed: string;
-}
 
 /** The response to `stop`. No report of this boot that matters comes after it. */
 export interface StopResponse {

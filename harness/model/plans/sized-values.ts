@@ -3,8 +3,7 @@
  * pipes and histories stay small. `n3:17` becomes `v.n3:17.` and pseudo-random base64url, which follows from the value
  * and the size. Its characters have 6 bits each: entropy coding saves a quarter, and LZ4 or Snappy nothing.
  */
-import { SIZED_PREFIX, type ValueCodec } from '../../../impl/member/value-codec.ts';
-import type { Data } from '../../../impl/protocol.ts';
+import { type Data, SIZED_PREFIX } from '../../../impl/protocol.ts';
 import { hash128 } from '../../util/rng.ts';
 import { digestOf } from '../canonical-json.ts';
 import { carriedValue, MIN_MESSAGE_BYTES } from './message-size.ts';
@@ -41,7 +40,7 @@ function keystream(seed: string, length: number): string {
   return Buffer.from(words.buffer).toString('base64url').slice(0, length);
 }
 
-export class SizedValues implements ValueCodec {
+export class SizedValues {
   readonly #bytes: number;
 
   constructor(bytes: number) {
@@ -85,5 +84,5 @@ export class SizedValues implements ValueCodec {
 }
 
 /** Returns the `values` of a member's channel. */
-export const codecOf = ({ messageBytes }: { readonly messageBytes?: number | undefined }): ValueCodec | undefined =>
+export const codecOf = ({ messageBytes }: { readonly messageBytes?: number | undefined }): SizedValues | undefined =>
   messageBytes === undefined ? undefined : new SizedValues(messageBytes);
