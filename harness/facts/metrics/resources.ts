@@ -96,7 +96,7 @@ function steadyRate(points: readonly UsagePoint[]): number {
   return Math.min(slope(floorAt(1), floorAt(2)), slope(floorAt(2), floorAt(3)));
 }
 
-/** Returns the points up to `until`, on a clock that stands still while the process is paused. */
+/** Returns the points up to `until`, with the time of pauses subtracted from their timestamps. */
 function whileRunning({ member, life, boot, points }: UsageSeries, timeline: Timeline, until: number): UsagePoint[] {
   const { pauses = [] } = timeline.actualUptimes.get(member)?.find((up) => up.life === life && up.boot === boot) ?? {};
   return points.flatMap((point) => {

@@ -140,13 +140,13 @@ export function byFaultAndPhase<Line extends { since: number; time: number }>(ru
   }
   const started = Math.max(...run.boots.filter(({ isRestart }) => !isRestart).map(({ from }) => from));
   const formed = formedAt(run) ?? started;
-  const calm = lines.filter(
+  const steadyLines = lines.filter(
     ({ since, time }) => since >= formed && !run.faults.some(({ from, until }) => from < time && since < until),
   );
   const firstData = run.lines('invoke').find(({ f }) => f !== 'members')?.time ?? Infinity;
   const [idle, loaded] = [
-    calm.filter(({ time }) => time <= firstData),
-    calm.filter(({ since, time }) => since + time > 2 * firstData),
+    steadyLines.filter(({ time }) => time <= firstData),
+    steadyLines.filter(({ since, time }) => since + time > 2 * firstData),
   ];
   groups.set('load/', loaded);
   if (firstData >= 10 * SECOND) groups.set('idle/', idle);
