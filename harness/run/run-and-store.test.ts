@@ -12,13 +12,12 @@ import { HEARSAY_VERSION } from '../model/version.ts';
 import { StalledError } from '../subjects/watchdog/watchdog.ts';
 import type { Analysis, AnalyzerDependencies } from './analyzer.ts';
 import { declared, fakeCluster, MS, operation, smallPlan } from './fakes.testkit.ts';
+import { type ReanalysisOptions, recheck } from './recheck.ts';
 import {
   type ArtifactWriters,
   environmentOf,
   machineText,
-  type ReanalysisOptions,
   type ReportDraft,
-  recheck,
   runAndStore,
   type StoreOptions,
   verdictOf,
