@@ -1,8 +1,11 @@
 /** Synthetic runs, whose growth is known. */
+
+import { builtinProtocols } from '../app/protocol-registry.ts';
 import type { Metric, Metrics } from '../model/results/measurements.ts';
 import { Estimates } from './estimates.ts';
 import type { SyncScales } from './growth.ts';
 import { aggregateCapacity, type CapacityRun } from './rows.ts';
+import type { Study } from './study.ts';
 
 export const metric = (p50: number, p99: number): Metric => {
   return { unit: 'ms', count: 9, mean: p50, min: 0, p50, p90: p99, p95: p99, p99, p999: p99, max: p99 };
@@ -29,3 +32,11 @@ export function estimatesOf(runAt: (members: number) => CapacityRun, scales: Syn
   const runs = [6, 12, 18, 24, 48].flatMap((members) => [runAt(members), runAt(members), runAt(members)]);
   return new Estimates(aggregateCapacity(runs, []), scales);
 }
+
+export const studyOf = (request: Study['request'], estimates: Estimates): Study => ({
+  request,
+  protocols: builtinProtocols(),
+  byLoad: [estimates],
+  runs: estimates.capacity.runs,
+  runMsAt: (members) => 1000 * members,
+});

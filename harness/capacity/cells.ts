@@ -20,6 +20,8 @@ export interface Column {
 
 export interface CapacityTable {
   readonly title: string;
+  /** Heads the labels of the rows, on the page. */
+  readonly labels?: string;
   /** `note` is the basis of a row of estimates. */
   readonly rows: readonly { readonly label: string; readonly note?: string }[];
   readonly columns: readonly Column[];

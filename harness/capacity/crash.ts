@@ -10,11 +10,3 @@ export function withCrash(plan: Plan, atMs: number, untilMs: number): Plan {
   const crash = { id: 'host-failure-1', type: 'host-failure', restart: 'with-state', targets, atMs, untilMs } as const;
   return { ...plan, faults: [...plan.faults, crash] };
 }
-
-/** Returns the plan with a kill as its crash, which is what runs stored by earlier releases have. */
-export const withKillInstead = (plan: Plan): Plan => ({
-  ...plan,
-  faults: plan.faults.map((fault) =>
-    fault.type === 'host-failure' ? { ...fault, id: 'kill-1', type: 'kill' } : fault,
-  ),
-});

@@ -2,7 +2,8 @@
 import { csvLine } from '../util/csv.ts';
 import { type Estimates, MEAN, payloadOf } from './estimates.ts';
 import { type CapacityRequest, crossRegionMembers } from './request.ts';
-import { type Basis, type CapacityRow, isCensored, type RowStatistic, rowsOf } from './rows.ts';
+import { type Basis, type CapacityRow, isCensored, phaseOf, type RowStatistic, rowsOf } from './rows.ts';
+import type { Study } from './study.ts';
 import { verdictOn } from './validation.ts';
 
 interface CsvRow extends Pick<CapacityRow, 'members' | 'scope' | 'figure' | 'unit' | 'runs' | 'censored' | 'expected'> {
@@ -45,7 +46,11 @@ function totalsOf({ regions }: CapacityRequest, estimates: Estimates, members: n
 }
 
 /** `sizes` are those to extrapolate to, if they were not run, and to give totals for. */
-export function capacityCsv(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): string {
+export const capacityCsv = ({ request, byLoad }: Study, sizes: readonly number[]): string =>
+  byLoad.flatMap((estimates, index) => linesOf(request, estimates, sizes).slice(index === 0 ? 0 : 1)).join('');
+
+/** Returns the header, and the lines of one load. */
+function linesOf(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): string[] {
   const { capacity } = estimates;
   const columns: readonly (readonly [string, (line: CsvRow) => string | number | null])[] = [
     ['members', (row) => row.members],
@@ -65,33 +70,34 @@ export function capacityCsv(request: CapacityRequest, estimates: Estimates, size
       (row) => verdictOn(request, estimates, { ...row, figure: row.source ?? row.figure })?.status ?? null,
     ],
     ['note', (row) => [row.note ?? [], request.system?.caveats ?? []].flat().join('; ') || null],
+    ['rate_per_second', () => estimates.load.ratePerSecond ?? null],
+    ['message_bytes', () => estimates.load.messageBytes ?? null],
+    ['phase', (row) => phaseOf(row) ?? null],
   ];
-  const extrapolated = estimates
-    .all(sizes.filter((members) => !estimates.isRun(members)))
-    .flatMap((estimate): CsvRow | CsvRow[] => {
-      const { members, scope, figure } = estimate;
-      if ('basis' in estimate && estimate.basis !== 'extrapolated')
-        return rowsOf({ rows: capacity.preformedRows }, figure, scope).filter((row) => row.members === members);
-      const line = {
-        members,
-        scope,
-        figure,
-        unit: rowsOf(capacity, figure, scope)[0]?.unit ?? '',
-        runs: 0,
-        expected: null,
-        ...(estimate.between && { min: estimate.between[0], max: estimate.between[1] }),
-      };
-      if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
-      return { ...line, basis: estimate.basis, median: estimate.value };
-    });
+  const extrapolated = estimates.all(sizes).flatMap((estimate): CsvRow | CsvRow[] => {
+    const { members, scope, figure } = estimate;
+    if ('basis' in estimate && estimate.basis !== 'extrapolated')
+      return rowsOf({ rows: capacity.preformedRows }, figure, scope).filter((row) => row.members === members);
+    const line = {
+      members,
+      scope,
+      figure,
+      unit: rowsOf(estimates.model ?? capacity, figure, scope)[0]?.unit ?? '',
+      runs: 0,
+      expected: null,
+      ...(estimate.between && { min: estimate.between[0], max: estimate.between[1] }),
+    };
+    if ('declined' in estimate) return { ...line, basis: 'declined', note: estimate.declined };
+    return { ...line, basis: estimate.basis, median: estimate.value };
+  });
   const rows = [
-    ...capacity.rows,
+    ...estimates.rows,
     ...extrapolated,
     ...sizes.flatMap((members) => totalsOf(request, estimates, members)),
   ];
-  return [columns.map(([name]) => name), ...rows.map((row) => columns.map(([, read]) => rounded(read(row))))]
-    .map(csvLine)
-    .join('');
+  return [columns.map(([name]) => name), ...rows.map((row) => columns.map(([, read]) => rounded(read(row))))].map(
+    csvLine,
+  );
 }
 
 /** Rounds to six significant digits; more would overstate the precision. */

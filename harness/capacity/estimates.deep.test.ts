@@ -3,12 +3,11 @@ import { parse } from 'yaml';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
 import { loadCharts } from '../../reports/chart.ts';
 import { SYSTEMS } from '../app/extension-points.ts';
-import { builtinProtocols } from '../app/protocol-registry.ts';
 import { adapterOf, enterProject } from '../app/subjects/project.testkit.ts';
 import { newSuiteText } from '../gates/suite/proposal/suite-text.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
 import { split } from '../util/rng.ts';
-import { estimatesOf, metric, metricsOf, run } from './capacity.testkit.ts';
+import { estimatesOf, metric, metricsOf, run, studyOf } from './capacity.testkit.ts';
 import { capacityCsv } from './csv.ts';
 import { type CapacityEstimate, DETECTION, Estimates, MEAN, PEAK } from './estimates.ts';
 import { largestCluster } from './largest-cluster.ts';
@@ -219,14 +218,14 @@ describe('the results', () => {
     },
     ...{ profile: 'default', loss: 0, timeMs: undefined, workloads: undefined, ratePerSecond: undefined },
   };
-  const csvLines = (estimates: Estimates) => capacityCsv(request, estimates, [100]).split('\n');
+  const csvLines = (estimates: Estimates) => capacityCsv(studyOf(request, estimates), [100]).split('\n');
 
   test('give the basis, interval and validation of each line of the CSV file', () => {
     expect(csvLines(exactly(linear))).toEqual(
       expect.arrayContaining([
-        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note',
-        `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,`,
-        `100,all,${MEAN.sent},bytes/s,0,1100,1065.61,1135.5,,computed,extrapolated,95% prediction,not validated,`,
+        'members,scope,figure,unit,runs,median,min,max,expected,origin,basis,interval,validation,note,rate_per_second,message_bytes,phase',
+        `48,all,${MEAN.sent},bytes/s,3,580,580,580,,simulated,simulated,range,not validated,,,,steady`,
+        `100,all,${MEAN.sent},bytes/s,0,1100,1065.61,1135.5,,computed,extrapolated,95% prediction,not validated,,,,steady`,
       ]),
     );
     const censored = estimatesOf((n) => run(n, { forming_ms: 9000 }, { metricBounds: { forming_ms: [9000, null] } }));
@@ -236,20 +235,20 @@ describe('the results', () => {
   test('have a simulated peak, or only its interval, in every format', () => {
     const [estimates, asked] = [withRestarts(), [500, 3000]];
     const large = { ...request, asked };
-    const lines = capacityCsv(large, estimates, asked).split('\n');
+    const lines = capacityCsv(studyOf(large, estimates), asked).split('\n');
     expect(lines.filter((line) => line.includes(`00,all,${PEAK.sent},`))).toEqual([
       expect.stringContaining(',9,20000,19000,23000,,simulated,simulated,range,'),
       expect.stringMatching(/^3000,.*,0,,[\d.]+,[\d.]+,,computed,declined,bounds,/),
     ]);
-    const { answers, declined } = JSON.parse(JSON.stringify(capacityJson(large, estimates, undefined)));
+    const { answers, declined } = JSON.parse(JSON.stringify(capacityJson(studyOf(large, estimates), undefined)));
     const isPeak = ({ figure, scope }: CapacityEstimate): boolean => figure === PEAK.sent && scope === '';
     expect(answers.filter(isPeak)).toMatchObject([{ members: 500, basis: 'simulated', value: 20_000 }]);
     expect(declined.filter(isPeak)).toMatchObject([{ members: 3000, between: [19_000, expect.any(Number)] }]);
-    const { tables, headlines, result } = summarizeCapacity(large, estimates);
+    const { tables, answer, result } = summarizeCapacity(studyOf(large, estimates));
     expect(tables[1]?.rows.slice(-2).map(({ note }) => note)).toEqual(['simulated', 'extrapolated']);
     expect(tables[1]?.columns[0]?.cells.slice(-2).map((cell) => cell?.text)).toEqual(['20 kB/s', 'declined']);
-    expect([headlines[1]?.text, result.exitCode]).toEqual(['declined', 0]);
-    expect(headlines[1]?.interval).toBeDefined();
+    expect([answer.columns.at(-1)?.cells[1]?.text, result.exitCode]).toEqual(['declined', 0]);
+    expect(tables[1]?.columns[0]?.cells.at(-1)?.interval).toBeDefined();
   });
 
   test.each([
@@ -257,14 +256,14 @@ describe('the results', () => {
     [200, 'doubt', 'INCOMPLETE'],
   ])('look like a pass only if no headline is declined: %i members', async (members, tone, word) => {
     const [estimates, asking] = [exactly(linear), { ...request, asked: [members] }];
-    const summary = summarizeCapacity(asking, estimates);
-    const page = capacityPage(asking, estimates, summary, await loadCharts(), builtinProtocols());
+    const summary = summarizeCapacity(studyOf(asking, estimates));
+    const page = capacityPage(studyOf(asking, estimates), summary, await loadCharts());
     const isDeclined = tone === 'doubt';
     expect(summary.result.exitCode).toBe(0);
     expect(summary.result.line.includes('; peak declined;')).toBe(isDeclined);
     expect(capacityMarkdown(summary).startsWith('## ✅')).toBe(!isDeclined);
     expect(page).toMatch(new RegExp(`<div class="${tone}">.*\\n.*"word">${word}<`));
-    expect(page.includes('Peak declined: above 72 members')).toBe(isDeclined);
+    expect(page.includes('Peak declined: a peak is extrapolated only up to 72 members')).toBe(isDeclined);
   });
 
   test('name a profile only if the subject has any', async () => {
@@ -296,9 +295,31 @@ describe('the results', () => {
     expect(csvLines(estimates)).toContainEqual(
       expect.stringMatching(/^100,all,wire_bytes_per_member_second,bytes\/s,0,,,,,computed,declined,/),
     );
-    expect(summarizeCapacity(request, estimates).result.line).toMatch(
+    expect(summarizeCapacity(studyOf(request, estimates)).result.line).toMatch(
       /^unknown: 100 members; .*declined.*exit code 2$/,
     );
+  });
+
+  test('decline the payload together with the mean, and give the command that measures both', () => {
+    const payload = (n: number) => ({ bytes_per_member_second: n, 'rumor.sync/bytes_per_member_second': n });
+    const estimates = estimatesOf((n) => run(n, { ...metricsOf(cubic(n)), ...payload(n) }));
+    expect(estimates.at(100, 'bytes_per_member_second')).toHaveProperty('declined');
+    const { remedy, caveats } = summarizeCapacity(studyOf(request, estimates));
+    expect(remedy).toContain('--exact --members 100');
+    // Three runs, at a second for each member.
+    expect(caveats.map(({ text }) => text).join()).toContain('about 5 min');
+  });
+
+  test.each([
+    ['invalid', 1],
+    ['unknown', 2],
+  ] as const)('name the property and the run that is %s', (verdict, exitCode) => {
+    const properties = [{ name: 'convergence', verdict, reason: 'n1 and n2 differ', judged: 1, violations: 1 }];
+    const failed = { verdict, properties, directory: 'out/12-members/run-1' };
+    const estimates = estimatesOf((n) => run(n, metricsOf(linear(n)), n === 12 ? failed : {}));
+    const { conclusions, result } = summarizeCapacity(studyOf(request, estimates));
+    expect(conclusions[0]).toMatch(/convergence: n1 and n2 differ.*out\/12-members\/run-1/);
+    expect(result.exitCode).toBe(exitCode);
   });
 
   test('say which models and fits failed validation, or never had one', () => {

@@ -1,13 +1,15 @@
 /**
- * The value of each metric at any cluster size: from the runs of that size, or extrapolated where the fit passed its
- * test.
+ * The value of each metric under one load, at any cluster size: from the runs of that size, or extrapolated where the
+ * fit passed its test.
  */
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
 import { formatChange, formatNumber } from '../util/format.ts';
-import { MIN_SIZES } from './extrapolation.ts';
+import { type HoldOut, MIN_SIZES, type Prediction } from './extrapolation.ts';
 import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales, TOLERANCES } from './growth.ts';
+import { isSameLoad, type Load, pointText } from './load.ts';
+import type { LoadModel } from './load-model.ts';
 import { MAX_SIZE } from './request.ts';
 import {
   type Basis,
@@ -27,11 +29,15 @@ export const MEAN = {
 } as const;
 export const PEAK = { sent: 'peak_wire_bytes_per_second', received: 'peak_received_wire_bytes_per_second' } as const;
 export const DETECTION = 'detection_ms.max';
+export const [CPU, MEMORY] = ['cpu_cores', 'memory_bytes'];
 export const HEADLINE_LATENCIES = [DETECTION, 'write_all_ms.p50', 'broadcast_all_ms.p50'];
 export const HEADLINE_METRICS = [MEAN.sent, PEAK.sent, ...HEADLINE_LATENCIES];
 
 /** Returns the key of the same metric without headers. */
 export const payloadOf = (wireMetric: string): string => wireMetric.replace('wire_', '');
+
+/** Returns the key of the same metric with headers, as sent. */
+const sentOnWire = (figure: string): string => figure.replace(/(received_)?(wire_)?bytes_per/, 'wire_bytes_per');
 
 /** Returns the key of the mean for that of the busiest member, and any other key unchanged. */
 const meanOf = (figure: string): string => figure.replace(/^busiest_(.*)_per_second$/, '$1_per_member_second');
@@ -46,7 +52,9 @@ const MAX_REACH = 25;
  * the simulator, fits that passed their test were 1.7 times too low at 2.2 times the size (`akka`), and 4 times too
  * high at 3 times (`aggregation`).
  */
-const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
+export const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
+
+export const NEVER_COMPLETED = 'in some runs it never reached all members';
 
 type Interval = readonly [min: number, max: number];
 
@@ -84,7 +92,13 @@ function estimateOf(row: Capacity['rows'][number]): CapacityEstimate {
 }
 
 export class Estimates {
+  /** With a model: the runs under its reference load, which may be another than `load`. */
   readonly capacity: Capacity;
+  readonly load: Load;
+  /** Undefined for protocols, which are simulated under every load. */
+  readonly model: LoadModel | undefined;
+  /** Where the values of runs come from. */
+  readonly runBasis: Capacity['rows'][number]['basis'];
   /** The largest size that was run. */
   readonly largestRun: number;
   /** The largest size to which anything is extrapolated. */
@@ -93,12 +107,30 @@ export class Estimates {
   readonly #scales: SyncScales;
   readonly #series = new Map<string, { rows: Capacity['rows']; growth?: { fitted: Growth | undefined } }>();
 
-  constructor(capacity: Capacity, scales: SyncScales) {
+  constructor(capacity: Capacity, scales: SyncScales, load: Load = {}, model?: LoadModel) {
+    this.load = load;
+    this.model = model;
+    this.runBasis = capacity.rows[0]?.basis ?? 'measured';
     this.capacity = capacity;
     this.#scales = scales;
     this.largestRun = capacity.sizes.at(-1)?.members ?? 0;
-    this.#peakReach = Math.floor(MAX_PEAK_REACH[capacity.rows[0]?.basis ?? 'measured'] * this.largestRun);
-    this.reach = capacity.rows[0]?.basis === 'measured' ? Math.min(MAX_SIZE, MAX_REACH * this.largestRun) : MAX_SIZE;
+    this.#peakReach = Math.floor(MAX_PEAK_REACH[this.runBasis] * this.largestRun);
+    this.reach = this.runBasis === 'measured' ? Math.min(MAX_SIZE, MAX_REACH * this.largestRun) : MAX_SIZE;
+  }
+
+  /** The runs under this load. */
+  get rows(): Capacity['rows'] {
+    return this.model?.rows.filter((row) => isSameLoad(row, this.load)) ?? this.capacity.rows;
+  }
+
+  under(load: Load): Estimates {
+    return new Estimates(this.capacity, this.#scales, load, this.model);
+  }
+
+  /** Returns how well the metric's fit predicted the runs that it had not seen. */
+  testsOf(figure: string): readonly (HoldOut & Load)[] {
+    if (this.model?.covers(figure, '')) return this.model.fit(figure)?.tests ?? [];
+    return [this.growth(figure)?.holdOut ?? []].flat();
   }
 
   /** Returns the factor by which full-state syncs are less frequent at this size. */
@@ -119,7 +151,7 @@ export class Estimates {
 
   /** Whether any run measured the metric. */
   has(figure: string, scope: string): boolean {
-    return this.#seriesOf(figure, scope).rows.length > 0;
+    return (this.model?.rowsOf(figure, scope) ?? this.#seriesOf(figure, scope).rows).length > 0;
   }
 
   isRun(members: number): boolean {
@@ -128,46 +160,87 @@ export class Estimates {
 
   /** Undefined if no run measured the metric, or it is of a kind that is never extrapolated. */
   at(members: number, figure: string, scope = ''): CapacityEstimate | DeclinedEstimate | undefined {
-    const estimateIn = (rows: Capacity['rows']) => rows.filter((row) => row.members === members).map(estimateOf)[0];
-    if (this.isRun(members)) return estimateIn(this.#seriesOf(figure, scope).rows);
-    const fitted = this.#extrapolate({ members, figure, scope });
+    const { model, load } = this;
+    const [key, point] = [
+      { members, figure, scope },
+      { ...load, members },
+    ];
+    const { reference = load } = model?.sampled ?? {};
+    const own = model?.rowsOf(figure, scope).filter((row) => isSameLoad(row, load));
+    const row = (own ?? this.#seriesOf(figure, scope).rows).find((each) => each.members === members);
+    if (row !== undefined) return estimateOf(row);
+    const unusable = model?.whyUnusable(point, figure, scope);
+    if (unusable !== undefined) return { ...key, declined: unusable };
+    if (!this.has(figure, scope)) return undefined;
+    if (model?.covers(figure, scope)) {
+      const declined = this.#whyDeclined(key);
+      const fit = model.fit(figure, scope);
+      return fit === undefined || declined !== undefined
+        ? { ...key, declined: declined ?? '' }
+        : this.#ordered(key, fit.at(point), 'by load');
+    }
+    if (!isSameLoad(load, reference))
+      return kindOfMetric(figure) && { ...key, declined: `it was measured only at ${pointText(reference)}` };
+    if (this.isRun(members)) return undefined;
+    const fitted = this.#extrapolate(key);
     // A fit of the mean that passed its tests scatters less than the short runs.
     if (kindOfMetric(figure) === 'mean' && fitted !== undefined && 'value' in fitted) return fitted;
-    return estimateIn(this.#preformedRows(figure, scope)) ?? fitted;
+    return (
+      this.#preformedRows(figure, scope)
+        .filter((each) => each.members === members)
+        .map(estimateOf)[0] ?? fitted
+    );
+  }
+
+  /** Payload and received traffic are declined together with what is sent on the wire. */
+  #whyDeclined(key: EstimateKey): string | undefined {
+    const figure = sentOnWire(key.figure);
+    const hasLead = figure !== key.figure && this.has(figure, key.scope);
+    return (hasLead ? this.#whyUnfit({ ...key, figure }) : undefined) ?? this.#whyUnfit(key);
+  }
+
+  #whyUnfit(key: EstimateKey): string | undefined {
+    const { members, figure, scope } = key;
+    const model = this.model?.covers(figure, scope) ? this.model : undefined;
+    const rows = model?.rowsOf(figure, scope) ?? this.#seriesOf(figure, scope).rows;
+    if (rows.some((row) => isCensored(row, 'max'))) return NEVER_COMPLETED;
+    const fit = model === undefined ? this.growth(figure, scope) : model.fit(figure, scope);
+    if (fit === undefined) return `it was measured at fewer than ${MIN_SIZES} sizes`;
+    if ('holdOut' in fit && !fit.holdOut.isWithinTolerance) {
+      const { error, members: tested } = fit.holdOut;
+      return `a fit to the smaller sizes misses ${tested} members${Number.isFinite(error) ? ` by ${formatChange(error)}` : ''}`;
+    }
+    if (members > this.reach)
+      return `${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`;
+    if (model !== undefined) return model.whyUnfit({ ...this.load, members }, figure, scope);
+    const mean = { ...key, figure: meanOf(figure) };
+    return kindOfMetric(mean.figure) === 'mean'
+      ? knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each))
+      : undefined;
   }
 
   #extrapolate(key: EstimateKey): CapacityEstimate | DeclinedEstimate | undefined {
     const { members, figure, scope } = key;
-    const { rows } = this.#seriesOf(figure, scope);
-    if (rows.length === 0 || kindOfMetric(figure) === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
-    const decline = (declined: string): DeclinedEstimate => ({ ...key, declined });
-    if (rows.some((row) => isCensored(row, 'max'))) return decline('in some runs it never reached all members');
-    const growth = this.growth(figure, scope);
-    if (growth === undefined) return decline(`it was measured at fewer than ${MIN_SIZES} sizes`);
-    const { isWithinTolerance, error, members: tested } = growth.holdOut;
-    if (!isWithinTolerance) {
-      const by = Number.isFinite(error) ? ` by ${formatChange(error)}` : '';
-      return decline(`a fit to the smaller sizes misses ${tested} members${by}`);
-    }
-    if (members > this.reach)
-      return decline(`${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`);
+    if (kindOfMetric(figure) === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
+    const [declined, growth] = [this.#whyDeclined(key), this.growth(figure, scope)];
+    if (growth === undefined || declined !== undefined) return { ...key, declined: declined ?? '' };
     if (figure.startsWith('peak_') && members > this.#peakReach) {
-      const reason = `above ${formatNumber(this.#peakReach)} members, a fit gives only the peak's interval; for a value, add a larger size to --fit`;
-      return { ...decline(reason), between: this.#peakInterval(key, growth) };
+      const reason = `a peak is extrapolated only up to ${formatNumber(this.#peakReach)} members`;
+      return { ...key, declined: reason, between: this.#peakInterval(key, growth) };
     }
-    const mean = { ...key, figure: meanOf(figure) };
-    const knownError =
-      kindOfMetric(mean.figure) === 'mean' &&
-      knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each));
-    if (knownError) return decline(knownError);
-    // Each metric has its own fit, so their order must be enforced.
-    const { value, low, high } = growth.at(members);
+    return this.#ordered(key, growth.at(members), growth.law);
+  }
+
+  /** Each metric has its own fit, so their order must be enforced. */
+  #ordered(key: EstimateKey, prediction: Prediction, law: Growth['law']): CapacityEstimate {
+    const { members, figure, scope } = key;
+    const { value, low, high } = prediction;
     const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
     const cap = this.#nextPercentile(members, figure, scope);
     const ordered = (own: number, of: (other: CapacityEstimate) => number): number =>
       Math.min(Math.max(own, ...floors.map(of)), cap === undefined ? Number.POSITIVE_INFINITY : of(cap));
     const between = [ordered(low, (other) => other.between[0]), ordered(high, (other) => other.between[1])] as const;
-    return { ...key, basis: 'extrapolated', value: ordered(value, (other) => other.value), between, law: growth.law };
+    return { ...key, basis: 'extrapolated', value: ordered(value, (other) => other.value), between, law };
   }
 
   #preformedRows(figure: string, scope: string): Capacity['rows'] {
@@ -212,8 +285,7 @@ export class Estimates {
 
   /** Returns where a metric's value or interval at this size comes from. */
   basisAt(members: number, figure: string = MEAN.sent): Basis {
-    if (this.isRun(members)) return this.capacity.rows[0]?.basis ?? 'measured';
-    return this.valueAt(members, figure)?.basis ?? 'extrapolated';
+    return this.valueAt(members, figure)?.basis ?? (this.isRun(members) ? this.runBasis : 'extrapolated');
   }
 
   /** Returns the event with the highest median peak. */
@@ -232,7 +304,7 @@ export class Estimates {
 
   /** Returns every metric in every scope at these sizes. */
   all(sizes: readonly number[]): (CapacityEstimate | DeclinedEstimate)[] {
-    const series = new Map(this.capacity.rows.map((row) => [scopedName(row.scope, row.figure), row]));
+    const series = new Map((this.model ?? this.capacity).rows.map((row) => [scopedName(row.scope, row.figure), row]));
     return sizes.flatMap((members) =>
       [...series.values()].flatMap(({ figure, scope }) => this.at(members, figure, scope) ?? []),
     );

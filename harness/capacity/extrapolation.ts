@@ -61,15 +61,18 @@ export function extrapolate(
 ): Extrapolation | undefined {
   const largest = samples.at(-1);
   if (largest === undefined || samples.length < MIN_SIZES) return undefined;
-  const { members, median: actual } = largest;
-  const predicted = predictorOf(samples.slice(0, -1), fitter, limits)(members);
+  const predicted = predictorOf(samples.slice(0, -1), fitter, limits)(largest.members);
+  return { holdOut: holdOutOf(predicted, largest, limits.tolerance), at: predictorOf(samples, fitter, limits) };
+}
+
+export function holdOutOf(
+  predicted: Prediction,
+  { members, median: actual }: SizeSample,
+  [min, max]: ExtrapolationLimits['tolerance'],
+): HoldOut {
   const ratio = predicted.value === actual ? 1 : predicted.value / actual;
-  const isWithinTolerance = ratio >= limits.tolerance[0] && ratio <= limits.tolerance[1];
   const isInside = actual >= predicted.low && actual <= predicted.high;
-  return {
-    holdOut: { ...predicted, members, actual, error: ratio - 1, isInside, isWithinTolerance },
-    at: predictorOf(samples, fitter, limits),
-  };
+  return { ...predicted, members, actual, error: ratio - 1, isInside, isWithinTolerance: ratio >= min && ratio <= max };
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -27,7 +27,7 @@ const SYNC_KIND = /\.(sync[^.]*|tcp)$/;
 export type SyncScales = (protocol: string) => ((members: number) => number) | undefined;
 
 export interface Growth extends Extrapolation {
-  readonly law: ScalingModelName | 'by kind of message' | 'by event';
+  readonly law: ScalingModelName | 'by kind of message' | 'by event' | 'by load';
 }
 
 /** Returns undefined for a metric that is never extrapolated. */

@@ -5,7 +5,7 @@ import { meetsThreshold } from '../slo/threshold.ts';
 import { formatNumber } from '../util/format.ts';
 import type { Estimates } from './estimates.ts';
 import { kindOfMetric } from './growth.ts';
-import { type Basis, rowsOf } from './rows.ts';
+import { type Basis, RESOURCES, rowsOf } from './rows.ts';
 
 interface SloAtSize {
   readonly status: 'met' | 'missed' | 'unknown';
@@ -36,11 +36,11 @@ export interface SloAnswer {
 /** The metric of an SLO, without its scope. */
 export const figureOf = ({ name, scope }: Slo): string => (scope === undefined ? name : name.slice(scope.length + 1));
 
-function whyNotEvaluated(slo: Slo, { capacity }: Estimates): string | undefined {
-  if (kindOfMetric(figureOf(slo)) === undefined || slo.statistic === 'count')
-    return 'capacity evaluates only bandwidth, failure detection and dissemination; use nemesis --slo';
-  if (rowsOf(capacity, figureOf(slo), slo.scope).length > 0) return undefined;
-  return rowsOf(capacity, figureOf(slo)).length > 0
+function whyNotEvaluated(slo: Slo, estimates: Estimates): string | undefined {
+  if ((kindOfMetric(figureOf(slo)) === undefined && !(figureOf(slo) in RESOURCES)) || slo.statistic === 'count')
+    return 'capacity evaluates only bandwidth, CPU, memory, failure detection and dissemination; use nemesis --slo';
+  if (estimates.has(figureOf(slo), slo.scope ?? '')) return undefined;
+  return estimates.has(figureOf(slo), '')
     ? 'capacity has no value for this scope; remove the scope'
     : 'no run measured it';
 }
@@ -55,7 +55,7 @@ function judge(slo: Slo, estimates: Estimates, members: number): SloAtSize {
   const detail = `${formatReading(slo.name, { low, high })}, ${basis}`;
   const meets = [low, high].filter((end) => meetsThreshold(slo.threshold, end)).length;
   if (basis === 'extrapolated') return { status: meets === 2 ? 'met' : meets === 0 ? 'missed' : 'unknown', detail };
-  const rows = estimates.isRun(members) ? estimates.capacity.rows : estimates.capacity.preformedRows;
+  const rows = estimates.isRun(members) ? estimates.rows : estimates.capacity.preformedRows;
   const { values = [] } = rowsOf({ rows }, figureOf(slo), slo.scope).find((row) => row.members === members) ?? {};
   const runs = estimates.capacity.sizes.find((size) => size.members === members)?.runs ?? 0;
   if (values.some((value) => !meetsThreshold(slo.threshold, value))) return { status: 'missed', detail };
@@ -98,11 +98,10 @@ export function largestCluster(slos: readonly Slo[], estimates: Estimates, requi
   const deciding = required ?? largest ?? estimates.capacity.sizes[0]?.members ?? 0;
   const statuses = evaluated.map((slo) => judge(slo, estimates, deciding).status);
   const isUnknown = statuses.includes('unknown') || evaluated.length < slos.length || evaluated.length === 0;
-  const runBasis = estimates.capacity.rows[0]?.basis ?? null;
   return {
     smallest,
     largest,
-    basis: largest === null ? null : estimates.isRun(largest) ? runBasis : 'extrapolated',
+    basis: largest === null ? null : estimates.isRun(largest) ? estimates.basisAt(largest) : 'extrapolated',
     limits: slos.map((slo) => limitOf(slo, estimates)),
     status: statuses.includes('missed') ? 'missed' : isUnknown ? 'unknown' : 'met',
   };

@@ -1,6 +1,6 @@
-/** `hearsay capacity --system`: measures real clusters of several sizes, resuming from the runs in `--out`. */
+/** `hearsay capacity --system`: measures real clusters, resuming from the runs in `--out`. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createOutputDirectory, fileError, readText, writeOutputFiles } from '../app/execution/files.ts';
 import { publishDirectory } from '../app/execution/latest-link.ts';
@@ -8,58 +8,86 @@ import { defaultRunDirectory } from '../app/execution/run-directory.ts';
 import { shellQuote } from '../app/execution/self-command.ts';
 import { SYSTEMS } from '../app/extension-points.ts';
 import { generateSeed } from '../app/options/parse-options.ts';
-import { checkPlacement } from '../app/options/plan-from-options.ts';
+import { resolvePlacement } from '../app/options/plan-from-options.ts';
 import { loadSystemConfig } from '../app/options/system-config.ts';
+import { checkSupport } from '../app/support/check-support.ts';
 import { storedCaveats } from '../app/text/caveat-lines.ts';
-import { UnavailableError, UserError } from '../model/errors.ts';
+import { WRITE_METRICS } from '../facts/metrics/dissemination.ts';
+import { InterruptedError, UnavailableError, UserError } from '../model/errors.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { isConfigCaveat } from '../model/systems/omitted-keys.ts';
-import { writeAllAtomically } from '../run/store/store.ts';
+import { FILES, writeAllAtomically } from '../run/store/store.ts';
+import { sample } from './design.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
-import { type CapacityOptions, requestOf, slosOf } from './options.ts';
+import { isSameLoad, loadOf, pointText } from './load.ts';
+import { LoadModel, withUsableMetrics } from './load-model.ts';
+import { type CapacityOptions, requestOf, slosOf, withSystemLoad } from './options.ts';
+import { findRate } from './rate-search.ts';
+import { atFoundRate, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import { aggregateCapacity } from './rows.ts';
 import { lossFaults } from './simulated-runs.ts';
-import { phasesOf } from './system-plan.ts';
-import { executeMissing, isFinished, measureStored, type SystemRun, systemRuns } from './system-runs.ts';
+import { type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
+import { SystemRuns } from './system-runs.ts';
 
 /** Marks a directory that can be resumed, and holds the seed of its runs. */
 const SEED_FILE = 'capacity-seed.txt';
+/** A directory of version 1 lacks this file. */
+const VERSION_FILE = 'capacity-version.txt';
 
-function storedSeed(out: string | undefined): string | undefined {
-  const file = out === undefined ? undefined : join(out, SEED_FILE);
-  return file !== undefined && existsSync(file) ? readText(file, 'the seed of the stored runs').trim() : undefined;
+const sizeDirectories = (out: string): string[] =>
+  readdirSync(out).flatMap((name) => (/^\d+-members$/.test(name) ? join(out, name) : []));
+
+function readStored(out: string | undefined): { seed?: string; version1?: SystemSetup['version1'] } {
+  if (out === undefined || !existsSync(join(out, SEED_FILE))) return {};
+  const seed = readText(join(out, SEED_FILE), 'the seed of the stored runs').trim();
+  if (existsSync(join(out, VERSION_FILE))) return { seed };
+  const plans = sizeDirectories(out).map((directory) => join(directory, 'run-1', FILES.plan));
+  const hasKill = plans.some((file) => existsSync(file) && readText(file, "the run's plan").includes('"kill-1"'));
+  return { seed, version1: hasKill ? 'kill' : 'host-failure' };
 }
 
-/** Checks the options, and plans all runs. Rejects with a UserError. */
-export async function prepareSystem(name: string, options: CapacityOptions, context: CapacityContext) {
-  const { protocols } = context;
-  const { binary, image, cluster } = options;
-  const subject = await SYSTEMS.one.resolve(name, { binary, image, cluster });
+/** Checks the options before the first run. Rejects with a UserError. */
+export async function prepareSystem(name: string, given: CapacityOptions, { protocols, log }: CapacityContext) {
+  const { binary, image, context, dockerHost } = given;
+  const { seed: earlierSeed, version1 } = readStored(given.out);
+  // Version 1 has the subject's default backend, whichever hearsay.yaml names.
+  const cluster = version1 && given.file !== undefined && given.cluster !== 'sim' ? undefined : given.cluster;
+  const subject = await SYSTEMS.one.resolve(name, { binary, image, cluster, context, dockerHost });
   if (cluster === 'sim' && !subject.simulation.isSimulated)
     throw new UserError(
       subject.simulation.whyNot ?? 'an image cannot run in the simulator',
       '--cluster sim',
       'leave it out',
     );
-  const config = await loadSystemConfig(options.config, subject);
-  const earlierSeed = storedSeed(options.out);
+  const config = await loadSystemConfig(given.config, subject);
+  if (version1 && (given.find ?? given.messageSize ?? given.rate?.[1]) !== undefined)
+    throw new UserError('an earlier release stored these runs, at one rate and size', given.out, OUT_HINT);
+  const options = version1 ? given : withSystemLoad(given, subject);
   const seed = options.seed ?? earlierSeed ?? generateSeed();
-  const request = requestOf(options, seed, subject);
-  checkPlacement({}, subject.defaults.cluster, Math.max(...request.members));
-  const { profile, set, workload, rate, time } = options;
+  const request = requestOf(options, seed, subject, version1 !== undefined);
+  const target = await resolvePlacement(subject, { cluster, dockerHost }, Math.max(...request.members), log);
+  const { profile, set, workload, time, expect } = options;
   const setup = {
     subject,
     config,
-    expect: request.expect,
-    options: { profile, set, workload, rate, time, faults: lossFaults(request.loss) },
+    expect,
+    version1,
+    options: { profile, set, workload, time, faults: lossFaults(request.loss) },
   };
+  const planAt = (members = 0) =>
+    systemPlan(setup, { ...loadOf(request), members, kind: 'crash' }, `${seed}-1`, 1).plan;
+  for (const members of request.members)
+    checkSupport(planAt(members), subject, { backend: { cluster: target.cluster } });
+  const plan = planAt(request.members[0]);
+  const slos = await slosOf(options, plan, log, { ...subject, protocols });
+  const timesWrites = slos?.some(({ spec }) => WRITE_METRICS.includes(spec.name));
   const out = options.out ?? defaultRunDirectory(seed, new Date());
-  const runs = systemRuns(setup, request.members, request.seeds, out);
-  const slos = await slosOf(options, (runs[0] as SystemRun).plan, context.log, { ...subject, protocols });
-  return { setup, request, runs, slos, out, seed, earlierSeed };
+  return { setup: { ...setup, timesWrites }, target, request, plan, slos, out, seed, earlierSeed };
 }
+
+type Prepared = Awaited<ReturnType<typeof prepareSystem>>;
 
 /** Resolves to undefined if it was interrupted. Rejects with a UserError if the system cannot run. */
 export async function measureSystem(
@@ -67,41 +95,25 @@ export async function measureSystem(
   options: CapacityOptions,
   context: CapacityContext,
 ): Promise<CapacityResults | undefined> {
-  const { protocols, signal } = context;
-  const log = (line: string): void => context.log(`${line}\n`);
-  const { setup, request, runs, slos, out, seed, earlierSeed } = await prepareSystem(name, options, context);
-  const { subject, config } = setup;
-  const build = (await subject.identity.version()) ?? subject.only.name;
-
+  const { protocols, signal, log, progress = () => undefined } = context;
+  const prepared = await prepareSystem(name, options, context);
+  const { setup, request, slos, out, seed, earlierSeed } = prepared;
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
-  if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n` });
-  if (config !== undefined) log(config.summary);
-  let isComplete = false;
-  try {
-    isComplete = (await executeMissing({ setup, runs, parallel: options.parallel, signal, log })) === 'all';
-  } finally {
-    if (!runs.some(isFinished)) created?.discard();
-    else if (!isComplete && created !== undefined) log(`to resume, repeat the command with --out ${shellQuote(out)}`);
-  }
-  if (!isComplete) return undefined;
-  const finished = runs.filter(isFinished);
-  if (finished.length === 0)
-    throw new UnavailableError(
-      `${OVERLOADED} in every run`,
-      undefined,
-      'choose smaller sizes with --fit, or add --parallel 1',
-    );
-
-  const measured = finished.map((run) => measureStored(setup, run));
-  const caveats = storedCaveats(measured).filter(isConfigCaveat);
-  const capacity = aggregateCapacity(measured, [], slos?.map(figureOf));
-  const system = {
-    build,
-    cluster: options.cluster,
-    config: config?.planned.file,
-    ...(caveats.length > 0 && { caveats }),
-    phases: request.members.map((members) => phasesOf(setup, members)),
-  };
+  if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n`, [VERSION_FILE]: '2\n' });
+  if (setup.config !== undefined) log(`${setup.config.summary}\n`);
+  log(
+    `measuring up to ${request.members.at(-1)} members; to resume, repeat the command with --out ${shellQuote(out)}\n`,
+  );
+  const target = { ...prepared.target, keepsLogs: true };
+  const runs = new SystemRuns({
+    setup,
+    target,
+    seeds: request.seeds,
+    out,
+    parallel: options.parallel,
+    signal,
+    progress,
+  });
   // A failure must not discard the directory, which holds the runs.
   const write = (files: Readonly<Record<string, string>>): string => {
     try {
@@ -111,6 +123,72 @@ export async function measureSystem(
     }
     return publishDirectory(out, options.out);
   };
-  const estimates = new Estimates(capacity, () => subject.only.syncIntervalScale);
-  return { request: { ...request, system }, estimates, slos, protocols, write };
+  try {
+    return { ...(await measure(prepared, options, runs)), slos, protocols, write };
+  } catch (error) {
+    if (sizeDirectories(out).length === 0) created?.discard();
+    if (error instanceof InterruptedError) return undefined;
+    throw error;
+  }
+}
+
+async function measure(
+  { setup, target, slos, out, request: given }: Prepared,
+  options: CapacityOptions,
+  runs: SystemRuns,
+) {
+  const { subject, config } = setup;
+  const largest = { ...loadOf(given), members: Math.max(...given.members) };
+  const searched = { ...largest, members: Math.min(largest.members, given.asked.at(-1) ?? Infinity) };
+  const rate =
+    options.find &&
+    (await findRate(searched, slos ?? [], async (ratePerSecond, isConfirmation) => {
+      const spec: RunSpec = { ...searched, ratePerSecond, kind: isConfirmation ? 'confirmation' : 'steady' };
+      const [run] = await runs.run([spec], 1);
+      if (runs.measured.size === 0) throw nothingMeasured(runs);
+      return run === undefined ? 'the cluster did not start' : { ...run, plan: runs.planOf(spec).plan };
+    }));
+  const request = atFoundRate(given, rate);
+  const crashAt = (members: number, awaitsTimers = false) =>
+    runs.planOf({ ...largest, members, kind: 'crash', awaitsTimers });
+  const design = {
+    sizes: request.members,
+    loads: loadsOf(request),
+    isExact: options.exact === true || setup.version1 !== undefined,
+    isExtrapolated: (request.asked.at(-1) ?? Infinity) > largest.members,
+    hasLongerWarmUp: crashAt(largest.members, true).phases.warmUpMs > crashAt(largest.members).phases.warmUpMs,
+  };
+  const sampled = await sample(design, runs.run);
+  if (sampled.runs.length === 0) throw nothingMeasured(runs);
+  const wanted = slos?.map(figureOf);
+  const model = new LoadModel(sampled, wanted);
+  const references = sampled.runs.filter(({ spec }) => isSameLoad(spec, sampled.reference));
+  const capacity = aggregateCapacity(references.map(withUsableMetrics), [], wanted);
+  const caveats = storedCaveats(sampled.runs).filter(isConfigCaveat);
+  const system = {
+    build: (await subject.identity.version()) ?? subject.only.name,
+    cluster: target.cluster,
+    config: config?.planned.file,
+    ...(caveats.length > 0 && { caveats }),
+    phases: capacity.sizes.flatMap(
+      ({ members }) => references.find(({ spec }) => spec.members === members)?.phases ?? [],
+    ),
+  };
+  const perMemberMs = runs.overhead?.perMemberMs ?? subject.startMs ?? 1000;
+  const plannedMs = target.cluster === 'sim' ? 0 : crashAt(largest.members).plan.closing.healAtMs;
+  return {
+    ...{ rate, out, request: { ...request, system } },
+    byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, model)),
+    // A run that was set aside for its warm-up still has its verdict.
+    runs: [...runs.measured.values()].filter((run) => run.spec.kind === 'crash' || sampled.runs.includes(run)),
+    failed: [...runs.failed.values()],
+    runMsAt: (members: number) => plannedMs + members * perMemberMs,
+  };
+}
+
+function nothingMeasured({ failed }: SystemRuns): UnavailableError {
+  const { spec = {}, reason = OVERLOADED, directory = '' } = [...failed.values()].at(-1) ?? {};
+  const logs = existsSync(directory) ? `the logs are in ${directory}` : 'nothing was measured';
+  const hint = reason === OVERLOADED ? 'choose smaller sizes with --fit, or add --parallel 1' : logs;
+  return new UnavailableError(`with ${pointText(spec)}: ${reason}`, undefined, hint);
 }

@@ -5,10 +5,15 @@ import { generateSeed } from '../app/options/parse-options.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
+import { loadOf } from './load.ts';
 import { type CapacityOptions, requestOf, slosOf } from './options.ts';
-import { type CapacityRequest, hasProfiles } from './request.ts';
+import { findRate } from './rate-search.ts';
+import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
-import { type SimulationOptions, simulateCapacity, simulatedPlan } from './simulated-runs.ts';
+import { type SimulationOptions, simulateCapacity, simulatedPlan, simulateTrial } from './simulated-runs.ts';
+
+/** Operations a second times members. The simulator has no CPU to run out of, so its search needs an end. */
+const MAX_SIMULATED_WORK = 10_000;
 
 export async function estimate(
   request: CapacityRequest,
@@ -18,6 +23,7 @@ export async function estimate(
   return new Estimates(
     await simulateCapacity(request, protocols, options),
     (name) => protocols.byName.get(name)?.syncIntervalScale,
+    loadOf(request),
   );
 }
 
@@ -47,9 +53,22 @@ export async function measureCapacity(
 ): Promise<CapacityResults | undefined> {
   if (options.system !== undefined)
     return (await import('./measure-system.ts')).measureSystem(options.system, options, context);
-  const { protocols, log, signal } = context;
-  const { seed, request, slos, write } = await prepareSimulation(options, context);
+  const { protocols, log, progress, signal } = context;
+  const { seed, request: given, slos, write } = await prepareSimulation(options, context);
   log(`seed ${seed}\n`);
-  const estimates = await estimate(request, protocols, { log, signal, wanted: slos?.map(figureOf) ?? [] });
-  return { request, estimates, slos, protocols, write };
+  const members = Math.min(Math.max(...given.members), given.asked.at(-1) ?? Infinity);
+  const simulation = { log: (text: string) => progress?.(text.trimEnd()), signal, wanted: slos?.map(figureOf) ?? [] };
+  const trialAt = (ratePerSecond: number, isLong: boolean) =>
+    simulateTrial({ ...given, ratePerSecond }, members, isLong, protocols, simulation);
+  const rate =
+    options.find &&
+    (await findRate({ ...loadOf(given), members }, slos ?? [], trialAt, Math.ceil(MAX_SIMULATED_WORK / members)));
+  const request = atFoundRate(given, rate);
+  const startMs = performance.now();
+  const byLoad: Estimates[] = [];
+  for (const load of loadsOf(request)) byLoad.push(await estimate({ ...request, ...load }, protocols, simulation));
+  const runs = byLoad.flatMap(({ capacity }) => capacity.runs);
+  // The cost of a simulation grows with the number of pairs of members.
+  const perPairMs = (performance.now() - startMs) / runs.reduce((sum, { plan }) => sum + plan.members.length ** 2, 0);
+  return { request, byLoad, runs, rate, runMsAt: (size) => perPairMs * size ** 2, slos, protocols, write };
 }

@@ -22,30 +22,15 @@ type Draft = readonly [topic: string, text: string | false | undefined, isDetail
 export function capacityNotes(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): Note[] {
   const { regions, seeds, system } = request;
   const { capacity } = estimates;
-  const failed = capacity.sizes.filter(({ runs, valid }) => valid < runs);
-  const failedCounts = failed.map(({ members, runs, valid }) => `${runs - valid} of ${runs} at ${members} members`);
-  const missing = request.members.filter(
-    (members) => capacity.sizes.find((size) => size.members === members)?.runs !== seeds.length,
-  );
   const isExtrapolated = sizes.some((members) => !estimates.isRun(members));
   const drafts: Draft[] = [
-    ...(system?.caveats ?? []).map((text): Draft => ['Configuration', text]),
-    [
-      'Failed runs',
-      failed.length > 0 && `the values include runs that are invalid or unknown: ${failedCounts.join(', ')}`,
-    ],
     ...(capacity.expectations ?? [])
       .filter(({ checked }) => checked > 0)
       .map((each): Draft => ['Known failure', describeExpectation(each)]),
     [
-      'Discarded runs',
-      missing.length > 0 &&
-        `the machine was overloaded at ${missing.join(', ')} members; repeat the command with the same --out, or choose smaller sizes with --fit`,
-    ],
-    [
       'Values',
       seeds.length === 1
-        ? 'one run per size, which gives no interval'
+        ? 'one run at each point, which gives no range'
         : `median of ${seeds.length} runs per size. The interval is their range, which holds the true median with ${percent(1 - 2 ** (1 - seeds.length))} confidence`,
     ],
     [
@@ -60,10 +45,15 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
       true,
     ],
     [
+      'Fit to the load',
+      estimates.model?.sampled.check &&
+        'a cost is an idle part plus a part for each message and for each byte, each of which depends on the size. The estimate averages the shapes that fit. It is tested without the largest size, and without one rate and message size',
+    ],
+    [
       'Mean and peak',
       "estimate cost by the mean of the steady state. Size links by the peak: the busiest member's busiest second in the steady state, after one crash, or at its restart. A burst that straddles two seconds counts as two smaller ones",
     ],
-    ...(system === undefined ? simulationNotes(request, capacity) : systemNotes(request, system, capacity)),
+    ...(system === undefined ? simulationNotes(request, capacity) : systemNotes(request, system)),
     [
       'Regions',
       regions &&
@@ -100,18 +90,18 @@ function simulationNotes(request: CapacityRequest, capacity: Capacity): Draft[] 
   ];
 }
 
-function systemNotes(
-  request: CapacityRequest,
-  { phases, cluster }: NonNullable<CapacityRequest['system']>,
-  capacity: Capacity,
-): Draft[] {
+function systemNotes(request: CapacityRequest, { phases, cluster }: NonNullable<CapacityRequest['system']>): Draft[] {
   const span = (phase: keyof (typeof phases)[number]): string => {
     const times = phases.map((each) => each[phase]);
     return [...new Set([Math.min(...times), Math.max(...times)])].map(formatDuration).join(' to ');
   };
   const isIdle = request.workloads?.every((name) => name === 'membership') ?? true;
   return [
-    ['Traffic', capacity.sent.size === 0 && 'no packets were counted; install nftables, and check with hearsay doctor'],
+    [
+      'Resources',
+      cluster !== 'sim' &&
+        "CPU is the mean of the members, in cores of their host, and includes two reads of a member's view a second. Memory is the most that any member had",
+    ],
     [
       'Runs',
       `a warm-up of at least ${span('warmUpMs')}, then ${span('steadyMs')} of steady state. The last member crashes, restarts with its state after ${span('downMs')}, and is watched for ${span('restartMs')}`,
@@ -128,7 +118,7 @@ function systemNotes(
     ],
     [
       'Not measured',
-      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}bootstrap, and the transfer of a large data set to a restarted member`,
+      `${isIdle ? 'client load and dissemination (add --workload), ' : ''}work that is less frequent than the steady state is long (raise --time), bootstrap, and the transfer of a large data set to a restarted member`,
     ],
   ];
 }

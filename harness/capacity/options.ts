@@ -2,15 +2,19 @@
 import { parseProtocols } from '../app/options/parse-options.ts';
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { readSlo, slosForPlan } from '../app/options/read-slo.ts';
+import type { BackendOptions } from '../app/options/run-options.ts';
 import type { Subject, SystemSubject } from '../app/subjects/subject.ts';
 import { UserError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
+import { SIZED_WORKLOADS } from '../model/plans/message-size.ts';
 import { SEED_PATTERN } from '../model/plans/plan-limits.ts';
 import { checkBetween, sizeOf } from '../plan/regions.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import type { Threshold } from '../slo/threshold.ts';
 import { MIN_SIZES } from './extrapolation.ts';
+import { valuesOf } from './load.ts';
 import { type CapacityRequest, hasProfiles, MAX_SIMULATED_SIZE, MAX_SIZE } from './request.ts';
+import { dataWorkloads } from './system-plan.ts';
 
 export const DEFAULTS = {
   members: [10, 30, 100],
@@ -18,23 +22,29 @@ export const DEFAULTS = {
   runs: 5,
   systemMembers: [100],
   systemFit: [6, 12, 18, 24, 48],
+  /** Under load, one host carries fewer members. The first list that has an eighth of the size in question is used. */
+  loadedFits: [
+    [3, 6, 9, 12],
+    [4, 8, 16, 24],
+  ],
   /** For a system whose members take seconds of CPU to start. */
   heavyFit: [3, 4, 5, 6],
   systemRuns: 3,
 } as const;
 
-type LoadOptions = Pick<
-  PlanOptions,
-  'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'rate' | 'seed' | 'regions' | 'rtt'
->;
+type LoadOptions = Pick<PlanOptions, 'time' | 'protocol' | 'profile' | 'set' | 'workload' | 'seed' | 'regions' | 'rtt'>;
 
-export interface CapacityOptions extends LoadOptions {
+export interface CapacityOptions extends LoadOptions, Pick<BackendOptions, 'cluster' | 'dockerHost'> {
   readonly expect?: CapacityRequest['expect'];
   readonly system?: string | undefined;
   readonly binary?: string | undefined;
   readonly image?: string | undefined;
   readonly config?: string | undefined;
-  readonly cluster?: 'sim' | undefined;
+  readonly context?: string | undefined;
+  /** Both ascending. */
+  readonly rate?: readonly number[] | undefined;
+  readonly messageSize?: readonly number[] | undefined;
+  readonly find?: 'rate' | undefined;
   /** The path of an SLO file, or the SLOs of hearsay.yaml. */
   readonly slo?: string | readonly Slo[] | undefined;
   /** The hearsay.yaml that has supplied options. */
@@ -49,16 +59,16 @@ export interface CapacityOptions extends LoadOptions {
   readonly runs?: number | undefined;
   readonly parallel?: number | undefined;
   readonly out?: string | undefined;
+  readonly verbose?: true | undefined;
   readonly json?: true | undefined;
   readonly markdown?: true | undefined;
 }
-
-const ascending = (sizes: Iterable<number>): number[] => [...new Set(sizes)].sort((a, b) => a - b);
 
 const MODES = ['validate', 'maxDetection', 'maxBandwidth'] as const;
 const CONFLICTS = [
   ['system', [...MODES, 'protocol', 'rtt']],
   ['slo', MODES],
+  ['find', MODES],
   ['fit', ['validate']],
 ] as const;
 
@@ -76,7 +86,14 @@ export function checkConflicts(options: CapacityOptions): void {
     if (other !== undefined)
       throw new UserError(`${flagOf(key)} cannot be combined with this flag`, flagOf(other), 'leave one of them out');
   }
-  const unused = isGiven('system') ? undefined : (['binary', 'image', 'config', 'parallel'] as const).find(isGiven);
+  if (MODES.some(isGiven) && (options.rate?.[1] ?? options.messageSize?.[1]) !== undefined)
+    throw new UserError(
+      'a list of loads cannot be combined with this flag',
+      flagOf(MODES.find(isGiven) ?? ''),
+      'give one rate and one size',
+    );
+  const ofSystems = ['binary', 'image', 'config', 'parallel', 'context', 'dockerHost', 'cluster'] as const;
+  const unused = isGiven('system') ? undefined : ofSystems.find((key) => isGiven(key) && options[key] !== 'sim');
   if (unused !== undefined)
     throw new UserError(
       `${flagOf(unused)} needs --system`,
@@ -89,26 +106,64 @@ export function checkConflicts(options: CapacityOptions): void {
   }
 }
 
+/**
+ * A rate or a message size implies a workload. A workload's default rate can depend on the size of the cluster, so that
+ * of the size in question is used for all. Throws a UserError.
+ */
+export function withSystemLoad(options: CapacityOptions, { only, choices }: SystemSubject): CapacityOptions {
+  const { rate, messageSize, find, members = DEFAULTS.systemMembers } = options;
+  const implied = SIZED_WORKLOADS.find((name) => only.workloads.includes(name)) ?? dataWorkloads(only.workloads)[0];
+  const needsLoad = (rate ?? messageSize ?? find) !== undefined || !only.workloads.includes('membership');
+  const workload = options.workload ?? (needsLoad && implied !== undefined ? [implied] : undefined);
+  const loaded = choices.workloads.filter(({ name }) => dataWorkloads(workload).includes(name));
+  if (find !== undefined && dataWorkloads(workload).length === 0)
+    throw new UserError('--find rate needs a workload with data', undefined, 'use --workload broadcast or register');
+  const usual = valuesOf(loaded, ({ defaultRate }) => defaultRate(Math.max(...members)) || undefined);
+  return { ...options, workload, rate: rate ?? (find === undefined && usual.length === 1 ? usual : undefined) };
+}
+
+function defaultFit(system: SystemSubject | undefined, isLoaded: boolean, largest = 0): readonly number[] {
+  if (system === undefined) return DEFAULTS.fit;
+  if (system.startMs !== undefined) return DEFAULTS.heavyFit;
+  return DEFAULTS.loadedFits.find((fit) => isLoaded && fit[3] >= Math.floor(largest / 8)) ?? DEFAULTS.systemFit;
+}
+
 /** Returns the sizes that the user asks about, and those to run for them. */
 function sizesOf(
   options: CapacityOptions,
   system: SystemSubject | undefined,
+  isLoaded: boolean,
 ): Pick<CapacityRequest, 'asked' | 'members'> {
   const regionalSize = options.regions && sizeOf(options.regions);
-  const usual = options.slo !== undefined ? [] : system === undefined ? DEFAULTS.members : DEFAULTS.systemMembers;
+  const findsSize = options.slo !== undefined && options.find === undefined;
+  const several = system === undefined ? DEFAULTS.members : DEFAULTS.systemMembers;
+  const usual = options.find ? [system?.defaults.nodes ?? several[0]] : findsSize ? [] : several;
   const asked = options.members ?? (regionalSize === undefined ? usual : [regionalSize]);
-  const fit =
-    options.fit ??
-    (system === undefined ? DEFAULTS.fit : system.startMs === undefined ? DEFAULTS.systemFit : DEFAULTS.heavyFit);
-  const maxRun = options.exact ? MAX_SIZE : Math.max(...fit, system === undefined ? MAX_SIMULATED_SIZE : 0);
+  const fit = options.fit ?? defaultFit(system, isLoaded, asked.at(-1));
+  // The highest rate is not extrapolated.
+  const isExact = options.exact || (options.find && options.fit === undefined);
+  const maxRun = isExact ? MAX_SIZE : Math.max(...fit, system === undefined ? MAX_SIMULATED_SIZE : 0);
   const run = asked.filter((size) => size <= maxRun);
-  const needsFit = run.length < asked.length || options.slo !== undefined || options.fit !== undefined;
-  return { asked, members: ascending([...run, ...(needsFit ? fit : [])]) };
+  const needsFit = run.length < asked.length || findsSize || options.fit !== undefined;
+  return { asked, members: valuesOf([...run, ...(needsFit ? fit : [])], (size) => size) };
 }
 
-export function requestOf(options: CapacityOptions, seed: string, system?: SystemSubject): CapacityRequest {
+/** A directory of version 1 has the same defaults with a load as without. */
+export function requestOf(
+  options: CapacityOptions,
+  seed: string,
+  system?: SystemSubject,
+  isVersion1 = false,
+): CapacityRequest {
   checkBetween(options.regions, options.rtt);
-  const runs = options.runs ?? (system === undefined ? DEFAULTS.runs : DEFAULTS.systemRuns);
+  const isLoaded = !isVersion1 && dataWorkloads(options.workload).length > 0;
+  const sizes = sizesOf(options, system, isLoaded);
+  const loads = (options.rate ?? [undefined]).flatMap((ratePerSecond) =>
+    (options.messageSize ?? [undefined]).map((messageBytes) => ({ ratePerSecond, messageBytes })),
+  );
+  // A fit takes its scatter from all points together.
+  const hasManyPoints = isLoaded && (sizes.members.length * loads.length >= MIN_SIZES || options.find !== undefined);
+  const runs = options.runs ?? (system === undefined ? DEFAULTS.runs : hasManyPoints ? 1 : DEFAULTS.systemRuns);
   const seeds = Array.from({ length: runs }, (_, index) => `${seed}-${index + 1}`);
   // Each seed must be valid for `hearsay nemesis --seed`.
   if (!seeds.every((each) => SEED_PATTERN.test(each))) {
@@ -117,14 +172,21 @@ export function requestOf(options: CapacityOptions, seed: string, system?: Syste
   const valued = {
     '--file': options.file,
     '--cluster': options.cluster,
+    '--context': system?.flags.includes('--context') ? undefined : options.context,
+    '--find': options.find,
     '--config': options.config,
     '--slo': typeof options.slo === 'string' ? options.slo : undefined,
     '--fit': options.fit?.join(','),
   };
   const flags = Object.entries(valued).flatMap(([flag, value]) => (value === undefined ? [] : [flag, value]));
   return {
-    ...sizesOf(options, system),
-    flags: [...(system?.flags ?? []), ...flags, ...(options.exact ? ['--exact'] : [])],
+    ...sizes,
+    flags: [
+      ...(system?.flags ?? []),
+      ...flags,
+      ...(options.dockerHost ?? []).flatMap((host) => ['--docker-host', host]),
+      ...(options.exact ? ['--exact'] : []),
+    ],
     loss: options.loss ?? 0,
     regions: options.regions,
     between: options.rtt,
@@ -134,7 +196,9 @@ export function requestOf(options: CapacityOptions, seed: string, system?: Syste
     profile: options.profile ?? 'default',
     ...(system && { hasProfiles: hasProfiles(system.only) }),
     workloads: options.workload,
-    ratePerSecond: options.rate,
+    ratePerSecond: options.rate?.at(-1),
+    messageBytes: options.messageSize?.at(-1),
+    loads: loads.length > 1 ? loads : undefined,
     overrides: options.set ?? [],
     expect: options.expect,
   };

@@ -1,7 +1,10 @@
 /** Parsers for the options that `capacity` does not share with a run. Invalid input throws a UserError. */
-import { listOf } from '../app/options/parse-options.ts';
+import { parseCluster } from '../app/cluster-registry.ts';
+import { listOf, oneOf, parseLoadRate } from '../app/options/parse-options.ts';
 import { UserError } from '../model/errors.ts';
+import { parseMessageSize } from '../model/plans/message-size.ts';
 import { parseFraction, parseInteger } from '../model/units.ts';
+import { roundTo, valuesOf } from './load.ts';
 import { MAX_SIZE } from './request.ts';
 import { parseUpperThreshold } from './settings-search.ts';
 
@@ -18,13 +21,33 @@ function parseSizes(text: string, flag: string): readonly number[] {
   return sizes.toSorted((a, b) => a - b);
 }
 
+const MAX_VALUES = 8;
+const RANGE_VALUES = 5;
+
+/** Parses `10/s,50/s`, or a range such as `10..200/s`. A bare number has the unit of the last value. */
+function parseAxis(text: string, flag: string, parse: (text: string) => number): readonly number[] {
+  const isRange = text.includes('..');
+  const parts = listOf(flag, (part) => part)(text.replace('..', ','));
+  if (parts.slice(1).some((part) => /^0\d/.test(part)))
+    throw new UserError(`${flag} has a comma inside a number`, text, 'write 1000, not 1,000');
+  if (parts.length > (isRange ? 2 : MAX_VALUES))
+    throw new UserError(`${flag} has too many values`, text, `write one range, or up to ${MAX_VALUES} values`);
+  const unit = /^[\d.]+(.*)/.exec(parts.at(-1) ?? '')?.[1] ?? '';
+  const values = valuesOf(parts, (part) => parse(/^[\d.]+$/.test(part) ? part + unit : part));
+  const [low = 0, high = low] = values;
+  const steps = Array.from({ length: isRange ? RANGE_VALUES - 2 : 0 }, (_, index) =>
+    roundTo(2, low * (high / low) ** ((index + 1) / (RANGE_VALUES - 1))),
+  );
+  return valuesOf([...values, ...steps.filter((step) => step > low && step < high)], (value) => value);
+}
+
 export const CAPACITY_PARSERS = {
   members: (text: string) => parseSizes(text, '--members'),
   fit: (text: string) => parseSizes(text, '--fit'),
-  cluster: (text: string): 'sim' => {
-    if (text.toLowerCase() === 'sim') return 'sim';
-    throw new UserError('--cluster can only be sim here', text, 'leave it out to measure real clusters');
-  },
+  rate: (text: string) => parseAxis(text, '--rate', parseLoadRate),
+  messageSize: (text: string) => parseAxis(text, '--message-size', parseMessageSize),
+  find: oneOf('--find', ['rate'] as const),
+  cluster: parseCluster,
   loss: (text: string) => parseFraction(text, '--loss'),
   runs: (text: string) => parseInteger(text, '--runs', 1, MAX_RUNS),
   maxDetection: (text: string) => parseUpperThreshold(text, '--max-detection', 'ms'),
@@ -42,7 +65,8 @@ export const SHARED_WITH_RUN = [
   'set',
   'time',
   'workload',
-  'rate',
+  'context',
+  'dockerHost',
   'regions',
   'rtt',
   'parallel',

@@ -1,32 +1,48 @@
-/** Splits a run's traffic into phases: means come from the steady state alone, and each peak has a known cause. */
+/**
+ * Splits a run's traffic, latency and resources into phases. A value without a phase in its name is that of the steady
+ * state, and each peak has a known cause.
+ */
 import { BandwidthLog, BYTE_COUNTS } from '../facts/bandwidth.ts';
 import type { CheckContext } from '../facts/checker.ts';
 import { busiestKey, meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
+import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
+import { resourcesBetween } from '../facts/metrics/resources.ts';
 import type { HistorySink } from '../model/history.ts';
-import type { Bounds, Measurements } from '../model/results/measurements.ts';
-import { PEAK_EVENTS, PHASE_SCOPES, type Phase, scopedName } from './rows.ts';
+import { type Bounds, type Measurements, splitStatistic } from '../model/results/measurements.ts';
+import { PEAK_EVENTS, PHASE_SCOPES, type Phase, RESOURCES, scopedName } from './rows.ts';
 
 const NS_PER_MS = 1e6;
-const RATE_KEYS = [
+/** The values of these for the whole run would mix its phases. */
+const MIXED_KEYS = [
+  ...LATENCY_METRICS,
+  ...Object.keys(RESOURCES),
   meanKey('messages'),
   ...BYTE_COUNTS.flatMap((count) => [meanKey, busiestKey, peakKey].map((key) => key(count))),
 ];
 
 type ByPhase<T> = { readonly [phase in Phase]?: T };
 
-/** The traffic of one phase, by metric name. */
+export type PhaseWindows = ByPhase<readonly [fromMs: number, untilMs: number]>;
+
+/** The values of one phase, by metric name. */
 interface PhaseRates {
+  readonly resources: Readonly<Record<string, number>>;
   readonly means: Readonly<Record<string, number>>;
   readonly peaks: Readonly<Record<string, readonly [low: number, high: number]>>;
 }
 
 export class PhaseTraffic {
-  readonly #windows: ByPhase<readonly [fromMs: number, untilMs: number]>;
+  readonly #windows: PhaseWindows;
+  readonly #latencyWindows: PhaseWindows;
   readonly #logs = new Map<string, BandwidthLog>();
   #context: CheckContext | undefined;
 
-  /** A traffic line belongs to the phase in which it ends, so the line that spans an event counts for that event. */
-  constructor(windows: ByPhase<readonly [fromMs: number, untilMs: number]>) {
+  /**
+   * A traffic line belongs to the phase in which it ends, so the line that spans an event counts for that event. An
+   * operation belongs to the phase in which it was sent.
+   */
+  constructor(windows: PhaseWindows, latencyWindows = windows) {
+    this.#latencyWindows = latencyWindows;
     this.#windows = windows;
   }
 
@@ -39,28 +55,35 @@ export class PhaseTraffic {
       this.#logs.set(phase, log);
       return { log, from: fromMs * NS_PER_MS, until: untilMs * NS_PER_MS };
     });
+    const timed = Object.entries(this.#latencyWindows);
+    context.facts.operations.phaseAt = (time) => {
+      const phase = timed.find(([, [fromMs, untilMs]]) => time >= fromMs * NS_PER_MS && time < untilMs * NS_PER_MS);
+      return phase && PHASE_SCOPES[phase[0] as Phase];
+    };
     return (line) => {
       if (line.type === 'traffic')
         phases.find(({ from, until }) => line.time > from && line.time <= until)?.log.add(line);
     };
   };
 
-  /**
-   * Returns the phases that have traffic lines. A backend that cannot count packets writes empty lines, which do not
-   * count.
-   */
+  /** Returns the phases that have traffic lines. */
   phases(): ByPhase<PhaseRates> {
-    if (this.#context?.cluster !== 'sim' && this.#context?.facts.traffic.kinds.size === 0) return {};
+    const context = this.#context as CheckContext;
+    // A backend that cannot count packets writes empty lines.
+    const isCounted = context.cluster === 'sim' || context.facts.traffic.kinds.size > 0;
     return Object.fromEntries(
-      [...this.#logs].flatMap(([phase, log]) => {
-        log.flush();
-        return log.scopes.has('') ? [[phase, ratesOf(log)]] : [];
+      Object.entries(this.#windows).flatMap(([phase, [fromMs, untilMs]]) => {
+        const log = this.#logs.get(phase);
+        log?.flush();
+        if (!log?.scopes.has('')) return [];
+        const resources = resourcesBetween(context, fromMs * NS_PER_MS, untilMs * NS_PER_MS);
+        return [[phase, { resources, ...(isCounted ? ratesOf(log) : { means: {}, peaks: {} }) }]];
       }),
     );
   }
 }
 
-function ratesOf({ scopes, kinds }: BandwidthLog): PhaseRates {
+function ratesOf({ scopes, kinds }: BandwidthLog): Omit<PhaseRates, 'resources'> {
   const means: Record<string, number> = {};
   const peaks: Record<string, readonly [number, number]> = {};
   for (const [scope, traffic] of scopes) {
@@ -82,12 +105,22 @@ function ratesOf({ scopes, kinds }: BandwidthLog): PhaseRates {
   return { means, peaks };
 }
 
-/** Replaces the run's rates: means are those of the steady state, and a peak is the highest of `PEAK_EVENTS`. */
+/** Drops the values that mix phases, and gives their names to the latencies of the steady state. */
+function byPhase<T>(values: Readonly<Record<string, T>> = {}): Record<string, T> {
+  const entries = Object.entries(values).flatMap(([name, value]) => {
+    const [scope = '', ...rest] = name.split('/');
+    const { key } = splitStatistic(rest.at(-1) ?? name);
+    if (scope === PHASE_SCOPES.steady) return [[rest.join('/'), value]];
+    const isOfPhase = LATENCY_METRICS.includes(key) && Object.values<string>(PHASE_SCOPES).includes(scope);
+    return isOfPhase || !MIXED_KEYS.includes(key) ? [[name, value]] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Replaces the run's values by those of its phases. A peak is the highest of `PEAK_EVENTS`. */
 export function withTraffic<Run extends Measurements>(run: Run, phases: ByPhase<PhaseRates>): Run {
-  const withoutRates = <T>(values: Readonly<Record<string, T>> = {}): Record<string, T> =>
-    Object.fromEntries(Object.entries(values).filter(([name]) => !RATE_KEYS.includes(name.split('/').at(-1) ?? '')));
-  const metrics = { ...withoutRates(run.metrics), ...phases.steady?.means };
-  const metricBounds: Record<string, Bounds> = withoutRates(run.metricBounds);
+  const metrics = { ...byPhase(run.metrics), ...phases.steady?.means };
+  const metricBounds: Record<string, Bounds> = byPhase(run.metricBounds);
   const setPeak = (name: string, [low, high]: readonly [number, number]): void => {
     metrics[name] = low;
     if (high > low) metricBounds[name] = [low, high];
@@ -96,8 +129,11 @@ export function withTraffic<Run extends Measurements>(run: Run, phases: ByPhase<
     const peaks = PEAK_EVENTS.map((event) => phases[event]?.peaks[name] ?? ([0, 0] as const));
     setPeak(name, [Math.max(...peaks.map(([low]) => low)), Math.max(...peaks.map(([, high]) => high))]);
   }
-  for (const [phase, { peaks }] of Object.entries(phases)) {
-    for (const key of BYTE_COUNTS.map(peakKey)) setPeak(`${PHASE_SCOPES[phase as Phase]}/${key}`, peaks[key] ?? [0, 0]);
+  for (const [phase, { peaks, resources }] of Object.entries(phases)) {
+    const scope = PHASE_SCOPES[phase as Phase];
+    for (const key of BYTE_COUNTS.map(peakKey)) if (peaks[key]) setPeak(scopedName(scope, key), peaks[key]);
+    for (const [key, value] of Object.entries(resources))
+      metrics[scopedName(phase === 'steady' ? '' : scope, key)] = value;
   }
-  return { ...run, metrics, metricBounds };
+  return { ...run, metrics, metricBounds, withoutStalls: byPhase(run.withoutStalls) };
 }

@@ -1,7 +1,7 @@
 /** The request of a `hearsay capacity` call, and its formatting as text and as a command. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import { pushPullScale } from '../../impl/primitives/push-pull-scale.ts';
+import type { ClusterName } from '../app/cluster-registry.ts';
 import { formatCommand } from '../app/execution/artifacts.ts';
 import { shellQuote } from '../app/execution/self-command.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
@@ -9,7 +9,8 @@ import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Profile, SettingOverride } from '../plan/plan-request.ts';
 import { betweenText, crossRegionFraction, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
 import { percent } from '../util/format.ts';
-import type { CapacityRow } from './rows.ts';
+import { type Load, loadOf, valuesOf } from './load.ts';
+import type { RateAnswer } from './rate-search.ts';
 import type { SystemPhases } from './system-plan.ts';
 
 /** Larger clusters are extrapolated. */
@@ -20,8 +21,7 @@ export interface CapacityRequest {
   /** Set if a real system runs in place of the simulator. `protocols` then holds its name. */
   readonly system?: {
     readonly build: string;
-    /** Set if the system's Go source runs in the simulator. */
-    readonly cluster?: 'sim' | undefined;
+    readonly cluster?: ClusterName | undefined;
     /** The name of the user's configuration file. */
     readonly config?: string | undefined;
     /** How the members' configuration differed from that file. */
@@ -48,10 +48,23 @@ export interface CapacityRequest {
   readonly regions?: readonly Region[] | undefined;
   readonly between?: RegionLatencies | undefined;
   readonly workloads: readonly string[] | undefined;
+  /** These two are of the heaviest load. */
   readonly ratePerSecond: number | undefined;
+  readonly messageBytes?: number | undefined;
+  /** Every rate with every message size, ascending. Undefined for a single load. */
+  readonly loads?: readonly Load[] | undefined;
   readonly overrides: readonly SettingOverride[];
   /** The expected failures of hearsay.yaml. */
   readonly expect?: readonly ScopedExpectation[] | undefined;
+}
+
+export const loadsOf = (request: CapacityRequest): readonly Load[] => request.loads ?? [loadOf(request)];
+
+/** Without `--rate`, the question of `--find rate` is about the rate that it found. */
+export function atFoundRate(request: CapacityRequest, found: RateAnswer | undefined): CapacityRequest {
+  if (found === undefined || request.ratePerSecond !== undefined) return request;
+  const ratePerSecond = found.highestRatePerSecond ?? found.limit.ratePerSecond;
+  return { ...request, ratePerSecond, loads: request.loads?.map((load) => ({ ...load, ratePerSecond })) };
 }
 
 const MIN_TIME_MS = { quick: 30_000, default: 60_000 } as const;
@@ -75,7 +88,11 @@ const profileName = (profile: Profile): string => (profile === 'default' ? 'prod
 
 /** Returns the command that reproduces the measurements. `request.asked` holds the requested cluster sizes. */
 export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): string {
-  const { loss, regions, between, seeds, timeMs, protocols, profile, workloads, ratePerSecond, overrides } = request;
+  const { loss, regions, between, seeds, timeMs, protocols, profile, workloads, overrides } = request;
+  const listOf = (axis: keyof Load, unit: string): string | undefined =>
+    valuesOf(loadsOf(request), (load) => load[axis])
+      .map((value) => value + unit)
+      .join(',') || undefined;
   const flags: readonly (readonly [string, string | undefined])[] = [
     ['members', request.asked.join(',') || undefined],
     ['loss', loss === 0 ? undefined : String(loss)],
@@ -84,9 +101,10 @@ export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): 
     ['runs', String(seeds.length)],
     ['time', timeMs === undefined ? undefined : timeMs % 1000 === 0 ? `${timeMs / 1000}s` : `${timeMs}ms`],
     ['protocol', request.system ? undefined : protocols.join(',')],
-    ['profile', profileName(profile)],
+    ['profile', profile === 'default' ? undefined : profile],
     ['workload', workloads?.join(',')],
-    ['rate', ratePerSecond === undefined ? undefined : `${ratePerSecond}/s`],
+    ['rate', listOf('ratePerSecond', '/s')],
+    ['message-size', listOf('messageBytes', 'B')],
     ...overrides.map(({ protocol, key, text }) => ['set', `${protocol}.${key}=${text}`] as const),
     ['seed', baseSeed(seeds)],
   ];
@@ -124,11 +142,4 @@ export const isSimulated = ({ system }: Pick<CapacityRequest, 'system'>): boolea
 
 export function scopeText(scope: string): string {
   return scope === '' ? 'all' : scope;
-}
-
-/** Groups the rows by metric and scope. */
-export function groupRows(rows: readonly CapacityRow[]): (readonly [CapacityRow, ...CapacityRow[]])[] {
-  const groups = new Map<string, CapacityRow[]>();
-  for (const row of rows) addTo(groups, `${row.figure} ${row.scope}`, row);
-  return [...groups.values()] as [CapacityRow, ...CapacityRow[]][];
 }

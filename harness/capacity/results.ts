@@ -5,11 +5,12 @@ import type { Terminal } from '../../reports/terminal/layout.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { capacityCsv } from './csv.ts';
-import type { Estimates } from './estimates.ts';
-import { HEADLINE_METRICS, MEAN, PEAK, payloadOf } from './estimates.ts';
+import { CPU, HEADLINE_METRICS, MEAN, MEMORY, PEAK, payloadOf } from './estimates.ts';
 import { largestCluster, type SloAnswer } from './largest-cluster.ts';
+import { isSameLoad } from './load.ts';
 import { capacityPage } from './page.ts';
-import type { CapacityRequest } from './request.ts';
+import { phaseOf } from './rows.ts';
+import { heaviest, type Study } from './study.ts';
 import { summarizeCapacity } from './summary.ts';
 import { capacityMarkdown, capacityText } from './text.ts';
 import { validationRows, verdictOn } from './validation.ts';
@@ -21,35 +22,34 @@ export interface CapacityContext {
   readonly protocols: ProtocolSet;
   /** Without it, Ctrl-C interrupts. */
   readonly signal?: AbortSignal | undefined;
-  /** Takes progress and notes, with their line ends. */
+  /** Takes notes, with their line ends. */
   log(text: string): void;
+  /** Takes a line about the current run. */
+  readonly progress?: (line: string) => void;
 }
 
-export interface CapacityResults {
-  readonly request: CapacityRequest;
-  readonly estimates: Estimates;
+export interface CapacityResults extends Study {
   readonly slos: readonly Slo[] | undefined;
-  readonly protocols: ProtocolSet;
   /** Stores the files, and returns the directory's path to print. */
   write(files: Readonly<Record<string, string>>): string;
 }
 
 export async function storeCapacity(results: CapacityResults) {
-  const { request, estimates, slos, protocols, write } = results;
-  const answer = slos && largestCluster(slos, estimates, request.asked.at(-1));
-  const summary = summarizeCapacity(request, estimates, answer);
+  const { request, rate, slos, write } = results;
+  const answer = rate ? undefined : slos && largestCluster(slos, heaviest(results), request.asked.at(-1));
+  const summary = summarizeCapacity(results, answer);
   const markdown = capacityMarkdown(summary);
   const directory = write({
-    [FILES.csv]: capacityCsv(request, estimates, summary.sizes),
+    [FILES.csv]: capacityCsv(results, summary.sizes),
     [FILES.markdown]: markdown,
-    [FILES.html]: capacityPage(request, estimates, summary, await loadCharts(), protocols),
+    [FILES.html]: capacityPage(results, summary, await loadCharts()),
   });
   return {
     exitCode: summary.result.exitCode,
     directory,
     markdown,
     text: (terminal: Terminal) => capacityText(summary, `${join(directory, FILES.html)}, ${FILES.csv}`, terminal),
-    json: () => capacityJson(request, estimates, answer),
+    json: () => capacityJson(results, answer),
   };
 }
 
@@ -57,30 +57,40 @@ export async function storeCapacity(results: CapacityResults) {
  * The output of `capacity --json`. `answers` has the metrics of the whole cluster at the requested sizes and at the
  * answer to the SLOs; `answersByScope` has their parts.
  */
-export function capacityJson(request: CapacityRequest, estimates: Estimates, slo: SloAnswer | undefined) {
-  const { capacity } = estimates;
+export function capacityJson(study: Study, slo: SloAnswer | undefined) {
+  const { request, byLoad, rate, failed } = study;
+  const { runs: _, ...capacity } = heaviest(study).capacity;
   const sizes = [...new Set([...request.asked, ...(slo?.largest ? [slo.largest] : [])])];
-  const all = estimates.all(sizes);
-  const answers = all.flatMap((estimate) => {
-    if ('declined' in estimate) return [];
-    const { members, figure, scope } = estimate;
-    const event = scope === '' && figure.startsWith('peak_') ? estimates.peakEvent(members, figure) : undefined;
-    return [{ ...estimate, event, validation: verdictOn(request, estimates, estimate)?.status }];
-  });
-  const tested = [...HEADLINE_METRICS, PEAK.received, payloadOf(MEAN.sent), payloadOf(PEAK.sent)];
+  const all = byLoad.flatMap((estimates) =>
+    estimates.all(sizes).map((estimate) => {
+      const { members, figure, scope } = estimate;
+      if ('declined' in estimate) return { ...estimate, ...estimates.load };
+      const event = scope === '' && figure.startsWith('peak_') ? estimates.peakEvent(members, figure) : undefined;
+      const validation = verdictOn(request, estimates, estimate)?.status;
+      return { ...estimate, ...estimates.load, phase: event ?? phaseOf(estimate), event, validation };
+    }),
+  );
+  const answers = all.filter((estimate) => 'value' in estimate);
+  const tested = [...HEADLINE_METRICS, PEAK.received, payloadOf(MEAN.sent), payloadOf(PEAK.sent), CPU, MEMORY];
   return {
     ...request,
     ...capacity,
+    rows: byLoad.flatMap(({ rows, load }) => rows.map((row) => ({ ...row, ...load }))),
+    rowsOfOtherLoads: heaviest(study).model?.rows.filter((row) => byLoad.every(({ load }) => !isSameLoad(row, load))),
     sent: Object.fromEntries(capacity.sent),
     sentOnWire: Object.fromEntries(capacity.sentOnWire),
     answers: answers.filter(({ scope }) => scope === ''),
     answersByScope: answers.filter(({ scope }) => scope !== ''),
     declined: all.filter((estimate) => 'declined' in estimate),
-    holdOut: tested.flatMap((figure) => {
-      const holdOut = estimates.growth(figure)?.holdOut;
-      return holdOut === undefined ? [] : [{ figure, ...holdOut }];
-    }),
+    holdOut: tested.flatMap((figure) =>
+      heaviest(study)
+        .testsOf(figure)
+        .map((test) => ({ figure, ...test })),
+    ),
     validation: validationRows(request),
     slo,
+    highestRatePerSecond: rate?.highestRatePerSecond,
+    rateSearch: rate,
+    failedRuns: failed?.map(({ spec, ...run }) => ({ ...spec, ...run })),
   };
 }

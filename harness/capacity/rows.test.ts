@@ -64,6 +64,7 @@ describe('foldCapacity', () => {
   test('omits an unmeasured metric instead of reporting zero', () => {
     expect(aggregateCapacity([run(4, {})], []).rows).toEqual([]);
     expect(aggregateCapacity([], [])).toEqual({
+      runs: [],
       sizes: [],
       preformedRows: [],
       rows: [],

@@ -1,8 +1,8 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
+import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import type { Plan } from '../model/plan.ts';
-import { exitCodeFor } from '../model/results/exit-code.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
 import {
   type Measurements,
@@ -11,6 +11,7 @@ import {
   type Statistic,
   splitStatistic,
 } from '../model/results/measurements.ts';
+import type { PropertyResult } from '../model/verdict.ts';
 import type { ScalingPoint } from './scaling-model.ts';
 
 export interface CapacityRun extends Measurements {
@@ -19,6 +20,9 @@ export interface CapacityRun extends Measurements {
   readonly seed: string;
   readonly plan: Pick<Plan, 'members' | 'channels' | 'workloads'>;
   readonly verdict: 'valid' | 'invalid' | 'unknown';
+  readonly properties?: readonly PropertyResult[] | undefined;
+  /** Undefined if the run is not stored. */
+  readonly directory?: string | undefined;
   readonly expectations?: readonly ExpectationResult[] | undefined;
   readonly caveats?: readonly string[] | undefined;
   /**
@@ -105,6 +109,8 @@ export interface SentAtSize extends ScalingPoint {
 }
 
 export interface Capacity {
+  /** What the rest was aggregated from. */
+  readonly runs: readonly CapacityRun[];
   /** By size, smallest first. */
   readonly sizes: readonly CapacitySize[];
   /** Sorted by metric, then scope (whole run first), then size. */
@@ -130,8 +136,6 @@ interface CapacityMetricSpec {
   readonly quantiles: readonly Statistic[];
   /** Whether the metric is split by the plan's protocols (`channel`) or workloads. */
   readonly scope: 'channel' | 'workload';
-  /** Left out of the charts of all metrics. */
-  readonly isVariant?: true;
 }
 
 const LATENCY = { unit: 'ms', quantiles: ['p50', 'p99'] } as const;
@@ -145,8 +149,21 @@ const BANDWIDTH_VARIANTS = [
   ]),
 ];
 
+export const RESOURCES = { cpu_cores: 'cores', busiest_cpu_cores: 'cores', memory_bytes: 'bytes' } as const;
+
+/** Whether the metric also has a value for each phase. */
+const isByPhase = (metric: string): boolean =>
+  metric.startsWith('peak_') || metric in RESOURCES || LATENCY_METRICS.includes(metric);
+
+/** Returns the phase that a value belongs to. The peak of a whole run has none: it is the highest of several. */
+export function phaseOf({ figure, scope }: Pick<MetricAtSize, 'figure' | 'scope'>): Phase | undefined {
+  const named = (Object.keys(PHASE_SCOPES) as Phase[]).find((phase) => PHASE_SCOPES[phase] === scope);
+  if (named !== undefined || /^(peak_|convergence_|false_)/.test(figure)) return named;
+  return figure.startsWith('detection_') ? 'crash' : figure.startsWith('forming_') ? 'bootstrap' : 'steady';
+}
+
 /** In display order. */
-export const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
+const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
   { metric: 'detection_ms', scope: 'channel', unit: 'ms', quantiles: ['p50', 'p90', 'max'] },
   { metric: 'delivery_ms', scope: 'channel', ...LATENCY },
   { metric: 'broadcast_all_ms', scope: 'channel', ...LATENCY },
@@ -155,8 +172,9 @@ export const CAPACITY_METRICS: readonly CapacityMetricSpec[] = [
   { metric: 'operation_ms', scope: 'workload', ...LATENCY },
   { metric: 'bytes_per_member_second', ...BANDWIDTH },
   { metric: 'peak_bytes_per_second', ...BANDWIDTH },
-  ...BANDWIDTH_VARIANTS.map((metric) => ({ metric, ...BANDWIDTH, isVariant: true }) as const),
+  ...BANDWIDTH_VARIANTS.map((metric) => ({ metric, ...BANDWIDTH })),
   { metric: 'messages_per_member_second', scope: 'channel', unit: 'messages/s', quantiles: [] },
+  ...Object.entries(RESOURCES).map(([metric, unit]) => ({ metric, unit, scope: 'channel', quantiles: [] }) as const),
   { metric: 'forming_ms', scope: 'channel', unit: 'ms', quantiles: [] },
   { metric: 'forming_bytes_per_member', scope: 'channel', unit: 'bytes', quantiles: [] },
   { metric: 'false_deaths_per_member_hour', scope: 'channel', unit: '1/h', quantiles: [] },
@@ -185,7 +203,7 @@ export function aggregateCapacity(
       '',
       ...new Set(runs.flatMap((run) => scopesOf(run.plan, kind))),
       ...systems.flatMap(({ name }) => [`${name}.udp`, `${name}.tcp`]),
-      ...(metric.startsWith('peak_') ? Object.values(PHASE_SCOPES) : []),
+      ...(isByPhase(metric) ? Object.values(PHASE_SCOPES) : []),
     ];
     const usual = quantiles.length === 0 ? [metric] : quantiles.map((quantile) => `${metric}.${quantile}`);
     const figures = new Set([...usual, ...wanted.filter((name) => splitStatistic(name).key === metric)]);
@@ -207,6 +225,7 @@ export function aggregateCapacity(
   }
   const failures = sumExpectationResults(runs.flatMap((run) => run.expectations ?? []));
   return {
+    runs,
     sizes: sizes.map(([members, sizeRuns]) => sizeOf(members, sizeRuns)),
     rows: rows.filter(({ members }) => bySize.has(members)),
     preformedRows: rows.filter(({ members }) => !bySize.has(members)),
@@ -280,12 +299,4 @@ function sizeOf(members: number, runs: readonly CapacityRun[]): CapacitySize {
     rates: Object.fromEntries(workloads.map((load) => [`${load.channel}/${load.name}`, load.ratePerSecond])),
     ...(peaks.length > 0 && { peakAfterBootstrap: statsOf(peaks).median }),
   };
-}
-
-/** Returns a non-zero exit code if any run was invalid or unknown, so that its metrics are not taken as reliable. */
-export function exitCodeOf({ sizes }: Pick<Capacity, 'sizes'>): number {
-  return exitCodeFor({
-    invalid: sizes.some(({ invalid }) => invalid > 0),
-    unknown: sizes.some(({ unknown }) => unknown > 0),
-  });
 }

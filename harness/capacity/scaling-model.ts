@@ -143,7 +143,7 @@ function leastSquares(points: readonly ScalingPoint[], { terms }: Shape): number
 /**
  * Solves a positive semi-definite system, given as its augmented matrix. An unknown that it does not determine is 0.
  */
-function solve([first, ...rest]: readonly (readonly number[])[]): number[] {
+export function solve([first, ...rest]: readonly (readonly number[])[]): number[] {
   if (first === undefined) return [];
   const [pivot = 0, ...pivotRow] = first;
   const eliminated = rest.map(([lead = 0, ...row]) =>

@@ -24,7 +24,9 @@ import { withExpectedFailures } from '../slo/expected-failures.ts';
 import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
 import { formatDuration, plural } from '../util/format.ts';
 import { withCrash } from './crash.ts';
+import { pointText } from './load.ts';
 import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
+import type { Trial } from './rate-search.ts';
 import { type CapacityRequest, loadMs, MAX_SIMULATED_SIZE } from './request.ts';
 import { aggregateCapacity, type Capacity, type CapacityRun, scopedName } from './rows.ts';
 import { expectationsOf } from './theory.ts';
@@ -163,6 +165,23 @@ function simulateSeed(request: CapacityRequest, plan: Plan, protocols: ProtocolS
   };
 }
 
+/** Simulates the steady state for `--find rate`. */
+export async function simulateTrial(
+  request: CapacityRequest,
+  members: number,
+  isLong: boolean,
+  protocols: ProtocolSet,
+  { log, signal }: SimulationOptions,
+): Promise<Trial> {
+  await setImmediate();
+  if (signal?.aborted) throw new InterruptedError();
+  log?.(`${pointText({ ...request, members })}\n`);
+  const timeMs = loadMs(request, members) * (isLong ? 2 : 1);
+  const plan = simulatedPlan({ ...request, timeMs }, members, request.seeds[0] ?? '', protocols);
+  const run = simulate(plan, protocols, { steady: [timeMs / 2, timeMs] });
+  return { ...withExpectedFailures(withTraffic(run, run.phases), plan, request.expect), plan };
+}
+
 async function simulateSize(
   request: CapacityRequest,
   nodes: number,
@@ -193,7 +212,7 @@ async function simulateSize(
     observer: {
       finished({ properties, ...measured }, _, run) {
         const verdict = combineVerdicts(properties);
-        runs.push({ ...measured, verdict });
+        runs.push({ ...measured, properties, verdict });
         log(`${nodes} members, run ${run} of ${seeds.length}: ${verdict}`);
         for (const { name, channel, verdict, reason } of properties) {
           if (verdict === 'invalid' || verdict === 'unknown')

@@ -1,70 +1,44 @@
-/** What `capacity` shows, independent of any format: headlines, tables, notes and a result line. */
+/** What `capacity` shows, independent of any format: the answer, its caveats, the details and a result line. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
 import type { Result } from '../../reports/summary/model.ts';
 import { type Detail, fitResult, withWarning, wordOf } from '../../reports/summary/result.ts';
-import { exitCodeFor, worstExit } from '../model/results/exit-code.ts';
+import { exitCodeFor } from '../model/results/exit-code.ts';
 import { expectedPhrase } from '../model/results/expectation.ts';
-import { splitStatistic } from '../model/results/measurements.ts';
 import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
-import { type CapacityTable, type Cell, cellOf, DECLINED, headingOf, titleOf, totalCell } from './cells.ts';
-import { type Estimates, HEADLINE_LATENCIES, HEADLINE_METRICS, MEAN, PEAK } from './estimates.ts';
+import { answerTable, headlinesOf, mainHeadlines } from './answer.ts';
+import { caveatsOf, declinedOf, failuresOf, remedyOf } from './caveats.ts';
+import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';
+import { type Estimates, MEAN } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
+import { pointText, rateText, roundTo, valuesOf } from './load.ts';
 import { capacityNotes, type Note } from './notes.ts';
-import { type CapacityRequest, describeCapacity } from './request.ts';
-import { type Basis, exitCodeOf } from './rows.ts';
-import { holdOutTable, sizeTables, sloTable } from './tables.ts';
+import type { RateAnswer } from './rate-search.ts';
+import { describeCapacity } from './request.ts';
+import type { Basis } from './rows.ts';
+import { heaviest, type Study } from './study.ts';
+import { holdOutTables, sizeTables, sloTable } from './tables.ts';
 import { verdictOn } from './validation.ts';
-
-/** A main value at the size in question. */
-export interface CapacityHeadline extends Cell {
-  readonly title: string;
-  readonly detail: string;
-  /** Undefined if the value is validated, or needs no model. */
-  readonly warning: string | undefined;
-}
 
 export interface CapacitySummary {
   readonly setup: string;
-  /** The size that the headlines and the result are about. */
+  /** The size that the result is about. */
   readonly members: number;
   readonly basis: Basis;
   /** All sizes in the tables, ascending. */
   readonly sizes: readonly number[];
-  readonly headlines: readonly CapacityHeadline[];
-  /** Which headlines have no value, and why: one text for each reason. */
-  readonly declined: readonly string[];
-  /** Undefined without `--slo`. */
-  readonly slo: { readonly text: string; readonly table: CapacityTable } | undefined;
+  readonly answer: CapacityTable;
+  /** Failed runs, the largest cluster and the highest rate, without full stops. */
+  readonly conclusions: readonly string[];
+  readonly caveats: readonly Caveat[];
+  /** The command that gives what was declined. */
+  readonly remedy: string | undefined;
+  /** The details, under the heaviest load. */
   readonly tables: readonly CapacityTable[];
   readonly notes: readonly Note[];
   /** `25 of 25 runs valid` */
   readonly validity: string;
   readonly result: Result;
-}
-
-const EVENT_TEXTS = { steady: 'in the steady state', crash: 'after a crash', restart: 'at a restart' } as const;
-
-function headlinesOf(request: CapacityRequest, estimates: Estimates, members: number): CapacityHeadline[] {
-  const headline = (
-    title: string,
-    figure: string,
-    detail: string,
-    cell = cellOf(estimates.at(members, figure)),
-  ): CapacityHeadline[] => {
-    const warning = verdictOn(request, estimates, { members, figure })?.warning;
-    return cell === undefined ? [] : [{ ...cell, title, detail, warning }];
-  };
-  const event = estimates.peakEvent(members, PEAK.sent);
-  return [
-    ...headline('Mean per member', MEAN.sent, 'sent on the wire'),
-    ...headline('Peak of one member', PEAK.sent, `sent on the wire${event ? `, ${EVENT_TEXTS[event]}` : ''}`),
-    ...headline('Whole cluster', MEAN.sent, 'sent on the wire', totalCell(estimates.at(members, MEAN.sent), members)),
-    ...HEADLINE_LATENCIES.flatMap((figure) =>
-      headline(headingOf(figure), figure, `${splitStatistic(figure).statistic}, to all members`),
-    ),
-  ];
 }
 
 function sloText({ smallest, largest, basis, limits }: SloAnswer, estimates: Estimates): string {
@@ -76,74 +50,120 @@ function sloText({ smallest, largest, basis, limits }: SloAnswer, estimates: Est
   return `${from} ${formatNumber(largest)} members meet ${slos} (${basis})`;
 }
 
-export function summarizeCapacity(request: CapacityRequest, estimates: Estimates, answer?: SloAnswer): CapacitySummary {
+const highestText = ({ members, highestRatePerSecond: highest, isLowerBound }: RateAnswer): string =>
+  highest === null
+    ? `no rate passed with ${members} members`
+    : `${members} members carry ${isLowerBound ? 'at least' : 'up to'} ${rateText(highest)}`;
+
+/** Says how much more the cluster carries, as far as that is known. */
+function headroomTexts(study: Study, members: number): string[] {
+  const {
+    rate,
+    request: { ratePerSecond = 0 },
+  } = study;
+  if (rate === undefined) {
+    const { model, load, largestRun } = heaviest(study);
+    const carried = model?.saturatedAt({ ...load, members }) ? undefined : model?.sampled.reference.ratePerSecond;
+    return carried === undefined
+      ? []
+      : [
+          `headroom is unknown: ${largestRun} members carried ${rateText(carried)}, and --find rate searches for the limit`,
+        ];
+  }
+  const { highestRatePerSecond: highest, limit, notDue } = rate;
+  const factor =
+    highest && highest !== ratePerSecond ? `, which is ${roundTo(2, highest / ratePerSecond)} times this load` : '';
+  return [
+    `${highestText(rate)}${factor}. At ${rateText(limit.ratePerSecond)}, ${limit.reason}`,
+    ...(rate.members < members
+      ? [`that limit is not extrapolated; to search with ${members} members, leave out --fit`]
+      : []),
+    ...(notDue.length > 0 ? [`these SLOs were not due in the steady state: ${listed(notDue)}`] : []),
+  ];
+}
+
+/** A rate passes if it is at most the highest, and fails only if the service is known not to carry it. */
+function rateStatus({ rate, request: { ratePerSecond = 0 } }: Study): SloAnswer['status'] | undefined {
+  if (rate === undefined) return undefined;
+  if (ratePerSecond <= (rate.highestRatePerSecond ?? 0)) return rate.isUntested ? 'unknown' : 'met';
+  return rate.isLowerBound || ratePerSecond < rate.limit.ratePerSecond ? 'unknown' : 'missed';
+}
+
+export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySummary {
+  const { request, runs, rate, failed = [] } = study;
+  const estimates = heaviest(study);
   const { capacity } = estimates;
   const members = request.asked.at(-1) ?? answer?.largest ?? estimates.largestRun;
-  const named = [...capacity.sizes.map((size) => size.members), ...request.asked, answer?.largest ?? members];
-  const sizes = [...new Set(named)].sort((a, b) => a - b);
-  const count = (field: 'valid' | 'invalid' | 'unknown'): number =>
-    capacity.sizes.reduce((total, size) => total + size[field], 0);
-  const planned = request.members.length * request.seeds.length;
-  const counts = {
-    invalid: count('invalid'),
-    unknown: count('unknown'),
-    discarded: planned - count('valid') - count('invalid') - count('unknown'),
-  };
+  const sizes = valuesOf(
+    [...capacity.sizes.map((size) => size.members), ...request.asked, answer?.largest ?? members],
+    (size) => size,
+  );
+  const count = (wanted: string): number => runs.filter(({ verdict }) => verdict === wanted).length;
+  const counts = { invalid: count('invalid'), unknown: count('unknown'), 'without a result': failed.length };
   const others = [
     ...Object.entries(counts).flatMap(([word, runs]) => (runs > 0 ? `${runs} ${word}` : [])),
     ...expectedPhrase(capacity.expectations),
   ];
-  const validity = [`${count('valid')} of ${planned} runs valid`, ...others].join(', ');
-  const headlines = headlinesOf(request, estimates, members);
-  const values: string[] = [];
-  const namesByReason = new Map<string, string[]>();
-  for (const figure of HEADLINE_METRICS) {
-    const name = figure === MEAN.sent ? 'mean' : figure === PEAK.sent ? 'peak' : titleOf(figure);
-    const estimate = estimates.at(members, figure);
-    if (estimate === undefined) continue;
-    if ('declined' in estimate) addTo(namesByReason, estimate.declined, name);
-    else values.push(`${name} ${cellOf(estimate)?.text}`);
-  }
-  const declined = [...namesByReason.values()].flat();
-  const declinedAt = (detail: Detail): string =>
-    detail === 'counts' && declined.length > 1 ? plural(declined.length, 'estimate') : listed(declined);
+  const validity = [`${count('valid')} of ${runs.length + failed.length} runs valid`, ...others].join(', ');
+  const all = headlinesOf(estimates, members);
+  const table = answerTable(study, request.asked.length > 0 ? request.asked : [members]);
+  const headlines = table.labels === undefined ? all : mainHeadlines(all);
+  const byReason = declinedOf(study, headlines, members);
+  const declined = [...byReason.values()].flat();
+  const remedy = remedyOf(study, [...byReason.keys()], members);
   // Without a mean there is no answer.
-  const isUnanswered = (cellOf(estimates.at(members, MEAN.sent))?.text ?? DECLINED) === DECLINED;
-  const unknown = counts.discarded > 0 || (answer === undefined ? isUnanswered : answer.status === 'unknown');
-  const exitCode = worstExit([exitCodeOf(capacity), exitCodeFor({ failed: answer?.status === 'missed', unknown })]);
-  const warnings = headlines.flatMap(({ warning }) => warning ?? []);
-  const warning = warnings.find((text) => text.includes('failed')) ?? warnings[0];
-  const isPartly = warning !== undefined && headlines.some((each) => each.warning !== warning);
-  const slo = answer && { text: sloText(answer, estimates), table: sloTable(request, estimates, answer) };
-  const required = request.asked.length > 0 && answer?.status !== 'met' ? `, not ${formatNumber(members)}` : '';
-  const shown = { values: values.length, names: 2, name: 1, counts: 0 };
-  const result = fitResult(
-    wordOf(exitCode),
-    exitCode,
-    (detail) =>
-      [
-        ...(others.length === 0 ? [] : [detail === 'counts' ? others.join(', ') : validity]),
-        slo === undefined
-          ? [`${formatNumber(members)} members`, ...values.slice(0, shown[detail])].join(', ')
-          : slo.text + ((answer?.largest ?? members) < members ? required : ''),
-        ...(declined.length === 0 ? [] : [`${declinedAt(detail)} ${DECLINED}`]),
-        ...(warning === undefined || detail === 'counts'
-          ? []
-          : [isPartly ? warning.replace(' ', ' partly ') : warning]),
-      ].join('; ') + configPhrase(request.system?.caveats),
+  const status = answer?.status ?? rateStatus(study) ?? (estimates.valueAt(members, MEAN.sent) ? 'met' : 'unknown');
+  const unknown = counts.unknown + failed.length > 0 || status === 'unknown';
+  const exitCode = exitCodeFor({ invalid: counts.invalid > 0, failed: status === 'missed', unknown });
+  const warnings = headlines.map(({ figure }) => verdictOn(request, estimates, { members, figure })?.warning);
+  const warning = warnings.find((text) => text?.includes('failed')) ?? warnings.find(Boolean);
+  const isPartly = warnings.some((each) => each !== warning);
+  const isTooLarge = request.asked.length > 0 && status !== 'met' && (answer?.largest ?? members) < members;
+  const found = answer
+    ? sloText(answer, estimates) + (isTooLarge ? `, not ${formatNumber(members)}` : '')
+    : rate && highestText(rate);
+  const values = mainHeadlines(all).flatMap(({ figure, name }) =>
+    declined.includes(name) ? [] : `${name} ${cellOf(estimates.at(members, figure))?.text}`,
   );
+  const shown = { values: values.length, names: 2, name: 1, counts: 0 };
+  const reasonAt = (detail: Detail): string =>
+    [
+      detail === 'counts' || others.length === 0 ? others.join(', ') : validity,
+      found ?? [pointText({ ...estimates.load, members }), ...values.slice(0, shown[detail])].join(', '),
+      declined.length > 0 &&
+        `${detail === 'counts' && declined.length > 1 ? plural(declined.length, 'estimate') : listed(declined)} ${DECLINED}`,
+      detail !== 'counts' && (isPartly ? warning?.replace(' ', ' partly ') : warning),
+    ]
+      .filter(Boolean)
+      .join('; ') + configPhrase(request.system?.caveats);
+  const limiting =
+    answer?.limits.filter(({ largest, isEvaluated }) => !isEvaluated || largest === answer.largest) ?? [];
+  const gaps = [
+    ...limiting.map(({ metric, threshold, reason }) => `SLO ${metric} ${threshold}: ${reason}`),
+    ...[...byReason].map(
+      ([reason, names]) => `${names.length === headlines.length ? 'all' : listed(names)} ${DECLINED}: ${reason}`,
+    ),
+    ...(remedy ? [remedy.text] : []),
+  ];
   const isFitted = request.system !== undefined || answer !== undefined || sizes.some((size) => !estimates.isRun(size));
   return {
+    ...{ members, sizes, validity },
     setup: describeCapacity(request),
-    members,
     basis: estimates.isRun(members) ? estimates.basisAt(members) : 'extrapolated',
-    sizes,
-    headlines,
-    declined: [...namesByReason].map(([reason, names]) => `${listed(names)} ${DECLINED}: ${reason}`),
-    slo,
-    tables: [...sizeTables(request, estimates, sizes), ...(isFitted ? holdOutTable(estimates) : [])],
+    answer: table,
+    conclusions: [
+      ...failuresOf(study),
+      ...(answer ? [sloText(answer, estimates)] : []),
+      ...headroomTexts(study, members),
+    ],
+    caveats: [...gaps.map((text) => ({ text, isWarning: true })), ...caveatsOf(study, headlines, members)],
+    remedy: remedy?.command,
+    tables: [
+      ...(answer ? [sloTable(request, estimates, answer)] : []),
+      ...sizeTables(request, estimates, sizes),
+      ...(isFitted ? holdOutTables(estimates) : []),
+    ],
     notes: capacityNotes(request, estimates, sizes),
-    validity,
-    result: withWarning(result, declined.length > 0),
+    result: withWarning(fitResult(wordOf(exitCode), exitCode, reasonAt), declined.length > 0),
   };
 }

@@ -4,11 +4,16 @@ import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { planFromOptions, sharedWindowMs } from '../app/options/plan-from-options.ts';
 import type { SystemConfig } from '../app/options/system-config.ts';
 import type { SystemSubject } from '../app/subjects/subject.ts';
+import { checkedChannels } from '../model/claims/channel-claims.ts';
+import { conditionsOf } from '../model/claims/conditions.ts';
 import type { Plan } from '../model/plan.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import { GOLDEN_RATIO } from '../plan/fault-shift.ts';
 import { withDeadline } from '../plan/make-plan.ts';
+import { withReadBack } from '../plan/read-back.ts';
 import { withCrash } from './crash.ts';
+import type { Point } from './load.ts';
+import type { PhaseWindows } from './phase-traffic.ts';
 
 /**
  * Polling a large cluster more often would load the host. It is the same at all sizes, so that its delay does not look
@@ -17,8 +22,11 @@ import { withCrash } from './crash.ts';
 export const VIEW_EVERY_MS = 500;
 /** Assumed for an adapter that declares no timer of over a second. */
 const FALLBACK_TIMER_MS = 30_000;
-const MIN_STEADY_MS = 60_000;
-const MAX_RESTART_MS = 30_000;
+const SHORT_WARM_UP_MS = 10_000;
+const MIN_STEADY_MS = { idle: 60_000, loaded: 20_000 } as const;
+const MAX_RESTART_MS = { idle: 30_000, loaded: 15_000 } as const;
+/** What was sent in the steady state has this long to arrive before the crash, or before the load ends. */
+const GAP_MS = 2000;
 
 export interface SystemSetup {
   readonly subject: SystemSubject;
@@ -26,7 +34,18 @@ export interface SystemSetup {
   /** The expected failures of hearsay.yaml. */
   readonly expect?: readonly ScopedExpectation[] | undefined;
   /** `time` is the duration of the steady state. Without `workload`, clients only read views. */
-  readonly options: Pick<PlanOptions, 'profile' | 'set' | 'workload' | 'rate' | 'time' | 'faults'>;
+  readonly options: Pick<PlanOptions, 'profile' | 'set' | 'workload' | 'time' | 'faults'>;
+  /** An SLO needs the propagation of writes, even if the system's writes are not read back by default. */
+  readonly timesWrites?: boolean | undefined;
+  /** Set to resume a directory of version 1, whose runs have fixed times and this kind of crash. */
+  readonly version1?: 'host-failure' | 'kill' | undefined;
+}
+
+export interface RunSpec extends Point {
+  /** Only `crash` goes on after the steady state. `confirmation` has one of twice the length. */
+  readonly kind: 'crash' | 'steady' | 'confirmation';
+  /** The warm-up lasts until every timer has fired. */
+  readonly awaitsTimers?: boolean | undefined;
 }
 
 export interface SystemPhases {
@@ -38,21 +57,63 @@ export interface SystemPhases {
   readonly timerMs: number;
 }
 
+export interface PhasedPlan {
+  readonly plan: Plan;
+  readonly phases: SystemPhases;
+  readonly windows: PhaseWindows;
+  readonly latencyWindows: PhaseWindows;
+}
+
+export const dataWorkloads = (workloads: readonly string[] = []): string[] =>
+  workloads.filter((name) => name !== 'membership');
+
+function loadPlan(setup: SystemSetup, point: Point, seed: string, time: number): Plan {
+  const { subject, config, options, version1 } = setup;
+  const views = subject.only.workloads.filter((name) => name === 'membership');
+  const workload = [...views, ...dataWorkloads(options.workload)];
+  const load = { members: point.members, rate: point.ratePerSecond, messageSize: point.messageBytes };
+  const { probes: _, ...plan } = planFromOptions(subject, { ...options, ...load, seed, workload, time }, { config });
+  const polled = { ...plan, viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS } };
+  if (version1 !== undefined || workload.length === views.length) return polled;
+  return withFewViewReads(setup.timesWrites ? withReadBack(polled) : polled, Math.ceil(load.rate ?? 1));
+}
+
+/** The rate applies to every workload, but reads of views are no part of the load whose cost is measured. */
+function withFewViewReads(plan: Plan, every: number): Plan {
+  let reads = 0;
+  const kept = plan.operations.filter(({ workload }) => workload !== 'membership' || reads++ % every === 0);
+  const workloads = plan.workloads.map((each) =>
+    each.name === 'membership' ? { ...each, ratePerSecond: each.ratePerSecond / every } : each,
+  );
+  return { ...plan, workloads, operations: kept.map((operation, id) => ({ ...operation, id })) };
+}
+
 /**
  * A periodic timer first fires after a random part of its period plus one period, and the steady state spans whole
- * periods.
+ * periods. `windowMs` covers the declared timers.
  */
-export function phasesOf({ subject, config, options }: SystemSetup, members: number): SystemPhases {
-  const set = [...(config?.overrides ?? []), ...(options.set ?? [])];
-  const windowMs = sharedWindowMs(subject, { ...options, members }, [set]);
+function phasesOf(
+  { subject, options, version1 }: SystemSetup,
+  spec: RunSpec,
+  windowMs: number,
+  sample: Plan,
+): SystemPhases {
+  const { syncIntervalScale } = subject.only;
   const timerMs = windowMs > 1000 ? windowMs : FALLBACK_TIMER_MS;
-  const periodMs = timerMs * (subject.only.syncIntervalScale?.(members) ?? 1);
+  const periodMs = timerMs * (syncIntervalScale?.(spec.members) ?? 1);
+  const mode = version1 === undefined && dataWorkloads(options.workload).length > 0 ? 'loaded' : 'idle';
+  const stepMs = mode === 'idle' || windowMs > 1000 ? periodMs : 1;
+  // Traffic looks steady before the first full-state sync, but is not.
+  const awaitsTimers = spec.awaitsTimers || (version1 ?? syncIntervalScale) !== undefined;
+  const [channel] = checkedChannels(sample, conditionsOf(sample, 'local'), [subject.only]);
+  const detectedMs = Math.ceil(channel?.bounds.detectionMs ?? SHORT_WARM_UP_MS) + GAP_MS;
   return {
     timerMs,
-    warmUpMs: timerMs + periodMs,
-    steadyMs: options.time ?? Math.ceil(MIN_STEADY_MS / periodMs) * periodMs,
-    downMs: 2 * timerMs,
-    restartMs: Math.min(timerMs, MAX_RESTART_MS),
+    warmUpMs: Math.min(timerMs + periodMs, awaitsTimers ? Infinity : SHORT_WARM_UP_MS),
+    steadyMs:
+      (options.time ?? Math.ceil(MIN_STEADY_MS[mode] / stepMs) * stepMs) * (spec.kind === 'confirmation' ? 2 : 1),
+    downMs: Math.min(2 * timerMs, mode === 'idle' ? Infinity : detectedMs),
+    restartMs: Math.min(timerMs, MAX_RESTART_MS[mode]) + (version1 === undefined ? (subject.startMs ?? 0) : 0),
   };
 }
 
@@ -60,15 +121,40 @@ export function phasesOf({ subject, config, options }: SystemSetup, members: num
  * `run` counts from 1. A plan does not depend on the number of runs, so that more can be added later. Throws a
  * UserError.
  */
-export function systemPlan(setup: SystemSetup, members: number, seed: string, run: number): Plan {
-  const { subject, config, options } = setup;
-  const { timerMs, warmUpMs, steadyMs, downMs, restartMs } = phasesOf(setup, members);
+export function systemPlan(setup: SystemSetup, spec: RunSpec, seed: string, run: number): PhasedPlan {
+  const { subject, config, options, version1 } = setup;
+  const set = [...(config?.overrides ?? []), ...(options.set ?? [])];
+  const windowMs = sharedWindowMs(subject, { ...options, members: spec.members }, [set]);
+  const sample = withCrash(loadPlan(setup, spec, seed, 3000), 1000, 2000);
+  const phases = phasesOf(setup, spec, windowMs, sample);
+  const { timerMs, warmUpMs, steadyMs, downMs, restartMs } = phases;
   // Each run crashes at another phase of the timers.
-  const shiftMs = Math.floor(((run * GOLDEN_RATIO) % 1) * timerMs);
-  const atMs = warmUpMs + shiftMs + steadyMs;
-  const workload = [...new Set(['membership', ...(options.workload ?? [])])];
-  const time = atMs + downMs + restartMs;
-  const { probes: _, ...plan } = planFromOptions(subject, { ...options, members, seed, workload, time }, { config });
-  const polling = { viewEveryMs: VIEW_EVERY_MS, closing: { ...plan.closing, pollEveryMs: 2 * VIEW_EVERY_MS } };
-  return withDeadline({ ...withCrash(plan, atMs, atMs + downMs), ...polling }, [subject.only]);
+  const shiftMs = Math.floor(((run * GOLDEN_RATIO) % 1) * (version1 ? timerMs : windowMs));
+  const fromMs = warmUpMs + (version1 ? shiftMs : 0);
+  const untilMs = fromMs + steadyMs;
+  // Reading writes back costs CPU time, and may cost traffic. So they are timed after the costs are measured.
+  const readsBack = version1 === undefined && sample.systemData?.readsPerSecond !== undefined;
+  const timedUntilMs = untilMs + (readsBack ? steadyMs : 0);
+  const atMs = timedUntilMs + (version1 ? 0 : GAP_MS + shiftMs);
+  const [backMs, endMs] = [atMs + downMs, atMs + downMs + restartMs];
+  const hasCrash = spec.kind === 'crash';
+  let plan = loadPlan(setup, spec, seed, hasCrash ? endMs : timedUntilMs + GAP_MS);
+  if (readsBack && plan.systemData) plan = { ...plan, systemData: { ...plan.systemData, readsFromMs: untilMs } };
+  plan = withDeadline(hasCrash ? withCrash(plan, atMs, backMs) : plan, [subject.only]);
+  const events = hasCrash ? ({ crash: [atMs, backMs], restart: [backMs, endMs] } as const) : {};
+  return {
+    plan: version1 === 'kill' ? withKillInstead(plan) : plan,
+    phases,
+    windows: { steady: [fromMs, untilMs], ...events },
+    latencyWindows: { steady: [fromMs, timedUntilMs], ...events },
+  };
 }
+
+/** The oldest stored runs have a kill, and read no data back. */
+const withKillInstead = (plan: Plan): Plan => ({
+  ...plan,
+  systemData: undefined,
+  faults: plan.faults.map((fault) =>
+    fault.type === 'host-failure' ? { ...fault, id: 'kill-1', type: 'kill' } : fault,
+  ),
+});

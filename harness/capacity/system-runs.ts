@@ -2,143 +2,146 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { addTo } from '../../impl/primitives/entries.ts';
+import { entryOf } from '../../impl/primitives/entries.ts';
 import { readText } from '../app/execution/files.ts';
+import type { RunTarget } from '../app/execution/run-once.ts';
 import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
 import { isFinished as isMarkedFinished } from '../gates/runner/finished-runs.ts';
-import type { StopReason } from '../gates/runner/schedule.ts';
-import { type Plan, planText } from '../model/plan.ts';
-import { combineVerdicts } from '../model/verdict.ts';
-import { createAnalyzer } from '../run/analyzer.ts';
-import { readHistory } from '../run/store/history-file.ts';
-import { FILES, MARKERS } from '../run/store/store.ts';
-import { withExpectedFailures } from '../slo/expected-failures.ts';
-import { plural } from '../util/format.ts';
-import { withKillInstead } from './crash.ts';
-import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
-import type { CapacityRun } from './rows.ts';
-import { phasesOf, type SystemSetup, systemPlan } from './system-plan.ts';
+import { InterruptedError, isStartFailure } from '../model/errors.ts';
+import { OVERLOADED } from '../model/recorded/overload.ts';
+import { MARKERS } from '../run/store/store.ts';
+import { pointText } from './load.ts';
+import { type MeasuredRun, measureStored } from './measured-run.ts';
+import { dataWorkloads, type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
 
-export interface SystemRun {
-  readonly plan: Plan;
+/** A run that gave no result. */
+export interface FailedRun {
+  readonly spec: RunSpec;
   readonly directory: string;
+  readonly reason: string;
 }
-
-/** Returns each seed's run at each size. */
-export function systemRuns(
-  setup: SystemSetup,
-  sizes: readonly number[],
-  seeds: readonly string[],
-  out: string,
-): SystemRun[] {
-  const runs = seeds.flatMap((seed, index) =>
-    sizes.map((members) => ({
-      plan: systemPlan(setup, members, seed, index + 1),
-      directory: join(out, `${members}-members`, `run-${index + 1}`),
-    })),
-  );
-  // Runs stored by earlier releases have a kill, and read no data back. One fit must not mix the two kinds.
-  const earlier = runs.map((run) => ({ ...run, plan: { ...withKillInstead(run.plan), systemData: undefined } }));
-  return earlier.some((run) => isFinished(run) && hasStoredPlan(run)) ? earlier : runs;
-}
-
-const hasStoredPlan = ({ plan, directory }: SystemRun): boolean =>
-  readText(join(directory, FILES.plan), "the run's plan") === planText(plan);
-
-export const isFinished = ({ directory }: SystemRun): boolean =>
-  isMarkedFinished(directory) || existsSync(join(directory, MARKERS.build));
 
 export interface SystemExecution {
   readonly setup: SystemSetup;
-  readonly runs: readonly SystemRun[];
+  readonly target: RunTarget;
+  readonly seeds: readonly string[];
+  readonly out: string;
   readonly parallel: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  log(line: string): void;
+  progress(line: string): void;
 }
 
-/**
- * Executes the missing runs. Rejects with a UserError if a stored run has another plan or build, since one fit must not
- * mix them.
- */
-export async function executeMissing({
-  setup: { subject, expect },
-  runs,
-  parallel,
-  signal,
-  log,
-}: SystemExecution): Promise<StopReason> {
-  const bySize = new Map<number, SystemRun[]>();
-  for (const run of runs) addTo(bySize, run.plan.members.length, run);
-  const arms: Arm[] = [];
-  for (const ofSize of bySize.values()) {
-    const at = (run: number) => ofSize[run - 1] as SystemRun;
-    arms.push({
-      target: { cluster: subject.defaults.cluster, subject },
-      build: (await identifyBuild(subject, at(1).plan)).digest,
-      planOf: (run) => at(run).plan,
-      directoryOf: (run) => at(run).directory,
-    });
+type SpecArm = Arm & { readonly spec: RunSpec };
+
+const isFinished = (directory: string): boolean =>
+  isMarkedFinished(directory) || existsSync(join(directory, MARKERS.build));
+
+export class SystemRuns {
+  /** Both by directory. */
+  readonly measured = new Map<string, MeasuredRun>();
+  readonly failed = new Map<string, FailedRun>();
+  /** The time that the largest run took beyond its plan, for each member. Undefined if all runs were stored. */
+  overhead: { readonly members: number; readonly perMemberMs: number } | undefined;
+  readonly #execution: SystemExecution;
+
+  constructor(execution: SystemExecution) {
+    this.#execution = execution;
   }
-  const missing = runs.filter((run) => !isFinished(run));
-  const minutes = Math.ceil(Math.max(...missing.map(({ plan }) => plan.closing.healAtMs)) / 60_000);
-  if (missing.length > 0)
-    log(
-      `${missing.length} of ${plural(runs.length, 'run')} to do, each of about ${minutes} min${subject.simulation.isSimulated ? ' of virtual time' : ''}`,
-    );
-  let done = runs.length - missing.length;
-  const legacyMarkerIn = (directory: string) => {
-    const file = join(directory, MARKERS.build);
-    if (!existsSync(file)) return undefined;
-    const build = readText(file, "the run's build").trim();
-    return { file, version: build === subject.only.name ? undefined : build };
-  };
-  return runExperiment({
-    arms,
-    runs: runs.length / arms.length,
-    parallel,
-    signal,
-    log,
-    records: { legacyMarkerIn },
-    measure: ({ plan, verdict }) =>
-      `${plan.members.length} members, ${combineVerdicts(withExpectedFailures(verdict, plan, expect).properties)}`,
-    // Only times and rates are used.
-    isConclusive: () => false,
-    observer: { finished: (outcome) => log(`${++done} of ${runs.length} runs: ${outcome}`) },
-  });
-}
 
-/** Measures a finished run from its history, so that it follows today's definitions of the metrics. */
-export function measureStored(setup: SystemSetup, { plan, directory }: SystemRun): CapacityRun {
-  const { subject } = setup;
-  const { steadyMs, downMs, restartMs } = phasesOf(setup, plan.members.length);
-  const endMs = plan.closing.healAtMs;
-  const [crashMs, backMs] = [endMs - restartMs - downMs, endMs - restartMs];
-  const traffic = new PhaseTraffic({
-    steady: [crashMs - steadyMs, crashMs],
-    crash: [crashMs, backMs],
-    restart: [backMs, endMs],
-  });
-  const analyzer = createAnalyzer(plan, subject.defaults.cluster, subject.registry.analyzerDeps);
-  const watch = traffic.watch(analyzer.context);
-  readHistory(join(directory, FILES.history), (line) => {
-    analyzer.line(line);
-    watch(line);
-  });
-  const analysis = analyzer.end();
-  const { properties, expectations } = withExpectedFailures(analysis, plan, setup.expect);
-  const { metrics, metricBounds } = withTraffic(analysis, traffic.phases());
-  // The cluster formed before the run began.
-  const { forming_ms: _, ...measured } = metrics;
-  return {
-    cluster: subject.defaults.cluster,
-    seed: plan.seed,
-    plan,
-    verdict: combineVerdicts(properties),
-    metrics: measured,
-    metricBounds,
-    expectations,
-    caveats: analysis.caveats,
+  /**
+   * Returns the runs of these specifications that finished, after executing the missing ones. Rejects with a UserError
+   * if a stored run has another plan or build, since one fit must not mix them.
+   */
+  readonly run = async (specs: readonly RunSpec[], runs = this.#execution.seeds.length): Promise<MeasuredRun[]> => {
+    const { setup, target } = this.#execution;
+    const tasks = specs.flatMap((spec) =>
+      Array.from({ length: runs }, (_, index) => ({
+        spec,
+        run: index + 1,
+        directory: this.#directoryOf(spec, index + 1),
+      })),
+    );
+    const open = tasks.filter(({ directory }) => !this.measured.has(directory) && !this.failed.has(directory));
+    const errors = await this.#execute([...new Set(open.map(({ spec }) => spec))], runs);
+    return tasks.flatMap(({ spec, run, directory }) => {
+      if (!isFinished(directory)) {
+        entryOf(this.failed, directory, () => ({ spec, directory, reason: errors.get(spec) ?? OVERLOADED }));
+        return [];
+      }
+      this.failed.delete(directory);
+      const stored = { spec, directory, cluster: target.cluster };
+      return entryOf(this.measured, directory, () => measureStored(setup, this.planOf(spec, run), stored));
+    });
   };
+
+  planOf(spec: RunSpec, run = 1) {
+    return systemPlan(this.#execution.setup, spec, this.#execution.seeds[run - 1] ?? '', run);
+  }
+
+  #directoryOf(
+    { members, ratePerSecond: rate, messageBytes: bytes, kind, awaitsTimers }: RunSpec,
+    run: number,
+  ): string {
+    const { setup, out } = this.#execution;
+    const parts = [
+      rate && `${rate}-per-second`,
+      bytes && `${bytes}-bytes`,
+      kind !== 'crash' && kind,
+      awaitsTimers && 'warm',
+    ];
+    return join(out, `${members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
+  }
+
+  /** Returns why runs gave no result. */
+  async #execute(specs: readonly RunSpec[], runs: number): Promise<Map<RunSpec, string>> {
+    const { setup, target, parallel, signal, progress } = this.#execution;
+    const { subject } = setup;
+    const errors = new Map<RunSpec, string>();
+    if (specs.length === 0) return errors;
+    const startedAt = new Map<RunSpec, number>();
+    const arms: SpecArm[] = [];
+    for (const spec of specs) {
+      arms.push({
+        ...{ spec, target },
+        build: (await identifyBuild(subject, this.planOf(spec).plan)).digest,
+        planOf: (run) => this.planOf(spec, run).plan,
+        directoryOf: (run) => this.#directoryOf(spec, run),
+        progressOf: (run) => {
+          startedAt.set(spec, performance.now());
+          return void progress(`${pointText(spec)}: run ${run} of ${runs}`);
+        },
+      });
+    }
+    const legacyMarkerIn = (directory: string) => {
+      const file = join(directory, MARKERS.build);
+      if (!existsSync(file)) return undefined;
+      const build = readText(file, "the run's build").trim();
+      return { file, version: build === subject.only.name ? undefined : build };
+    };
+    const onError = (error: unknown): void => {
+      if (!isStartFailure(error)) throw error;
+    };
+    const isLoaded = dataWorkloads(setup.options.workload).length > 0;
+    const ended = await runExperiment({
+      ...{ arms, runs, signal, onError },
+      // Clusters under load would add to each other's latency.
+      parallel: parallel ?? (isLoaded ? 1 : undefined),
+      log: progress,
+      records: { legacyMarkerIn },
+      measure: ({ plan }) => (target.cluster === 'sim' ? 0 : plan.closing.healAtMs),
+      // Repeating a run does not help if its own load is what overloads the host.
+      isConclusive: () => isLoaded,
+      observer: {
+        discarded: (reason, { spec }) => void errors.set(spec, reason),
+        finished: (plannedMs, { spec, spec: { members } }) => {
+          const perMemberMs = Math.max(0, performance.now() - (startedAt.get(spec) ?? 0) - plannedMs) / members;
+          if (members > (this.overhead?.members ?? 0)) this.overhead = { members, perMemberMs };
+        },
+      },
+    }).catch(onError);
+    if (ended === 'interrupted') throw new InterruptedError();
+    return errors;
+  }
 }

@@ -16,8 +16,10 @@ import {
   titleOf,
   totalCell,
 } from './cells.ts';
-import { DETECTION, type Estimates, HEADLINE_LATENCIES, MEAN, PEAK, payloadOf } from './estimates.ts';
+import { CPU, DETECTION, type Estimates, HEADLINE_LATENCIES, MEAN, MEMORY, PEAK, payloadOf } from './estimates.ts';
+import type { HoldOut } from './extrapolation.ts';
 import type { SloAnswer } from './largest-cluster.ts';
+import { pointText } from './load.ts';
 import { type CapacityRequest, crossRegionMembers } from './request.ts';
 import { PEAK_EVENTS, PHASE_SCOPES, rowsOf } from './rows.ts';
 import { limitsOf, verdictOn } from './validation.ts';
@@ -88,9 +90,8 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
   const build = new SizeTables(request, estimates, sizes);
   const directions = ({ sent, received }: { sent: string; received: string }, scope = ''): Column[] => [
     build.column('wire sent', sent, { scope, isMain: true }),
-    build.column('received', received, { scope }),
+    build.column('wire received', received, { scope }),
     build.column('payload sent', payloadOf(sent), { scope }),
-    build.column('received', payloadOf(received), { scope }),
   ];
   const events = sizes.map((members) => estimates.peakEvent(members, PEAK.sent)).map((text) => text && { text });
   const total = (head: string, sendersOf: (members: number) => number): Column => ({
@@ -127,7 +128,19 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
       ...directions(PEAK),
       { head: 'event', isText: true, cells: events },
     ]),
+    ...build.table('Resources of a member', CPU, [
+      build.column('mean CPU', CPU, { isMain: true }),
+      build.column('busiest', `busiest_${CPU}`),
+      build.column('most memory', MEMORY, { isMain: true }),
+    ]),
     ...latencies,
+    ...(['crash', 'restart'] as const).flatMap((phase) =>
+      build.table(
+        `After the ${phase}`,
+        undefined,
+        TESTED_UNDER_LOAD.map(([head, figure]) => build.column(head, figure, { scope: PHASE_SCOPES[phase] })),
+      ),
+    ),
     ...build.table('Whole cluster', undefined, totals),
     ...build.table('Wire mean by protocol', undefined, parts),
     ...build.table('Bootstrap, all at once', undefined, bootstrap),
@@ -142,20 +155,40 @@ export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes
   ];
 }
 
+const TESTED_UNDER_LOAD = [
+  ['CPU', CPU],
+  ['memory', MEMORY],
+  ['dissemination p99', 'broadcast_all_ms.p99'],
+  ['write propagation p99', 'write_all_ms.p99'],
+] as const;
+
 const TESTED = [
   ['wire mean sent', MEAN.sent],
   ['wire peak sent', PEAK.sent],
   ['wire peak received', PEAK.received],
   ...HEADLINE_LATENCIES.map((figure) => [`${titleOf(figure)} ${splitStatistic(figure).statistic}`, figure] as const),
+  ...TESTED_UNDER_LOAD,
 ] as const;
 
-/** How well the smaller sizes predict the largest that was run. */
-export function holdOutTable(estimates: Estimates): CapacityTable[] {
-  const tests = TESTED.flatMap(([label, figure]) => {
-    const holdOut = estimates.growth(figure)?.holdOut;
-    return holdOut === undefined || holdOut.members !== estimates.largestRun ? [] : [{ label, figure, ...holdOut }];
-  });
-  const [first, ...others] = estimates.capacity.sizes.map(({ members }) => members);
+/** How well the fits predict the points that they have not seen. */
+export function holdOutTables(estimates: Estimates): CapacityTable[] {
+  const tests = TESTED.flatMap(([label, figure]) =>
+    estimates.testsOf(figure).map((test) => ({ label, figure, ...estimates.model?.sampled.reference, ...test })),
+  );
+  return [...new Set(tests.map(pointText))].flatMap((point) =>
+    holdOutTable(
+      estimates,
+      point,
+      tests.filter((test) => pointText(test) === point),
+    ),
+  );
+}
+
+function holdOutTable(
+  estimates: Estimates,
+  point: string,
+  tests: readonly (HoldOut & { label: string; figure: string })[],
+): CapacityTable[] {
   const column = (head: string, text: (test: (typeof tests)[number]) => string): Column => ({
     head,
     cells: tests.map((test) => ({ text: text(test) })),
@@ -165,11 +198,11 @@ export function holdOutTable(estimates: Estimates): CapacityTable[] {
     interval: formatReading(test.figure, test),
   }));
   return compacted({
-    title: `Fit on ${first}-${others.at(-2)}, at ${others.at(-1)}`,
+    title: `Test at ${point}`,
     rows: tests.map(({ label }) => ({ label })),
     columns: [
       { head: 'predicted', isMain: true, cells: predicted },
-      column(estimates.capacity.rows[0]?.basis ?? '', ({ figure, actual }) => exact(figure, actual)),
+      column(estimates.runBasis, ({ figure, actual }) => exact(figure, actual)),
       column('error', ({ error }) => (Number.isFinite(error) ? formatChange(error) : '-')),
       { ...column('inside', ({ isInside }) => (isInside ? 'yes' : 'no')), isText: true },
       { ...column('fit', ({ isWithinTolerance }) => (isWithinTolerance ? 'used' : 'declined')), isText: true },

@@ -2,7 +2,8 @@
 import * as markdown from '../../reports/markdown/layout.ts';
 import { joinSections, type Terminal, tableLines, wrap } from '../../reports/terminal/layout.ts';
 import { closingLines } from '../../reports/terminal/sections.ts';
-import { type CapacityTable, NONE } from './cells.ts';
+import { listed, plural, sentence } from '../util/format.ts';
+import { type CapacityTable, type Caveat, NONE } from './cells.ts';
 import type { CapacitySummary } from './summary.ts';
 
 /** Gives the intervals of the main columns a column each. */
@@ -25,34 +26,68 @@ function flatten({ title, rows, columns, caveats }: CapacityTable) {
   };
 }
 
-function contentOf({ setup, validity, tables, slo, notes }: CapacitySummary) {
+/** Without `--verbose`. One more line is printed before the runs. */
+const MAX_LINES = 24;
+const MAX_ROWS = 10;
+
+function detailsOf({ tables, notes }: CapacitySummary) {
   return {
-    setup: `${setup} · ${validity}`,
-    tables: [...tables, ...(slo ? [slo.table] : [])].filter(({ isDetail }) => !isDetail).map(flatten),
+    tables: tables.filter(({ isDetail }) => !isDetail).map(flatten),
     notes: notes.filter(({ isDetail }) => !isDetail).map(({ topic, text }) => `${topic}: ${text}.`),
   };
 }
 
 export function capacityText(summary: CapacitySummary, report: string, terminal: Terminal): string {
-  const { setup, tables, notes } = contentOf(summary);
-  return joinSections([
-    wrap('', setup, terminal, 2),
-    ...tables.map(({ caveats, ...table }) => [
-      ...tableLines(table, terminal),
-      ...caveats.flatMap(({ text, isWarning }) =>
-        wrap('  ', text, terminal, 4).map((line) => terminal.paint(isWarning ? 'yellow' : 'gray', line)),
-      ),
-    ]),
-    notes.flatMap((note) => wrap('', note, terminal, 2)),
-    closingLines([{ label: 'report', text: report }], summary.result, terminal),
-  ]);
+  const { setup, validity, answer, conclusions, caveats, remedy, result } = summary;
+  const painted = (prefix: string, { text, isWarning }: Caveat): string[] =>
+    wrap(prefix, text, terminal, prefix.length + 2).map((line) => terminal.paint(isWarning ? 'yellow' : 'gray', line));
+  const table = flatten(answer);
+  const head = wrap('', `${setup} · ${validity}`, terminal, 2);
+  const steps = [
+    ...(remedy ? [{ label: 'next', text: remedy } as const] : []),
+    { label: 'report', text: report } as const,
+  ];
+  const end = closingLines(steps, result, terminal);
+  const remarks = [
+    ...conclusions.map((text) => wrap('', sentence(text), terminal, 2)),
+    ...caveats.map((caveat) => painted('', { ...caveat, text: sentence(caveat.text) })),
+  ];
+  if (terminal.isVerbose) {
+    const { tables, notes } = detailsOf(summary);
+    const details = tables.map((each) => [
+      ...tableLines(each, terminal),
+      ...each.caveats.flatMap((one) => painted('  ', one)),
+    ]);
+    return joinSections([
+      head,
+      tableLines(table, terminal),
+      remarks.flat(),
+      ...details,
+      notes.flatMap((note) => wrap('', note, terminal, 2)),
+      end,
+    ]);
+  }
+  const rows = table.rows.slice(-MAX_ROWS);
+  for (let shown = remarks.length; ; shown--) {
+    const hidden = Object.entries({ row: table.rows.length - rows.length, note: remarks.length - shown });
+    const more = hidden.flatMap(([what, count]) => (count > 0 ? plural(count, `more ${what}`) : []));
+    const rest = more.length === 0 ? [] : [`The report and --verbose have ${listed(more)}.`];
+    const text = joinSections([
+      [...head, ...tableLines({ ...table, rows }, terminal)],
+      [...remarks.slice(0, shown).flat(), ...rest, ...end],
+    ]);
+    if (shown <= 1 || text.split('\n').length <= MAX_LINES + 1) return text;
+  }
 }
 
 export function capacityMarkdown(summary: CapacitySummary): string {
-  const { setup, tables, notes } = contentOf(summary);
+  const { setup, validity, answer, conclusions, caveats } = summary;
+  const { tables, notes } = detailsOf(summary);
   const escaped = (text: string): string => markdown.text(text.trim());
   return markdown.documentOf(summary.result, [
-    markdown.text(setup),
+    markdown.text(`${setup} · ${validity}`),
+    markdown.table(flatten(answer), escaped),
+    markdown.list([...conclusions, ...caveats.map(({ text }) => text)].map(sentence).map(escaped)),
     ...tables.flatMap(({ caveats, ...table }) => [
       markdown.table(table, escaped),
       ...caveats.map(({ text }) => markdown.text(text)),

@@ -3,6 +3,7 @@
 import { realpathSync } from 'node:fs';
 import { MAX_COLUMNS } from '../../reports/summary/result.ts';
 import { loadProtocols } from '../app/load-custom-protocols.ts';
+import { loadOf } from '../capacity/load.ts';
 import { measureCapacity } from '../capacity/measure.ts';
 import { checkConflicts } from '../capacity/options.ts';
 import { CAPACITY_PARSERS as PARSERS, SHARED_WITH_RUN } from '../capacity/parse-options.ts';
@@ -13,7 +14,7 @@ import { HEARSAY_VERSION } from '../model/version.ts';
 import { checkedOptions, readBoolean, readOptions } from './read-options.ts';
 import type { CapacityOptions, CapacityResult } from './types.ts';
 
-const OWN_NAMES = ['members', 'fit', 'loss', 'runs', 'cluster', 'exact'] as const;
+const OWN_NAMES = ['members', 'fit', 'loss', 'runs', 'cluster', 'exact', 'rate', 'messageSize', 'find'] as const;
 const NAMES = [...SHARED_WITH_RUN, ...OWN_NAMES, 'slo', 'out'] satisfies (keyof CapacityOptions)[];
 
 const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
@@ -21,12 +22,19 @@ const parsed = <T>(value: unknown, parse: (text: string) => T): T | undefined =>
 
 /** Rejects with a UserError. */
 export async function readCapacityOptions(given: CapacityOptions) {
-  const { members, fit, loss, runs, cluster, exact, protocol, ...shared } = checkedOptions(given, 'capacity', NAMES);
+  const { members, fit, loss, runs, cluster, exact, rate, messageSize, find, protocol, ...shared } = checkedOptions(
+    given,
+    'capacity',
+    NAMES,
+  );
   const { protocols, names } = await loadProtocols([protocol ?? []].flat().map(String), process.env);
   const options = {
     ...readOptions({ ...shared, protocol: protocol && names }),
     members: parsed(members, PARSERS.members),
     fit: parsed(fit, PARSERS.fit),
+    rate: parsed(rate, PARSERS.rate),
+    messageSize: parsed(messageSize, PARSERS.messageSize),
+    find: parsed(find, PARSERS.find),
     loss: parsed(loss, PARSERS.loss),
     runs: parsed(runs, PARSERS.runs),
     cluster: parsed(cluster, PARSERS.cluster),
@@ -41,7 +49,7 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
   const results = await measureCapacity(options, { protocols, signal, log: () => undefined });
   if (results === undefined) throw new InterruptedError();
   const { exitCode, directory, text, json } = await storeCapacity(results);
-  const { answers, declined, slo } = json();
+  const { answers, declined, slo, rateSearch } = json();
   return {
     hearsay: HEARSAY_VERSION,
     passed: exitCode === EXIT.ok,
@@ -49,8 +57,9 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
     report: text({ paint: (_style, plain) => plain, columns: MAX_COLUMNS }),
     // `runs/latest` would point elsewhere after the next call.
     folder: options.out ?? realpathSync(directory),
-    estimates: answers.map(({ members, figure, value, between, basis, isCensored, validation }) => ({
+    estimates: answers.map(({ members, figure, value, between, basis, isCensored, validation, ...load }) => ({
       members,
+      ...loadOf(load),
       metric: figure,
       value: isCensored ? Number.POSITIVE_INFINITY : value,
       interval: between,
@@ -59,7 +68,9 @@ export async function executeCapacity(given: CapacityOptions, signal: AbortSigna
     })),
     declined: declined
       .filter(({ scope }) => scope === '')
-      .map(({ members, figure, declined: reason }) => ({ members, metric: figure, reason })),
+      .map(({ members, figure, declined: reason, ...load }) => ({ members, ...loadOf(load), metric: figure, reason })),
     largestCluster: slo?.largest,
+    highestRatePerSecond: rateSearch?.highestRatePerSecond,
+    rateLimitedBy: rateSearch?.limit.by,
   };
 }

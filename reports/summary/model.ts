@@ -155,7 +155,7 @@ export interface Note {
 }
 
 export interface NextStep {
-  readonly label: 'report' | 'replay' | 'shrink' | 'adapter' | 'claims' | 'runs';
+  readonly label: 'report' | 'replay' | 'shrink' | 'next' | 'adapter' | 'claims' | 'runs';
   /** A path, or a shell command. */
   readonly text: string;
 }

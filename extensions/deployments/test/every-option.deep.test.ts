@@ -224,11 +224,11 @@ async function preparedCapacity(given: CapacityOptions) {
   if (options.system === undefined) {
     const { request, slos } = await prepareSimulation(options, context);
     const plans = request.seeds.map((seed) => simulatedPlan(request, 6, seed, protocols));
-    return [plans, request.members, request.asked, slos, options.out];
+    return [plans, request.members, request.asked, slos, options.out, options.find];
   }
-  const { runs, request, slos, setup } = await prepareSystem(options.system, options, context);
+  const { plan, request, slos, setup, target } = await prepareSystem(options.system, options, context);
   return [
-    runs.map(({ plan }) => plan),
+    [plan, request.members, request.seeds, request.flags, target.dockerHosts],
     request.asked,
     request.regions,
     slos,
@@ -245,6 +245,10 @@ const CAPACITY: Samples<CapacityOptions> = {
   members: 8,
   fit: [6, 8, 10, 14],
   exact: true,
+  messageSize: '1kB',
+  find: 'rate',
+  context: 'other',
+  dockerHost: otherEngine.host,
   loss: 0.1,
 };
 

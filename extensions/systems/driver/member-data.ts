@@ -46,11 +46,11 @@ export interface DataChecks {
 }
 
 export const createDataChecks = (
-  { isCompared, readsPerSecond, healAtMs }: DataPlan,
+  { isCompared, readsPerSecond, readsFromMs, healAtMs }: DataPlan,
   now: () => number,
 ): DataChecks => ({
   rounds: isCompared ? new DataRounds() : undefined,
-  readBack: readsPerSecond === undefined ? undefined : new ReadBack(readsPerSecond, now),
+  readBack: readsPerSecond === undefined ? undefined : new ReadBack(readsPerSecond, now, readsFromMs),
   comparesFrom: (healAtMs - HEAL_MARGIN_MS) * 1e6,
 });
 

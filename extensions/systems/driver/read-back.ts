@@ -51,6 +51,7 @@ class TokenBucket {
 export class ReadBack {
   readonly tracker = new WriteTracker();
   readonly #readsPerSecond: number;
+  readonly #from: number;
   readonly #now: () => number;
   /** Every member that has run. */
   readonly #members = new Set<string>();
@@ -62,7 +63,8 @@ export class ReadBack {
   #caughtUpAt = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(readsPerSecond: number, now: () => number) {
+  constructor(readsPerSecond: number, now: () => number, fromMs = 0) {
+    this.#from = fromMs * MS;
     this.#readsPerSecond = readsPerSecond;
     this.#now = now;
   }
@@ -94,6 +96,7 @@ export class ReadBack {
   }
 
   #sample(write: Write): void {
+    if (write.invokedAt < this.#from) return;
     const perSecond = this.#readsPerSecond / (READS_PER_ARRIVAL * this.#members.size);
     if (!this.#writes.take(this.#now(), perSecond, perSecond)) return;
     this.tracker.track(write, this.#members);

@@ -6,8 +6,9 @@ import { SUITE } from '../../../impl/suite.ts';
 import { escapeText } from '../../../reports/html.ts';
 import { xmlError } from '../../../reports/well-formed.testkit.ts';
 import type { CapacityEstimate } from '../../capacity/estimates.ts';
+import type { Load } from '../../capacity/load.ts';
 import { loadMs } from '../../capacity/request.ts';
-import { type Capacity, exitCodeOf } from '../../capacity/rows.ts';
+import type { Capacity } from '../../capacity/rows.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { headlineOf, lastLine, maskMeasurements } from '../wording.testkit.ts';
 
@@ -106,39 +107,21 @@ describe('capacity', () => {
       expect(readFileSync(pathTo(`again/${file}`), 'utf8')).toBe(readFileSync(pathTo(`suite/${file}`), 'utf8'));
     const markdown = await capacity('markdown', ...small, '--markdown');
     expect(markdown.stdout).toBe(readFileSync(pathTo('suite/summary.md'), 'utf8'));
-    expect(markdown.stdout).toMatch(/^## ✅ .*\| Mean per member \| wire sent \| received \|/s);
+    expect(markdown.stdout).toMatch(/^## ✅ .*\| Mean per member \| wire sent \| wire received \|/s);
     const tables = markdown.stderr.split('\n').filter((line) => !line.startsWith('report'));
     expect(tables.filter(({ length }) => length > 100)).toEqual([]);
     const push = await capacity('push', ...small, '--protocol', 'push');
     expect(maskMeasurements(push.stdout).replace(pathTo('push'), 'OUT').replace(/ +/g, ' ')).toMatchInlineSnapshot(`
       "push · sim · quick timeouts · # of load · no packet loss · seed <b>&"s-1 · 2 of 2 runs valid
+      Size bandwidth, kB/s propagation p99, ms peak, kB/s
+       3 members 0.937 207 13.9
+       5 members 1.46 526 33.2
 
-      Mean per member wire sent received payload sent received
-       3 simulated # # # #
-       5 simulated # # # #
-       NOT validated against a real system: push
-
-      Peak of one member wire sent received payload sent received event
-       3 simulated # # # # restart
-       5 simulated # # # # restart
-       NOT validated against a real system: push
-
-      Write propagation p50 p99 theory
-       3 simulated # # #
-       5 simulated # # #
-       NOT validated against a real system: push
-
-      Whole cluster wire sent
-       3 simulated #
-       5 simulated #
-
-      Values: one run per size, which gives no interval.
-      Mean and peak: estimate cost by the mean of the steady state. Size links by the peak: the busiest
-       member's busiest second in the steady state, after one crash, or at its restart. A burst that
-       straddles two seconds counts as two smaller ones.
-
+      Model not validated: bandwidth, propagation and peak.
+      Costs are per member, in the steady state; intervals are in brackets.
+      A simulation measures no CPU or memory; a real cluster does (--system).
       report <tmp>/push/capacity.html, capacity.csv
-      valid: 5 members, mean #, peak #; model not validated; exit code 0"
+      valid: 5 members, bandwidth #, propagation p99 #; model not validated; exit code 0"
     `);
   });
 });
@@ -207,13 +190,39 @@ test('finds the cheapest settings that meet a threshold, or reports the closest'
   );
 });
 
-test('the exit code reflects invalid and unknown runs', () => {
-  const size = { members: 3, runs: 2, valid: 2, invalid: 0, unknown: 0, rates: {} };
-  const unknown = { ...size, valid: 1, unknown: 1 };
-  const invalid = { ...size, valid: 1, invalid: 1 };
-  expect(exitCodeOf({ sizes: [size, size] })).toBe(0);
-  expect(exitCodeOf({ sizes: [size, unknown] })).toBe(2);
-  expect(exitCodeOf({ sizes: [unknown, invalid, size] })).toBe(1);
+test('answers for every rate and message size in at most 25 lines, and charts them', async () => {
+  const flags = '--protocol rumor --members 4,6 --rate 10..40/s --message-size 100B,400B --runs 1 --seed 1 --json';
+  const { code, stdout, stderr } = await capacity('loads', ...flags.split(' '));
+  expect(code, stderr).toBe(0);
+  const answers: (CapacityEstimate & Load)[] = JSON.parse(stdout).answers;
+  const sent = answers.filter(({ figure, members }) => figure === 'bytes_per_member_second' && members === 6);
+  const at = (rate: number, bytes: number) =>
+    sent.find((each) => each.ratePerSecond === rate && each.messageBytes === bytes)?.value ?? Number.NaN;
+  expect(sent).toHaveLength(10);
+  expect(at(40, 100)).toBeGreaterThan(2 * at(10, 100));
+  expect(at(10, 400)).toBeGreaterThan(2 * at(10, 100));
+  expect(stderr.trimEnd().split('\n').length).toBeLessThanOrEqual(25);
+  const page = readFileSync(pathTo('loads/capacity.html'), 'utf8');
+  for (const axis of ['rate', 'members', 'message size']) expect(page).toContain(`Bandwidth by ${axis}`);
+});
+
+test('--find rate stops at an SLO, and fails a rate above it', async () => {
+  writeFileSync(pathTo('rate.yaml'), 'load/bytes_per_member_second: "< 2 kB/s"\n');
+  const flags = ['--protocol', 'rumor', '--members', '5', '--runs', '1', '--seed', '1', '--find', 'rate', '--json'];
+  const found = await capacity('rate', ...flags, '--slo', pathTo('rate.yaml'));
+  const { highestRatePerSecond, rateSearch, answers } = JSON.parse(found.stdout);
+  expect([found.code, rateSearch.limit.by, rateSearch.isLowerBound], found.stderr).toEqual([0, 'slo', false]);
+  const { value } = answers.find(({ figure }: CapacityEstimate) => figure === 'bytes_per_member_second');
+  expect(value / 2000).toBeGreaterThan(0.7);
+  const above = await capacity(
+    'above',
+    ...flags,
+    '--slo',
+    pathTo('rate.yaml'),
+    '--rate',
+    `${2 * highestRatePerSecond}/s`,
+  );
+  expect(above.code, above.stderr).toBe(3);
 });
 
 describe('a usage error', () => {
@@ -235,6 +244,13 @@ describe('a usage error', () => {
     [['--profile', 'slow'], '--profile'],
     [['--workload', 'bank'], 'bank'],
     [['--rate', 'often'], '--rate'],
+    [['--rate', '1,000/s'], 'comma'],
+    [['--rate', '1..2,3/s'], 'one range'],
+    [['--rate', '1/s,2/s', '--max-detection', '5s'], 'one rate'],
+    [['--message-size', '100B,huge'], '--message-size'],
+    [['--find', 'size'], '--find'],
+    [['--cluster', 'docker'], '--system'],
+    [['--system', 'serf', '--cluster', 'kubernetes'], '--image'],
     [['--max-detection', '10'], "write --max-detection '10s'"],
     [['--max-detection', '> 10s'], 'upper threshold'],
     [['--max-bandwidth', '100'], "write --max-bandwidth '100B/s'"],

@@ -83,7 +83,7 @@ function parseAs(option: Option, value: unknown): unknown {
 /** Returns one argument for each time that the flag would be given. */
 function argumentsOf({ long = '' }: Option, value: unknown): readonly string[] {
   if (long === '--set') return Object.entries(value as object).map((setting) => setting.join('='));
-  return long === '--upgrade-to' ? (value as string[]) : [String(value)];
+  return ['--upgrade-to', '--docker-host'].includes(long) ? [value].flat().map(String) : [String(value)];
 }
 
 function mergeSettings(...lists: readonly unknown[]): SettingOverride[] | undefined {

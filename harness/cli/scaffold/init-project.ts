@@ -11,7 +11,12 @@ import { parseSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { measureSuite } from '../../gates/suite/proposal/measure.ts';
 import { type Proposal, REVIEW } from '../../gates/suite/proposal/propose.ts';
-import { type Options, standardScenarios, withDefaults } from '../../gates/suite/proposal/standard-scenarios.ts';
+import {
+  checkedWorkloads,
+  type Options,
+  standardScenarios,
+  withDefaults,
+} from '../../gates/suite/proposal/standard-scenarios.ts';
 import { newSuiteText, withProposals } from '../../gates/suite/proposal/suite-text.ts';
 import type { SuiteOptions } from '../../gates/suite/run-suite.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
@@ -68,8 +73,11 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     async (builds) => {
       const options = await withDefaults(given);
       const scenarios = await standardScenarios(options);
-      const draft = newSuiteText({ options, build, scenarios, packageDir: packageDir() });
-      const workflow = await workflowFor((await resolveOptions(options)).subject, options, build);
+      const { subject } = await resolveOptions(options);
+      const workloads =
+        options.workload === undefined ? checkedWorkloads(subject) : String(options.workload).split(',');
+      const draft = newSuiteText({ options, build, scenarios, workloads, packageDir: packageDir() });
+      const workflow = await workflowFor(subject, options, build);
       for (const [name, each] of Object.entries(scenarios))
         if (typeof each === 'string') io.stdout.write(paragraphs(`left out: ${name}: ${each}`));
       const measured = measure && (await measureText(draft, SUITE_FILE, { ...measure, builds }, io));

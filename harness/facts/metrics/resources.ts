@@ -67,18 +67,39 @@ const durationOfSpans = (spans: readonly CpuSpan[]): number =>
 const coresOf = (spans: readonly CpuSpan[]): number =>
   (1e6 * spans.reduce((sum, { cpuMs }) => sum + cpuMs, 0)) / durationOfSpans(spans);
 
-function measureCpu(sink: MetricSink, context: CheckContext, phases: BandwidthLog, processes: UsageSeries[]): void {
-  const spans = processes.flatMap(({ member, cpuSpans }) =>
+const spansOf = (timeline: Timeline, processes: readonly UsageSeries[]) =>
+  processes.flatMap(({ member, cpuSpans }) =>
     cpuSpans
-      .filter(({ since, time }) => context.timeline.ranThroughout(member, since, time))
+      .filter(({ since, time }) => timeline.ranThroughout(member, since, time))
       .map((span) => ({ ...span, member })),
   );
+
+function busiestCores(spans: readonly (CpuSpan & { readonly member: string })[]): number {
+  const byMember = new Map<string, CpuSpan[]>();
+  for (const span of spans) addTo(byMember, span.member, span);
+  return highest(longLived([...byMember.values()], durationOfSpans).map(coresOf));
+}
+
+function measureCpu(sink: MetricSink, context: CheckContext, phases: BandwidthLog, processes: UsageSeries[]): void {
+  const spans = spansOf(context.timeline, processes);
   setByScope(sink, context, phases, CPU.name, spans, coresOf);
-  setByScope(sink, context, phases, BUSIEST_CPU.name, spans, (all) => {
-    const byMember = new Map<string, CpuSpan[]>();
-    for (const span of all) addTo(byMember, span.member, span);
-    return highest(longLived([...byMember.values()], durationOfSpans).map(coresOf));
-  });
+  setByScope(sink, context, phases, BUSIEST_CPU.name, spans, busiestCores);
+}
+
+/** Returns the CPU time and the levels of the other resources in a part of the run, by metric. Times are in ns. */
+export function resourcesBetween(
+  { facts, timeline }: CheckContext,
+  from: number,
+  until: number,
+): Record<string, number> {
+  const isInside = ({ time }: { readonly time: number }): boolean => time > from && time <= until;
+  const spans = spansOf(timeline, facts.usage.of('cpuMs')).filter(isInside);
+  const values = spans.length === 0 ? {} : { [CPU.name]: coresOf(spans), [BUSIEST_CPU.name]: busiestCores(spans) };
+  for (const { field, level } of HELD_RESOURCES) {
+    const points = facts.usage.of(field).flatMap((process) => process.points.filter(isInside));
+    if (points.length > 0) values[level.name] = highest(points.map(({ high }) => high));
+  }
+  return values;
 }
 
 const lowestOf = (points: readonly UsagePoint[]): UsagePoint => points.reduce((a, b) => (b.low < a.low ? b : a));

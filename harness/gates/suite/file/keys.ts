@@ -71,7 +71,7 @@ const RUN_OPTIONS = OPTION_NAMES.filter((name) => name !== 'signal' && !hasTag(n
 
 const CAPACITY_OPTIONS = [
   ...SHARED_WITH_RUN.map(runOption),
-  ...ownOptions(CAPACITY_PARSERS, { members: 'list', fit: 'list', runs: 'integer' }),
+  ...ownOptions(CAPACITY_PARSERS, { members: 'list', fit: 'list', rate: 'list', messageSize: 'list', runs: 'integer' }),
   booleanOption('exact'),
 ];
 

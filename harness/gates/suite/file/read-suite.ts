@@ -193,8 +193,7 @@ function usableOptions(all: Options, { command, options: known, label }: Place, 
     const given = KINDS.find((kind) => all[kind] !== undefined);
     throw new UserError(`${path}: ${command} needs a ${kinds.join(' or a ')}`, given, `name one ${label}`);
   }
-  const isUsable = ([name, value]: [string, unknown]): boolean =>
-    known.has(name) && (command !== 'capacity' || name !== 'cluster' || value === 'sim');
+  const isUsable = ([name]: [string, unknown]): boolean => known.has(name);
   const entries = Object.entries(all);
   return {
     options: Object.fromEntries(entries.filter(isUsable)),

@@ -43,7 +43,7 @@ export async function withDefaults(given: Options): Promise<Options> {
   return { ...given, cluster, members: members.length, profile, workload };
 }
 
-function checkedWorkloads({ only }: Subject): string[] | undefined {
+export function checkedWorkloads({ only }: Subject): string[] | undefined {
   if (!isAdapter(only)) return undefined;
   const support = new AdapterSupport(only);
   return only.workloads.filter((name) => whyUnsupported(support.workload(name)) === undefined);

@@ -8,14 +8,15 @@ import { ZERO_COMMENT } from './propose-amounts.ts';
 import type { ProposedSlo } from './propose-slos.ts';
 import type { Options, StandardScenarios } from './standard-scenarios.ts';
 
-/**
- * Small enough for two cores to run all sizes at once. `members` is among them, since the peaks of small clusters
- * scatter so much that their fit is often declined.
- */
-const firstEstimate = ({ image }: Options) => ({
-  ...(image === undefined ? { members: 16, fit: [6, 8, 12, 16] } : { members: 8, fit: [3, 4, 6, 8] }),
-  runs: 1,
-});
+/** Small enough for two cores. `members` is among the sizes that run, so that no value is declined. */
+function firstEstimate({ image, rate = '10/s', messageSize }: Options, workloads: readonly string[]) {
+  const workload = workloads.filter((name) => name !== 'membership');
+  return {
+    ...(image === undefined ? { members: 12, fit: [3, 6, 9, 12] } : { members: 8, fit: [3, 4, 6, 8] }),
+    ...(workload.length > 0 && { workload, rate, messageSize }),
+    runs: 1,
+  };
+}
 
 const FORMAT = { lineWidth: 0, flowCollectionPadding: false } as const;
 /** Tells the comments that the next measurement replaces from the user's. */
@@ -27,11 +28,13 @@ export interface NewSuite {
   readonly options: Options;
   readonly build: string | undefined;
   readonly scenarios: StandardScenarios;
+  /** Those that the system serves. */
+  readonly workloads?: readonly string[] | undefined;
   /** Where hearsay is installed, relative to the file. */
   readonly packageDir: string;
 }
 
-export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite): string {
+export function newSuiteText({ options, build, scenarios, workloads = [], packageDir }: NewSuite): string {
   const entries = Object.entries(scenarios);
   const document = new Document(
     {
@@ -40,7 +43,7 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
       scenarios: Object.fromEntries(entries.filter(([, each]) => typeof each !== 'string')),
       capacity:
         options.program === undefined
-          ? { members: 100, ...(options.system !== undefined && firstEstimate(options)) }
+          ? { members: 100, ...(options.system !== undefined && firstEstimate(options, workloads)) }
           : undefined,
     },
     { aliasDuplicateObjects: false },
@@ -61,8 +64,7 @@ export function newSuiteText({ options, build, scenarios, packageDir }: NewSuite
       ...(options.system === undefined
         ? []
         : [
-            'This is a first estimate. More members than in fit are extrapolated, and their peak may be declined.',
-            'For numbers to plan by, write your size, delete fit and runs, and allow half an hour.',
+            'Write your own members, rate and messageSize; each takes a list. More members than in fit are extrapolated.',
           ]),
     ],
   };

@@ -1,0 +1,130 @@
+/** The one table that answers what was asked. */
+import { specOfName } from '../facts/metrics/format-metric.ts';
+import { displayUnit, formatNumber } from '../util/format.ts';
+import { type CapacityTable, type Cell, cellOf, DECLINED, totalCell } from './cells.ts';
+import { CPU, DETECTION, type Estimates, MEAN, MEMORY, PEAK } from './estimates.ts';
+import { type Load, pointText, roundTo, valuesOf } from './load.ts';
+import { crossRegionMembers } from './request.ts';
+import { phaseOf } from './rows.ts';
+import { heaviest, type Study } from './study.ts';
+
+export interface Headline {
+  readonly figure: string;
+  /** For a sentence, or the head of a column. */
+  readonly name: string;
+  readonly label: string;
+}
+
+const LATENCIES = [
+  ['broadcast_all_ms', 'dissemination', 'time for a broadcast to reach all'],
+  ['write_all_ms', 'propagation', 'time for a write to reach all'],
+] as const;
+const CLIENT_LATENCY = ['operation_ms', 'response', 'time to respond to a client'] as const;
+const PHASE_TEXTS = { steady: 'steady state', crash: 'crash', restart: 'restart', bootstrap: 'bootstrap' } as const;
+const MAX_COLUMNS = 4;
+
+/** Returns the metrics of the answer that were measured. */
+export function headlinesOf(estimates: Estimates, members: number): Headline[] {
+  const has = (figure: string): boolean => estimates.at(members, figure) !== undefined;
+  const timed = LATENCIES.filter(([key]) => has(`${key}.p99`));
+  const isLoaded = estimates.model !== undefined && estimates.load.ratePerSecond !== undefined;
+  const latencies = (timed.length === 0 && isLoaded ? [CLIENT_LATENCY] : timed).flatMap(([key, name, label]) =>
+    ['p50', 'p99'].map((rank) => ({ figure: `${key}.${rank}`, name: `${name} ${rank}`, label: `${label}, ${rank}` })),
+  );
+  return [
+    { figure: MEAN.sent, name: 'bandwidth', label: 'bandwidth sent per member' },
+    { figure: CPU, name: 'CPU', label: 'CPU per member' },
+    { figure: MEMORY, name: 'memory', label: 'memory of the largest member' },
+    ...latencies,
+    { figure: DETECTION, name: 'detection', label: 'time for all to detect a crash' },
+    { figure: PEAK.sent, name: 'peak', label: 'peak sent by one member' },
+  ].filter(({ figure }) => has(figure));
+}
+
+export const mainHeadlines = (all: readonly Headline[]): Headline[] =>
+  all.filter(({ figure }) => !figure.endsWith('.p50')).slice(0, MAX_COLUMNS);
+
+/** A single run has no range, so it gets the interval of the fit. What is declined has none worth reading. */
+function estimateAt(estimates: Estimates, members: number, figure: string) {
+  const estimate = estimates.at(members, figure);
+  if (estimate === undefined) return undefined;
+  if ('declined' in estimate) return { members, figure, scope: '', declined: estimate.declined };
+  const isSingle = estimate.basis !== 'extrapolated' && estimates.capacity.sizes.every(({ runs }) => runs === 1);
+  const fitted = isSingle ? estimates.model?.fit(figure)?.at({ ...estimates.load, members }) : undefined;
+  const ends = [...estimate.between, ...(fitted ? [fitted.low, fitted.high] : [])];
+  return { ...estimate, between: [Math.min(...ends), Math.max(...ends)] as const };
+}
+
+/** Has a row for each metric. */
+function singleAnswer({ request: { regions } }: Study, estimates: Estimates, members: number): CapacityTable {
+  const rows = headlinesOf(estimates, members).map(({ label, figure }) => ({
+    label,
+    figure,
+    cell: cellOf(estimateAt(estimates, members, figure)),
+  }));
+  if (regions !== undefined) {
+    const cell = totalCell(estimates.at(members, MEAN.sent), crossRegionMembers(regions, members));
+    rows.push({ label: 'traffic between regions', figure: MEAN.sent, cell });
+  }
+  const words = (head: string, read: (figure: string) => string | undefined) =>
+    ({
+      head,
+      isText: true,
+      cells: rows.map(({ figure }) => read(figure)).map((text) => (text === undefined ? undefined : { text })),
+    }) as const;
+  const phases = words('phase', (figure) => {
+    const phase = phaseOf({ figure, scope: '' }) ?? estimates.peakEvent(members, figure);
+    return phase && PHASE_TEXTS[phase];
+  });
+  const intervals = rows.map(({ cell }) => (cell?.interval === undefined ? undefined : { text: cell.interval }));
+  return {
+    title: pointText({ ...estimates.load, members }),
+    rows,
+    columns: [
+      { head: 'value', isMain: true, cells: rows.map(({ cell }) => cell && { text: cell.text }) },
+      ...(intervals.some(Boolean) ? [{ head: 'interval', cells: intervals }] : []),
+      phases,
+      words('basis', (figure) => estimates.valueAt(members, figure)?.basis),
+    ],
+    caveats: [],
+  };
+}
+
+/** Has a row for each point. Its labels name only the axes that vary. */
+function severalAnswers(study: Study, sizes: readonly number[]): CapacityTable {
+  const points = sizes.flatMap((members) =>
+    study.byLoad.map((estimates) => ({ ...estimates.load, members, estimates })),
+  );
+  const axesOf = (point: Load, isVarying: boolean): string =>
+    pointText(
+      Object.fromEntries(
+        Object.entries(point).filter(
+          ([axis]) => valuesOf(points, (each) => each[axis as keyof Load]).length > 1 === isVarying,
+        ),
+      ),
+    );
+  const columns = mainHeadlines(headlinesOf(heaviest(study), sizes.at(-1) ?? 0)).map(({ figure, name }) => {
+    const all = points.map(({ estimates, members }) => estimateAt(estimates, members, figure));
+    const max = Math.max(...all.map((each) => (each && 'value' in each ? each.value : 0)));
+    const [unit, size] = figure === CPU ? ['% of a core', 0.01] : displayUnit(specOfName(figure)?.unit ?? '', max);
+    const cells = all.map((estimate): Cell | undefined => {
+      if (estimate === undefined || !('value' in estimate)) return estimate && { text: DECLINED };
+      const [low, high] = estimate.between.map((end) => formatNumber(roundTo(2, end / size)));
+      const mark = estimate.basis === 'extrapolated' ? '~' : estimate.isCensored ? '> ' : '';
+      return {
+        text: `${mark}${formatNumber(estimate.value / size)}${low === high ? '' : ` (${low}-${high?.replace('Infinity', 'never')})`}`,
+      };
+    });
+    return { head: `${name}, ${unit}`, cells };
+  });
+  const rows = points.map((point) => ({ label: axesOf(point, true).replace(' members,', ',') }));
+  const fixed = axesOf(points[0] ?? {}, false);
+  const title =
+    sizes.length > 1 && study.byLoad.length > 1 ? `Members, load${fixed && ` (${fixed})`}` : fixed || 'Size';
+  return { title, labels: 'at', rows, columns, caveats: [] };
+}
+
+export function answerTable(study: Study, sizes: readonly number[]): CapacityTable {
+  const isSingle = sizes.length * study.byLoad.length === 1;
+  return isSingle ? singleAnswer(study, heaviest(study), sizes[0] ?? 0) : severalAnswers(study, sizes);
+}

@@ -1,0 +1,46 @@
+/** The axes of a capacity question: members, rate and message size. */
+import { bytesText } from '../model/units.ts';
+import { formatNumber, plural } from '../util/format.ts';
+
+export interface Load {
+  /** Operations of each workload, in the whole cluster. Undefined for the workloads' defaults, or without clients. */
+  readonly ratePerSecond?: number | undefined;
+  /** Undefined for values of a few bytes. */
+  readonly messageBytes?: number | undefined;
+}
+
+export interface Point extends Load {
+  readonly members: number;
+}
+
+export const loadOf = ({ ratePerSecond, messageBytes }: Load) => ({ ratePerSecond, messageBytes });
+
+export const isSameLoad = (a: Load, b: Load): boolean =>
+  a.ratePerSecond === b.ratePerSecond && a.messageBytes === b.messageBytes;
+
+export const isSamePoint = (a: Point, b: Point): boolean => a.members === b.members && isSameLoad(a, b);
+
+export const distinctLoads = (loads: readonly Load[]): Load[] =>
+  loads.filter((load, index) => loads.findIndex((other) => isSameLoad(load, other)) === index).map(loadOf);
+
+/** Returns the values that occur, ascending. */
+export const valuesOf = <Each>(all: readonly Each[], read: (each: Each) => number | undefined): number[] =>
+  [...new Set(all.flatMap((each) => read(each) ?? []))].sort((a, b) => a - b);
+
+export const roundTo = (digits: number, value: number): number => Number(value.toPrecision(digits));
+
+export const rateText = (ratePerSecond: number): string => `${formatNumber(ratePerSecond)}/s`;
+
+/** `50 members, 200/s, 1 kB` */
+export const pointText = ({
+  members,
+  ratePerSecond,
+  messageBytes,
+}: Load & { readonly members?: number | undefined }): string =>
+  [
+    members && plural(members, 'member'),
+    ratePerSecond && rateText(ratePerSecond),
+    messageBytes && bytesText(messageBytes),
+  ]
+    .filter(Boolean)
+    .join(', ');

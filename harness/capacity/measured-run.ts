@@ -1,0 +1,72 @@
+/** Measures a stored run of a real system from its history, so that it follows today's definitions of the metrics. */
+import { join } from 'node:path';
+import type { TrafficLine } from '../model/history.ts';
+import { combineVerdicts } from '../model/verdict.ts';
+import { createAnalyzer } from '../run/analyzer.ts';
+import { readHistory } from '../run/store/history-file.ts';
+import { FILES } from '../run/store/store.ts';
+import { withExpectedFailures } from '../slo/expected-failures.ts';
+import { PhaseTraffic, withTraffic } from './phase-traffic.ts';
+import type { Trial } from './rate-search.ts';
+import type { CapacityRun } from './rows.ts';
+import { dataWorkloads, type PhasedPlan, type RunSpec, type SystemPhases, type SystemSetup } from './system-plan.ts';
+
+export interface MeasuredRun extends CapacityRun, Pick<Trial, 'backlog' | 'isOverloaded' | 'stall'> {
+  readonly spec: RunSpec;
+  readonly phases: SystemPhases;
+  /** Whether the traffic kept its level during the steady state. */
+  readonly isSteady: boolean;
+}
+
+const MAX_CHANGE = 0.1;
+/** A random load makes the traffic vary, so under load a change must also exceed this many standard errors. */
+const MIN_ERRORS = 3;
+
+/** Compares the halves of a series. */
+export function isLevel(values: readonly number[], minErrors: number): boolean {
+  const half = values.length >> 1;
+  const summarize = (some: readonly number[]) => {
+    const mean = some.reduce((sum, value) => sum + value, 0) / half;
+    return { mean, error: Math.sqrt(some.reduce((sum, value) => sum + (value - mean) ** 2, 0)) / half };
+  };
+  const [first, last] = [summarize(values.slice(0, half)), summarize(values.slice(-half))];
+  const allowed = Math.max(MAX_CHANGE * last.mean, minErrors * Math.hypot(first.error, last.error));
+  return half < 2 || Math.abs(last.mean - first.mean) <= allowed;
+}
+
+/** Spreads a line's bytes over the seconds after `fromMs` that it covers. */
+function addToSeconds(bytesBySecond: number[], fromMs: number, { since, time, sent }: TrafficLine): void {
+  const [from, until] = [since / 1e9 - fromMs / 1000, time / 1e9 - fromMs / 1000];
+  const rate = until > from ? Object.values(sent).reduce((sum, [, bytes]) => sum + bytes, 0) / (until - from) : 0;
+  for (let at = Math.max(0, Math.floor(from)); at < Math.min(until, bytesBySecond.length); at++)
+    bytesBySecond[at] = (bytesBySecond[at] ?? 0) + rate * (Math.min(until, at + 1) - Math.max(from, at));
+}
+
+export function measureStored(
+  { subject, options, expect }: SystemSetup,
+  { plan, phases, windows, latencyWindows }: PhasedPlan,
+  stored: { readonly spec: RunSpec; readonly directory: string; readonly cluster: string },
+): MeasuredRun {
+  const traffic = new PhaseTraffic(windows, latencyWindows);
+  const analyzer = createAnalyzer(plan, stored.cluster, subject.registry.analyzerDeps);
+  const watch = traffic.watch(analyzer.context);
+  const bytesBySecond = Array.from({ length: phases.steadyMs / 1000 }, () => 0);
+  const [fromMs, untilMs] = windows.steady ?? [0, 0];
+  readHistory(join(stored.directory, FILES.history), (line) => {
+    analyzer.line(line);
+    watch(line);
+    if (line.type === 'traffic') addToSeconds(bytesBySecond, fromMs, line);
+  });
+  const run = withTraffic(withExpectedFailures(analyzer.end(), plan, expect), traffic.phases());
+  // The cluster formed before the run began.
+  const { forming_ms: _, ...metrics } = run.metrics;
+  const { seed, members, channels, workloads } = plan;
+  return {
+    ...run,
+    ...stored,
+    ...{ seed, phases, metrics, plan: { members, channels, workloads } },
+    verdict: combineVerdicts(run.properties),
+    backlog: run.backlog && run.backlog.fromMs < untilMs ? run.backlog : undefined,
+    isSteady: isLevel(bytesBySecond, dataWorkloads(options.workload).length > 0 ? MIN_ERRORS : 0),
+  };
+}

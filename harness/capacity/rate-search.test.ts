@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import { BACKLOG } from '../facts/saturation.testkit.ts';
+import type { Plan } from '../model/plan.ts';
+import { parseSloFile } from '../slo/slo-file.ts';
+import { findRate, type Trial } from './rate-search.ts';
+
+type Service = (rate: number, limit: number) => Partial<Trial>;
+
+const search = (service: Service, limit: number, slo = 'cpu_cores: "< 1 cores"') =>
+  findRate({ members: 3 }, parseSloFile(slo, 'slo.yaml', { workloads: [], channels: [] }), async (ratePerSecond) => {
+    const plan = { workloads: [{ name: 'broadcast', ratePerSecond }], channels: [], faults: [] } as unknown as Plan;
+    const trial = service(ratePerSecond, limit);
+    return { plan, ...trial, metrics: { cpu_cores: 0, ...trial.metrics } };
+  });
+
+const backlogOf = (carriedPerSecond: number, limit: 'service' | 'hearsay' = 'service') => ({
+  backlog: { ...BACKLOG, limit, carriedPerSecond },
+});
+
+test.each<[string, Service, string]>([
+  [
+    'a queue whose growth shows only 6 % above its limit',
+    (rate, limit) => (rate > 1.06 * limit ? backlogOf(limit) : {}),
+    'service',
+  ],
+  [
+    'throughput that collapses',
+    (rate, limit) => (rate > limit ? backlogOf(limit * (limit / rate) ** 2) : {}),
+    'service',
+  ],
+  [
+    'a service that sheds load',
+    (rate, limit) => ({ metrics: { 'broadcast/carried_share': Math.min(1, limit / rate) } }),
+    'service',
+  ],
+  ['an SLO', (rate, limit) => ({ metrics: { cpu_cores: rate / limit } }), 'slo'],
+])('ends just below the limit of %s', async (_, service, by) => {
+  for (let limit = 2; limit < 10_000; limit *= 1.37) {
+    const answer = await search(service, limit);
+    expect(answer).toMatchObject({ isLowerBound: false, limit: { by } });
+    expect(answer.highestRatePerSecond).toBeLessThan(limit);
+    expect(answer.highestRatePerSecond).toBeGreaterThan(0.85 * limit);
+    expect(answer.trials.at(-1)).toEqual({ ratePerSecond: answer.highestRatePerSecond });
+  }
+});
+
+test.each<[string, Service]>([
+  ['hearsay', (rate, limit) => (rate > limit ? backlogOf(limit, 'hearsay') : {})],
+  ['host', (rate, limit) => ({ metrics: { cpu_cores: rate / limit }, isOverloaded: true })],
+  ['hearsay', () => ({})],
+])('gives only a lower bound if %s gave way', async (by, service) => {
+  expect(await search(service, 300)).toMatchObject({ isLowerBound: true, limit: { by } });
+});
+
+test('passes no rate on an SLO that is always missed, or not measured', async () => {
+  expect(await search(() => ({ metrics: { cpu_cores: 2 } }), 0)).toMatchObject({ highestRatePerSecond: null });
+  expect(await search(() => ({}), 0, 'memory_bytes: "< 1GB"')).toMatchObject({
+    highestRatePerSecond: null,
+    limit: { by: 'unknown' },
+  });
+});

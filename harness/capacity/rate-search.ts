@@ -1,0 +1,153 @@
+/** `capacity --find rate`: the highest rate that meets the SLOs without a growing backlog. */
+import { formatReading } from '../facts/metrics/format-metric.ts';
+import type { Plan } from '../model/plan.ts';
+import { readMetric } from '../model/results/measurements.ts';
+import type { PropertyResult, SloEvaluation, SloInput } from '../model/verdict.ts';
+import { prepareSlos } from '../slo/evaluate.ts';
+import type { Slo } from '../slo/slo-file.ts';
+import { percent } from '../util/format.ts';
+import { type Point, rateText, roundTo } from './load.ts';
+
+const FIRST_RATE = 20;
+const [MIN_RATE, MAX_RATE] = [0.5, 20_000];
+const GROWTH = 3;
+/** The search ends when a rate that passed and one that failed are this close. A lower bound needs less precision. */
+const PRECISION = { limit: 1.05, bound: 1.4 } as const;
+/** Just above the limit, a backlog grows too slowly to show in a short run. So the answer stays below it. */
+const MARGIN = 0.95;
+/** A service that sheds its excess load has no backlog. */
+const MIN_CARRIED = 0.95;
+
+/** A run without a crash. */
+export interface Trial extends SloInput {
+  readonly plan: Plan;
+  readonly properties?: readonly PropertyResult[] | undefined;
+  readonly isOverloaded?: true | undefined;
+}
+
+export interface RateLimit {
+  /** `unknown`: the run gave no evidence either way. */
+  readonly by: 'slo' | 'service' | 'host' | 'hearsay' | 'unknown';
+  readonly reason: string;
+  readonly carriedPerSecond?: number | undefined;
+}
+
+interface Tried {
+  readonly ratePerSecond: number;
+  /** Undefined if the rate passed. */
+  readonly limit: RateLimit | undefined;
+}
+
+export interface RateAnswer extends Omit<Point, 'ratePerSecond'> {
+  /** Null if no rate passed. */
+  readonly highestRatePerSecond: number | null;
+  /** What gave way was not the service, so it may carry more. */
+  readonly isLowerBound: boolean;
+  /** The lowest rate that failed. */
+  readonly limit: RateLimit & { readonly ratePerSecond: number };
+  /** The SLOs that a run without faults cannot test. */
+  readonly notDue: readonly string[];
+  /** SLOs were given, and none was due. */
+  readonly isUntested: boolean;
+  readonly trials: readonly Tried[];
+}
+
+const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service';
+
+function limitOf(trial: Trial, { slos }: SloEvaluation): RateLimit | undefined {
+  const { backlog, properties = [], isOverloaded, stall, plan } = trial;
+  const host = { by: 'host', reason: 'this machine could not keep up' } as const;
+  if (backlog?.limit === 'hearsay') return { by: 'hearsay', reason: 'hearsay could not keep up' };
+  const blame = (limit: RateLimit): RateLimit => (isOverloaded ? host : limit);
+  if (backlog !== undefined) {
+    const { carriedPerSecond } = backlog;
+    return blame({
+      by: 'service',
+      reason: `a backlog grew in the service, which carried ${rateText(carriedPerSecond)}`,
+      carriedPerSecond,
+    });
+  }
+  const violated = properties.find(({ verdict }) => verdict === 'invalid');
+  if (violated !== undefined) return { by: 'service', reason: `${violated.name} was violated: ${violated.reason}` };
+  for (const { name, ratePerSecond } of plan.workloads) {
+    const share = readMetric(trial, `${name}/carried_share`)?.value ?? 1;
+    const reason = `the service carried only ${percent(share)} of the workload ${name}`;
+    if (share < MIN_CARRIED && name !== 'membership')
+      return blame({ by: 'service', reason, carriedPerSecond: share * ratePerSecond });
+  }
+  const unmet = slos.find(({ status }) => status === 'missed') ?? slos.find(({ met }) => !met);
+  if (unmet !== undefined) {
+    const { metric, threshold, reason } = unmet;
+    const reading = readMetric(trial, metric);
+    if (reading === undefined) return { by: 'unknown', reason: `${metric} is unknown: ${reason}` };
+    if (stall !== undefined && reason?.startsWith(stall)) return host;
+    return blame({ by: 'slo', reason: `${metric} was ${formatReading(metric, reading)}, and its SLO is ${threshold}` });
+  }
+  const open = properties.find(({ verdict }) => verdict === 'unknown');
+  return open && blame({ by: 'unknown', reason: `${open.name} is unknown: ${open.reason}` });
+}
+
+/** `run` resolves to why it gave no result, if so. A confirmation is twice as long. */
+export async function findRate(
+  { members, messageBytes, ratePerSecond: first = FIRST_RATE }: Point,
+  slos: readonly Slo[],
+  run: (ratePerSecond: number, isConfirmation: boolean) => Promise<Trial | string>,
+  maxRate = MAX_RATE,
+): Promise<RateAnswer> {
+  // The steady state is what `load/` selects in other runs.
+  const steady = slos.map((slo) =>
+    slo.scope === 'load' ? { ...slo, name: slo.name.slice('load/'.length), scope: undefined } : slo,
+  );
+  const trials: Tried[] = [];
+  let notDue: string[] = [];
+  let failed: RateAnswer['limit'] | undefined;
+  let hasResults = true;
+  const passes = async (ratePerSecond: number, isConfirmation = false): Promise<boolean> => {
+    const trial = await run(ratePerSecond, isConfirmation);
+    let limit: RateLimit | undefined = { by: 'unknown', reason: String(trial) };
+    if (typeof trial === 'string') hasResults = false;
+    else {
+      const evaluation = prepareSlos(steady, trial.plan)(trial);
+      notDue = evaluation.slosLeftOut.map(({ metric }) => metric);
+      limit = limitOf(trial, evaluation);
+    }
+    trials.push({ ratePerSecond, limit });
+    failed = limit === undefined ? failed : { ...limit, ratePerSecond };
+    return limit === undefined;
+  };
+  let low = 0;
+  for (let rate: number | undefined = first; rate !== undefined && hasResults; rate = nextRate(low, failed, maxRate))
+    if (await passes(rate)) low = rate;
+  let highest = low;
+  if (low > 0 && failed !== undefined) {
+    // Throughput may collapse under overload, so what was carried then lowers the answer only so far.
+    highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
+    for (let step = MARGIN; highest >= MIN_RATE && hasResults && !(await passes(highest, true)); step *= step)
+      highest = roundTo(3, step * highest);
+  }
+  const limit = failed ?? { by: 'hearsay', reason: 'the search ends', ratePerSecond: low };
+  const highestRatePerSecond = highest >= MIN_RATE ? highest : null;
+  const isUntested = slos.length > 0 && notDue.length === slos.length;
+  return {
+    members,
+    messageBytes,
+    highestRatePerSecond,
+    isUntested,
+    isLowerBound: !isOwn(limit),
+    limit,
+    notDue,
+    trials,
+  };
+}
+
+/** `low` is the highest rate that passed, or 0. */
+function nextRate(low: number, failed: RateAnswer['limit'] | undefined, maxRate: number): number | undefined {
+  if (failed === undefined) return low < maxRate ? Math.min(maxRate, roundTo(3, GROWTH * low)) : undefined;
+  const high = failed.ratePerSecond;
+  if (high <= low * PRECISION[isOwn(failed) ? 'limit' : 'bound']) return undefined;
+  // What a saturated service carried is near its limit, so the rates on either side of that come first.
+  const guesses = [0.98, 1.025, 1.075].map((factor) => factor * (failed.carriedPerSecond ?? 0));
+  const guess = guesses.find((rate) => rate > Math.max(MIN_RATE, 1.02 * low) && rate < high / 1.1);
+  const next = roundTo(3, guess ?? (low === 0 ? high / GROWTH : Math.sqrt(low * high)));
+  return next < MIN_RATE ? undefined : next;
+}

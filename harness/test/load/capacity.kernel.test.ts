@@ -1,0 +1,69 @@
+/** `capacity` on the relay, whose costs and limit follow from arithmetic. */
+// @module-tag slow
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { capacityJson } from '../../capacity/results.ts';
+import { callCli } from '../../cli/call-cli.testkit.ts';
+import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
+import { OVERLOADED } from '../../model/recorded/overload.ts';
+
+const directory = mkdtempSync(join(tmpdir(), 'hearsay-capacity-'));
+afterAll(() => rmSync(directory, { recursive: true, force: true }));
+const RELAY = fileURLToPath(new URL('adapter.mjs', import.meta.url));
+
+async function capacity(flags: string, system = RELAY) {
+  const out = mkdtempSync(join(directory, 'out-'));
+  const result = await callCli('capacity', '--system', system, ...flags.split(' '), '--json', '--out', out);
+  const json: ReturnType<typeof capacityJson> = JSON.parse(result.stdout || '{}');
+  return { ...result, json, out };
+}
+
+describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
+  'capacity of a relay',
+  { timeout: 900_000 },
+  () => {
+    it('predicts a size and a load that it did not run, and keeps the crash out of the latency', async ({ skip }) => {
+      const { json, stderr } = await capacity(
+        '--members 6,12 --fit 3,4,5,6 --rate 15,40/s --message-size 1,3kB --time 6s',
+      );
+      skip(stderr.includes(OVERLOADED) || stderr.includes('this machine ran only'), OVERLOADED);
+      const at = (members: number, figure: string) =>
+        json.answers.filter((each) => each.members === members && each.figure === figure);
+      const [light] = at(12, 'bytes_per_member_second');
+      expect(light, stderr).toMatchObject({ basis: 'extrapolated', ratePerSecond: 15, messageBytes: 1000 });
+      expect(Math.abs((light?.value ?? 0) / (15 * (11 / 12) * 1025 + 55) - 1)).toBeLessThan(0.1);
+      const latency = at(6, 'broadcast_all_ms.p99').at(-1);
+      expect(latency).toMatchObject({ phase: 'steady' });
+      expect(latency).not.toHaveProperty('isCensored');
+      expect(at(6, 'memory_bytes').at(-1)?.value).toBeGreaterThan(1e6);
+      expect(json.rows.some(({ scope, figure }) => scope === 'after:kill' && figure === 'cpu_cores')).toBe(true);
+    });
+
+    it('finds a rate just below its limit of 75/s', async ({ skip }) => {
+      const { json, stderr } = await capacity('--members 3 --set relay.paceMs=20 --find rate --rate 50/s --time 8s');
+      skip(json.rateSearch?.isLowerBound === true, OVERLOADED);
+      expect(json.highestRatePerSecond, stderr).toBeLessThan(75);
+      expect(json.highestRatePerSecond).toBeGreaterThan(0.85 * 75);
+    });
+
+    it('names a size that does not start, and keeps its logs and the other sizes', async () => {
+      const adapter = join(directory, 'small.mjs');
+      const failing = `{ args: ['-e', 'console.log("too many peers"); process.exit(1)'] }`;
+      writeFileSync(
+        adapter,
+        `import relay from ${JSON.stringify(RELAY)};
+      export default { ...relay, command: (member) => (member.others.length > 3 ? ${failing} : relay.command(member)) };`,
+      );
+      const { code, json, stderr, out } = await capacity('--members 3,5 --rate 5/s --runs 1 --time 3s', adapter);
+      expect([code, json.sizes.map(({ members }) => members)], stderr).toEqual([2, [3]]);
+      expect(stderr).toContain('with 5 members');
+      expect(readFileSync(join(json.failedRuns?.[0]?.directory ?? '', 'members/n1.log'), 'utf8')).toContain('too many');
+      expect(existsSync(join(out, 'capacity.html'))).toBe(true);
+      const none = await capacity('--members 5 --rate 5/s', adapter);
+      expect([none.code, existsSync(join(none.out, '5-members'))]).toEqual([69, true]);
+    });
+  },
+);
