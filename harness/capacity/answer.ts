@@ -16,10 +16,10 @@ export interface Headline {
 }
 
 const LATENCIES = [
-  ['broadcast_all_ms', 'dissemination', 'time for a broadcast to reach all'],
-  ['write_all_ms', 'propagation', 'time for a write to reach all'],
+  ['broadcast_all_ms', 'dissemination', 'broadcast reaches all'],
+  ['write_all_ms', 'propagation', 'write reaches all'],
 ] as const;
-const CLIENT_LATENCY = ['operation_ms', 'response', 'time to respond to a client'] as const;
+const CLIENT_LATENCY = ['operation_ms', 'response', 'client latency'] as const;
 const PHASE_TEXTS = { steady: 'steady state', crash: 'crash', restart: 'restart', bootstrap: 'bootstrap' } as const;
 const MAX_COLUMNS = 4;
 
@@ -34,9 +34,9 @@ export function headlinesOf(estimates: Estimates, members: number): Headline[] {
   return [
     { figure: MEAN.sent, name: 'bandwidth', label: 'bandwidth sent per member' },
     { figure: CPU, name: 'CPU', label: 'CPU per member' },
-    { figure: MEMORY, name: 'memory', label: 'memory of the largest member' },
+    { figure: MEMORY, name: 'memory', label: 'memory per member, highest' },
     ...latencies,
-    { figure: DETECTION, name: 'detection', label: 'time for all to detect a crash' },
+    { figure: DETECTION, name: 'detection', label: 'all detect a crash' },
     { figure: PEAK.sent, name: 'peak', label: 'peak sent by one member' },
   ].filter(({ figure }) => has(figure));
 }

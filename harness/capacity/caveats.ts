@@ -14,7 +14,7 @@ import { heaviest, type Study } from './study.ts';
 import { limitsOf, verdictOn } from './validation.ts';
 
 /** A member with this multiple of the mean is a hot spot. */
-const UNEVEN = 1.5;
+const UNEVEN = 2;
 const MEMORY_GROWTH = 'memory_growth_bytes_per_second';
 /** Growth is mentioned if it would double the memory within this time. */
 const DOUBLING_SECONDS = 600;
@@ -106,13 +106,14 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
   const { reference = load, runs = [] } = model?.sampled ?? {};
   const largest = runs.findLast(({ spec }) => spec.members === largestRun && isSameLoad(spec, reference));
   const valueFor = (figure: string): number => estimates.valueAt(members, figure)?.value ?? Number.NaN;
+  const measured = (name: string): number => (largest && readMetric(largest, name)?.value) ?? 0;
   const busiest = [
     ['busiest_wire_bytes_per_second', MEAN.sent],
     [`busiest_${CPU}`, CPU],
   ].flatMap(([figure = '', mean = '']) =>
-    valueFor(figure) > UNEVEN * valueFor(mean) && model ? (cellOf(estimates.at(members, figure))?.text ?? []) : [],
+    measured(figure) > UNEVEN * measured(mean) ? (cellOf(estimates.at(members, figure))?.text ?? []) : [],
   );
-  const growth = (largest && readMetric(largest, MEMORY_GROWTH)?.value) ?? 0;
+  const growth = measured(MEMORY_GROWTH);
   const unvalidated = new Map<string, string[]>();
   for (const { figure, name } of headlines) {
     const warning = verdictOn(request, estimates, { members, figure })?.warning;

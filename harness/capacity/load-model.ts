@@ -21,7 +21,7 @@ import { type FitKind, fitLoad } from './load-fit.ts';
 import type { MeasuredRun } from './measured-run.ts';
 import { aggregateCapacity, type CapacityRow, isCensored, phaseOf, rowsOf, scopedName } from './rows.ts';
 
-/** A fit fails its test if it misses by more than this, and by more than its interval allows. */
+/** A fit passes its test within these ratios, or within their squares if the scatter of the runs explains the miss. */
 const TOLERANCE = { bandwidth: TOLERANCES.mean, cpu: [0.65, 1.35], memory: [0.65, 1.35], latency: [0.5, 2] } as const;
 /** The relative error that a fit is assumed to gain with each doubling beyond the runs, even if its tests show less. */
 const MIN_DRIFT = { bandwidth: 0.05, cpu: 0.1, memory: 0.08, latency: 0.2 } as const;
@@ -165,7 +165,9 @@ function testedFit(kind: FitKind, rows: readonly LoadRow[], { reference, check }
     const seen = rows.filter((each) => !unseen.includes(each));
     const test = holdOutOf(predictorOf(kind, seen, MIN_DRIFT[kind])(row), row, TOLERANCE[kind]);
     const { ratePerSecond, messageBytes } = row;
-    return { ...test, ratePerSecond, messageBytes, isWithinTolerance: test.isWithinTolerance || test.isInside };
+    const [min, max] = TOLERANCE[kind];
+    const isScatter = test.isInside && 1 + test.error >= min ** 2 && 1 + test.error <= max ** 2;
+    return { ...test, ratePerSecond, messageBytes, isWithinTolerance: test.isWithinTolerance || isScatter };
   });
   // A miss within the interval is scatter, which the interval already has.
   const miss = tests[0]?.isInside === false ? Math.abs(Math.log1p(tests[0].error)) : 0;
