@@ -104,6 +104,8 @@ export async function measureSystem(
   log(
     `measuring up to ${request.members.at(-1)} members; to resume, repeat the command with --out ${shellQuote(out)}\n`,
   );
+  if (setup.version1)
+    log('note: an earlier release stored these runs, so their build is matched by version and file times\n');
   const target = { ...prepared.target, keepsLogs: true };
   const runs = new SystemRuns({
     setup,

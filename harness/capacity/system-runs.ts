@@ -3,15 +3,15 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { entryOf } from '../../impl/primitives/entries.ts';
-import { readText } from '../app/execution/files.ts';
 import type { RunTarget } from '../app/execution/run-once.ts';
 import { identifyBuild } from '../app/subjects/build-identity.ts';
 import type { Arm } from '../gates/runner/arm.ts';
+import type { LegacyMarker } from '../gates/runner/capabilities.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
-import { isFinished as isMarkedFinished } from '../gates/runner/finished-runs.ts';
 import { InterruptedError, isStartFailure } from '../model/errors.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
-import { MARKERS } from '../run/store/store.ts';
+import { readHistory } from '../run/store/history-file.ts';
+import { FILES, MARKERS } from '../run/store/store.ts';
 import { pointText } from './load.ts';
 import { type MeasuredRun, measureStored } from './measured-run.ts';
 import { dataWorkloads, type RunSpec, type SystemSetup, systemPlan } from './system-plan.ts';
@@ -35,8 +35,19 @@ export interface SystemExecution {
 
 type SpecArm = Arm & { readonly spec: RunSpec };
 
-const isFinished = (directory: string): boolean =>
-  isMarkedFinished(directory) || existsSync(join(directory, MARKERS.build));
+/** Returns the file that marks a run as finished. */
+const markerIn = (directory: string): string | undefined =>
+  [MARKERS.finished, MARKERS.build].map((name) => join(directory, name)).find((file) => existsSync(file));
+
+function legacyMarkerIn(directory: string): LegacyMarker | undefined {
+  const [file, history] = [markerIn(directory), join(directory, FILES.history)];
+  if (file === undefined || !existsSync(history)) return undefined;
+  let version: string | undefined;
+  readHistory(history, (line) => {
+    if (line.type === 'environment') version = line.product;
+  });
+  return { file, version };
+}
 
 export class SystemRuns {
   /** Both by directory. */
@@ -66,7 +77,7 @@ export class SystemRuns {
     const open = tasks.filter(({ directory }) => !this.measured.has(directory) && !this.failed.has(directory));
     const errors = await this.#execute([...new Set(open.map(({ spec }) => spec))], runs);
     return tasks.flatMap(({ spec, run, directory }) => {
-      if (!isFinished(directory)) {
+      if (markerIn(directory) === undefined) {
         entryOf(this.failed, directory, () => ({ spec, directory, reason: errors.get(spec) ?? OVERLOADED }));
         return [];
       }
@@ -114,12 +125,6 @@ export class SystemRuns {
         },
       });
     }
-    const legacyMarkerIn = (directory: string) => {
-      const file = join(directory, MARKERS.build);
-      if (!existsSync(file)) return undefined;
-      const build = readText(file, "the run's build").trim();
-      return { file, version: build === subject.only.name ? undefined : build };
-    };
     const onError = (error: unknown): void => {
       if (!isStartFailure(error)) throw error;
     };
@@ -129,7 +134,7 @@ export class SystemRuns {
       // Clusters under load would add to each other's latency.
       parallel: parallel ?? (isLoaded ? 1 : undefined),
       log: progress,
-      records: { legacyMarkerIn },
+      records: { legacyMarkerIn, isOfOtherRelease: setup.version1 !== undefined },
       measure: ({ plan }) => (target.cluster === 'sim' ? 0 : plan.closing.healAtMs),
       // Repeating a run does not help if its own load is what overloads the host.
       isConclusive: () => isLoaded,

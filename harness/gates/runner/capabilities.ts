@@ -33,6 +33,8 @@ export interface LegacyMarker {
 
 /** For a command that keeps files of its own in a run's directory. */
 export interface RunRecords<Result> {
+  /** A digest covers hearsay itself, so those of another release never match, and the marker decides instead. */
+  readonly isOfOtherRelease?: boolean;
   legacyMarkerIn(directory: string): LegacyMarker | undefined;
   /** Replaces the check of a finished run's plan and history. A run without a result is repeated. */
   resultIn?(directory: string): Result | undefined;

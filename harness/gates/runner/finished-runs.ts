@@ -37,7 +37,9 @@ export async function buildStateOf(
   records: RunRecords<unknown> | undefined,
 ): Promise<'unfinished' | 'other-build' | 'same-version' | 'same-build'> {
   const identity = textIn(directory, MARKERS.finished)?.trim();
-  if (identity !== undefined) return identity === identityOf(arm) ? 'same-build' : 'other-build';
+  if (identity === identityOf(arm)) return 'same-build';
+  if (identity !== undefined && !(records?.isOfOtherRelease && identity.startsWith(`${arm.target.cluster} `)))
+    return 'other-build';
   const marker = records?.legacyMarkerIn(directory);
   if (marker === undefined) return 'unfinished';
   return (await isUnchangedSince(marker, arm)) ? 'same-version' : 'other-build';

@@ -1,0 +1,37 @@
+import { writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { builtinProtocols } from '../app/protocol-registry.ts';
+import { sha256 } from '../app/subjects/identity/digest.ts';
+import { enterProject } from '../app/subjects/project.testkit.ts';
+import { planText } from '../model/plan.ts';
+import { prepareSystem } from './measure-system.ts';
+import type { CapacityOptions } from './options.ts';
+import { systemPlan } from './system-plan.ts';
+
+const prepare = (system: string, options: CapacityOptions) =>
+  prepareSystem(system, { members: [3], ...options }, { protocols: builtinProtocols(), log: () => undefined });
+
+// The digests are of the plans that 0.6.0 stored.
+test.each([
+  ['serf', { workload: ['broadcast'], rate: [2] }, '29e76262', '9abb20052b28a22b'],
+  ['redis', { workload: ['register'] }, '55fb3ddd', '0bebb4b59a78bcf0'],
+])('a directory of version 1 resumes with the plans that it has: %s', async (system, load, seed, digest) => {
+  enterProject({ 'capacity-seed.txt': seed });
+  const planned = async () =>
+    sha256(planText((await prepare(system, { ...load, profile: 'quick', time: 3000, out: '.' })).plan));
+  expect(await planned()).toContain(digest);
+  writeFileSync('capacity-version.txt', '2');
+  expect(await planned()).not.toContain(digest);
+});
+
+test('neither reads of views nor read-backs add to the load whose cost is measured', async () => {
+  const { setup } = await prepare('redis', { workload: ['register'], profile: 'quick' });
+  const spec = { members: 3, ratePerSecond: 50, kind: 'crash' } as const;
+  const { plan, windows, latencyWindows } = systemPlan({ ...setup, timesWrites: true }, spec, 's', 1);
+  const rateOf = (name: string) =>
+    plan.operations.filter(({ workload }) => workload === name).length / (plan.closing.healAtMs / 1000);
+  expect([rateOf('membership'), rateOf('register') / 50]).toEqual([expect.closeTo(1, 1), expect.closeTo(1, 1)]);
+  expect(plan.systemData?.readsFromMs).toBe(windows.steady?.[1]);
+  expect(latencyWindows.steady?.[1]).toBeGreaterThan(windows.steady?.[1] ?? 0);
+  expect(latencyWindows.steady?.[1]).toBeLessThan(plan.faults[0]?.atMs ?? 0);
+});
