@@ -41,7 +41,7 @@ export interface Experiment<A extends Arm, Result> {
   readonly lastStartMs?: number | undefined;
   /** Stored runs of another build are deleted and run again. By default they are refused. */
   readonly replacesOtherBuilds?: boolean;
-  /** Discarded if an error ends the experiment before any run has finished. */
+  /** Discarded if an error ends the experiment before any run has finished, unless a target has `keepsLogs`. */
   readonly output?: OutputDirectory | undefined;
   /** Shared by experiments that run at the same time. */
   readonly host?: Host | undefined;
@@ -80,7 +80,7 @@ export async function runExperiment<A extends Arm, Result>(experiment: AnyExperi
     await runner.writeReports();
     return ended;
   } catch (error) {
-    if (!runner.hasRuns) experiment.output?.discard();
+    if (!runner.hasRuns && !experiment.arms.some(({ target }) => target.keepsLogs)) experiment.output?.discard();
     throw error;
   } finally {
     interrupt?.end();
