@@ -369,7 +369,7 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
   /** How long one member takes to start on a dedicated CPU core. Defaults to 0. */
   readonly startMs?: number | undefined;
   /**
-   * Starts all members concurrently, for systems that respond only once peers are up, such as after a leader election.
+   * Starts members as fast as the CPUs allow, for systems that respond only once peers are up, as after an election.
    * By default, each member starts when the previous one responds.
    */
   readonly startsTogether?: true | undefined;

@@ -103,6 +103,7 @@ const driver = new RunDriver({
   system,
   isCustomAdapter,
   send,
+  isPaced: !hasFormed,
   existing: hasFormed ? { isAttached, isAnyway: mode === 'anyway' } : undefined,
   keyPrefix: keyPrefixOf(runId, isAttached ? 'attached' : isShared ? 'reused' : 'single-run'),
   firstNumber: isShared ? firstUnusedNumber() : 0,

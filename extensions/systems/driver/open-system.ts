@@ -20,9 +20,6 @@ import { checkSystemPlan, startFailure } from './check-system-plan.ts';
 import { SystemLauncher } from './system-programs.ts';
 import { formTimeoutMs } from './timeouts.ts';
 
-/** Added to the driver's own deadline, so that the driver times out first and can report the reason. */
-const DRIVER_GRACE_MS = 20_000;
-
 export interface SystemOptions {
   /** Whether members run the program from an image. Otherwise it must be installed on this machine. */
   readonly hasImages?: boolean;
@@ -46,7 +43,7 @@ export function createOpenSystem(
   { hasImages = false, attached, newBuild }: SystemOptions = {},
 ): OpenCluster {
   const open = createOpenReal(openBackend, {
-    startDeadlineMs: formTimeoutMs(system) + DRIVER_GRACE_MS,
+    startDeadlineMs: formTimeoutMs(system),
     // By default members start one at a time, so that each can join the earlier ones.
     startConcurrency: startupOf(system).startsTogether && attached === undefined ? Number.POSITIVE_INFINITY : 1,
     system: { ...installationOf(system), newBuild, command: (member) => commandOf(system, member) },

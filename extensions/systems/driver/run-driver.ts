@@ -72,6 +72,8 @@ export interface RunDriverOptions {
    * start.
    */
   readonly existing?: { readonly isAttached: boolean; readonly isAnyway: boolean } | undefined;
+  /** The controller times the start, because only it sees members wait for a CPU. It is told of their progress. */
+  readonly isPaced?: boolean;
   /** Keep this run's keys and numbers apart from other data in the cluster. */
   readonly keyPrefix?: string;
   readonly firstNumber?: number;
@@ -120,6 +122,8 @@ export class RunDriver {
   readonly #initialMembers: Member[] = [];
   /** When each member's view first contained an unknown name, in ms. */
   readonly #misnamedSince = new Map<string, number>();
+  /** By boot, the most members that it has listed as alive before the run. */
+  readonly #mostAlive = new Map<string, number>();
   /** Cancel the timeouts that matter only before the run. */
   readonly #startTimeouts: (() => void)[] = [];
   /** Progress of the adapter's `form` hook, which bootstraps the cluster. A system without it bootstraps by itself. */
@@ -163,6 +167,7 @@ export class RunDriver {
     if (probe === true) void this.#reportSilence(boot);
     if (member !== undefined) this.#register(member, driverCommand);
     if (command === undefined) return;
+    if (command.type === 'start-timeout') this.#reportFormTimeout(this.#byProgress(this.#unready)[0] ?? boot);
     const isFirstStart = command.type === 'start' && !this.#isRunning;
     if (isFirstStart) this.#isRunning = true;
     this.proxies.get(boot)?.handleCommand(command);
@@ -275,7 +280,10 @@ export class RunDriver {
       onAdapterProblem,
       api: new ApiCaller(this.#system.api, member, this.lists.members),
       deliveries: this.#deliveries.get(name),
-      onView: () => this.#reportReady(),
+      onView: () => {
+        this.#reportProgress(boot);
+        this.#reportReady();
+      },
       written: this.#written,
       checks: this.#dataChecks,
       keyPrefix: this.#keyPrefix,
@@ -286,7 +294,8 @@ export class RunDriver {
     });
     this.proxies.set(boot, proxy);
     if (this.#isRunning) return;
-    this.#startTimeouts.push(setStallAwareTimeout(this.#agreementTimeoutMs, () => this.#reportFormTimeout(boot)));
+    if (this.#options.isPaced !== true || this.#startsCold)
+      this.#startTimeouts.push(setStallAwareTimeout(this.#agreementTimeoutMs, () => this.#reportFormTimeout(boot)));
     if (isCustomAdapter && this.proxies.size === 1)
       this.#startTimeouts.push(setStallAwareTimeout(EXPLAIN_AFTER_MS, () => this.#explainWait(boot)));
   }
@@ -330,6 +339,20 @@ export class RunDriver {
     if (member !== undefined && view === undefined) console.log(`cannot read the view of ${member} yet: ${problem}`);
   }
 
+  #reportProgress(boot: string): void {
+    if (this.#isRunning || this.#options.isPaced !== true) return;
+    const view = this.proxies.get(boot)?.view;
+    const alive = this.#initialMembers.filter(({ name }) => view?.[name] === 'alive').length;
+    if (alive <= (this.#mostAlive.get(boot) ?? -1)) return;
+    this.#mostAlive.set(boot, alive);
+    this.#options.send({ boot, report: { type: 'progress' } });
+  }
+
+  /** The least advanced boot comes first. If it hangs, no member that starts with it or after it becomes ready. */
+  #byProgress(boots: Iterable<string>): string[] {
+    return [...boots].sort((a, b) => (this.#mostAlive.get(a) ?? -1) - (this.#mostAlive.get(b) ?? -1));
+  }
+
   /** Reports why the cluster did not form: which members each view lists, or why it cannot be read. */
   #reportFormTimeout(boot: string): void {
     if (!this.#unready.has(boot)) return;
@@ -341,11 +364,14 @@ export class RunDriver {
       this.#reportFailure(boot, `${disagreement.text}, for at least ${AGREEMENT_TIMEOUT_MS / 1000} s`);
       return;
     }
-    const summaries = all.map(({ member, view, problem }) => {
-      if (view === undefined) return `cannot read the view of ${member} (${problem})`;
-      const alive = Object.keys(view).filter((name) => view[name] === 'alive');
-      return `${member} lists ${alive.join(', ') || 'no member'} as alive`;
-    });
+    const shown = [...new Set([boot, ...this.#byProgress(this.proxies.keys())])].slice(0, 3);
+    const summaries = shown
+      .flatMap((each) => this.proxies.get(each) ?? [])
+      .map(({ member, view, problem }) => {
+        if (view === undefined) return `cannot read the view of ${member} (${problem})`;
+        const alive = Object.keys(view).filter((name) => view[name] === 'alive');
+        return `${member} lists ${alive.join(', ') || 'no member'} as alive`;
+      });
     const [misnamed] = views.flatMap(({ member, view }) => {
       const others = all.map((proxy) => proxy.member).filter((name) => view[name] === undefined);
       const isMisnamed = isCustomAdapter && others.length > 0;
@@ -362,7 +388,7 @@ export class RunDriver {
     const hint = isAlone
       ? '; if it responds only once others are running, add startsTogether: true to the adapter'
       : why;
-    this.#reportFailure(boot, `after ${this.#agreementTimeoutMs / 1000} s ${summaries.slice(-3).join('; ')}${hint}`);
+    this.#reportFailure(boot, `after ${this.#agreementTimeoutMs / 1000} s ${summaries.join('; ')}${hint}`);
   }
 
   /** Fails the start if a view keeps using unknown member names, since waiting would not help. */
@@ -425,7 +451,9 @@ export class RunDriver {
     const needsOnlyResponse = this.#isRunning || this.#startsCold || isWaiting || this.#options.existing?.isAnyway;
     for (const boot of this.#unready) {
       const hasResponded = this.proxies.get(boot)?.view !== undefined;
-      if (this.#formation === 'pending' && !this.#startsCold && !isWaiting && hasResponded) void this.#form(boot);
+      // In the simulator, waiting for all would change the histories of stored plans.
+      const mayForm = this.#options.isPaced ? all.every(({ view }) => view !== undefined) : hasResponded;
+      if (this.#formation === 'pending' && !this.#startsCold && !isWaiting && mayForm) void this.#form(boot);
       if (!(needsOnlyResponse ? hasResponded : isFormed)) continue;
       this.#unready.delete(boot);
       this.#options.send({ boot, report: { type: 'ready', port: 0 } });

@@ -10,7 +10,7 @@ import { STOP_CHECK_EVERY_NS, StopMonitor } from './stop-monitor.ts';
 
 export interface StartFailure {
   readonly reason: string;
-  readonly portInUse: number | undefined;
+  readonly portInUse?: number | undefined;
   /** Error to show the user. Undefined if the cause lies in the member's program. */
   readonly infraError?: UserError | undefined;
 }
@@ -48,6 +48,7 @@ export class Boot {
   ready: (failure: StartFailure | undefined) => void = () => undefined;
   /** Resolves once the process has bound its sockets, or to the reason why it could not. */
   readonly readiness = new Promise<StartFailure | undefined>((resolve) => (this.ready = resolve));
+  onProgress: (() => void) | undefined;
   #paused = false;
   #resumes = 0;
   #stops: StopMonitor | undefined;
@@ -134,6 +135,9 @@ export class Boot {
       case 'ready':
         this.#slot.address = { name, host: deployment.addressOf(name).host, port: report.port };
         this.ready(undefined);
+        break;
+      case 'progress':
+        this.onProgress?.();
         break;
       case 'batch':
         if (!run.seenBatches.isNew(name, this.life, report.batch)) break;

@@ -56,8 +56,8 @@ export class MemberSupervisor {
     return boot?.started ? boot : undefined;
   }
 
-  async readUsage(boot: Boot): ReturnType<ReadUsage> {
-    return this.#usageReaders.get(boot)?.();
+  async readUsage(boot: Boot, only?: 'demand'): ReturnType<ReadUsage> {
+    return this.#usageReaders.get(boot)?.(only);
   }
 
   sendToRunning(command: ControllerCommand): void {
@@ -98,7 +98,7 @@ export class MemberSupervisor {
     });
     const boot: Boot = new Boot(run, slot, life, number, handle);
     slot.boot = boot;
-    this.#usageReaders.set(boot, () => readUsage());
+    this.#usageReaders.set(boot, (only) => readUsage(only));
     if (boot.process.pid !== undefined) guard.watch(boot.process.pid);
     const init = this.#initCommand(slot, boot, address, restore);
     const channels = init.channels.map((channel) => channelAt(channel, version));

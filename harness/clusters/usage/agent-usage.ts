@@ -7,11 +7,11 @@ import { type ReadUsage, type UsageSource, usageReader } from './usage-reader.ts
 export function usageMethods() {
   const readers = new Map<string, ReadUsage>();
   return {
-    async readUsage({ id, source }: { readonly id: string; readonly source: UsageSource }) {
+    async readUsage({ id, source, only }: Readonly<{ id: string; source: UsageSource; only?: 'demand' | undefined }>) {
       // A user's volume may be on a network, and an injector must stay able to restore its targets.
       const read = readers.get(id) ?? usageReader(source, { diskMayHang: true });
       readers.set(id, read);
-      return { usage: await read(), atMs: performance.now() };
+      return { usage: await read(only), atMs: performance.now() };
     },
   };
 }
@@ -23,9 +23,9 @@ export function agentUsageReader(agent: UsageAgent, source: UsageSource): ReadUs
   const id = randomUUID();
   /** How far this clock is ahead of the agent's, by the fastest response. It dates a response that was delayed. */
   let offsetMs = Number.POSITIVE_INFINITY;
-  return async () => {
+  return async (only) => {
     const sentAtMs = performance.now();
-    const { usage, atMs } = await agent.call('readUsage', { id, source });
+    const { usage, atMs } = await agent.call('readUsage', { id, source, only });
     const nowMs = performance.now();
     offsetMs = Math.min(offsetMs, nowMs - atMs);
     return usage && { ...usage, agoMs: nowMs - Math.max(sentAtMs, atMs + offsetMs) };

@@ -48,6 +48,14 @@ function start(program: string, prefix: readonly string[] = []) {
 const expectMs = (actual: number, expected: number) => expect(Math.abs(actual - expected)).toBeLessThan(100);
 
 describe.runIf(process.platform === 'linux')('a process tree', () => {
+  it('is runnable while a child spins, and not while all sleep', async () => {
+    const { tree, next } = start('my $parent = $$; if (!fork) { 1 while getppid == $parent; exit } step');
+    await next();
+    await expect.poll(() => tree.isRunnable(), { timeout: 10_000 }).toBe(false);
+    await next();
+    await expect.poll(() => tree.isRunnable(), { timeout: 10_000 }).toBe(true);
+  });
+
   it.for([
     ['before it was seen', 'if (!fork) { burn; exit } wait; step; step', 300],
     ['after it was seen', 'if (!fork) { burn; step; burn; exit } wait; step', 600],

@@ -60,6 +60,18 @@ export class ProcessTree {
     return { cpuMs: this.#cpuMs, memoryBytes, openFiles: Number.isNaN(openFiles) ? undefined : openFiles };
   }
 
+  /** Of the processes at the last reading. */
+  isRunnable(): boolean {
+    return [...this.#last.keys()].some((pid) => {
+      const threads = `/proc/${pid}/task`;
+      try {
+        return readdirSync(threads).some((id) => readStatFields(Number(id), threads)?.[0] === 'R');
+      } catch {
+        return false;
+      }
+    });
+  }
+
   /** An orphan keeps its session. A daemon starts a new one, but stays in the network namespace. */
   #find(root: Process): Processes {
     const tree = new Map([[this.#pid, root], ...this.#last]);

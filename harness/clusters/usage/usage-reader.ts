@@ -18,8 +18,13 @@ export interface UsageSource {
   readonly countsVolumes?: boolean | undefined;
 }
 
-/** Resolves to undefined if the member is exiting, or nothing can be measured. `agoMs` is the age of the values. */
-export type ReadUsage = () => Promise<(Usage & { readonly agoMs?: number }) | undefined>;
+/**
+ * Resolves to undefined if the member is exiting, or nothing can be measured. `agoMs` is the age of the values. With
+ * `demand`, it reads only the processes, and also whether any of their threads runs or waits for a CPU.
+ */
+export type ReadUsage = (
+  only?: 'demand',
+) => Promise<(Usage & { readonly agoMs?: number; readonly isRunnable?: boolean }) | undefined>;
 
 /** With `diskMayHang`, a file system that does not respond cannot block this process. */
 export function usageReader(source: UsageSource, { diskMayHang = false } = {}): ReadUsage {
@@ -34,7 +39,8 @@ export function usageReader(source: UsageSource, { diskMayHang = false } = {}): 
   const readDisk = diskReader(directory === undefined ? volumes : [root + directory, ...volumes], diskMayHang);
   /** A cgroup may be older than the member's process, as in a pod in which hearsay restarts it. */
   let earlierMs: number | undefined;
-  return async () => {
+  return async (only) => {
+    if (only === 'demand') return { ...tree.read(), isRunnable: tree.isRunnable() };
     const diskBytes = await readDisk();
     const cgroup = readCgroup?.();
     // Last, because it also shows that the member was not exiting while the rest was read.

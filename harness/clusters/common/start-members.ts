@@ -1,0 +1,112 @@
+/** Launches the initial members at the pace that their hosts carry, and waits until all are ready. */
+import { availableParallelism } from 'node:os';
+import { StartError, UnavailableError } from '../../model/errors.ts';
+import { describeExitReason, foregroundHint } from '../../model/recorded/exit-reason.ts';
+import { CpuDemand } from '../usage/cpu-demand.ts';
+import type { ReadUsage } from '../usage/usage-reader.ts';
+import type { StartFailure } from './member-boot.ts';
+
+export interface RealOptions {
+  /** Time allowed without progress, not counting waits for a CPU. The default is far longer than one start. */
+  readonly startDeadlineMs?: number | undefined;
+  /** The most members that are launched but not ready. The default depends on this machine's cores. */
+  readonly startConcurrency?: number | undefined;
+}
+
+export interface StartingMember {
+  readonly readiness: Promise<StartFailure | undefined>;
+  readonly readUsage: ReadUsage;
+  /** Has a real system's driver fail the start, with the member and the reason that it sees. */
+  timeOut(): void;
+}
+
+interface StartOptions extends RealOptions {
+  readonly isSystem: boolean;
+  launch(member: string, onProgress: () => void): StartingMember;
+  readonly onResponse?: (() => void) | undefined;
+}
+
+const STARTS_PER_CORE = 3;
+const START_DEADLINE_MS = 30_000;
+const TICK_MS = 250;
+/** Members that hold up no launch are sampled less often. */
+const TICKS_PER_SAMPLE = 4;
+/** Waits for a CPU extend the deadline by at most this factor. */
+const MAX_SLOWDOWN = 10;
+/** After this share of the deadline, busy members no longer hold up the others, for which they may be spinning. */
+const HOLD_SHARE = 0.2;
+const DRIVER_GRACE_MS = 20_000;
+
+export function startMembers(names: readonly string[], options: StartOptions): Promise<void> {
+  const { startDeadlineMs = START_DEADLINE_MS, startConcurrency = STARTS_PER_CORE * availableParallelism() } = options;
+  const launched: (StartingMember & { name: string; cpu: CpuDemand; isReady: boolean; holdsUp: boolean })[] = [];
+  const unready = () => launched.filter(({ isReady }) => !isReady);
+  /** Since the last progress. A stall of this process counts as one tick. */
+  let ticks = 0;
+  let timer: NodeJS.Timeout | undefined;
+  let hasEnded = false;
+  let hasTimedOut = false;
+  const onProgress = (): void => {
+    ticks = 0;
+    hasTimedOut = false;
+    for (const { cpu } of launched) cpu.resetWait();
+  };
+  // The hosts may be remote or shared, so their capacity is what the members get. The surplus finds unused cores.
+  const hasRoom = (): boolean => {
+    const busy = unready().filter(({ cpu, holdsUp }) => holdsUp && cpu.isBusy);
+    const cores = busy.reduce((sum, { cpu }) => sum + cpu.cores, 0);
+    return unready().length < startConcurrency && busy.length < Math.max(2, 1.4 * cores);
+  };
+  return new Promise<void>((resolve, reject) => {
+    const fail = (error: unknown): void => {
+      hasEnded = true;
+      reject(error);
+    };
+    const launchMore = async (): Promise<void> => {
+      for (const name of names.slice(launched.length)) {
+        if (hasEnded || !hasRoom()) return;
+        const started = options.launch(name, onProgress);
+        const holdsUp = options.isSystem && startConcurrency > 1;
+        const member = { ...started, name, cpu: new CpuDemand(started.readUsage), isReady: false, holdsUp };
+        launched.push(member);
+        onProgress();
+        void started.readiness.then((failure) => {
+          if (failure !== undefined) return fail(startError(name, failure));
+          member.isReady = true;
+          member.holdsUp = false;
+          onProgress();
+          options.onResponse?.();
+          launchMore().catch(fail);
+        });
+      }
+      if (unready().length === 0) resolve();
+    };
+    timer = setInterval(() => {
+      const wallMs = ++ticks * TICK_MS;
+      // Ready members count too, because one that joins waits for them.
+      const elapsedMs = Math.max(
+        wallMs / MAX_SLOWDOWN,
+        wallMs - Math.max(0, ...launched.map(({ cpu }) => cpu.waitedMs)),
+      );
+      for (const member of launched) {
+        member.holdsUp &&= elapsedMs < HOLD_SHARE * startDeadlineMs;
+        if (member.holdsUp || ticks % TICKS_PER_SAMPLE === 0) void member.cpu.sample();
+      }
+      const [first] = unready();
+      if (first === undefined || elapsedMs < startDeadlineMs) launchMore().catch(fail);
+      else if (options.isSystem && elapsedMs < startDeadlineMs + DRIVER_GRACE_MS) {
+        if (!hasTimedOut) first.timeOut();
+        hasTimedOut = true;
+      } else fail(startError(first.name, { reason: `it was not ready within ${startDeadlineMs / 1000} s` }));
+    }, TICK_MS);
+    launchMore().catch(fail);
+  }).finally(() => clearInterval(timer));
+}
+
+function startError(name: string, { reason, portInUse, infraError }: StartFailure): Error {
+  if (infraError !== undefined) return infraError;
+  if (portInUse === undefined)
+    return new StartError(`member ${name} did not start: ${describeExitReason(reason)}`, foregroundHint(reason));
+  const hint = 'choose another base port, or omit it to use free ports';
+  return new UnavailableError(`port ${portInUse} for member ${name} is in use`, undefined, hint);
+}
