@@ -51,6 +51,11 @@ export function startMembers(names: readonly string[], options: StartOptions): P
     hasTimedOut = false;
     for (const { cpu } of launched) cpu.resetWait();
   };
+  const silent = new Set(names);
+  const onResponse = (name: string): void => {
+    onProgress();
+    if (silent.delete(name)) options.onResponse?.();
+  };
   // The hosts may be remote or shared, so their capacity is what the members get. The surplus finds unused cores.
   const hasRoom = (): boolean => {
     const busy = unready().filter(({ cpu, holdsUp }) => holdsUp && cpu.isBusy);
@@ -65,7 +70,7 @@ export function startMembers(names: readonly string[], options: StartOptions): P
     const launchMore = async (): Promise<void> => {
       for (const name of names.slice(launched.length)) {
         if (hasEnded || !hasRoom()) return;
-        const started = options.launch(name, onProgress);
+        const started = options.launch(name, () => onResponse(name));
         const holdsUp = options.isSystem && startConcurrency > 1;
         const member = { ...started, name, cpu: new CpuDemand(started.readUsage), isReady: false, holdsUp };
         launched.push(member);
@@ -74,8 +79,7 @@ export function startMembers(names: readonly string[], options: StartOptions): P
           if (failure !== undefined) return fail(startError(name, failure));
           member.isReady = true;
           member.holdsUp = false;
-          onProgress();
-          options.onResponse?.();
+          onResponse(name);
           launchMore().catch(fail);
         });
       }
