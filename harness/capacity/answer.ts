@@ -7,6 +7,7 @@ import { type Load, pointText, roundTo, valuesOf } from './load.ts';
 import { crossRegionMembers } from './request.ts';
 import { phaseOf } from './rows.ts';
 import { heaviest, type Study } from './study.ts';
+import { dataWorkloads } from './system-plan.ts';
 
 export interface Headline {
   readonly figure: string;
@@ -27,7 +28,7 @@ const MAX_COLUMNS = 4;
 export function headlinesOf(estimates: Estimates, members: number): Headline[] {
   const has = (figure: string): boolean => estimates.at(members, figure) !== undefined;
   const timed = LATENCIES.filter(([key]) => has(`${key}.p99`));
-  const isLoaded = estimates.model !== undefined && estimates.load.ratePerSecond !== undefined;
+  const isLoaded = dataWorkloads(estimates.capacity.runs[0]?.plan.workloads.map(({ name }) => name)).length > 0;
   const latencies = (timed.length === 0 && isLoaded ? [CLIENT_LATENCY] : timed).flatMap(([key, name, label]) =>
     ['p50', 'p99'].map((rank) => ({ figure: `${key}.${rank}`, name: `${name} ${rank}`, label: `${label}, ${rank}` })),
   );

@@ -1,7 +1,6 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
-import { LATENCY_METRICS } from '../facts/metrics/declarations/load.ts';
 import type { Plan } from '../model/plan.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
 import {
@@ -153,7 +152,7 @@ export const RESOURCES = { cpu_cores: 'cores', busiest_cpu_cores: 'cores', memor
 
 /** Whether the metric also has a value for each phase. */
 const isByPhase = (metric: string): boolean =>
-  metric.startsWith('peak_') || metric in RESOURCES || LATENCY_METRICS.includes(metric);
+  metric in RESOURCES || /^(peak|delivery|broadcast|write|operation)_/.test(metric);
 
 /** Returns the phase that a value belongs to. The peak of a whole run has none: it is the highest of several. */
 export function phaseOf({ figure, scope }: Pick<MetricAtSize, 'figure' | 'scope'>): Phase | undefined {
