@@ -8,18 +8,20 @@ import type { AnyProtocol } from '../../impl/protocol.ts';
 import { NEMESES } from '../../nemesis/registry.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import { protocolSubject } from '../app/subjects/protocols.ts';
-import { createOpenSim } from '../clusters/sim/sim.ts';
+import { createOpenSim, type SimCluster } from '../clusters/sim/sim.ts';
 import { BYTE_COUNTS } from '../facts/bandwidth.ts';
-import { meanKey } from '../facts/metrics/declarations/bandwidth.ts';
+import { meanKey, peakKey } from '../facts/metrics/declarations/bandwidth.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
 import { InterruptedError } from '../model/errors.ts';
 import type { Plan } from '../model/plan.ts';
-import { readMetric } from '../model/results/measurements.ts';
+import { type Measurements, readMetric } from '../model/results/measurements.ts';
 import { combineVerdicts } from '../model/verdict.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import type { PlanRequest, RequestedFault } from '../plan/plan-request.ts';
 import { scaledTo } from '../plan/regions.ts';
 import { runPlanSync } from '../run/run-plan.ts';
+import { NS_PER_MS } from '../run/run-state.ts';
+import { median } from '../slo/compare.ts';
 import { withExpectedFailures } from '../slo/expected-failures.ts';
 import { rerunIfStalled } from '../subjects/watchdog/watchdog.ts';
 import { formatDuration, plural } from '../util/format.ts';
@@ -37,6 +39,8 @@ export const CRASH_SAMPLES = 3;
 const CRASH_AT_MS = { quick: 30_000, default: 60_000 } as const;
 /** In a cluster that starts formed, only one member joins. */
 const PREFORMED_CRASH_AT_MS = 5000;
+/** Without data to catch up on, the syncs of a rejoin are over within three seconds. */
+const PREFORMED_REJOIN_MS = 5000;
 
 type SimulatedRequest = CapacityRequest & Pick<PlanRequest, 'hasFormed'>;
 
@@ -57,12 +61,67 @@ export function simulatedPlan(request: SimulatedRequest, nodes: number, seed: st
   return makePlan({ ...request, regions, faults, nodes, seed, timeMs }, protocols.catalog);
 }
 
-function simulate(plan: Plan, protocols: ProtocolSet, windows: ConstructorParameters<typeof PhaseTraffic>[0] = {}) {
+type Windows = ConstructorParameters<typeof PhaseTraffic>[0];
+
+function simulate(plan: Plan, protocols: ProtocolSet, windows: Windows) {
   return rerunIfStalled(() => {
     const traffic = new PhaseTraffic(windows);
     const [open, deps] = [createOpenSim(protocols.byName), protocols.analyzerDeps];
-    return { ...runPlanSync({ plan, cluster: 'sim', open, deps, watch: traffic.watch }), phases: traffic.phases() };
+    const run = runPlanSync({ plan, cluster: 'sim', open, deps, pollLoad: false, watch: traffic.watch });
+    return { ...run, phases: traffic.phases() };
   });
+}
+
+/** A client's read of the member list sends nothing between members. */
+const withoutViewReads = (plan: Plan): Plan => ({
+  ...plan,
+  operations: plan.operations.filter(({ f }) => f !== 'members'),
+});
+
+/** Returns the traffic in each set of windows. The run has no verdict and no metrics, and ends after the load. */
+function simulateTraffic(plan: Plan, protocols: ProtocolSet, windows: readonly Windows[]) {
+  return rerunIfStalled(() => {
+    const traffic = windows.map((each) => new PhaseTraffic(each));
+    runPlanSync({
+      plan: withoutViewReads(plan),
+      cluster: 'sim',
+      deps: { ...protocols.analyzerDeps, checkers: [], measures: false },
+      pollLoad: false,
+      open(options) {
+        const sim = createOpenSim(protocols.byName)(options);
+        sim.at(plan.closing.healAtMs * NS_PER_MS + 1, () => sim.finish());
+        return sim;
+      },
+      watch(context) {
+        const sinks = traffic.map(({ watch }) => watch(context));
+        return (line) => {
+          for (const sink of sinks) sink(line);
+        };
+      },
+    });
+    return traffic.map((each) => each.phases());
+  });
+}
+
+/** Measures the detection of a crash at `atMs`. The run ends once every other member has marked the victim dead. */
+function simulateDetection(plan: Plan, atMs: number, protocols: ProtocolSet): Measurements {
+  const { members, channels } = plan;
+  const detections = new Set<string>();
+  let sim: SimCluster;
+  const { metrics, metricBounds } = runPlanSync({
+    plan: withCrash(withoutViewReads(plan), atMs, 2 * atMs),
+    cluster: 'sim',
+    deps: { ...protocols.analyzerDeps, checkers: [] },
+    pollLoad: false,
+    open: (options) => (sim = createOpenSim(protocols.byName, { traffic: false })(options)),
+    record(line) {
+      if (line.type !== 'observe' || line.kind !== 'status' || line.status !== 'dead') return;
+      if (line.subject !== members.at(-1)?.name || line.time < atMs * NS_PER_MS) return;
+      detections.add(`${line.channel} ${line.member}`);
+      if (detections.size === channels.length * (members.length - 1)) sim.finish();
+    },
+  });
+  return { metrics, metricBounds };
 }
 
 function withOnly(protocols: readonly string[], request: CapacityRequest): CapacityRequest {
@@ -82,8 +141,7 @@ function detectionRuns(
   const adjusted = { ...withOnly(detectors, request), timeMs: 2 * atMs };
   return crashSeeds(seed).map((each) => {
     const plan = simulatedPlan(adjusted, members.length, each, protocols);
-    const { metrics, metricBounds } = simulate(withCrash(plan, atMs, 2 * atMs), protocols);
-    return { metrics, metricBounds };
+    return rerunIfStalled(() => simulateDetection(plan, atMs, protocols));
   });
 }
 
@@ -93,36 +151,65 @@ function detectionRuns(
  */
 function restartTraffic(request: SimulatedRequest, nodes: number, seed: string, atMs: number, protocols: ProtocolSet) {
   const downMs = CRASH_AT_MS[request.profile] / 2;
-  const [backMs, timeMs] = [atMs + downMs, atMs + 1.5 * downMs];
+  const backMs = atMs + downMs;
+  const hasData = request.protocols.some((name) => protocols.byName.get(name)?.role !== 'membership');
+  const timeMs = backMs + (request.hasFormed && !hasData ? PREFORMED_REJOIN_MS : downMs / 2);
   const plan = withCrash(simulatedPlan({ ...request, timeMs }, nodes, seed, protocols), atMs, backMs);
   const windows = { crash: [atMs, backMs], restart: [backMs, timeMs] } as const;
-  return simulate(plan, withLastJoining(protocols, plan), windows).phases;
+  return simulateTraffic(plan, withLastJoining(protocols, plan), [windows])[0] ?? {};
 }
 
-/** Returns a seed's peaks in larger clusters. */
-function preformedPeaks(request: CapacityRequest, seed: string, protocols: ProtocolSet, { log }: SimulationOptions) {
-  return restartSizes(request, protocols).flatMap((members) => {
-    log?.(`${members} members: simulating ${plural(CRASH_SAMPLES, 'restart')}\n`);
-    return crashSeeds(seed).map((each) => {
-      const phases = restartTraffic({ ...request, hasFormed: true }, members, each, PREFORMED_CRASH_AT_MS, protocols);
-      return { members, ...withTraffic({ metrics: {} }, phases) };
-    });
+/** Returns whether further restarts would hardly move the medians: most have had the same peaks, within 2%. */
+function peaksAgree(runs: readonly Measurements[]): boolean {
+  if (runs.length < MIN_RESTARTS) return false;
+  return BYTE_COUNTS.every((count) => {
+    const peaks = runs.map(({ metrics }) => Number(metrics[peakKey(count)]));
+    const middle = median(peaks);
+    return peaks.filter((peak) => Math.abs(peak - middle) <= 0.02 * middle).length >= 0.75 * peaks.length;
   });
 }
 
-/** Returns a seed's means in larger clusters, of the protocols that can start formed. */
-function preformedMeans(request: CapacityRequest, seed: string, protocols: ProtocolSet, { log }: SimulationOptions) {
+/** Yields the peaks in larger clusters: of one restart per seed, and up to `CRASH_SAMPLES` while they scatter. */
+function* preformedPeaks(request: CapacityRequest, protocols: ProtocolSet, { log, skipsRestart }: SimulationOptions) {
+  for (const members of skipsRestart ? [] : restartSizes(request, protocols)) {
+    const runs: Measurements[] = [];
+    for (const seed of request.seeds.flatMap(crashSeeds)) {
+      if (runs.length >= request.seeds.length && peaksAgree(runs)) break;
+      log?.(`${members} members: simulating restart ${runs.length + 1}\n`);
+      const phases = restartTraffic({ ...request, hasFormed: true }, members, seed, PREFORMED_CRASH_AT_MS, protocols);
+      const run = withTraffic({ members, metrics: {} }, phases);
+      runs.push(run);
+      yield run;
+    }
+  }
+}
+
+/** Yields the means in larger clusters, of the protocols that can start formed: of one window per seed. */
+function* preformedMeans(request: CapacityRequest, protocols: ProtocolSet, { log }: SimulationOptions) {
   const able = request.protocols.filter((name) => protocols.byName.get(name)?.startsFormed);
-  if (able.length === 0) return [];
-  const timeMs = CRASH_AT_MS[request.profile];
+  if (able.length === 0) return;
+  const windowMs = CRASH_AT_MS[request.profile] / 2;
   const scopes = able.length === request.protocols.length ? ['', ...able] : able;
   const names = scopes.flatMap((scope) => BYTE_COUNTS.map((count) => scopedName(scope, meanKey(count))));
-  return steadySizes(request).map((members) => {
-    log?.(`${members} members: simulating the steady state\n`);
-    const plan = simulatedPlan({ ...withOnly(able, request), timeMs, hasFormed: true }, members, seed, protocols);
-    const { means = {} } = simulate(plan, protocols, { steady: [timeMs / 2, timeMs] }).phases.steady ?? {};
-    return { members, metrics: Object.fromEntries(Object.entries(means).filter(([name]) => names.includes(name))) };
-  });
+  for (const members of steadySizes(request)) {
+    const windowsPerRun = Math.floor(MAX_MEMBER_WINDOWS / members);
+    for (let first = 0; first < request.seeds.length; first += windowsPerRun) {
+      log?.(`${members} members: simulating the steady state\n`);
+      const seeds = request.seeds.slice(first, first + windowsPerRun);
+      const windows = seeds.map((_, at): Windows => ({ steady: [(at + 1) * windowMs, (at + 2) * windowMs] }));
+      const timeMs = (seeds.length + 1) * windowMs;
+      const plan = simulatedPlan(
+        { ...withOnly(able, request), timeMs, hasFormed: true },
+        members,
+        seeds[0] ?? '',
+        protocols,
+      );
+      for (const { steady } of simulateTraffic(plan, protocols, windows)) {
+        const means = Object.entries(steady?.means ?? {}).filter(([name]) => names.includes(name));
+        yield { members, metrics: Object.fromEntries(means) };
+      }
+    }
+  }
 }
 
 export interface SimulationOptions {
@@ -148,21 +235,14 @@ function simulateSeed(request: CapacityRequest, plan: Plan, protocols: ProtocolS
     ...(hasRestart && restartTraffic(request, nodes, plan.seed, crashAtMs, protocols)),
   });
   const crashes = detectionRuns(request, plan, protocols);
-  const isLargest = nodes === request.members.at(-1);
-  const preformed = [
-    ...(isLargest ? preformedMeans(request, plan.seed, protocols, options) : []),
-    ...(isLargest && hasRestart ? preformedPeaks(request, plan.seed, protocols, options) : []),
-  ];
   const { seed, members, channels, workloads } = plan;
-  return {
-    seed,
-    plan: { members, channels, workloads },
-    properties: run.properties,
-    metrics,
-    metricBounds,
-    crashes,
-    preformed,
-  };
+  return { seed, plan: { members, channels, workloads }, properties: run.properties, metrics, metricBounds, crashes };
+}
+
+async function throwIfAborted({ signal }: SimulationOptions): Promise<void> {
+  // An abort from another thread arrives only through the event loop.
+  await setImmediate();
+  if (signal?.aborted) throw new InterruptedError();
 }
 
 /** Simulates the steady state for `--find rate`. */
@@ -203,9 +283,7 @@ async function simulateSize(
     log,
     executor: {
       async execute({ plan }) {
-        // An abort from another thread arrives only through the event loop.
-        await setImmediate();
-        if (options.signal?.aborted) throw new InterruptedError();
+        await throwIfAborted(options);
         return { result: withExpectedFailures(simulateSeed(request, plan, protocols, options), plan, request.expect) };
       },
     },
@@ -235,10 +313,18 @@ export async function simulateCapacity(
   const { seeds } = request;
   const runs: CapacityRun[] = [];
   for (const nodes of request.members) runs.push(...(await simulateSize(request, nodes, protocols, options)));
+  const preformed: (Measurements & { members: number })[] = [];
+  for (const samples of [preformedMeans, preformedPeaks]) {
+    for (const sample of samples(request, protocols, options)) {
+      preformed.push(sample);
+      await throwIfAborted(options);
+    }
+  }
   const plan = simulatedPlan(request, request.members[0] ?? 0, seeds[0] ?? '', protocols);
   const sizes = new Set([...request.members, ...request.asked]);
   const expectations = [...sizes].flatMap((nodes) => expectationsOf(plan, nodes, request.loss));
-  return aggregateCapacity(runs, expectations, options.wanted);
+  const all = runs.map((run) => (run === runs.at(-1) ? { ...run, preformed } : run));
+  return aggregateCapacity(all, expectations, options.wanted);
 }
 
 // Short runs of a cluster that starts formed. Without the bootstrap, they are cheap at sizes that are otherwise
@@ -246,6 +332,10 @@ export async function simulateCapacity(
 
 /** One run takes about two seconds of CPU per 1,000 members. */
 const MAX_PREFORMED_SIZE = 2000;
+/** The range of five samples holds their true median with 94% confidence. */
+const MIN_RESTARTS = 5;
+/** Consecutive windows share one run and its warm-up. This limit on members times windows bounds the run's memory. */
+const MAX_MEMBER_WINDOWS = 2500;
 /** Where the mean is tested if `--slo` is to find the size. */
 const SEARCH_SIZES = [200, 500, MAX_PREFORMED_SIZE];
 
