@@ -49,39 +49,38 @@ export const MODELS: Readonly<Record<string, Validation>> = {
       ...against('Serf 0.11.0, 10 members', [
         ['mean bandwidth', 235, 255],
         ['failure detection', 6020, 7240],
-        ['partition recovery', 1140, 3610],
+        ['partition recovery', 1330, 3610],
       ]),
       ...against('Serf 0.11.0, 48 members, on the wire', [
         ['mean bandwidth', 297, 317],
-        ['peak', 6550, 8230],
+        ['peak', 6350, 8230],
         ['failure detection', 9440, 9170],
       ]),
       ...against('Consul 1.14.11, 5 members, UDP only', [['mean bandwidth', 202, 238]]),
       ...against('Consul 1.14.11, 5 members', [
         ['failure detection', 5660, 5280],
-        ['partition recovery', 1910, 1380],
+        ['partition recovery', 2510, 1380],
       ]),
       ...against('Consul 1.14.11, 5 members, 30 % loss, busy host', [['false positives', 0, 9.6]]),
-      ...against('memberlist, 1,000 members (Rapid paper)', [['mean bandwidth', 561, 640]], { isPublished: true }),
+      ...against('memberlist, 1,000 members (Rapid paper)', [['mean bandwidth', 544, 640]], { isPublished: true }),
     ],
     fit: [
       ...against('a simulation of 150 members', [
-        ['mean bandwidth', 514, 520],
-        ['failure detection', 10_800, 11_300],
+        ['mean bandwidth', 514, 521],
+        ['failure detection', 10_800, 10_400],
       ]),
       ...against('a simulation of 300 members', [
-        ['mean bandwidth', 633, 642],
-        ['failure detection', 12_000, 12_200],
+        ['mean bandwidth', 633, 644],
+        ['failure detection', 12_000, 11_400],
       ]),
       ...against('a simulation of 500 members', [
-        ['mean bandwidth', 847, 860],
-        ['failure detection', 12_900, 15_300],
+        ['mean bandwidth', 847, 862],
+        ['failure detection', 12_900, 12_600],
       ]),
     ],
     limits: {
       'mean bandwidth':
         "the model is of Consul's gossip alone, without servers and Raft; --system consul includes them",
-      peak: 'in the model every member reconnects to a dead one, in Serf about one per interval, so a real restart among hundreds has a lower peak; approximate that with --set consul.reconnectIntervalMs=3600000',
     },
   },
   aggregation: { fit: against('a simulation of 150 members', [['mean bandwidth', 1394, 885]]) },

@@ -12,6 +12,7 @@ export function consulBounds(settings: ConsulGossipSettings, conditions: Conditi
     probeIntervalMs,
     probeIntervals: maxProbeIntervals(settings),
     deadContactMs,
+    isContactThrottled: settings.throttleReconnect,
     joinRetryMs,
     suspicionMs: longestSuspicionMs(settings, n),
     syncMs: pushPullPeriodMs(settings, n),

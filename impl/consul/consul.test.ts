@@ -103,9 +103,26 @@ it('gossip to a dead member stops after gossipToTheDeadMs, but reconnect attempt
   const late = (kind: string) => toDead(kind).filter((sent) => sent.at > after);
   expect(late('gossip')).toEqual([]);
   expect(late('ping')).toEqual([]);
-  expect(late('sync').length).toBeGreaterThanOrEqual(3 * 5);
+  expect(late('sync')).not.toEqual([]);
   expect(cluster.sent.some((sent) => sent.at > after && sent.from === 'n1' && sent.to === 'n3')).toBe(true);
 });
+
+it.each([
+  [4, true, 1],
+  [12, true, 1],
+  [4, undefined, 3],
+])(
+  '%i members with throttleReconnect=%s contact a dead one %i times per interval',
+  (n, throttleReconnect, expected) => {
+    const cluster = startCluster(n, 'throttle', { ...quick, reconnectIntervalMs: 10, throttleReconnect });
+    cluster.kill('n4');
+    cluster.run(6000);
+    cluster.sent.length = 0;
+    cluster.run(4000);
+    const attempts = cluster.sent.filter(({ to, message }) => to === 'n4' && (message as ConsulMessage).k === 'sync');
+    expect(Math.abs(attempts.length / 400 - expected)).toBeLessThan(0.2);
+  },
+);
 
 describe('operations', () => {
   it('members returns the view, the health score and measured round-trip times; other operations fail', () => {

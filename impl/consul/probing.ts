@@ -2,6 +2,7 @@
  * Failure detection: direct, indirect and fallback probes, slowed down by the local health score (Lifeguard LHA-Probe).
  */
 import { SUSPECT, type Update } from '../primitives/membership-order.ts';
+import { upCount } from '../primitives/membership-state.ts';
 import { STATUS } from '../primitives/update-fields.ts';
 import { COORDINATES, type ConsulMessage } from './messages.ts';
 import { nackDelayMs } from './settings.ts';
@@ -175,11 +176,16 @@ export function sendNack(state: ConsulState, sequence: number, ctx: ConsulContex
 
 /**
  * Attempts a push-pull with a dead member (Serf's reconnect). The state marks that member dead, so it refutes if it is
- * alive.
+ * alive. Serf makes an attempt with probability dead / alive, so a dead member gets about one per interval from the
+ * whole cluster.
  */
 export function reconnect(state: ConsulState, ctx: ConsulContext): void {
   if (state.left) return;
   ctx.setTimer(ctx.settings.reconnectIntervalMs, { t: 'reconnect' } satisfies ConsulTimer);
-  const name = state.deadOrder.next(ctx.random);
+  const dead = state.deadOrder;
+  const name =
+    ctx.settings.throttleReconnect && dead.size > 0
+      ? dead.at(ctx.random.int(Math.max(dead.size, upCount(state))))
+      : dead.next(ctx.random);
   if (name !== undefined) sendSync(state, name, true, ctx);
 }

@@ -28,6 +28,8 @@ export type ConsulGossipSettings = {
   readonly buddy: boolean;
   /** Defaults to STATE_BYTES in older plans, which do not have it. */
   readonly stateBytes?: number | undefined;
+  /** Off in older plans, which do not have it. */
+  readonly throttleReconnect?: boolean | undefined;
 };
 
 /** Bytes per member in a push-pull exchange, with the tags of a Consul agent. */
@@ -158,8 +160,8 @@ export const consulSettings: SettingsSpec<ConsulGossipSettings> = {
     default: 30_000,
     quick: 500,
     unit: 'ms',
-    doc: 'Interval between full-state syncs with a dead peer, in shuffled round-robin order, so that partitions merge.',
-    source: 'Serf ReconnectInterval; hearsay: every time, and in turns',
+    doc: 'Interval between attempts at a full-state sync with a dead peer, so that partitions merge.',
+    source: 'Serf ReconnectInterval',
     min: 10,
     max: 3_600_000,
   },
@@ -215,6 +217,14 @@ export const consulSettings: SettingsSpec<ConsulGossipSettings> = {
     source: 'measured with 10 to 98 Serf agents: 75 to 81, and 15 without tags',
     min: 0,
     max: 1000,
+    isLater: true,
+  },
+  throttleReconnect: {
+    default: true,
+    unit: 'flag',
+    doc: 'Reconnect to a random dead peer with probability dead / alive members. If false, in every interval and round-robin.',
+    source: 'Serf reconnect',
+    variedIn: 'none',
     isLater: true,
   },
 };

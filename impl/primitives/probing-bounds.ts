@@ -21,6 +21,8 @@ export interface ProbingTimes {
   readonly syncMs: number;
   /** Interval between attempts to contact members marked dead. */
   readonly deadContactMs: number;
+  /** A member picks a dead one at random, and may skip an attempt. By default it contacts them round-robin. */
+  readonly isContactThrottled?: boolean | undefined;
   readonly joinRetryMs: number;
 }
 
@@ -54,7 +56,11 @@ export function probingBounds(timesFor: (n: number) => ProbingTimes, lost: numbe
   // members that are really gone or Byzantine, so the number of sides at least halves. A full pass never takes more
   // than 2(n-1) contacts.
   const goneCount = Math.min(lost, n - 2);
-  const contacts = Math.min(2 * (n - 1), Math.ceil(Math.log2(n)) * (2 * goneCount + 2));
+  const roundRobinContacts = Math.min(2 * (n - 1), Math.ceil(Math.log2(n)) * (2 * goneCount + 2));
+  // If throttled, a member picks a given dead one with probability at least 1/(n-1) per interval. The slowest side to
+  // be found is a single member that knows nobody: k others miss it r times with probability at most e^(-rk/(n-1)).
+  const throttledContacts = Math.ceil((Math.log(n / FAILURE_PROBABILITY) * (n - 1)) / (n - 1 - goneCount));
+  const contacts = times.isContactThrottled ? throttledContacts : roundRobinContacts;
   const contactMs = contacts * (times.deadContactMs + noiseMs) + 8 * hopMs;
   // Then three disseminations: one side's dead updates reach their subjects, whose refutations cross their own side and
   // then, from the point of contact, the other side.
@@ -63,7 +69,8 @@ export function probingBounds(timesFor: (n: number) => ProbingTimes, lost: numbe
   // The suspecting member tells the suspect directly, with its next probe or, after the timeout, its next contact with
   // dead members. Alternatively the suspicion and the refutation disseminate. All pending probes get time to fail.
   const directRefutationMs = suspicionMs + 2 * (n - 1) * (times.deadContactMs + noiseMs);
-  const refutationMs = probeMs + Math.min(directRefutationMs, mergeMs) + 4 * hopMs;
+  const refutedMs = times.isContactThrottled ? mergeMs : Math.min(directRefutationMs, mergeMs);
+  const refutationMs = probeMs + refutedMs + 4 * hopMs;
 
   // A member that restarts at the heal contacts its seeds first, and retries those it has never heard of.
   const joinMs = times.joinRetryMs + noiseMs + 6 * hopMs;

@@ -35,6 +35,11 @@ export class Rotation implements RoundRobin {
     if (at < this.#next) this.#next--;
   }
 
+  /** Returns the name at this position of the current order; undefined beyond its end. */
+  at(index: number): string | undefined {
+    return this.#names[index];
+  }
+
   next(random: Random): string | undefined {
     if (this.#next >= this.#names.length) {
       random.shuffle(this.#names);

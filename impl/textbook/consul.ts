@@ -37,7 +37,7 @@ const settings: SettingsSpec<NaiveConsulSettings> = {
 function toRealSettings(naive: NaiveConsulSettings): ConsulGossipSettings {
   const { probeIntervalMs, probeTimeoutMs, indirectProbes, suspicionMultiplier, piggybackEntries } = naive;
   const real = scaleQuickProfile(consulSettings, 'probeIntervalMs', probeIntervalMs);
-  return { ...real, probeTimeoutMs, indirectProbes, suspicionMultiplier, piggybackEntries };
+  return { ...real, probeTimeoutMs, indirectProbes, suspicionMultiplier, piggybackEntries, throttleReconnect: false };
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * HashiCorp's real memberlist and Serf as simulator protocols. Both run unmodified, inside the program in
  * go/memberlist.
- * `consul` is hearsay's built-in model of them, with the same settings and time bounds.
+ * `consul` is hearsay's built-in model of them, with the same settings.
  */
 import { consulBounds } from '../../../impl/consul/bounds.ts';
 import { consulProfiles } from '../../../impl/consul/profiles.ts';
@@ -51,7 +51,7 @@ const LABEL_TYPE = 244;
 /** Settings that only the `consul` model has; the library hard-codes them. */
 const MODEL_ONLY_SETTINGS = [
   ...(['confirmations', 'piggybackEntries', 'nackShare', 'lhaProbe', 'scaleProbeTimeout'] as const),
-  ...(['lhaSuspicion', 'buddy'] as const),
+  ...(['lhaSuspicion', 'buddy', 'throttleReconnect'] as const),
 ];
 
 type SharedSettings = Omit<ConsulGossipSettings, (typeof MODEL_ONLY_SETTINGS)[number]>;
@@ -196,8 +196,8 @@ function ignoredSettings(given: LibrarySettings): IgnoredSettings {
 }
 
 /**
- * Returns the time bounds of the `consul` model, allowing each exchange to first hit the TCP timeout on a partitioned
- * member.
+ * Returns the time bounds of the `consul` model with round-robin reconnects, allowing each exchange to first hit the
+ * TCP timeout on a partitioned member.
  */
 function boundsOf(given: LibrarySettings, conditions: Conditions): Bounds {
   const resolved = effectiveSettings(given);
@@ -205,6 +205,7 @@ function boundsOf(given: LibrarySettings, conditions: Conditions): Bounds {
   const model: ConsulGossipSettings = {
     ...settingsOf(consulSettings, 'default'),
     ...resolved,
+    throttleReconnect: false,
     pushPullIntervalMs: resolved.pushPullIntervalMs + tcpTimeoutMs,
     reconnectIntervalMs: resolved.reconnectIntervalMs + tcpTimeoutMs,
     joinRetryMs: resolved.joinRetryMs + 3 * tcpTimeoutMs,

@@ -148,12 +148,11 @@ test('a model that probes less often no longer fits its stored figures', async (
   expect(stale.map(({ aspect }) => aspect)).toEqual(expect.arrayContaining(['mean bandwidth', 'failure detection']));
 });
 
-// Peaks of `--exact --runs 1`, which are too slow to repeat here. large.deep.test.ts repeats a smaller one.
+// Peaks of `--exact --runs 1 --seed 11`, which are too slow to repeat. large.deep.test.ts repeats a smaller one.
 test.each([
-  [150, 89_000],
-  [300, 249_000],
-  [500, 455_000],
-  [500, 537_000],
+  [150, 63_900],
+  [300, 125_000],
+  [500, 207_000],
 ])("consul's peak at %i members is near that of a full simulation, %i B/s", async (members, full) => {
   const peak = await consulAt(members)('peak');
   expect(peak).toBeGreaterThan(TOLERANCES.peak[0] * full);

@@ -283,7 +283,7 @@ export const MUTANTS = listMutants({
     /** Dead members are never contacted. */
     consulForgetsDead: [
       ['consul/view.ts', 'if (status === DEAD && state.gossipPeers.has(name))', 'if (false)'],
-      ['consul/probing.ts', 'state.deadOrder.next(ctx.random)', 'undefined'],
+      ['consul/probing.ts', 'const dead = state.deadOrder;', '$& return;'],
     ],
   },
 
