@@ -102,10 +102,9 @@ function byDeliveries({ facts }: CheckContext, channel: string): (moment: number
   const broadcasts = facts.propagationOf(channel);
   return (moment) => {
     let [earliest, latest] = [moment, moment];
-    for (const { op, acknowledgedAt, reachedAllAt, slowestAtLeast } of broadcasts) {
+    for (const { acknowledgedAt, reachedAllAt, reachedAllAfter } of broadcasts) {
       if (acknowledgedAt > moment || reachedAllAt === undefined) continue;
-      const sentAt = facts.operations.invokedAt.get(op);
-      earliest = Math.max(earliest, slowestAtLeast === undefined ? reachedAllAt : sentAt + slowestAtLeast);
+      earliest = Math.max(earliest, reachedAllAfter ?? reachedAllAt);
       latest = Math.max(latest, reachedAllAt);
     }
     return [earliest, latest];

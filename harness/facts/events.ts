@@ -29,10 +29,10 @@ export function* eventsOf({ facts }: CheckContext): Generator<RunEvent> {
   }
   const { operations } = facts;
   for (const channel of facts.broadcasts.keys()) {
-    for (const { op, reachedAllAt, slowest } of facts.propagationOf(channel)) {
+    for (const { op, missed, slowest } of facts.propagationOf(channel)) {
       const f = operations.kinds[operations.kind.get(op)]?.f;
       const kind = f === 'write' || f === 'delete' ? f : 'broadcast';
-      const after = reachedAllAt === undefined ? undefined : slowest;
+      const after = missed.length > 0 ? undefined : slowest;
       yield { kind, channel, member: operations.memberOf(op), at: operations.invokedAt.get(op), after };
     }
   }

@@ -9,12 +9,19 @@ import { MemberBits } from './member-bits.ts';
 import type { Operations } from './operations.ts';
 import type { Receivers } from './receivers.ts';
 
-/** The outcome of one acknowledged write or accepted broadcast. */
+/**
+ * The outcome of one acknowledged write or accepted broadcast. Receivers that were down (`Receivers.wasDown`) count only
+ * in `down`, and in when it reached all, because a cluster has not converged until they have caught up.
+ */
 export interface Propagated {
   readonly op: number;
   readonly acknowledgedAt: number;
   /** When the last receiver got it or, for a write, a newer version. Undefined if a receiver never did. */
   readonly reachedAllAt: number | undefined;
+  /** The lower bound of `reachedAllAt`, if it is known only from polls. */
+  readonly reachedAllAfter?: number;
+  /** How many receivers were down, if any, and how many of them never got it. Read-backs do not count them. */
+  readonly down?: { readonly receivers: number; readonly missed: number };
   /** How many receivers got it, and the longest time that one of them waited (`Receivers.waited`). */
   readonly reached: number;
   readonly slowest: number;
@@ -30,7 +37,7 @@ export interface PropagationOptions {
   /** Whether the member that took the client's request is a receiver too. */
   readonly includesOrigin: boolean;
   readonly shares?: readonly number[];
-  /** Called once for each item and receiver that gets it. */
+  /** Called once for each item and receiver that gets it, unless that was down. */
   readonly onArrival?: (op: number, waited: number, waitedAtLeast: number) => void;
 }
 
@@ -45,7 +52,12 @@ export class Propagation {
   /** How many receivers an item has if none is excused, and how many of them have it. */
   readonly #expected = new IntColumn();
   readonly #reached = new IntColumn();
+  /** How many more have it, but were down. */
+  readonly #caughtUp = new IntColumn();
+  /** The waits so far of the receivers that stayed up, and their mean before the arrivals of the time `at`. */
+  readonly #waits = { count: 0, sum: 0, at: 0, earlierMean: 0 };
   readonly #lastAt = new NumberColumn();
+  readonly #lastAfter = new NumberColumn();
   readonly #slowest = new NumberColumn();
   readonly #slowestAtLeast = new NumberColumn();
   /** Kept only while a receiver lacks the item: until then it is open how many members a share is. */
@@ -75,6 +87,7 @@ export class Propagation {
     if (this.#receivers.isCorrect(origin)) {
       this.#expected.set(item, this.#receivers.countAt(plannedAt) - (isOriginLeftOut ? 1 : 0));
       this.#reached.set(item, 0);
+      this.#caughtUp.set(item, 0);
     }
     for (const arrival of this.#early.get(item) ?? []) this.#count(item, op, ...arrival);
     this.#early.delete(item);
@@ -104,22 +117,40 @@ export class Propagation {
   }
 
   #count(item: number, op: number, member: number, time: number, earliest: number): void {
-    const expected = this.#expected.get(item);
-    if (expected < 0 || !this.#isReceiver(op, member)) return;
+    if (this.#expected.get(item) < 0 || !this.#isReceiver(op, member)) return;
+    if (!(this.#lastAt.get(item) >= time)) this.#lastAt.set(item, time);
+    if (!(this.#lastAfter.get(item) >= earliest)) this.#lastAfter.set(item, earliest);
+    if (time > this.#waits.at) this.#waits.earlierMean = this.#meanWait;
+    this.#waits.at = time;
+    if (this.#receivers.wasDown(member, this.#operations.invokedAt.get(op), time, this.#waits.earlierMean))
+      this.#caughtUp.set(item, this.#caughtUp.get(item) + 1);
+    else this.#addWait(item, op, member, time, earliest);
+    if (!this.#isComplete(item)) return;
+    for (const [index, until] of this.#sharesOf(item, this.#reached.get(item)).entries())
+      this.#untilShares[index]?.set(item, until);
+    this.#arrivals.delete(item);
+  }
+
+  #addWait(item: number, op: number, member: number, time: number, earliest: number): void {
     const sentAt = this.#operations.invokedAt.get(op);
     const waited = this.#receivers.waited(member, sentAt, time);
     const atLeast = earliest === time ? waited : this.#receivers.waited(member, sentAt, earliest);
-    const reached = this.#reached.get(item) + 1;
-    this.#reached.set(item, reached);
-    if (!(this.#lastAt.get(item) >= time)) this.#lastAt.set(item, time);
+    this.#reached.set(item, this.#reached.get(item) + 1);
     if (!(this.#slowest.get(item) >= waited)) this.#slowest.set(item, waited);
     if (!(this.#slowestAtLeast.get(item) >= atLeast)) this.#slowestAtLeast.set(item, atLeast);
     this.#options.onArrival?.(op, waited, atLeast);
-    if (this.#untilShares.length === 0) return;
-    entryOf(this.#arrivals, item, () => new ArrivalTimes()).add(waited);
-    if (reached < expected) return;
-    for (const [index, until] of this.#sharesOf(item, expected).entries()) this.#untilShares[index]?.set(item, until);
-    this.#arrivals.delete(item);
+    if (this.#untilShares.length > 0) entryOf(this.#arrivals, item, () => new ArrivalTimes()).add(waited);
+    if (this.#receivers.startedBetween(member, sentAt, time)) return;
+    this.#waits.count++;
+    this.#waits.sum += waited;
+  }
+
+  get #meanWait(): number {
+    return this.#waits.sum / Math.max(1, this.#waits.count);
+  }
+
+  #isComplete(item: number): boolean {
+    return this.#reached.get(item) + this.#caughtUp.get(item) === this.#expected.get(item);
   }
 
   #sharesOf(item: number, receivers: number): number[] {
@@ -130,11 +161,11 @@ export class Propagation {
   }
 
   #lacking(item: number, members: readonly number[]): number[] {
-    if (this.#reached.get(item) === this.#expected.get(item)) return [];
+    if (this.#isComplete(item)) return [];
     return members.filter((member) => !this.#has.has(item, member) && this.#isReceiver(this.#op.get(item), member));
   }
 
-  /** Whether a running receiver lacks an acknowledged item. */
+  /** Whether a running receiver lacks an acknowledged item. One that was down may still catch up. */
   get isAnyMissing(): boolean {
     const remaining = this.#receivers.remaining();
     for (let item = this.#items - 1; item >= 0; item--) {
@@ -150,15 +181,17 @@ export class Propagation {
       const acknowledgedAt = this.#acknowledgedAt.get(item);
       if (Number.isNaN(acknowledgedAt)) continue;
       const [op, reached] = [this.#op.get(item), this.#reached.get(item)];
-      const missed = this.#lacking(item, remaining)
-        .map((member) => this.#receivers.watched(member, this.#operations.invokedAt.get(op)))
-        .sort((a, b) => a - b);
-      const lastAt = reached === 0 ? acknowledgedAt : this.#lastAt.get(item);
+      const lacking = this.#lacking(item, remaining);
+      const missed = this.#receivers.missedBy(lacking, this.#operations.invokedAt.get(op), this.#meanWait);
+      const [caughtUp, behind] = [this.#caughtUp.get(item), lacking.length - missed.length];
+      const lastAt = reached + caughtUp === 0 ? acknowledgedAt : this.#lastAt.get(item);
       const slowestAtLeast = this.#slowestAtLeast.get(item);
       yield {
         op,
         acknowledgedAt,
-        reachedAllAt: missed.length === 0 ? lastAt : undefined,
+        reachedAllAt: lacking.length === 0 ? lastAt : undefined,
+        ...(this.#lastAfter.get(item) < lastAt && { reachedAllAfter: this.#lastAfter.get(item) }),
+        ...(caughtUp + behind > 0 && { down: { receivers: caughtUp + behind, missed: behind } }),
         reached,
         slowest: reached === 0 ? 0 : this.#slowest.get(item),
         ...(slowestAtLeast < this.#slowest.get(item) && { slowestAtLeast }),

@@ -9,10 +9,13 @@ type Read = readonly [member: string, atMs: number, found: boolean, afterMs?: nu
 /**
  * One write from 1000 to 1100 ms, in a run of 9 s. n5 is down for a second, n6 crashes permanently, and n7 is faulty.
  */
-function readBacksOf(reads: readonly Read[], outcome: 'ok' | 'info' = 'ok'): ReadBacks {
+function readBacksOf(reads: readonly Read[], outcome: 'ok' | 'info' = 'ok', crashMs = 3000): ReadBacks {
   const history = new TestHistory({ channels: [], members: ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7'] });
   const operation = history.invoke(1000, 'n1', 'register', 'c', 'write', { key: 'k' });
-  history.complete(1100, operation, outcome).member('n5', 2000, 'crash').up('n5', 3000, 1, 2);
+  history
+    .complete(1100, operation, outcome)
+    .member('n5', crashMs, 'crash')
+    .up('n5', crashMs + 1000, 1, 2);
   const { plan, facts, timeline } = history.member('n6', 4000, 'crash').end(9000).context();
   for (const line of history.lines) facts.line(line);
   const readBacks = new ReadBacks(history.members, new Receivers(plan, timeline, new Set(['n7'])), facts.operations);
@@ -38,6 +41,12 @@ it('an arrival lies between the last read that missed the write and the first th
       { ...common, reachedAllAt: 1900 * MS, slowest: 900 * MS, untilShares: [500 * MS, 900 * MS] },
     ],
   ]);
+});
+
+it.each([false, true])('a member that crashed with the write in flight is not timed; found later: %s', (found) => {
+  const [outcome] = readBacksOf([...FOUND, ['n5', 5000, found]], 'ok', 2000).outcomes();
+  const reachedAllAt = found ? 5000 * MS : undefined;
+  expect(outcome?.[1]).toMatchObject({ reached: 3, missed: [], slowest: 900 * MS, reachedAllAt });
 });
 
 it('a running member that never returned the write missed it for as long as it was up', () => {

@@ -46,24 +46,32 @@ export class ReadBacks {
    */
   outcomes(): (readonly [earliest: Propagated, latest: Propagated])[] {
     const remaining = new Set(this.#receivers.remaining());
-    return [...this.#lines].flatMap(([op, lines]) => {
+    const writes = [...this.#lines].flatMap(([op, lines]) => {
       if (this.#operations.outcome.get(op) !== OK) return [];
       const [sentAt, acknowledgedAt] = [this.#operations.invokedAt.get(op), this.#operations.endedAt.get(op)];
       const plannedAt = this.#operations.plannedAt.get(op);
       const receivers = [...lines].filter(([member]) => this.#receivers.includes(member, plannedAt));
       const arrivals = receivers.filter(([, { found }]) => found);
-      const missed = receivers
-        .filter(([member, { found }]) => !found && remaining.has(member))
-        .map(([member]) => this.#receivers.watched(member, sentAt))
-        .sort((a, b) => a - b);
+      const lacking = receivers.flatMap(([member, { found }]) => (!found && remaining.has(member) ? member : []));
+      return { op, sentAt, acknowledgedAt, arrivals, lacking };
+    });
+    const uninterrupted = writes.flatMap(({ sentAt, arrivals }) =>
+      arrivals.flatMap(([member, { time }]) =>
+        this.#receivers.startedBetween(member, sentAt, time) ? [] : time - sentAt,
+      ),
+    );
+    const meanWait = uninterrupted.reduce((sum, wait) => sum + wait, 0) / Math.max(1, uninterrupted.length);
+    return writes.map(({ op, sentAt, acknowledgedAt, arrivals, lacking }) => {
+      const missed = this.#receivers.missedBy(lacking, sentAt, meanWait);
       const outcomeBy = (timeOf: (line: ReadBackLine) => number): Propagated => {
         const waits = arrivals
+          .filter(([member, { time }]) => !this.#receivers.wasDown(member, sentAt, time, meanWait))
           .map(([member, line]) => this.#receivers.waited(member, sentAt, timeOf(line)))
           .sort((a, b) => a - b);
         return {
           op,
           acknowledgedAt,
-          reachedAllAt: missed.length > 0 ? undefined : Math.max(sentAt, ...arrivals.map(([, line]) => timeOf(line))),
+          reachedAllAt: lacking.length > 0 ? undefined : Math.max(sentAt, ...arrivals.map(([, line]) => timeOf(line))),
           reached: waits.length,
           slowest: waits.at(-1) ?? 0,
           missed,
@@ -72,7 +80,7 @@ export class ReadBacks {
           ),
         };
       };
-      return [[outcomeBy(({ after = sentAt }) => after), outcomeBy(({ time }) => time)] as const];
+      return [outcomeBy(({ after = sentAt }) => after), outcomeBy(({ time }) => time)];
     });
   }
 }

@@ -1,14 +1,19 @@
 /**
  * The members that have to get a write or broadcast of one protocol: the correct members that the plan has started by
  * its planned time. One that is down, has left or is permanently isolated at the end of the run is excused from what
- * it did not get. A member that restarts, with or without its state, still has to get what it never had.
+ * it did not get. What was sent to a member that was down and restarts is counted apart (`wasDown`).
  */
 import { countBefore } from '../../impl/primitives/search-sorted.ts';
 import type { PlanWithoutOps } from '../model/plan.ts';
+import { downAt } from './membership/durations.ts';
 import { type UptimeInterval, upAtEnd } from './timeline/uptimes.ts';
 import type { Timeline } from './timeline.ts';
 
 const MS = 1e6;
+/** A message counts as in flight for this many mean waits. One slow message would stretch a multiple of the longest. */
+const IN_FLIGHT_FACTOR = 3;
+/** Polls can be this far apart, so a member can crash with a message that it has not reported. */
+const MIN_IN_FLIGHT_NS = 500 * MS;
 
 /** Members are indexes into the plan's members. Times are in ns. */
 export class Receivers {
@@ -51,6 +56,30 @@ export class Receivers {
   remaining(): number[] {
     const up = upAtEnd(this.#timeline);
     return this.#names.flatMap((name, member) => (up.has(name) ? [member] : []));
+  }
+
+  /** Whether the member started a process after `from`, and by `until`. */
+  startedBetween(member: number, from: number, until: number): boolean {
+    const uptimes = this.#uptimes[member] ?? [];
+    return (uptimes.at(-1)?.from ?? 0) > from && uptimes.some((uptime) => uptime.from > from && uptime.from <= until);
+  }
+
+  /**
+   * Whether the member was down when something was sent, or went down while that was in flight. `arrivedAt` is Infinity
+   * if it never arrived. `meanWait` is that of the arrivals at members that stayed up.
+   */
+  wasDown(member: number, sentAt: number, arrivedAt: number, meanWait: number): boolean {
+    if (!this.startedBetween(member, sentAt, arrivedAt)) return false;
+    const uptime = this.#uptimes[member]?.findLast(({ from }) => from <= sentAt);
+    return uptime === undefined || downAt(uptime) - sentAt <= Math.max(MIN_IN_FLIGHT_NS, IN_FLIGHT_FACTOR * meanWait);
+  }
+
+  /** Returns for how long each of the members that never got something was watched, ascending, unless it was down. */
+  missedBy(lacking: readonly number[], sentAt: number, meanWait: number): number[] {
+    return lacking
+      .filter((member) => !this.wasDown(member, sentAt, Number.POSITIVE_INFINITY, meanWait))
+      .map((member) => this.watched(member, sentAt))
+      .sort((a, b) => a - b);
   }
 
   /**

@@ -160,7 +160,7 @@ function excusedDetectionsText({ verdict, details }: RunVerdict['properties'][nu
 }
 
 /** Gossip is expected to have stale reads and missed deliveries, which the latency table shows. */
-const SHOWN_AMOUNTS = ['lost_keys', 'unreadable_keys', 'diverged_keys', 'duplicate_deliveries'];
+const SHOWN_AMOUNTS = ['lost_keys', 'unreadable_keys', 'diverged_keys', 'missed_while_down', 'duplicate_deliveries'];
 
 /**
  * Names the data that was lost or wrong in all these runs. `reported` are the properties that already state their

@@ -36,6 +36,7 @@ it('the amounts of keys, deliveries and reads are about data', () => {
     'unreadable_keys',
     'diverged_keys',
     'missed_deliveries',
+    'missed_while_down',
     'duplicate_deliveries',
     'stale_reads',
   ]);

@@ -95,6 +95,19 @@ describe('a write', () => {
     expect(metrics).toMatchObject({ write_p50_ms: { max: 10 }, write_p95_ms: { max: 30 }, write_all_ms: { max: 30 } });
   });
 
+  it.each([[[]], [['n4']]])('is not timed at a member that was down; %j catch up', (members) => {
+    const history = new Spread()
+      .member('n4', 50, 'crash')
+      .write(100, 'v1')
+      .apply(110, 'v1', 'n2')
+      .apply(130, 'v1', 'n3');
+    const { metrics } = history
+      .up('n4', 900, 1, 2)
+      .apply(3000, 'v1', ...members)
+      .fold();
+    expect(metrics).toMatchObject({ write_p50_ms: { max: 10 }, write_p95_ms: { max: 30 }, write_all_ms: { max: 30 } });
+  });
+
   it('is timed to 1% in a large cluster', () => {
     const history = new Spread(1000).write(0, 'v1');
     for (let member = 2; member <= 1000; member++) history.apply(member, 'v1', `n${member}`);
@@ -131,7 +144,7 @@ describe('a broadcast', () => {
   const byzantine = (member: string): PlannedFault[] => [
     { id: 'b', type: 'byzantine', channel: 'p', behaviour: 'withhold', atMs: 0, untilMs: END_MS, targets: [member] },
   ];
-  const restarted = (life: number): Spread => partial().member('n4', 200, 'crash').up('n4', 5200, life, 2);
+  const restarted = (life: number): Spread => partial().member('n4', 700, 'crash').up('n4', 5700, life, 2);
 
   it.each([
     ['runs', partial(), missing(9900)],
@@ -146,7 +159,7 @@ describe('a broadcast', () => {
     ['is Byzantine', partial(byzantine('n4')), complete(2, 30)],
     ['restarts and never gets it', restarted(1), missing(4900)],
     ['restarts without state and never gets it', restarted(2), missing(4900)],
-    ['restarts and catches up', restarted(1).deliver(5500, 'n4'), complete(3, 400)],
+    ['restarts and catches up', restarted(1).deliver(6000, 'n4'), complete(3, 900)],
     [
       'gets it again in a new life',
       partial().deliver(150, 'n4').member('n4', 200, 'crash').up('n4', 900, 2).deliver(950, 'n4'),
@@ -154,6 +167,40 @@ describe('a broadcast', () => {
     ],
   ])('with a receiver that %s', (_, history, expected) => {
     expect(history.fold().metrics).toMatchObject(expected);
+  });
+
+  it.each([
+    ['was down', 'crash', 50, 30, true],
+    ['was leaving', 'leave', 50, 30, true],
+    ['crashed while it was in flight', 'crash', 600, 30, true],
+    ['crashed after it was lost', 'crash', 601, 30, false],
+    ['crashed while it was in flight in a slow protocol', 'crash', 3100, 1000, true],
+    ['crashed after a slow protocol had lost it', 'crash', 3101, 1000, false],
+  ] as const)('to a receiver that %s', (_, event, atMs, waitMs, isApart) => {
+    const history = () =>
+      new Spread()
+        .member('n4', atMs, event)
+        .broadcast(100)
+        .deliver(100 + waitMs, 'n2', 'n3')
+        .member('n4', 4000, 'crash')
+        .up('n4', 5000, 1, 2);
+    const [lost] = history().fold().facts.propagationOf('p');
+    expect(lost).toMatchObject({ reached: 2, reachedAllAt: undefined, missed: { length: isApart ? 0 : 1 } });
+    expect(lost?.down).toEqual(isApart ? { receivers: 1, missed: 1 } : undefined);
+    const { facts, metrics } = history().deliver(7000, 'n4').fold();
+    expect(metrics).toMatchObject(isApart ? complete(2, waitMs) : complete(3, atMs + 1900));
+    expect(facts.propagationOf('p')).toMatchObject([
+      { reachedAllAt: 7000 * MS, ...(isApart && { down: { receivers: 1, missed: 0 } }) },
+    ]);
+  });
+
+  it('is missed by a receiver that was back when it was sent', () => {
+    const history = new Spread().member('n4', 10, 'crash').up('n4', 100, 1, 2).broadcast(100).deliver(130, 'n2', 'n3');
+    expect(history.fold().metrics).toMatchObject(missing(9900));
+  });
+
+  it('is missed although its origin crashed right after accepting it', () => {
+    expect(partial().member('n1', 131, 'crash').up('n1', 900, 1, 2).fold().metrics).toMatchObject(missing(9900));
   });
 
   it('need not reach a member that joins later', () => {

@@ -14,6 +14,7 @@ const UNFINISHED = [
   'channels_unequal',
   'unreadable_keys',
   'diverged_keys',
+  'missed_while_down',
   'unready_members',
   'remaining_ghosts',
   'ghost_entries',

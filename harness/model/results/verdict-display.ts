@@ -125,7 +125,7 @@ export function unclaimedAnomalies(
       LOSS_PROPERTIES.includes(name) && (violations > 0 || lostWithReplicas(details) > 0),
   );
   const anomalies = [...new Set(violated)];
-  if (Number(metrics?.broadcasts_missing ?? 0) > 0 && !isLossReported)
+  if ((metrics?.broadcasts_missing || metrics?.missed_while_down) && !isLossReported)
     anomalies.push('some broadcasts did not reach all members');
   if (failed > MAX_ERROR_RATE * operations) anomalies.push('client operations failed');
   if (properties.some(({ name, isOpen }) => name === 'fault-effect' && isOpen === true))

@@ -117,6 +117,8 @@ function recountKeys(run: Run, tally: Tally): void {
 function recountDeliveries(run: Run, tally: Tally): void {
   const arrivals = broadcastsOf(run).flatMap((broadcast) => broadcast.arrivals);
   tally.count('missed_deliveries', arrivals, ({ time }) => time === Infinity);
+  const down = broadcastsOf(run).flatMap((broadcast) => broadcast.down);
+  tally.count('missed_while_down', down, ({ time }) => time === Infinity);
   const deliveries = run
     .observed('deliver')
     .filter(({ member, channel }) => !isExcepted(run, channel, member))

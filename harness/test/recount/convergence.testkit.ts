@@ -43,7 +43,7 @@ function membershipStop(run: Run, channel: string): Stop {
     const arrivals = (side: 0 | 1): number[] =>
       readBacksOf(run)
         .filter(([{ end }]) => end.time <= start)
-        .map((write) => Math.max(...write[side].arrivals.map(({ time }) => time)))
+        .map((write) => Math.max(...write[side].arrivals.concat(write[side].down).map(({ time }) => time)))
         .filter((time) => time < Infinity || !endsEqual);
     return [Math.max(stop, earliest, ...arrivals(0)), Math.max(stop, latest, ...arrivals(1))];
   };
@@ -77,7 +77,7 @@ function dataStop(run: Run, channel: string): Stop {
       return writes.some(({ end }) => end.time <= start) ? pollStop(run, channel, start) : undefined;
     const stop = Math.max(
       start,
-      ...due.flatMap(({ arrivals }) => arrivals.map(({ time }) => time)),
+      ...due.flatMap(({ arrivals, down }) => arrivals.concat(down).map(({ time }) => time)),
       ...refills.filter(({ lostAt }) => lostAt <= start).map(({ time }) => time),
     );
     return [stop, stop];

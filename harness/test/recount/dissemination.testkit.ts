@@ -1,13 +1,14 @@
 /** Recounts the spread of broadcasts and writes. */
 import { fieldOf, lengthMs, MS, type Operation, type Run, without } from './run.testkit.ts';
-import { atLeast, byScope, exactly, isCensored, longest, type Range, type Tally } from './tally.testkit.ts';
+import { atLeast, byScope, exactly, isCensored, longest, type Range, sum, type Tally } from './tally.testkit.ts';
 
 /** When a receiver got an update; Infinity if it never did. */
 export interface Arrival {
   readonly member: string;
   readonly time: number;
 }
-export type Update = Operation & { readonly arrivals: readonly Arrival[] };
+/** `down` has the receivers that were down, and `arrivals` the others. */
+export type Update = Operation & { readonly arrivals: readonly Arrival[]; readonly down: readonly Arrival[] };
 
 const BROADCAST_METRICS = [
   'delivery_ms',
@@ -32,12 +33,33 @@ function withArrivals(run: Run, operation: Operation, timeAt: (member: string) =
     .filter(({ name, startAtMs }) => startAtMs * MS <= operation.planned && !isExcepted(run, operation.channel, name))
     .map(({ name }) => ({ member: name, time: timeAt(name) ?? Infinity }))
     .filter(({ member, time }) => time < Infinity || run.bootAt(member, run.end) !== undefined);
-  return { ...operation, arrivals };
+  return { ...operation, arrivals, down: [] };
+}
+
+/** Moves the receivers that were down apart. Read-backs decide that by their `latest` arrivals. */
+function withDownApart(run: Run, updates: readonly Update[], latest?: readonly Update[]): Update[] {
+  const hasStarted = (sentAt: number, { member, time }: Arrival): boolean =>
+    run.boots.some((boot) => boot.member === member && sentAt < boot.from && boot.from <= time);
+  const waits = (latest ?? updates).flatMap(({ channel, time: sentAt, arrivals }) =>
+    arrivals
+      .filter((arrival) => arrival.time < Infinity && !hasStarted(sentAt, arrival))
+      .map(({ time }) => ({ channel, time, ns: time - sentAt })),
+  );
+  return updates.map((update, index) => {
+    const down = update.arrivals.filter((own, at) => {
+      const arrival = latest?.[index]?.arrivals[at] ?? own;
+      if (!hasStarted(update.time, arrival)) return false;
+      const known = waits.filter(({ channel, time }) => channel === update.channel && (latest || time < arrival.time));
+      const inFlight = Math.max(500 * MS, (3 * sum(known.map(({ ns }) => ns))) / known.length || 0);
+      return (run.bootAt(arrival.member, update.time)?.until ?? 0) <= update.time + inFlight;
+    });
+    return { ...update, down, arrivals: update.arrivals.filter((arrival) => !down.includes(arrival)) };
+  });
 }
 
 export function broadcastsOf(run: Run): Update[] {
   const deliveries = run.observed('deliver');
-  return run.observed('broadcast').flatMap(({ member: origin, life, sequence, channel, operation: id }) => {
+  const broadcasts = run.observed('broadcast').flatMap(({ member: origin, life, sequence, channel, operation: id }) => {
     const operation = run.operations.find(({ op }) => op === id);
     if (operation === undefined || isExcepted(run, channel, origin)) return [];
     const own = deliveries.filter(
@@ -47,6 +69,7 @@ export function broadcastsOf(run: Run): Update[] {
     const update = withArrivals(run, operation, (member) => own.find((line) => line.member === member)?.time);
     return [{ ...update, arrivals: update.arrivals.filter(({ member }) => member !== origin) }];
   });
+  return withDownApart(run, broadcasts);
 }
 
 export const acknowledgedWrites = (run: Run): Operation[] =>
@@ -71,7 +94,13 @@ export function appliesOf(run: Run): (write: Operation) => { member: string; tim
 export function writesOf(run: Run): Update[] {
   const applies = appliesOf(run);
   const reporting = new Set(run.observed('apply').map(({ channel }) => channel));
-  return acknowledgedWrites(run)
+  const versions = new Map(run.observed('apply').map(({ operation, version }) => [operation, version]));
+  const unacknowledged = run.operations
+    .filter(
+      ({ op, end, member, channel }) => end.type !== 'ok' && versions.has(op) && !run.isByzantine(member, channel),
+    )
+    .map((write) => ({ ...write, end: { ...write.end, time: Infinity, value: { version: versions.get(write.op) } } }));
+  const writes = [...acknowledgedWrites(run), ...unacknowledged]
     .filter(({ channel }) => reporting.has(channel))
     .map((write) => {
       const lines = applies(write);
@@ -81,21 +110,23 @@ export function writesOf(run: Run): Update[] {
         Math.max(born, lines.find((line) => line.member === member)?.time ?? Infinity),
       );
     });
+  return withDownApart(run, writes).filter(({ end }) => end.type === 'ok');
 }
 
 /** Returns each write that was read back, with its earliest and with its latest possible arrivals. */
 export function readBacksOf(run: Run): (readonly [Update, Update])[] {
   const all = run.observed('read-back');
-  return acknowledgedWrites(run).map((write) => {
-    const last = (member: string) => all.findLast((line) => line.operation === write.op && line.member === member);
-    const by = (field: 'after' | 'time'): Update => {
+  const by = (field: 'after' | 'time') =>
+    acknowledgedWrites(run).map((write) => {
+      const last = (member: string) => all.findLast((line) => line.operation === write.op && line.member === member);
       const update = withArrivals(run, write, (member) =>
         last(member)?.found ? (last(member)?.[field] ?? write.time) : undefined,
       );
       return { ...update, arrivals: update.arrivals.filter(({ member }) => last(member) !== undefined) };
-    };
-    return [by('after'), by('time')];
-  });
+    });
+  const latest = by('time');
+  const earliest = withDownApart(run, by('after'), latest);
+  return withDownApart(run, latest, latest).map((write, index) => [earliest[index] ?? write, write]);
 }
 
 function clocksOf(run: Run, { time: sentAt, arrivals }: Update): Range[] {

@@ -50,13 +50,16 @@ export function createDeliveryChecker(context: CheckContext): Checker {
 
 function deliveryAmounts(context: CheckContext, channel: string, log: BroadcastLog): CountedAmount[] {
   if (whyNotPlanned('broadcasts', context, channel) !== undefined) return [];
-  let [missed, due] = [0, 0];
+  let [missed, due, missedWhileDown, sentWhileDown] = [0, 0, 0, 0];
   for (const broadcast of log.propagation?.outcomes() ?? []) {
     missed += broadcast.missed.length;
     due += broadcast.reached + broadcast.missed.length;
+    missedWhileDown += broadcast.down?.missed ?? 0;
+    sentWhileDown += broadcast.down?.receivers ?? 0;
   }
   const duplicates = ['duplicate_deliveries', log.repeated.length, log.deliveries] as const;
-  return log.roster.length < 2 ? [duplicates] : [['missed_deliveries', missed, due], duplicates];
+  const apart = sentWhileDown > 0 ? [['missed_while_down', missedWhileDown, sentWhileDown] as const] : [];
+  return log.roster.length < 2 ? [duplicates] : [['missed_deliveries', missed, due], ...apart, duplicates];
 }
 
 function claimsDissemination(channel: CheckedChannel): boolean {

@@ -53,8 +53,18 @@ export const AMOUNTS = {
     ...BROADCASTS,
     property: 'coverage',
     title: 'missed deliveries',
-    doc: 'Deliveries of accepted broadcasts that never took place.',
+    doc: 'Deliveries of accepted broadcasts to running members that never took place.',
     sample: 'the samples of delivery_ms: one receiver of one accepted broadcast. It is missed if it never completed',
+    least: 0.005,
+  },
+  missed_while_down: {
+    ...BROADCASTS,
+    property: 'coverage',
+    title: 'deliveries missed while down',
+    doc: 'Deliveries to members that were down, which they did not catch up on once they were back.',
+    sample:
+      'the receivers of accepted broadcasts that delivery_ms leaves out because they were down. One is missed if it never delivered the broadcast',
+    notDue: 'no broadcast was sent to a member that was down and came back',
     least: 0.005,
   },
   duplicate_deliveries: {

@@ -13,7 +13,7 @@ export const CONVERGENCE_METRICS: readonly MetricSpec[] = [
         'a member for a time are blocking; under others, such as loss, the clock runs. If a blocking fault begins before the clock stops, ' +
         'a completed sample lies between the time until that fault began and the whole time',
       until:
-        'data: every write and broadcast acknowledged by the start has reached all receivers, as in write_all_ms and broadcast_all_ms, and ' +
+        'data: every write and broadcast acknowledged by the start has reached all receivers, as in write_all_ms and broadcast_all_ms but including those that were down, and ' +
         'each member that had lost its state by then and runs at the end has again the writes acknowledged before its restart, or newer ' +
         'ones (before its next restart, if it loses its state again first). ' +
         'Broadcasts that a real system with a member list has lost are left out. ' +

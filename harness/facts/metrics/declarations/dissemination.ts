@@ -4,7 +4,10 @@ import { distribution, type MetricSpec, NEVER_SHARE, number } from '../declarati
 const RECEIVERS =
   'Receivers are the members that the plan starts by the planned time, except those that are Byzantine in that protocol (in reliable ' +
   'broadcast, also except those that the plan makes lose their state, leave or crash permanently), and except those that never got it and ' +
-  'are down, have left or are permanently isolated at the end of the run. Once such an operation was sent, the metric is due';
+  'are down, have left or are permanently isolated at the end of the run. A receiver is left out if it was down: it started a process between ' +
+  'the sending and the arrival, if any, and it was not up at the sending, or was killed, crashed or began to leave within the time in flight. That ' +
+  'is 500 ms or, if longer, three times the mean clock of the arrivals without such a start in that protocol, of writes (unacknowledged ones too, if their member applied them) or of broadcasts: ' +
+  'those before its own, or all for read-backs. A real system is up once it responds and is subscribed. A crash of the origin excuses nothing. Once such an operation was sent, the metric is due';
 const BROADCAST =
   'broadcast that a member accepted, unless that member is excepted as Byzantine or for losing its state';
 const BROADCAST_RECEIVERS = `${RECEIVERS}. The origin is not a receiver`;
@@ -75,14 +78,13 @@ export const DISSEMINATION_METRICS: readonly MetricSpec[] = [
     doc: 'Fraction of the accepted broadcasts that every required receiver delivered.',
     sample: `the fraction that all receivers delivered, in any life, of ${COVERAGE_SAMPLE}`,
     resolution: COUNTED,
-    changed:
-      'A member that was down and runs again at the end now has to get the broadcast too, so the value may fall.',
+    changed: 'A member that restarts now has to get what was sent while it was up, so the value may fall.',
     compared: [{ isBetterWhenHigher: true, least: 0.01 }],
   }),
   number('broadcasts_missing', 'count', ['channel'], {
     title: 'incomplete broadcasts',
     operations: ['broadcast'],
-    doc: 'Accepted broadcasts that some member which runs at the end never delivered.',
+    doc: 'Accepted broadcasts that some member never delivered, although it was up.',
     sample: `the number that some receiver delivered in none of its lives, of ${COVERAGE_SAMPLE}`,
     resolution: COUNTED,
     changed: MISSING_CHANGED,
