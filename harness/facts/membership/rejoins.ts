@@ -1,8 +1,8 @@
-/** How long observers took to list a restarted member as alive. Times are in ns. */
+/** How long a restarted member took to respond, and to be listed as alive by each observer. Times are in ns. */
 import { elapsed } from '../metrics/sink.ts';
-import type { UptimeInterval } from '../timeline/uptimes.ts';
+import { type UptimeInterval, upAtEnd } from '../timeline/uptimes.ts';
 import { entryAt, type ViewEntry } from '../views.ts';
-import { DurationLog, type Durations, downAt, endOfWait } from './durations.ts';
+import { DurationLog, type Durations, downAt, endOfWait, maxOf } from './durations.ts';
 import type { Change } from './reported-entries.ts';
 import type { MembershipSource } from './source.ts';
 
@@ -46,12 +46,40 @@ export function rejoinsOf(source: MembershipSource): Rejoins {
         const currentAt = at === undefined ? undefined : firstCurrent(changesAt(observer, index), at, isStale);
         const { until, outcome } = endOfWait(observerUptime, uptime, currentAt, timeline.lastTime);
         const { after } = separations.connected(observer, member, from, until);
-        if (after !== undefined) durations.add(outcome, elapsed(source, after, until));
+        const launchedAt = uptimes[boot - 1]?.relaunchedAt ?? from;
+        const start = after === from ? startupFrom(source, observer, member, launchedAt, from) : after;
+        if (start !== undefined) durations.add(outcome, elapsed(source, start, until));
       }
       rejoinedAt.set(uptime, last);
     }
   }
+  for (const ns of unfinishedStartups(source)) durations.add('never', ns);
   return { ...durations.end(), rejoinedAt };
+}
+
+/** Returns from when a startup counts. A process may need its peers before it responds, so a blocked link delays that. */
+function startupFrom(
+  { separations }: MembershipSource,
+  a: string,
+  b: string,
+  launchedAt: number,
+  upAt: number,
+): number {
+  const ends = separations.onLink(a, b, launchedAt, upAt).map(({ until }) => until);
+  return maxOf(ends, launchedAt);
+}
+
+/** Yields for how long each observer waited for each restarted process that never responded. */
+function* unfinishedStartups(source: MembershipSource): Generator<number> {
+  const { timeline, byzantine } = source;
+  for (const [member, uptimes] of timeline.uptimes) {
+    const launchedAt = uptimes.at(-1)?.relaunchedAt;
+    if (launchedAt === undefined || byzantine.has(member)) continue;
+    for (const observer of upAtEnd(timeline).keys()) {
+      const start = startupFrom(source, observer, member, launchedAt, timeline.lastTime);
+      if (start < timeline.lastTime && !byzantine.has(observer)) yield elapsed(source, start, timeline.lastTime);
+    }
+  }
 }
 
 /**

@@ -133,6 +133,31 @@ describe('rejoin', () => {
     expect(fixture.measure().metrics.return_ms).toMatchObject({ count: 3, ...expected });
   });
 
+  const launch = (ms: number) => ({ type: 'process', event: 'start', member: 'n4', life: 1, time: ms * 1e6 }) as const;
+  const relaunched = (...faults: PlannedFault[]) =>
+    formed(...faults)
+      .member('n4', 1000, 'crash')
+      .add(launch(3000));
+
+  it('includes the startup of a real process, whether or not an observer noticed the restart', () => {
+    const fixture = relaunched().up('n4', 9000, 1, 2).marks('n1', 'n4', { 2000: 'dead', 9500: 'alive' });
+    fixture.marks('n2', 'n4', { 2000: 'dead', 8900: 'alive' });
+    expect(fixture.measure().metrics.return_ms).toMatchObject({ count: 3, min: 6000, p50: 6000, max: 6500 });
+  });
+
+  it('leaves out the part of a startup in which the link was blocked', () => {
+    expect(relaunched(HALVES).up('n4', 9000, 1, 2).measure().metrics.return_ms).toMatchObject({ min: 4000, max: 6000 });
+  });
+
+  it('counts from the last launch if a process was killed during its startup', () => {
+    const fixture = relaunched().member('n4', 4000, 'crash').add(launch(8000)).up('n4', 9000, 1, 2);
+    expect(fixture.read('return_ms.max')?.value).toBe(1000);
+  });
+
+  it('is censored if the new process never responds', () => {
+    expect(relaunched().measure().metrics.return_ms).toMatchObject({ count: 3, never: 3, max: 9000 });
+  });
+
   it('starts when a partition between the two ends', () => {
     const fixture = restarted(HALVES).marks('n1', 'n4', { 1900: 'dead', 5200: 'alive' });
     expect(fixture.read('return_ms.max')?.value).toBe(200);

@@ -89,6 +89,19 @@ keys that could have been lost. \`amounts\` in \`verdict.json\` has both: \`"los
 A [comparison](releases.md#read-the-comparison) fails if one of them rises. To allow no loss at all, write \`lost_keys: "<= 0"\`.
 `;
 
+const DOWNTIME = `## Members that were down
+
+A member is down from a kill, crash or leave until its next process responds and, for broadcasts, is subscribed. A message is in flight for three times
+the mean delivery time, and for at least 500 ms.
+
+| a message to a member that restarts | counts in |
+|---|---|
+| sent while it was down, or in flight when it went down | \`convergence_ms\`; if it never arrives, in \`missed_while_down\` or, for a write, \`diverged_keys\` |
+| sent earlier, or after it was back, even if its peers had not noticed yet | the times of propagation; if a broadcast never arrives, in \`missed_deliveries\` |
+
+A crash of the origin excuses nothing, because it had accepted the message. A member that never comes back is excused from all that it lacks.
+`;
+
 const RESOURCES = `## Resources
 
 On a real cluster, hearsay samples each member's CPU time, memory, open files and disk space about once a second. The summary has them in one line, and the report
@@ -118,7 +131,7 @@ To find a leak, [compare two builds](comparisons.md#resources), which get the sa
 
 test('docs/metrics.md is current', async () => {
   const table = ['| key | name | definition |', '|---|---|---|', ...METRICS.map(row)].join('\n');
-  await expect([INTRODUCTION, SLOS, AMOUNTS, RESOURCES, `## All metrics\n\n${table}\n`].join('\n')).toMatchFileSnapshot(
-    '../../../docs/metrics.md',
-  );
+  await expect(
+    [INTRODUCTION, SLOS, AMOUNTS, DOWNTIME, RESOURCES, `## All metrics\n\n${table}\n`].join('\n'),
+  ).toMatchFileSnapshot('../../../docs/metrics.md');
 });

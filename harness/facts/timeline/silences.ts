@@ -37,7 +37,8 @@ export class SilenceLog {
     if (silence === undefined || (event !== 'up' && event !== 'crash' && event !== 'stop')) return;
     if (event === 'stop' && silence.since < (finalAt ?? -Infinity)) return;
     this.silences.delete(member);
-    if (!silence.wasUp) Object.assign(this.#actualUptimes.get(member)?.at(-1) ?? {}, { relaunchedAt: undefined });
+    if (!silence.wasUp && event !== 'up')
+      Object.assign(this.#actualUptimes.get(member)?.at(-1) ?? {}, { relaunchedAt: undefined });
   }
 
   /** A process that stopped responding permanently counts as paused, so that marking it dead is no false positive. */

@@ -24,7 +24,7 @@ export interface UptimeInterval {
   killedAt?: number | undefined;
   /** If a host failure ended it: the end of that fault, and Infinity until then. */
   silentUntil?: number | undefined;
-  /** When the member's next process was launched, if that still runs and has never responded. */
+  /** When the member's next process was launched, unless that exited before it responded. */
   relaunchedAt?: number | undefined;
   readonly pauses: { from: number; until: number }[];
 }
@@ -93,7 +93,8 @@ export function crashesOf(timeline: HasUptimes): Crash[] {
     uptimes.forEach((uptime, index) => {
       if (uptime.endedBy !== 'crash' && uptime.endedBy !== 'stop') return;
       const next = uptimes[index + 1];
-      const until = next?.life === uptime.life ? next.from : (uptime.relaunchedAt ?? Number.POSITIVE_INFINITY);
+      const relaunchedAt = next === undefined ? uptime.relaunchedAt : undefined;
+      const until = next?.life === uptime.life ? next.from : (relaunchedAt ?? Number.POSITIVE_INFINITY);
       crashes.push({
         member,
         life: uptime.life,

@@ -138,7 +138,12 @@ export function recountRejoin(run: Run, tally: Tally): void {
         const stop = Math.min(time, observer.until, subject.until, run.end);
         const outcome = stop === time ? 'alive' : stop === run.end ? 'end of run' : 'down';
         const earlier = separationsOf(run, observer.member, subject.member).filter(({ from }) => from < stop);
-        const start = Math.max(subject.from, ...earlier.map(({ until }) => until));
+        const launch = run
+          .lines('process')
+          .findLast((line) => line.event === 'start' && line.member === subject.member && line.time <= subject.from);
+        const cuts = cutsBetween(run, observer.member, subject.member).filter(({ from }) => from < stop);
+        const ends = [...cuts, ...earlier.filter(({ until }) => until > subject.from)].map(({ until }) => until);
+        const start = Math.max(launch?.time ?? subject.from, ...ends);
         if (start <= stop) waits.push({ ms: (stop - start) / MS, outcome });
       }
     }

@@ -330,7 +330,11 @@ export function randomSystemRun(seed: string): MeasuredRun | undefined {
     operations: run.plan.operations.map((operation) => ({ ...operation, channel })),
     systemData: { isCompared: true, readsPerSecond: 300 },
   };
-  const lines = [...moved, ...reads].filter((line) => 'time' in line).sort((a, b) => a.time - b.time);
+  const launches = run.boots.flatMap(({ member, exit, next }): HistoryLine[] => {
+    const life = run.bootAt(member, next)?.life;
+    return life === undefined ? [] : [{ type: 'process', event: 'start', member, life, time: (exit + next) / 2 }];
+  });
+  const lines = [...moved, ...reads, ...launches].filter((line) => 'time' in line).sort((a, b) => a.time - b.time);
   const analyzer = createAnalyzer(plan, 'sim', protocols.analyzerDeps);
   for (const line of lines) analyzer.line(line);
   return { run: readRun(plan, lines, [membership]), measured: analyzer.end() };

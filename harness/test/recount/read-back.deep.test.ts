@@ -10,7 +10,9 @@ it('metrics from read-back equal a naive recount', () => {
     const { run, measured } = randomSystemRun(String(seed)) ?? {};
     if (run === undefined || measured === undefined) continue;
     const tally = recount(run);
-    const found = disagreements(run, tally, measured).filter((text) => /write_(all|p\d+)_ms|convergence_ms/.test(text));
+    const found = disagreements(run, tally, measured).filter((text) =>
+      /write_(all|p\d+)_ms|convergence_ms|return_ms/.test(text),
+    );
     expect(found, `seed ${seed}`).toEqual([]);
     samples.push(...(tally.samples.get('write_all_ms') ?? []));
   }

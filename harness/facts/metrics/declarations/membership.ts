@@ -93,16 +93,18 @@ export const MEMBERSHIP_METRICS: readonly MetricSpec[] = [
   }),
   distribution('return_ms', 'ms', ['channel'], {
     title: 'rejoin',
-    doc: 'Time from the restart of a member until an observer lists it as alive at its current address; 0 if it still did.',
+    doc: 'Time from the restart of a member until it responds and an observer lists it as alive at its current address.',
     sample:
-      'one restart and one observer that was up then and has a status of the member in that boot. Left out are Byzantine members, and ' +
+      'one restart and one observer that was up when the member came up, and has a status of the member in that boot. Left out are Byzantine members, and ' +
       'pairs that are still separated (see false_deaths_per_member_hour) when the clock stops. After its own restart, an observer lists ' +
       'only what it recalled or has reported since',
     clock: {
-      from: 'the restart (for a real system, the first response of the new process), or the end of the last separation of the two if that is later',
+      from:
+        'the restart (for a real system, the launch of the new process), or the end of the last separation of the two if that is later. ' +
+        'Of those that end by the first response, only faults of the link count',
       until:
-        'the observer lists the current life of the member as alive, and not only under an id or at an address that the member had in an earlier boot and has given up',
-      never: INTERRUPTED,
+        'the member is up, and the observer lists the current life of the member as alive, and not only under an id or at an address that the member had in an earlier boot and has given up',
+      never: `${INTERRUPTED}. A process that runs and never responds has a censored sample for each observer that runs at the end`,
     },
     resolution: TIME_RESOLUTION,
     changed:

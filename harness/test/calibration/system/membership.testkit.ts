@@ -92,5 +92,7 @@ export const HOST_FAILURE: Truths = {
   ...distribution('detection_ms', detections),
   'first_detection_ms.max': (log) => Math.min(...detections(log)),
   unnoticed_death_ms: (log) => (detections(log).length < MEMBERS.length - 1 ? restartedAt(log) - log.fault[0] : 0),
-  ...distribution('return_ms', (log) => marks(log, 'dead').map(({ until }) => Math.max(0, until - restartedAt(log)))),
+  ...distribution('return_ms', (log) =>
+    marks(log, 'dead').map(({ until }) => Math.max(until, restartedAt(log)) - log.fault[1]),
+  ),
 };
