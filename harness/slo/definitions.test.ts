@@ -1,13 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { METRICS } from '../facts/metrics/catalogue.ts';
-import { DEFINITIONS, isComparable, isEstimatedTraffic } from './definitions.ts';
+import { CHANGED_IN, DEFINITIONS, isComparable, isEstimatedTraffic } from './definitions.ts';
 
 test('a stored value is comparable only if its definition is known to be the same', () => {
   const revisions = [undefined, DEFINITIONS, DEFINITIONS + 1];
   expect(revisions.map((revision) => isComparable('delivery_ms.p99', revision))).toEqual([false, true, false]);
   expect(revisions.map((revision) => isComparable('usefulness.p50', revision))).toEqual([true, true, false]);
   expect(['detection_ms.max', 'merge_ms.max'].map((name) => isComparable(name, 2))).toEqual([false, true]);
+  const names = ['detection_ms.max', 'return_ms.max', 'delivery_ms.never_share', 'missed_deliveries'];
+  expect(names.filter((name) => isComparable(name, 3))).toEqual(['detection_ms.max']);
 });
 
 test('stored traffic is an estimate only in a run whose mean bandwidth has bounds', () => {
@@ -21,7 +23,8 @@ test('stored traffic is an estimate only in a run whose mean bandwidth has bound
 test('the upgrade notes list every metric whose definition has changed', () => {
   const notes = readFileSync(new URL('../../docs/upgrading.md', import.meta.url), 'utf8');
   const listed = METRICS.filter(({ name }) => notes.includes(`\`${name}\``));
-  expect(listed).toEqual(METRICS.filter(({ changed }) => changed !== undefined));
+  const later = [...CHANGED_IN.values()].flat();
+  expect(listed).toEqual(METRICS.filter(({ name, changed }) => changed !== undefined || later.includes(name)));
 });
 
 test('the number of violations is comparable in every revision', () => {

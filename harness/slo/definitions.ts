@@ -1,5 +1,6 @@
 /** Tells stored values that follow today's definitions of the metrics from those of another version of hearsay. */
 import { meanKey, RATE_KEYS } from '../facts/metrics/declarations/bandwidth.ts';
+import { DISSEMINATION_METRICS } from '../facts/metrics/declarations/dissemination.ts';
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import type { RunValues } from './run-values.ts';
 
@@ -7,10 +8,23 @@ import type { RunValues } from './run-values.ts';
  * The revision of the definitions, stored beside the values. Files without one follow revision 1, from which `changed`
  * describes the step.
  */
-export const DEFINITIONS = 3;
+export const DEFINITIONS = 4;
 
-/** The metrics whose definition changed from revision 2 to 3. */
-const CHANGED_IN_3: readonly string[] = ['detection_ms', 'first_detection_ms', 'unnoticed_death_ms'];
+/** The metrics whose definition changed with each revision after 2. */
+export const CHANGED_IN: ReadonlyMap<number, readonly string[]> = new Map([
+  [3, ['detection_ms', 'first_detection_ms', 'unnoticed_death_ms']],
+  [
+    4,
+    [
+      ...DISSEMINATION_METRICS.map(({ name }) => name),
+      'missed_deliveries',
+      'missed_while_down',
+      'carried_per_second',
+      'carried_share',
+      'return_ms',
+    ],
+  ],
+]);
 
 /**
  * Whether a stored value of this revision means the same as one measured now. Nothing is known about later revisions.
@@ -18,8 +32,9 @@ const CHANGED_IN_3: readonly string[] = ['detection_ms', 'first_detection_ms', '
 export function isComparable(name: string, definitions = 1): boolean {
   if (definitions === DEFINITIONS || name === 'broken') return true;
   const spec = specOfName(name);
-  if (definitions > DEFINITIONS || CHANGED_IN_3.includes(spec?.name ?? '')) return false;
-  return definitions === 2 || spec?.changed === undefined;
+  const hasChanged = [...CHANGED_IN].some(([since, names]) => since > definitions && names.includes(spec?.name ?? ''));
+  if (definitions > DEFINITIONS || hasChanged) return false;
+  return definitions > 1 || spec?.changed === undefined;
 }
 
 /**

@@ -38,6 +38,14 @@ it('uses the pairs where the seed decides most of the count', () => {
   expect(pairedGate((i) => [missing(100 * (i + 1)), missing(130 * (i + 1))]).code).toBe(3);
 });
 
+it('does not compare a corrected count with one of its old definition', () => {
+  const missing = (count: number) => run({ missed_deliveries: [count, 4000], lost_keys: [0, 80] });
+  const [before, after] = tenOf(() => [missing(500), missing(20)]);
+  const { rows, skipped } = compareRuns({ ...before, definitions: 3 }, after);
+  expect(rows.map(({ figure }) => figure.name)).toEqual(['lost_keys', 'detection_ms.p50']);
+  expect(skipped).toMatchObject([{ figure: { name: 'missed_deliveries' } }]);
+});
+
 it('names lost data first, and no improvement beside it', () => {
   const headline = (before: number, after: number, ms: number) =>
     conclusion(pairedGate((i) => [losing(before, 3000 + i), losing(i < 8 ? after : before, ms + i)]).comparison);

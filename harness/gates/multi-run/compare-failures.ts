@@ -6,10 +6,12 @@ import { hasAmounts, testAmounts } from '../../slo/amounts.ts';
 import { decideCounts, EXCUSED, testAnomalies } from '../../slo/anomalies.ts';
 import type { ComparedRow, RunComparison } from '../../slo/compare.ts';
 import type { SelectedRuns } from '../../slo/compared-runs.ts';
+import { isComparable } from '../../slo/definitions.ts';
 import type { Summary } from '../../slo/summary.ts';
 
 type Side = Pick<Summary, 'definitions' | 'subject' | 'sampling'>;
 
+export const OUTDATED = 'one side is from another version of hearsay, and could not be measured again; repeat its runs';
 const NO_AMOUNTS = 'one side is from a version of hearsay that did not count them';
 const OTHER_SAMPLE = 'one side is from a version of hearsay that sampled fewer keys; repeat its runs to compare them';
 
@@ -36,9 +38,11 @@ export function compareFailures(
   { alpha, margin }: { readonly alpha: number; readonly margin: number },
 ): Pick<RunComparison, 'rows' | 'skipped'> {
   const areCounted = hasAmounts([...selected.before, ...selected.after]);
+  const whyOutdated = (name: string): string | undefined =>
+    [before, after].every(({ definitions }) => isComparable(name, definitions)) ? undefined : OUTDATED;
   const amounts = testAmounts(
     selected,
-    (name) => whySampledApart(name, before, after) ?? (areCounted ? undefined : NO_AMOUNTS),
+    (name) => whySampledApart(name, before, after) ?? (areCounted ? whyOutdated(name) : NO_AMOUNTS),
   );
   const isSampledApart = whySampledApart('lost_keys', before, after) !== undefined;
   // Anomalies are stored as text, which files without a revision word differently.

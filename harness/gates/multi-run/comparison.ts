@@ -20,7 +20,7 @@ import { DEFINITIONS, isComparable, isEstimatedTraffic } from '../../slo/definit
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
 import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
-import { compareFailures, whySampledApart } from './compare-failures.ts';
+import { compareFailures, OUTDATED, whySampledApart } from './compare-failures.ts';
 
 const MAX_CHANGES_SHOWN = 5;
 
@@ -135,8 +135,6 @@ function regressionsDespiteOverload(before: Runs, after: Runs, change: number, s
 export function runsOfNextLook(before: ComparedSummary, after: ComparedSummary, change?: number): number | undefined {
   return compareRuns(before, after, change).nextLook;
 }
-
-const OUTDATED = 'one side is from another version of hearsay, and could not be measured again; repeat its runs';
 
 function farWorseLines(rows: readonly ComparedRow[]): string[] {
   const far = rows.filter(({ isFarWorse }) => isFarWorse);
