@@ -41,6 +41,19 @@ it('rumors that die out in a partition miss the SLOs on delivery', async () => {
   expect(await run(partitioned('rumor'), DELIVERY)).toMatchObject({ ...MISSED, metrics });
 });
 
+it.each([
+  ['loses messages after a restart', { deafMs: 1500 }, 'deafMs=0', 'missed deliveries'],
+  ['no longer catches up after a restart', { catchesUp: 0 }, 'catchesUp=1', 'deliveries missed while down'],
+])('a build that %s fails a comparison', async (_, settings, before, title) => {
+  const flags = ['--kill', 'n3', '--against', `exact-broadcast.${before}`, '--out', join(root, String(++runs))];
+  const { code, stdout, stderr } = await callCli(
+    'nemesis',
+    ...flagsOf({ protocol: 'exact-broadcast', settings, flags }),
+  );
+  expect(code, stdout + stderr).toBe(3);
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(new RegExp(`regressions?: ${title} \\d`));
+});
+
 it('operations that time out miss the SLO on their latency', async () => {
   const flags = flagsOf({ protocol: 'exact-store', settings: { downAtMs: 2000, downForMs: 15_000, waits: 1 } });
   const metrics = { operation_ms: { count: 194, never: 100 } };

@@ -39,9 +39,11 @@ function unreplicated(metric: string, members: number): Calibration['truths'] {
 }
 
 /** The broadcasts of other members that arrive, or wait for their delivery, while n3 is down. */
-function missedByKilled({ operations, faults: [kill] }: Plan): PlannedOperation[] {
+function missedByKilled({ operations, faults: [kill] }: Plan, inFlightMs = 201, bootMs = 0): PlannedOperation[] {
   const { atMs: from = 0, untilMs = 0 } = kill ?? {};
-  return operations.filter(({ atMs, member }) => member !== 'n3' && atMs + 201 > from && atMs < untilMs);
+  return operations.filter(
+    ({ atMs, member }) => member !== 'n3' && atMs + inFlightMs > from && atMs < untilMs + bootMs,
+  );
 }
 
 export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
@@ -57,6 +59,7 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
       broadcasts_complete_share: 1,
       broadcasts_missing: 0,
       missed_deliveries: 0,
+      missed_while_down: 'not due',
       duplicate_deliveries: 0,
       'write_all_ms.max': 'not due',
     },
@@ -105,9 +108,26 @@ export const DISSEMINATION_CALIBRATIONS: readonly Calibration[] = [
     protocol: 'exact-broadcast',
     flags: ['--kill', 'n3'],
     truths: {
-      'delivery_ms.never': (plan) => missedByKilled(plan).length,
-      'broadcast_all_ms.never': (plan) => missedByKilled(plan).length,
-      broadcasts_missing: (plan) => missedByKilled(plan).length,
+      'delivery_ms.max': after(200),
+      'broadcast_all_ms.max': after(200),
+      broadcasts_missing: 0,
+      missed_deliveries: 0,
+      missed_while_down: (plan) => missedByKilled(plan).length,
+      'missed_while_down.of': (plan) => missedByKilled(plan).length,
+    },
+  },
+  {
+    name: 'a member restarts, and catches up on all but every third broadcast, which is lost',
+    protocol: 'exact-broadcast',
+    settings: { catchesUp: 1, loseEvery: 3, delayMs: 0 },
+    flags: ['--kill', 'n3', '--time', '5s'],
+    isAlsoReal: true,
+    truths: {
+      // A real process takes some time to start.
+      missed_while_down: (plan) => {
+        const ofLost = { ...plan, operations: lost(plan, 3) };
+        return [missedByKilled(ofLost, 0).length, missedByKilled(ofLost, 500, 1000).length];
+      },
     },
   },
   {

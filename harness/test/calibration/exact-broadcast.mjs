@@ -23,8 +23,33 @@ function accept(state, { id: operation, value }, ctx) {
   if (repeatEvery > 0 && operation % repeatEvery === 0) deliver({ ...id, value }, ctx);
   if (loseEvery === 0 || operation % loseEvery !== 0) {
     for (const name of ctx.roster) if (name !== ctx.self) ctx.send(name, { ...id, value });
+    if (ctx.settings.catchesUp) state.sent.push({ ...id, value });
   }
   ctx.reply(operation, { type: 'ok', value: id });
+}
+
+function restart(state, records, ctx) {
+  const { catchesUp, deafMs } = ctx.settings;
+  state.sequence = records.findLast(Number.isInteger) ?? 0;
+  state.seen = [...records];
+  state.isDeaf = deafMs > 0;
+  if (state.isDeaf) ctx.setTimer(deafMs, 'listen');
+  if (catchesUp) for (const name of ctx.roster) if (name !== ctx.self) ctx.send(name, { sequence: 0 });
+}
+
+/** The sequence number 0 asks for all that was sent. */
+function receive(state, { from, message }, ctx) {
+  if (message.sequence === 0) {
+    for (const each of state.sent) ctx.send(from, each);
+    return;
+  }
+  const id = `${message.origin} ${message.sequence}`;
+  if (state.isDeaf || state.seen.includes(id)) return;
+  if (ctx.settings.catchesUp) {
+    state.seen.push(id);
+    ctx.persist(id);
+  }
+  ctx.setTimer(delayOf(message, ctx.settings), message);
 }
 
 function fill(count, ctx) {
@@ -52,6 +77,8 @@ export default {
       'messages',
       'Each broadcast whose number at its origin this divides takes 10 s longer; 0: none.',
     ),
+    catchesUp: setting(0, 'messages', '1: a restarted member asks the others for all that they have sent.'),
+    deafMs: setting(0, 'ms', 'For how long a restarted member drops what it receives.'),
     fillPerSecond: setting(0, 'messages', 'Datagrams of 1,000 bytes that each member sends in a second.'),
     burst: setting(0, 'messages', 'n3 sends so many more of them, once.'),
     burstAtMs: setting(4500, 'ms', 'When it does.'),
@@ -65,17 +92,17 @@ export default {
     },
   ],
   bounds: ({ delayMs, lateEvery }) => ({ deliveryMs: delayMs + (lateEvery > 0 ? 11_000 : 1000) }),
-  init: () => ({ sequence: 0 }),
+  init: () => ({ sequence: 0, sent: [], seen: [], isDeaf: false }),
   handle(state, event, ctx) {
     const { fillPerSecond, burst, burstAtMs } = ctx.settings;
     if (event.type === 'start') {
-      state.sequence = event.restored?.at(-1) ?? 0;
+      if (event.restored) restart(state, event.restored, ctx);
       if (fillPerSecond > 0) ctx.setTimer(500, 'fill');
       if (burst > 0 && ctx.self === 'n3') ctx.setTimer(burstAtMs, 'burst');
     } else if (event.type === 'operation') accept(state, event, ctx);
-    else if (event.type === 'message' && event.message.fill === undefined)
-      ctx.setTimer(delayOf(event.message, ctx.settings), event.message);
+    else if (event.type === 'message' && event.message.fill === undefined) receive(state, event, ctx);
     else if (event.type !== 'timer') return;
+    else if (event.timer === 'listen') state.isDeaf = false;
     else if (event.timer === 'burst') fill(burst, ctx);
     else if (event.timer !== 'fill') deliver(event.timer, ctx);
     else {

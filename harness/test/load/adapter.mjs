@@ -10,7 +10,7 @@ export default {
   settings: {
     flaw: {
       default: 'none',
-      values: ['none', 'memory', 'cpu', 'descriptors'],
+      values: ['none', 'memory', 'cpu', 'descriptors', 'restart'],
       unit: '',
       doc: 'a seeded regression',
       source: 'own',

@@ -3,8 +3,9 @@
 // broadcasts a second of s bytes, a member sends r (n - 1) / n * (s + 25) + 5 (n - 1) bytes of payload a second, and a
 // backlog grows above 1000 / PACE_MS * n / (n - 1) broadcasts a second.
 // FLAW seeds one regression in each member: 2 MB of memory a second, 20 open files a second, or up to 0.15 cores.
+// The flaw `restart` logs 100 kB a second, takes 2 s to recover from that log, and leaks 20 files for each lost link.
 import { createSocket } from 'node:dgram';
-import { openSync } from 'node:fs';
+import { appendFileSync, existsSync, openSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 
@@ -18,12 +19,15 @@ const leaked = [];
 let freeAt = 0;
 const isAlive = (peer) => performance.now() - heard.get(peer) < 1500;
 
+if (FLAW === 'restart' && existsSync('log')) await new Promise((resolve) => setTimeout(resolve, 2000));
+
 const heartbeats = createSocket('udp4').on('message', (_, from) => heard.set(from.address, performance.now()));
 heartbeats.bind(7001, SELF);
 setInterval(() => {
   for (const peer of peers) heartbeats.send('.', 7001, peer, () => {});
   for (const [peer, link] of links) if (!isAlive(peer)) link.destroy();
   if (FLAW === 'descriptors') for (let i = 0; i < 4; i++) openSync('/dev/null');
+  if (FLAW === 'restart') appendFileSync('log', Buffer.alloc(20_000, 1));
   if (FLAW === 'memory') leaked.push(Buffer.alloc(400_000, 1));
   if (FLAW === 'cpu') for (const end = performance.now() + 30; performance.now() < end; );
 }, 200);
@@ -31,6 +35,7 @@ setInterval(() => {
 function dial(peer) {
   if (!isAlive(peer)) return setTimeout(dial, 20, peer);
   const link = connect({ host: peer, port: 7000, noDelay: true });
+  if (FLAW === 'restart' && links.has(peer)) for (let i = 0; i < 20; i++) openSync('/dev/null');
   links.set(peer, link);
   link.on('error', () => {}).on('close', () => setTimeout(dial, 100, peer));
 }

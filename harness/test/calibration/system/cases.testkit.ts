@@ -1,6 +1,6 @@
 /** The runs of the reference service, and the metrics that each calibrates. */
 import { CLIENTS, OUTAGES } from './clients.testkit.ts';
-import { PROPAGATION } from './data.testkit.ts';
+import { CATCH_UP, PROPAGATION } from './data.testkit.ts';
 import { MEMBERS, type Truths } from './event-log.testkit.ts';
 import { KEYS } from './keys.testkit.ts';
 import { HOST_FAILURE, LEAVES, MEMBERSHIP, PARTITION, PROCESSES, VICTIM } from './membership.testkit.ts';
@@ -30,7 +30,7 @@ export const SYSTEM_CALIBRATIONS: readonly SystemCalibration[] = [
   {
     flags: ['--host-failure', VICTIM, '--loss', '0.1', '--workload', 'broadcast'],
     isFlawed: false,
-    truths: { ...HOST_FAILURE, ...REDUNDANCY },
+    truths: { ...HOST_FAILURE, ...REDUNDANCY, ...CATCH_UP },
   },
   {
     flags: ['--nodes', '5', '--scale=-2,+1', '--grace', '1s', '--time', '8s', '--workload', 'register'],

@@ -113,6 +113,9 @@ function broadcastLoad(log: EventLog): { rate: number; share: number } {
   return { rate, share: (broadcasts(log).length - missing(log)) / times.length };
 }
 
+/** The service resends until a peer acknowledges, so what it lacks after a crash is what it did not catch up on. */
+export const CATCH_UP: Truths = { missed_while_down: missing };
+
 export const PROPAGATION: Truths = {
   'broadcast/offered_per_second': (log) => broadcastLoad(log).rate,
   'broadcast/carried_per_second': (log) => broadcastLoad(log).rate * broadcastLoad(log).share,
