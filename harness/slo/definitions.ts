@@ -22,6 +22,7 @@ export const CHANGED_IN: ReadonlyMap<number, readonly string[]> = new Map([
       'carried_per_second',
       'carried_share',
       'return_ms',
+      'retained_open_files',
     ],
   ],
 ]);

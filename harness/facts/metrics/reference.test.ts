@@ -120,7 +120,7 @@ retained_open_files: "< 20"
 |---|---|---|
 | level | the highest sample of the load | the time after the heal |
 | growth | how fast a process's floor rose in both the middle and the last third of its load. The floor is the lowest value from then on | a garbage collector's sawtooth, a single step, early warm-up, a restart |
-| retained | the lowest sample after the last fault, less the highest before the first | a sawtooth, and what the process's steady growth explains, such as stored data |
+| retained | the lowest sample after the last fault (for open files, of the last four), less the highest before the first | a sawtooth, and what the process's steady growth explains, such as stored data |
 
 Growth needs a process that ran for ${MIN_GROWTH_SECONDS} s of the load. Retention needs one that ran through all faults, and for ${MIN_SAMPLES} s before and after them; for memory, ${MEMORY.retained?.samplesBefore} s before.
 Otherwise they are not due, and the output says why.

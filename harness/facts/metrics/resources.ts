@@ -156,7 +156,7 @@ function measureRetention(
   const amounts = processes.flatMap(({ points }) => {
     const [before, after] = [points.filter(({ time }) => time < start), points.filter(({ time }) => time > end)];
     if (before.length < samplesBefore || after.length < MIN_SAMPLES) return [];
-    const lowest = lowestOf(after);
+    const lowest = lowestOf(after.slice(-retained.lastSamples));
     // Stored data, a steady leak and the rest of the warm-up would have added this without any fault.
     const seconds = (lowest.time - (before.at(-1) as UsagePoint).time) / SECOND;
     const growth = seconds * Math.max(steadyRate(before), steadyRate(after));

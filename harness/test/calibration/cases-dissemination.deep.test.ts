@@ -51,7 +51,7 @@ it.each([
     ...flagsOf({ protocol: 'exact-broadcast', settings, flags }),
   );
   expect(code, stdout + stderr).toBe(3);
-  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(new RegExp(`regressions?: ${title} \\d`));
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`regression: ${title} from 0 of`);
 });
 
 it('operations that time out miss the SLO on their latency', async () => {

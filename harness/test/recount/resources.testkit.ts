@@ -84,13 +84,19 @@ function growthRates(run: Run, processes: readonly Sample[][]): number[] {
   return running.filter((samples) => samples.length >= 4 && span(samples) >= needed).map(rateOf);
 }
 
-function retainedAmounts({ faults }: Run, processes: readonly Sample[][], samplesBefore: number): number[] {
+function retainedAmounts(
+  { faults }: Run,
+  processes: readonly Sample[][],
+  samplesBefore: number,
+  field: string,
+): number[] {
   return (faults.length === 0 ? [] : processes).flatMap((samples) => {
     const before = samples.filter(({ time }) => faults.every(({ from }) => time < from));
     const after = samples.filter(({ time }) => faults.every(({ until }) => time > until));
     if (before.length < samplesBefore || after.length < 4) return [];
-    const lowest = Math.min(...valuesOf(after));
-    const ns = (after.find(({ value }) => value === lowest)?.time ?? NaN) - (before.at(-1)?.time ?? NaN);
+    const last = field === 'openFiles' ? after.slice(-4) : after;
+    const lowest = Math.min(...valuesOf(last));
+    const ns = (last.find(({ value }) => value === lowest)?.time ?? NaN) - (before.at(-1)?.time ?? NaN);
     const growth = (Math.max(rateOf(before), rateOf(after)) * ns) / SECOND;
     return Math.max(0, lowest - Math.max(...valuesOf(before)) - growth);
   });
@@ -106,6 +112,7 @@ export function recountResources(run: Run, tally: Tally): void {
       if (values.length > 0) tally.set(name, Math.max(...values));
     };
     setWorst(growth, growthRates(run, processes));
-    if (samplesBefore !== undefined) setWorst(`retained_${level}`, retainedAmounts(run, processes, samplesBefore));
+    if (samplesBefore !== undefined)
+      setWorst(`retained_${level}`, retainedAmounts(run, processes, samplesBefore, field));
   }
 }

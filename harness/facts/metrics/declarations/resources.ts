@@ -47,8 +47,8 @@ export interface HeldResource {
   readonly field: UsageField;
   readonly level: MetricSpec;
   readonly growth: MetricSpec;
-  /** `samplesBefore` are needed before the first fault. */
-  readonly retained?: { readonly spec: MetricSpec; readonly samplesBefore: number };
+  /** `samplesBefore` are needed before the first fault. Of those after the faults, the `lastSamples` count. */
+  readonly retained?: { readonly spec: MetricSpec; readonly samplesBefore: number; readonly lastSamples: number };
 }
 
 /** `least` are the smallest changes that count. */
@@ -76,16 +76,18 @@ function held(
     least: least.growth,
   });
   if (least.retained === undefined) return { field, level, growth };
+  // Sockets can leak when peers reconnect, long after a fault has ended. A heap needs all samples to show its floor.
+  const lastSamples = field === 'openFiles' ? MIN_SAMPLES : Number.POSITIVE_INFINITY;
   const spec = resource(field, `retained_${name}`, unit, {
     title: `retained ${title}`,
     doc: `The most ${title} that a process took during the faults, and had not given back by the end of the run.`,
     sample:
-      `the lowest \`${field}\` of a process after the end of the last fault, less its highest before the first fault, and less its steady growth ` +
-      'from the last line before the faults to the first with that lowest value; at least 0. That growth has the higher of the rates before and after the faults. ' +
+      `the lowest \`${field}\` of a process after the end of the last fault (for open files, in its last ${MIN_SAMPLES} lines), less its highest before the first fault, and less its steady growth ` +
+      'from the last line before the faults to the first of them with that lowest value; at least 0. That growth has the higher of the rates before and after the faults. ' +
       `${RATE}. A process counts if it has ${samplesBefore} \`usage\` lines before the faults and ${MIN_SAMPLES} after them`,
     least: least.retained,
   });
-  return { field, level, growth, retained: { spec, samplesBefore } };
+  return { field, level, growth, retained: { spec, samplesBefore, lastSamples } };
 }
 
 /** In its first seconds, a runtime still sizes its heap and compiles code. */
