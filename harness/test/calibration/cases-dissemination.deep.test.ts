@@ -43,7 +43,7 @@ it('rumors that die out in a partition miss the SLOs on delivery', async () => {
 
 it.each([
   ['loses messages after a restart', { deafMs: 1500 }, 'deafMs=0', 'missed deliveries'],
-  ['no longer catches up after a restart', { catchesUp: 0 }, 'catchesUp=1', 'deliveries missed while down'],
+  ['no longer catches up after a restart', { catchesUp: 0, delayMs: 0 }, 'catchesUp=1', 'deliveries missed while down'],
 ])('a build that %s fails a comparison', async (_, settings, before, title) => {
   const flags = ['--kill', 'n3', '--against', `exact-broadcast.${before}`, '--out', join(root, String(++runs))];
   const { code, stdout, stderr } = await callCli(
@@ -51,7 +51,7 @@ it.each([
     ...flagsOf({ protocol: 'exact-broadcast', settings, flags }),
   );
   expect(code, stdout + stderr).toBe(3);
-  expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`regression: ${title} from 0 of`);
+  expect(stdout.replaceAll(/\s+/g, ' ')).toContain(`✗ ${title} 0 of`);
 });
 
 it('operations that time out miss the SLO on their latency', async () => {
