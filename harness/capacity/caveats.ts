@@ -4,14 +4,14 @@ import { maxMembersOn } from '../app/cluster-registry.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { causesFirst, titleOf } from '../model/results/harm.ts';
 import { readMetric } from '../model/results/measurements.ts';
-import { formatNumber, listed, plural } from '../util/format.ts';
+import { formatChange, formatNumber, listed, plural } from '../util/format.ts';
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
 import { CPU, MAX_PEAK_REACH, MEAN, MEMORY, NEVER_COMPLETED } from './estimates.ts';
 import { isSameLoad, pointText, rateText } from './load.ts';
 import { capacityCommand } from './request.ts';
 import { heaviest, type Study } from './study.ts';
-import { limitsOf, verdictOn } from './validation.ts';
+import { aspectOf, limitsOf, validationRows, verdictOn } from './validation.ts';
 
 /** A member with this multiple of the mean is a hot spot. */
 const UNEVEN = 2;
@@ -123,6 +123,13 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     headlines.some(({ figure }) => each.valueAt(members, figure)?.basis === 'extrapolated'),
   );
   const hasLatency = headlines.some(({ figure }) => figure.endsWith('.p99'));
+  const modelErrors = headlines.flatMap(({ figure, name }) => {
+    const rows = validationRows(request).filter(
+      (row) => row.of === 'model' && !row.isPublished && row.aspect === aspectOf(figure),
+    );
+    const [worst] = rows.map(({ error }) => error).sort((a, b) => Math.abs(b) - Math.abs(a));
+    return worst === undefined ? [] : `${name} ${formatChange(worst)}`;
+  });
   const warnings = [
     ...(request.system?.caveats ?? []),
     headlines[0]?.figure !== MEAN.sent && 'no packets were counted; install nftables, and check with hearsay doctor',
@@ -134,6 +141,8 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
       `memory was still growing by ${exact(MEMORY_GROWTH, growth)}; raise --time to see where it ends`,
     largest?.isSteady === false && 'the traffic was still changing; raise --time',
     ...[...unvalidated].map(([warning, names]) => `${warning}: ${listed([...new Set(names)])}`),
+    modelErrors.length > 0 &&
+      `the intervals leave out the model's error against real systems: ${modelErrors.join(', ')}`,
     ...new Set(headlines.flatMap(({ figure }) => limitsOf(request, figure))),
   ];
   const notes = [

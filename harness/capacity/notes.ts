@@ -78,7 +78,7 @@ function simulationNotes(request: CapacityRequest, capacity: Capacity): Draft[] 
     [
       'Large clusters',
       capacity.preformedRows.length > 0 &&
-        `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of ${CRASH_SAMPLES * request.seeds.length} restarts`,
+        `above ${formatNumber(request.members.at(-1) ?? 0)} members, simulations are short and start with a formed cluster. A simulated peak there is the median of up to ${CRASH_SAMPLES * request.seeds.length} restarts`,
     ],
     [
       'Failure detection',
