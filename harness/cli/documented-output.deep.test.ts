@@ -19,7 +19,7 @@ const linesOf = (text: string): string[] =>
 test.each([
   ['README.md', [0, 0]],
   ['docs/tutorial.md', [0, 1, 0, 0, 3, 0, 0, 0, 3]],
-  ['docs/capacity.md', [0, 0]],
+  ['docs/reference/capacity.md', [0, 0]],
 ])('%s shows real output', async (page, expectedCodes) => {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-docs-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));

@@ -23,7 +23,7 @@ export function toStartupError(error: unknown): unknown {
     const hint = 'check that kubectl get pods works, then retry';
     return new UnavailableError('Kubernetes is not responding', excerpt(error.message), hint);
   }
-  const hint = 'see docs/attach.md for the required permissions';
+  const hint = 'see docs/extensions/deployments.md for the required permissions';
   return new UnavailableError(`Kubernetes denied a request: ${error.message}`, undefined, hint);
 }
 

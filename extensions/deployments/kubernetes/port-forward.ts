@@ -77,7 +77,7 @@ function forwardPort(kubectl: Kubectl, pod: string, podPort: number, onReconnect
       clearTimeout(timer);
       tunnel.close();
       const message = `kubectl port-forward to this pod failed${reason === '' ? '' : `: ${reason}`}`;
-      const hint = 'see docs/attach.md for the required permissions';
+      const hint = 'see docs/extensions/deployments.md for the required permissions';
       reject(new UnavailableError(message, `${pod}:${podPort}`, hint));
     };
     const timer = setTimeout(fail, READY_TIMEOUT_MS, '');

@@ -1,4 +1,4 @@
-/** The help pages, and the tables of docs/commands.md. After changing a command or flag, run `npm test -- help -u`. */
+/** The help pages, and the tables of docs/reference/commands.md. After changing a command or flag, run `npm test -- help -u`. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
@@ -83,8 +83,8 @@ const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
   ]),
 };
 
-test('the tables of docs/commands.md are current', async () => {
-  const path = fileURLToPath(new URL('../../../docs/commands.md', import.meta.url));
+test('the tables of docs/reference/commands.md are current', async () => {
+  const path = fileURLToPath(new URL('../../../docs/reference/commands.md', import.meta.url));
   const blocks = readFileSync(path, 'utf8').split('\n\n');
   for (const [header, rows] of Object.entries(TABLES)) {
     const index = blocks.findIndex((block) => block.startsWith(header));

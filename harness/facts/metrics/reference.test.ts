@@ -1,4 +1,4 @@
-/** Generates docs/metrics.md from the declarations. After changing one, run `npm test -- reference -u`. */
+/** Generates docs/reference/metrics.md from the declarations. After changing one, run `npm test -- reference -u`. */
 import { expect, test } from 'vitest';
 import { STATISTICS } from '../../model/results/measurements.ts';
 import { METRICS } from './catalogue.ts';
@@ -39,7 +39,7 @@ ${Object.values(SCOPE_FORMS)
 
 const SLOS = `## SLOs
 
-An SLO file has one threshold per line; [slo.yaml](../slo.yaml) is an example, and shows how to let an editor complete the keys. The operators are
+An SLO file has one threshold per line; [slo.yaml](../../slo.yaml) is an example, and shows how to let an editor complete the keys. The operators are
 \`<\`, \`<=\`, \`>\` and \`>=\`. A value is in the metric's unit, or names one: \`2s\`, \`5%\`, \`20 kB/s\`, \`200MB\`, \`0.5 cores\`.
 
 | an SLO is | if | exit code |
@@ -86,7 +86,7 @@ const AMOUNTS = `## Counts of failures
 The first ${AMOUNT_METRICS.length} metrics below count failures, whatever the subject claims and whether or not a violation was excused. Each has a denominator, such as the
 keys that could have been lost. \`amounts\` in \`verdict.json\` has both: \`"lost_keys": [19, 82]\`. With a denominator of 0 there is no value, and an SLO is not met.
 
-A [comparison](releases.md#read-the-comparison) fails if one of them rises. To allow no loss at all, write \`lost_keys: "<= 0"\`.
+A [comparison](../releases.md#read-the-comparison) fails if one of them rises. To allow no loss at all, write \`lost_keys: "<= 0"\`.
 `;
 
 const DOWNTIME = `## Members that were down
@@ -129,9 +129,9 @@ Growth is not always a leak. It includes the data that the load stores, a sawtoo
 To find a leak, [compare two builds](comparisons.md#resources), which get the same load, or run longer with \`--workload membership\`, which stores nothing.
 `;
 
-test('docs/metrics.md is current', async () => {
+test('docs/reference/metrics.md is current', async () => {
   const table = ['| key | name | definition |', '|---|---|---|', ...METRICS.map(row)].join('\n');
   await expect(
     [INTRODUCTION, SLOS, AMOUNTS, DOWNTIME, RESOURCES, `## All metrics\n\n${table}\n`].join('\n'),
-  ).toMatchFileSnapshot('../../../docs/metrics.md');
+  ).toMatchFileSnapshot('../../../docs/reference/metrics.md');
 });

@@ -10,7 +10,7 @@ it('has forms for every property that can be violated', () => {
 });
 
 it('the manual lists every form', async () => {
-  const path = fileURLToPath(new URL('../../../docs/configuration.md', import.meta.url));
+  const path = fileURLToPath(new URL('../../../docs/reference/configuration.md', import.meta.url));
   const rows = Object.entries(VIOLATION_FORMS).flatMap(([property, forms]) =>
     Object.entries(forms).map(
       ([form, doc], index) => `| ${index === 0 ? `\`${property}\`` : ''} | \`${form}\` | ${doc} |`,

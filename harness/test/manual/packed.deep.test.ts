@@ -38,7 +38,7 @@ test('every link and anchor resolves within the package', () => {
 });
 
 test('every page that a message or template names is in the package', () => {
-  const namedIn = (text: string) => text.match(/(?<=^|[^\w/]|hearsay\/)docs\/[\w-]+\.md(?:#[\w-]+)?/g) ?? [];
+  const namedIn = (text: string) => text.match(/(?<=^|[^\w/]|hearsay\/)docs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? [];
   const code = texts.filter(({ path }) => !path.endsWith('.md'));
   expect(findIn(code, namedIn).length).toBeGreaterThan(5);
   expect(findIn(code, (text) => namedIn(text).flatMap((page) => deadLinks('.', `[](${page})`, isPacked)))).toEqual([]);

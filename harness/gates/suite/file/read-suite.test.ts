@@ -11,7 +11,7 @@ import { parseSuite, readSection, readSuite } from './read-suite.ts';
 
 const parse = (text: string, path = 'hearsay.yaml') => parseSuite(text, path);
 const first = (text: string, path?: string) => parse(text, path).scenarios[0] as Scenario;
-const EXAMPLE = /```yaml\n(.*?)```/s.exec(readFileSync('docs/configuration.md', 'utf8'))?.[1] ?? '';
+const EXAMPLE = /```yaml\n(.*?)```/s.exec(readFileSync('docs/reference/configuration.md', 'utf8'))?.[1] ?? '';
 
 function enterProject(files: Readonly<Record<string, string | Buffer>>, subdirectory = '.'): void {
   const [dir, before] = [mkdtempSync(join(tmpdir(), 'hearsay-file-')), process.cwd()];

@@ -1,5 +1,5 @@
 /**
- * hearsay.schema.json, and the tables of docs/configuration.md. After changing an option, run
+ * hearsay.schema.json, and the tables of docs/reference/configuration.md. After changing an option, run
  * `npm test -- file/schema -u`.
  */
 import { readFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { STRUCTURAL_MISTAKES } from './mistakes.testkit.ts';
 import { parseSuite } from './read-suite.ts';
 import { descriptionOf, suiteSchema } from './schema.testkit.ts';
 
-const MANUAL = resolve('docs/configuration.md');
+const MANUAL = resolve('docs/reference/configuration.md');
 const schemaText = JSON.stringify(suiteSchema(), null, 2);
 const validator = z.fromJSONSchema(JSON.parse(schemaText));
 const schemaAccepts = (text: string): boolean => validator.safeParse(parse(text, { merge: true })).success;

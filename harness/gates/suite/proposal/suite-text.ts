@@ -48,7 +48,7 @@ export function newSuiteText({ options, build, scenarios, workloads = [], packag
     },
     { aliasDuplicateObjects: false },
   );
-  document.commentBefore = ` yaml-language-server: $schema=${packageDir}/hearsay.schema.json\n Reference: ${packageDir}/docs/configuration.md`;
+  document.commentBefore = ` yaml-language-server: $schema=${packageDir}/hearsay.schema.json\n Reference: ${packageDir}/docs/reference/configuration.md`;
   const comments: Record<string, readonly string[]> = {
     profile:
       options.profile === 'quick'
