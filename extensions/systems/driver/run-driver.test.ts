@@ -8,7 +8,7 @@ import { RunDriver } from './run-driver.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const members = [1, 2, 3, 4, 5].map((number) => ({ name: `n${number}`, address: `127.0.0.${number}` }));
+const members = [1, 2, 3, 4, 5].map((number) => ({ name: `n${number}`, address: `127.0.77.${number}` }));
 
 /** All members respond and list each other, except those in `silent`. */
 function launchAll(silent: Set<string>, hooks: { form?: () => Promise<void> } = {}) {

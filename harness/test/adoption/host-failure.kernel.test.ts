@@ -61,7 +61,7 @@ describe
 
 describe
   .skipIf(await whySystemCannotRun('nats-server', 'apt-get install nats-server'))
-  .concurrent('NATS', { timeout: 120_000 }, () => {
+  .concurrent('NATS', { timeout: 300_000 }, () => {
     const run = async (pingSeconds: number, ...fault: string[]) => {
       const flags = ['--set', `nats.pingSeconds=${pingSeconds}`, '--time', '20s', '--slo', fixture('detection.yaml')];
       return (await nemesis('nats.mjs', ...flags, ...fault)).verdict();

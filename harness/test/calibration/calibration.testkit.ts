@@ -75,16 +75,17 @@ export async function truthsOf(calibration: Calibration): Promise<Record<string,
 }
 
 export async function expectCalibrated(calibration: Calibration, cluster: string): Promise<void> {
-  // A stalled host says nothing about the metrics' resolution.
-  const { verdict, plan } = await retryIfOverloaded(async () => {
-    const measured = await measure(calibration, cluster);
-    return { ...measured.verdict, ...measured };
-  });
-  const errors = Object.entries(calibration.truths).flatMap(([name, truth]) => {
-    const expected = typeof truth === 'function' ? truth(plan) : truth;
-    if (isTrue(verdict, name, expected)) return [];
-    return [`${name}: expected ${JSON.stringify(expected)}, measured ${JSON.stringify(read(verdict, name))}`];
-  });
+  const attempt = async () => {
+    const { verdict, plan } = await measure(calibration, cluster);
+    const errors = Object.entries(calibration.truths).flatMap(([name, truth]) => {
+      const expected = typeof truth === 'function' ? truth(plan) : truth;
+      if (isTrue(verdict, name, expected)) return [];
+      return [`${name}: expected ${JSON.stringify(expected)}, measured ${JSON.stringify(read(verdict, name))}`];
+    });
+    // Even a short stall of the host exceeds the metrics' resolution.
+    return { ...verdict, ...(verdict.stall !== undefined && { isOverloaded: true as const }), errors };
+  };
+  const { errors } = await retryIfOverloaded(attempt, (result) => result.errors.length === 0);
   expect(errors).toEqual([]);
 }
 
