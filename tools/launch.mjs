@@ -1,4 +1,4 @@
-// Bundles and runs a development program: npm run tool -- NAME [ARGUMENT...]. CONTRIBUTING.md says what each does.
+// Bundles and runs a development program: npm run tool -- NAME [ARGUMENT...]. tools/README.md says what each does.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';

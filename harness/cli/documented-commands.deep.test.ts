@@ -134,7 +134,7 @@ async function inHelp(): Promise<Documented[]> {
 }
 
 test('the CLI accepts every documented command', async () => {
-  const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md'];
+  const pages = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'tools/README.md'];
   for (const directory of ['docs', 'corpus']) {
     const names = readdirSync(directory, { recursive: true, encoding: 'utf8' });
     pages.push(...names.filter((name) => name.endsWith('.md')).map((name) => join(directory, name)));

@@ -1,13 +1,10 @@
-/** Runs the deterministic commands of the introductory pages, and checks that the output shown there is real. */
+/** Runs the deterministic commands of the guide, and checks that the output shown there is real. */
 // @module-tag slow
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { execa } from 'execa';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { guidePage, readerProject } from '../test/manual/reader.testkit.ts';
 
-/** Matches an indented command that is seeded or reads earlier runs, or a block of output. */
-const STEP = /^ {4}(npx --no hearsay (?:.*--seed|compare|check) .*|echo .*)$|^```text\n(.*?(?:\n.*?)*?)\n```$/gm;
+/** Matches an indented command that is seeded or prepares such a command, or a block of output. */
+const STEP = /^ {4}((?:npx --no hearsay .*--seed|echo|git) .*)$|^```text\n(.*?(?:\n.*?)*?)\n```$/gm;
 
 /** Splits into lines and ignores alignment, which depends on rows that the pages omit. */
 const linesOf = (text: string): string[] =>
@@ -17,26 +14,22 @@ const linesOf = (text: string): string[] =>
     .filter((line) => line !== '');
 
 test.each([
-  ['README.md', [0, 0]],
-  ['docs/tutorial.md', [0, 1, 0, 0, 3, 0, 0, 0, 3]],
-  ['docs/reference/capacity.md', [0, 0]],
+  ['inject-faults', [0, 0, 1, 0]],
+  ['gate-a-release', [0, 0, 0, 0, 3]],
+  ['plan-capacity', [0, 0]],
 ])('%s shows real output', async (page, expectedCodes) => {
-  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-docs-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
-  mkdirSync(join(cwd, 'node_modules'));
-  symlinkSync(resolve('.'), join(cwd, 'node_modules/hearsay'));
-  const env = { CLI: resolve('dist/cli.js'), NO_COLOR: '1' };
+  const { run } = await readerProject();
   const codes: (number | undefined)[] = [];
-  let printed: string[] = [];
-  for (const [, command, shown = ''] of readFileSync(page, 'utf8').matchAll(STEP)) {
+  let printed = '';
+  for (const [, command, shown = ''] of guidePage(page).matchAll(STEP)) {
     if (command === undefined) {
-      for (const line of linesOf(shown)) expect(printed.join('\n')).toContain(line);
+      const missing = linesOf(shown).filter((line) => !linesOf(printed).join('\n').includes(line));
+      expect.soft(missing, printed).toEqual([]);
       continue;
     }
-    const direct = command.replace('npx --no hearsay', 'node "$CLI"');
-    const { exitCode, stdout } = await execa(direct, { shell: true, cwd, env, reject: false });
+    const { exitCode, stdout } = await run(command);
     codes.push(exitCode);
-    printed = linesOf(stdout);
+    printed = stdout;
   }
   expect(codes).toEqual(expectedCodes);
 });

@@ -106,7 +106,7 @@ const program = new Command('bench')
   .option('--pairs <n>', `with --against: measurements of each checkout (default: ${DEFAULT_PAIRS})`, parsePairs)
   .option('--tiny', 'as little of everything as can be: shows that it can be measured, and nothing else')
   .option('--json', 'prints one JSON object on stdout')
-  .option('--markdown', 'prints a table for CONTRIBUTING.md')
+  .option('--markdown', 'prints a Markdown table')
   .addOption(new Option('--work <name>').hideHelp())
   .action((options) =>
     options.work === undefined ? bench(options) : printMeasurement(options.work, options.tiny === true),
