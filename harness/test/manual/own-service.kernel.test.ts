@@ -38,7 +38,10 @@ test.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
     await pass(`${command('init')} --no-measure`);
     await pass(`${command('test partition crash')} --runs 1`);
 
-    const small = command('capacity').replace(/--members \S+ --rate \S+/, '--members 3 --rate 20/s --exact --runs 1');
+    const small = command('capacity').replace(
+      /--members \S+ --rate \S+ --message-size \S+/,
+      '--members 3 --rate 20/s --message-size 2kB --exact --runs 1',
+    );
     expect(await pass(small)).toMatch(/bandwidth.* kB\/s[\s\S]*CPU[\s\S]*memory[\s\S]*p99/);
   },
 );
