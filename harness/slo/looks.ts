@@ -11,10 +11,12 @@ export interface Look {
   readonly alphaFraction: number;
   /** The pairs of the next look. Undefined at the last. */
   readonly next: number | undefined;
+  /** The number of gates that share the significance level. */
+  readonly comparisons?: number | undefined;
 }
 
 /** Returns the look that this many pairs have reached or are on the way to. There are up to three, evenly spaced. */
-export function lookAt({ runs: first, maxRuns }: Pairing, pairs: number): Look {
+export function lookAt({ runs: first, maxRuns, comparisons }: Pairing, pairs: number): Look {
   const last = Math.max(first, maxRuns);
   const looks = [first, Math.ceil((first + last) / 2), last];
   const runs = looks.find((look) => look >= pairs) ?? last;
@@ -24,5 +26,6 @@ export function lookAt({ runs: first, maxRuns }: Pairing, pairs: number): Look {
     runs,
     alphaFraction: spentBy(runs) - spentBy(looks.findLast((look) => look < runs)),
     next: looks.find((look) => look > runs),
+    comparisons,
   };
 }

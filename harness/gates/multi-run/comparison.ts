@@ -39,16 +39,18 @@ const RESOURCE_LEVEL = 0.5;
 type ComparedSummary = Pick<Summary, 'runs' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
 
 /**
- * Compares two sets of runs. Relative changes below `change` are ignored. `comparisons` share the significance level.
+ * Compares two sets of runs. Relative changes below `change` are ignored. The significance level is shared by
+ * `sharedBy` comparisons, and by the gates of one test.
  */
 export function compareRuns(
   before: ComparedSummary,
   after: ComparedSummary,
   change = DEFAULT_CHANGE,
-  comparisons = 1,
+  sharedBy = 1,
 ): ComparedRuns {
   const selected = selectRuns(before, after);
   const { before: a, after: b, look } = selected;
+  const comparisons = sharedBy * (look?.comparisons ?? 1);
   const has = (runs: typeof a, name: string): boolean => runs.some(({ figures }) => name in figures);
   // An older summary also lacks the metrics and statistics that were added since.
   const isOutdated = ({ runs, definitions }: ComparedSummary, name: string): boolean =>

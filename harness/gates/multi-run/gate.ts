@@ -14,7 +14,7 @@ import type { Subject } from '../../app/subjects/subject.ts';
 import { planSupportedRuns } from '../../app/support/plan-supported-runs.ts';
 import { makeDirectories } from '../../host/directories.ts';
 import { nominalTimes } from '../../model/plan.ts';
-import type { Summary } from '../../slo/summary.ts';
+import type { Pairing, Summary } from '../../slo/summary.ts';
 import { runsOfNextLook } from './comparison.ts';
 import { writeRunsPage } from './output-files.ts';
 import { runSeries, type SeriesExperiment, type SeriesRequest, seriesArm } from './repeat-series.ts';
@@ -58,6 +58,7 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
   /** Applies to both sides, so that their expected failures can be compared. */
   readonly expect?: SeriesRequest['expect'];
   readonly maxRuns: number;
+  readonly comparisons?: Pairing['comparisons'];
   readonly output: OutputDirectory;
   onMoreRuns(runs: number): void;
 }
@@ -68,9 +69,9 @@ export interface Gate extends Pick<SeriesExperiment, 'runs' | 'parallel' | 'host
 export async function runGate(
   gate: Gate,
 ): Promise<{ readonly baseline: Summary; readonly summary: Summary } | undefined> {
-  const { runs, maxRuns, output } = gate;
+  const { runs, maxRuns, comparisons, output } = gate;
   const dirs = gateDirectories(output.path);
-  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, maxRuns } };
+  const shared = { runs, expect: gate.expect, pairing: { id: randomUUID(), runs, maxRuns, comparisons } };
   // SLOs can add probes and reads to a plan, and both sides need the same load.
   const planOf = (run: number) => planForSlos(gate.before.planOf(run), gate.after.target.slo);
   const before = await seriesArm({ ...gate.before, ...shared, planOf, name: 'before', dir: dirs.before });

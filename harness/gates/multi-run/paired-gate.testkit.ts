@@ -7,20 +7,20 @@ type Run = Partial<SummarizedRun>;
 export type Pair = readonly [before: Run, after: Run];
 
 /** Returns the two sides, as stored directories unless they have the `runs` of a first look. */
-export function sidesOf(pairs: readonly Pair[], runs?: number) {
+export function sidesOf(pairs: readonly Pair[], runs?: number, comparisons = 1) {
   const sideOf = (side: 0 | 1) => ({
     definitions: DEFINITIONS,
-    pairing: runs === undefined ? undefined : { id: 'gate', runs, maxRuns: 3 * runs },
+    pairing: runs === undefined ? undefined : { id: 'gate', runs, maxRuns: 3 * runs, comparisons },
     runs: pairs.map((pair, index) => ({ verdict: 'valid', figures: {}, ...pair[side], seed: String(index) })),
   });
   return [sideOf(0), sideOf(1)] as const;
 }
 
-export function pairedGate(pairOf: (index: number) => Pair, runs = 10) {
+export function pairedGate(pairOf: (index: number) => Pair, runs = 10, comparisons = 1) {
   const pairs: Pair[] = [];
   for (let look = runs; ; ) {
     while (pairs.length < look) pairs.push(pairOf(pairs.length));
-    const comparison = compareRuns(...sidesOf(pairs, runs));
+    const comparison = compareRuns(...sidesOf(pairs, runs, comparisons));
     if (comparison.nextLook === undefined) return { comparison, pairs, code: exitCodeOf(comparison) };
     look = comparison.nextLook;
   }

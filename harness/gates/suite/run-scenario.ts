@@ -65,12 +65,12 @@ async function runAlone({ scenario, after, runs }: PlannedScenario, context: Sce
 
 async function runAgainst(
   before: NonNullable<PlannedScenario['before']>,
-  { scenario: { name, expect }, after, runs, maxRuns }: PlannedScenario,
+  { scenario: { name, expect, scenariosInFile }, after, runs, maxRuns }: PlannedScenario,
   context: ScenarioContext,
 ): Promise<SeriesSummary> {
   let total = runs;
   const sides = await runGate({
-    ...{ ...context, expect, runs, maxRuns },
+    ...{ ...context, expect, runs, maxRuns, comparisons: scenariosInFile },
     before: { ...before, scenario: name },
     after: { ...after, scenario: name },
     output: { path: context.dir, discard: () => undefined },

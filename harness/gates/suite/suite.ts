@@ -16,6 +16,8 @@ export interface Scenario {
   readonly sharedSlos: readonly Slo[];
   readonly slos: readonly Slo[];
   readonly expect: readonly Expectation[];
+  /** They share one significance level, so a scenario has the same result whether or not the others run. */
+  readonly scenariosInFile?: number;
 }
 
 export interface Suite {

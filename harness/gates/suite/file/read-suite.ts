@@ -107,7 +107,7 @@ export function parseFile(text: string, path: string, base = dirname(path)) {
     scenarios: entries.map((entry): Scenario => {
       const scenario = { name: entry.key, source: entry.where, ...read(entry, PLACES.scenario, shared, sharedSlos) };
       checkTotals(scenario);
-      return scenario;
+      return { ...scenario, scenariosInFile: entries.length };
     }),
     capacity: section('capacity'),
     explore: section('explore'),
