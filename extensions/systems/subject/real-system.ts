@@ -1,6 +1,7 @@
 /** The subject for a real system: members run its actual binary, started through an adapter. */
+
 import { spawnSync } from 'node:child_process';
-import { resolve } from 'node:path';
+import { delimiter, resolve } from 'node:path';
 import { clusterOf, clustersFor, SYSTEMS_CLUSTER } from '../../../harness/app/cluster-registry.ts';
 import { GO_SERVICES } from '../../../harness/app/extension-points.ts';
 import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
@@ -18,8 +19,9 @@ import type { SystemSubject } from '../../../harness/app/subjects/subject.ts';
 import type { SystemFlags } from '../../../harness/app/subjects/subject-flags.ts';
 import { runsKind } from '../../../harness/clusters/capabilities.ts';
 import type { NewBuild } from '../../../harness/clusters/common/backend.ts';
+import { type ImageResolver, pinnedImages } from '../../../harness/clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../harness/clusters/requirements.ts';
-import { environmentFor } from '../../../harness/host/environment.ts';
+import { type Environment, environmentFor } from '../../../harness/host/environment.ts';
 import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/channel-claims.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
@@ -66,6 +68,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     adapter = withOverrides(adapter, { program });
     flags.push('--binary', program);
   }
+  if (options.variables !== undefined) adapter = withVariables(adapter, options.variables);
   if (attach !== undefined) {
     if (binary !== undefined)
       throw new UserError('--binary cannot be combined with --attach', binary, 'leave one of them out');
@@ -85,7 +88,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
   flags.push('--image', image);
   if (cluster === 'kubernetes')
     return (await DEPLOYMENTS.loadOne()).systemInPods(adapter, systemSpec, flags, { image, context }, newBuild);
-  return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0] }, newBuild);
+  return managedSystem(adapter, systemSpec, flags, { image, host: dockerHost?.[0], idOf: pinnedImages() }, newBuild);
 }
 
 /** Resolves `--binary`. A file in the working directory takes precedence over a program on the PATH. */
@@ -109,6 +112,7 @@ interface ImageLocation {
   readonly image: string;
   /** Docker engine address, as in DOCKER_HOST. */
   readonly host: string | undefined;
+  readonly idOf: ImageResolver;
 }
 
 export const imagesOf = (image: string, newBuild: NewBuild | undefined): string[] =>
@@ -149,11 +153,7 @@ export function managedSystem(
         ...(location === undefined
           ? [...commandInputs(system, plan), ...binaryInputs(installationOf(system), newBuild)]
           : [
-              ...imagesOf(location.image, newBuild).map((name) => ({
-                type: 'image' as const,
-                name,
-                host: location.host,
-              })),
+              ...imagesOf(location.image, newBuild).map((name) => ({ type: 'image' as const, name, ...location })),
               ...containerInputs(system, plan),
             ]),
         ...adapterInputs(systemSpec),
@@ -172,7 +172,7 @@ export function managedSystem(
       const { createOpenSystem } = await import('../driver/open-system.ts');
       const { loadBackend } = clusterOf(cluster);
       if (loadBackend === undefined) throw new RangeError(`no real system runs on ${cluster}`);
-      const backend = await loadBackend({ ...flags, image });
+      const backend = await loadBackend({ ...flags, image, idOf: location?.idOf });
       return createOpenSystem(system, systemSpec, backend, { hasImages: runsKind(cluster, 'image'), newBuild });
     },
   };
@@ -212,9 +212,11 @@ async function localVersion({ name, program, versionFlag }: Installation): Promi
  * Queries the version of the program in an image. Errors are ignored: a missing program is reported when the run
  * starts.
  */
-async function imageVersion(system: Installation, { image, host }: ImageLocation): Promise<string> {
+async function imageVersion(system: Installation, { image, host, idOf }: ImageLocation): Promise<string> {
   const { readImageVersion } = await import('../../../harness/clusters/docker/image/system-version.ts');
-  const text = await readImageVersion(system, image, host).catch(() => '');
+  const text = await idOf({ name: image, host })
+    .then((id = image) => readImageVersion(system, id, host))
+    .catch(() => '');
   return withImage(versionIn(text, system.name) ?? system.name, image);
 }
 
@@ -236,6 +238,22 @@ function versionIn(text: string, name: string): string | undefined {
  */
 function withOverrides(system: AnySystem, overrides: Partial<AnySystem>): AnySystem {
   return Object.assign(Object.create(system), overrides);
+}
+
+/** The adapter's own search paths come first. */
+function withVariables(system: AnySystem, variables: Environment): AnySystem {
+  return withOverrides(system, {
+    command(member) {
+      const command = system.command(member);
+      const environment = { ...command.environment };
+      for (const [name, value] of Object.entries(variables)) {
+        const inherited = process.env[name]?.split(delimiter) ?? [];
+        const own = environment[name]?.split(delimiter).filter((path) => !inherited.includes(path)) ?? [];
+        environment[name] = [...own, value].join(delimiter);
+      }
+      return { ...command, environment };
+    },
+  });
 }
 
 /**

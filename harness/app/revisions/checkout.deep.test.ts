@@ -171,6 +171,33 @@ test.runIf(hasProgram(process.env, 'git-lfs')).each(['the repository', 'lfs.stor
   },
 );
 
+test.runIf(hasProgram(process.env, 'git-lfs')).each(['none', 'a.bin', '*.bin'])(
+  'has LFS pointers where the working tree has them, which has pulled %s',
+  async (pulled) => {
+    const root = enterProject({});
+    commit('origin');
+    git('origin', 'lfs', 'install', '--local');
+    git('origin', 'lfs', 'track', '*.bin');
+    const base = commit('origin', { 'a.bin': 'a', 'b.bin': 'b' });
+    stubEnvironment({ GIT_LFS_SKIP_SMUDGE: '1' });
+    git('.', 'clone', `file://${root}/origin`, 'work');
+    vi.unstubAllEnvs();
+    git('work', 'lfs', 'install', '--local', ...(pulled === '*.bin' ? ['--skip-smudge'] : []));
+    git('work', 'lfs', 'pull', '--include', pulled);
+    const texts = (tree: string): string[] => ['a.bin', 'b.bin'].map((name) => textOf(name)(tree));
+    expect(await inCheckout(base, 'work', texts)).toEqual(texts('work'));
+  },
+);
+
+test.runIf(hasProgram(process.env, 'git-crypt'))('decrypts the files of git-crypt', async () => {
+  enterProject({});
+  commit('work');
+  git('work', 'crypt', 'init');
+  const base = commit('work', { '.gitattributes': 'file filter=git-crypt', file: 'plain' });
+  expect(git('work', 'cat-file', 'blob', `${base}:file`)).not.toContain('plain');
+  expect(await inCheckout(base, 'work', textOf('file'))).toBe('plain');
+});
+
 test('names what is still there after its removal, and goes on', async () => {
   const cleanup = new Cleanup();
   cleanup.add({ name: 'stays', remove: () => undefined, exists: () => true });

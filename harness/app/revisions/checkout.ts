@@ -1,10 +1,13 @@
 /** Checks another revision of a repository out, with its submodules, into a scratch directory. */
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+
+import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { removeDirectory } from '../../host/directories.ts';
+import type { Environment } from '../../host/environment.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { cloneShared } from './clone.ts';
-import { commitOf, type GitPlace, git, type Repository, repositoryOf, tryGit } from './git.ts';
+import { commitOf, type GitPlace, git, listFiles, type Repository, repositoryOf, tryGit } from './git.ts';
+import { statsOf } from './sources.ts';
 import { CHECKOUT_MARKER, type Trees } from './trees.ts';
 
 /** Only reads `source`. */
@@ -24,7 +27,8 @@ export async function checkOut(
 }
 
 async function populate(commit: string, source: Repository, clone: GitPlace): Promise<void> {
-  await git(clone, 'checkout', '--quiet', '--detach', '--no-recurse-submodules', commit);
+  const variables = { ...clone.variables, ...(await matchLfs(source, clone)) };
+  await git({ ...clone, variables }, 'checkout', '--quiet', '--detach', '--no-recurse-submodules', commit);
   for (const [path, pinned] of await submodulesOf(commit, clone)) {
     const inner = { ...clone, cwd: join(clone.cwd, path) };
     // The user's copy has the credentials, and usually the commit.
@@ -46,12 +50,37 @@ async function populate(commit: string, source: Repository, clone: GitPlace): Pr
   }
 }
 
+/** The specification of Git LFS limits the size of a pointer. */
+const MAX_POINTER_BYTES = 1024;
+
+/**
+ * Gives the clone the content of the Git LFS files that the working tree has, and pointers where it has pointers.
+ * Resolves to the variables for the checkout.
+ */
+async function matchLfs(source: Repository, clone: GitPlace): Promise<Environment> {
+  const pathOf = (name: string): string => join(source.cwd, name);
+  const files = (await listFiles(source, ':(attr:filter=lfs)')).filter((name) => statsOf(pathOf(name))?.isFile());
+  if (files.length === 0) return {};
+  const pointers = files.filter(
+    (name) =>
+      statSync(pathOf(name)).size < MAX_POINTER_BYTES &&
+      /^(version https:\/\/git-lfs|$)/.test(readFileSync(pathOf(name), 'utf8')),
+  );
+  if (pointers.length === files.length) return { GIT_LFS_SKIP_SMUDGE: '1' };
+  await tryGit(clone, 'config', 'lfs.fetchexclude', pointers.map((name) => `/${name}`).join());
+  // `git lfs install --skip-smudge` adds this flag.
+  const { stdout: filter } = await tryGit(clone, 'config', 'filter.lfs.process');
+  if (filter.includes(' --skip'))
+    await git(clone, 'config', '--add', 'filter.lfs.process', filter.replace(' --skip', ''));
+  return { GIT_LFS_SKIP_SMUDGE: '0' };
+}
+
 /**
  * Finds the repository of a submodule in the working tree, or that which git keeps of one that has been moved or
  * removed.
  */
 async function submoduleOf(source: Repository, path: string, clone: GitPlace): Promise<Repository | undefined> {
-  if (existsSync(join(source.cwd, path, '.git'))) return repositoryOf(join(source.cwd, path));
+  if (existsSync(join(source.cwd, path, '.git'))) return repositoryOf(join(source.cwd, path), source.cwd);
   const { stdout } = await tryGit(
     clone,
     'config',

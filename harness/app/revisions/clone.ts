@@ -2,12 +2,12 @@
  * Makes a clone that borrows the objects of the user's repository, and writes nothing into that. `git clone --shared`
  * would do so only for a complete repository, and without its remotes, credentials and filters.
  */
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type GitPlace, git, type Repository } from './git.ts';
 
-/** Files of the git directory that say which commits there are, and how a checkout looks. */
-const COPIED_FILES = ['shallow', 'info/attributes', 'info/exclude', 'info/sparse-checkout'];
+/** Files of the git directory that say which commits there are, and how a checkout looks or is decrypted. */
+const COPIED_FILES = ['shallow', 'info/attributes', 'info/exclude', 'info/sparse-checkout', 'git-crypt', 'crypt'];
 const COPIED_REFS = ['heads', 'tags', 'remotes', 'notes', 'replace'].map((name) => `refs/${name}`);
 
 /** Settings that describe the original's files, or would run or write something there. */
@@ -29,7 +29,7 @@ export async function cloneShared(source: Repository, clone: GitPlace): Promise<
   await git({ ...clone, variables: { ...clone.variables, ...formats } }, 'init', '--quiet', '--template=');
   for (const name of ['info', 'hooks', 'objects/info']) mkdirSync(join(gitDir, name), { recursive: true });
   for (const [index, file] of files.entries())
-    if (existsSync(file)) copyFileSync(file, join(gitDir, COPIED_FILES[index] ?? ''));
+    if (existsSync(file)) cpSync(file, join(gitDir, COPIED_FILES[index] ?? ''), { recursive: true, dereference: true });
   const settings = await settingsOf(source);
   const lfs = lfsAlternate(settings, resolve(source.cwd, common), gitDir);
   writeFileSync(join(gitDir, 'objects/info/alternates'), `${[objects, ...source.alternates, ...lfs].join('\n')}\n`);

@@ -1,6 +1,6 @@
 /** Runs git in a repository that was found once, whatever hearsay's own environment says. */
-import { existsSync, realpathSync } from 'node:fs';
-import { delimiter, resolve } from 'node:path';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { type Environment, environmentFor } from '../../host/environment.ts';
 import { UnavailableError } from '../../model/errors.ts';
@@ -39,6 +39,21 @@ export async function git(place: GitPlace, ...args: string[]): Promise<string> {
   throw new UnavailableError(`git ${args[0]} failed: ${stderr || shortMessage}`, place.cwd, 'check the repository');
 }
 
+export const listFiles = async (place: GitPlace, ...args: string[]): Promise<string[]> =>
+  (await git(place, 'ls-files', '-z', ...args)).split('\0').filter(Boolean);
+
+/**
+ * Git refuses another user's repository, because its settings can run commands (git-config(1), safe.directory). Returns
+ * the variables that allow the repository around `directory`, if it belongs to `owner`.
+ */
+function trusting(owner: number, directory: string): Environment {
+  const gitDir = join(directory, '.git');
+  if (!existsSync(gitDir)) return dirname(directory) === directory ? {} : trusting(owner, dirname(directory));
+  if (owner === process.getuid?.() || [directory, gitDir].some((path) => statSync(path).uid !== owner)) return {};
+  const setting = `'safe.directory=${directory.replaceAll("'", "'\\''")}'`;
+  return { GIT_CONFIG_PARAMETERS: `${process.env.GIT_CONFIG_PARAMETERS ?? ''} ${setting}`.trim() };
+}
+
 async function locate(place: GitPlace) {
   const { failed, stdout } = await tryGit(place, 'rev-parse', '--absolute-git-dir', '--show-toplevel');
   const [gitDir = '', root = ''] = failed ? [] : stdout.split('\n');
@@ -47,11 +62,13 @@ async function locate(place: GitPlace) {
 
 /**
  * Finds the repository whose working tree has `directory`. In a hook, GIT_DIR says nothing about other directories, so
- * it counts only for a working tree without a `.git`.
+ * it counts only for a working tree without a `.git`. hearsay runs the commands of the file `trusted` anyway, so it
+ * also reads a repository of that file's owner.
  */
-export async function repositoryOf(directory: string): Promise<Repository | undefined> {
+export async function repositoryOf(directory: string, trusted = ''): Promise<Repository | undefined> {
   const { GIT_DIR, GIT_WORK_TREE, GIT_OBJECT_DIRECTORY = '', GIT_ALTERNATE_OBJECT_DIRECTORIES = '' } = process.env;
-  const found = await locate({ cwd: directory });
+  const trust = existsSync(trusted) ? trusting(statSync(trusted).uid, realpathSync(directory)) : {};
+  const found = await locate({ cwd: directory, variables: trust });
   const named = GIT_DIR ? await locate({ cwd: '.', variables: { GIT_DIR, GIT_WORK_TREE } }) : undefined;
   const isNamed =
     named !== undefined &&
@@ -65,7 +82,7 @@ export async function repositoryOf(directory: string): Promise<Repository | unde
     .map((path) => resolve(path));
   // A partial clone would store what it fetches on demand.
   const reading = { GIT_ALTERNATE_OBJECT_DIRECTORIES: alternates.join(delimiter), GIT_NO_LAZY_FETCH: '1' };
-  return { cwd, location, alternates, variables: { ...location, ...reading } };
+  return { cwd, location, alternates, variables: { ...location, ...reading, ...trust } };
 }
 
 /** Resolves to undefined if there is no repository, or it lacks the revision. */

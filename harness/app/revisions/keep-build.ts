@@ -3,13 +3,14 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { cpSync, existsSync, realpathSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { cpSync, existsSync, realpathSync, statSync, symlinkSync } from 'node:fs';
 import { basename, join, sep } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createNewDirectory } from '../../host/directories.ts';
 import { isIdentified, isSameBuild } from '../../model/recorded/build.ts';
 import type { LocatedBuild, LocatedPart } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
+import { FILE_CLOCK_TICK_MS } from './build-caches.ts';
 import type { Cleanup } from './cleanup.ts';
 import { tagImage } from './image-tags.ts';
 
@@ -19,9 +20,6 @@ export interface BuiltRevision {
   /** The files of its parts that the build command wrote. Undefined if there is no such command. */
   readonly written: readonly string[] | undefined;
 }
-
-/** Longer than a tick of the clock that file times come from. */
-const FILE_CLOCK_TICK_MS = 20;
 
 /** Resolves to a file time that is later than that of all existing files. */
 export async function fileClockMs(scratch: string): Promise<number> {
@@ -72,17 +70,6 @@ export function whyNotDistinct(old: BuiltRevision, next: LocatedBuild): string |
 
 export const installedFiles = ({ written = [], checkout }: BuiltRevision): string[] =>
   written.filter((file) => !file.startsWith(checkout + sep));
-
-/** What the old build installed is newer than the working tree's sources, so `make` would take it for up to date. */
-export function markOutdated(old: BuiltRevision): void {
-  for (const file of installedFiles(old)) {
-    try {
-      utimesSync(file, 1, 1);
-    } catch {
-      // It belongs to another user. If it is not rebuilt, the comparison says that both sides are the same build.
-    }
-  }
-}
 
 /**
  * Tags the image, and copies what was built outside the checkout into `directory`. Returns them as values of

@@ -39,12 +39,13 @@ function withoutHooks(inherited: Environment): Environment {
   return { GIT_CONFIG_PARAMETERS: `${inherited.GIT_CONFIG_PARAMETERS ?? ''} 'core.hooksPath=${devNull}'`.trim() };
 }
 
-/** Where programs look for code. Members and hearsay's own Go builds get these as they are, on both sides. */
-const CODE_PATHS = ['NODE_PATH', 'PYTHONPATH', 'CLASSPATH', 'RUBYLIB', 'PERL5LIB', 'LD_LIBRARY_PATH', 'GOWORK'];
+/** Where programs look for code. */
+const CODE_PATHS = ['NODE_PATH', 'PYTHONPATH', 'CLASSPATH', 'RUBYLIB', 'PERL5LIB', 'LD_LIBRARY_PATH'];
 
-/** Returns the names of the variables through which the old side may load code of the working tree. */
-export function sharedCodePaths(trees: Trees, inherited: Environment = process.env): string[] {
+/** Returns the variables that the other revision's members get in place of the inherited ones. */
+export function oldMemberVariables(trees: Trees): Environment {
   // pnpm puts hearsay's own packages on NODE_PATH.
   const leadsThere = (path: string): boolean => !path.includes('node_modules') && redirected(path, trees) !== path;
-  return CODE_PATHS.filter((name) => inherited[name]?.split(delimiter).some(leadsThere));
+  const names = CODE_PATHS.filter((name) => process.env[name]?.split(delimiter).some(leadsThere));
+  return Object.fromEntries(names.map((name) => [name, redirected(process.env[name] ?? '', trees)]));
 }

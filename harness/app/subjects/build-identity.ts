@@ -95,7 +95,7 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
         kind: 'image',
         name: input.name,
         host: input.host,
-        digest: await imageId(input.name, input.host).catch(() => undefined),
+        digest: (await input.idOf(input).catch(() => undefined))?.replace(/^sha256:/, ''),
       };
     case 'service':
       return GO_SERVICES.one.identify(input.source);
@@ -110,12 +110,6 @@ async function identifyPart(input: Exclude<BuildInput, { type: 'configuration' }
       }
     }
   }
-}
-
-async function imageId(name: string, host: string | undefined): Promise<string> {
-  const { connectEngine } = await import('../../clusters/docker/engine/engine.ts');
-  const { Id } = await (await connectEngine(host)).getImage(name).inspect();
-  return Id.replace(/^sha256:/, '');
 }
 
 let cachedOwnDigest: Promise<string> | undefined;

@@ -1,4 +1,5 @@
 /** The flags that select what is under test. */
+import type { Environment } from '../../host/environment.ts';
 import type { AnySystem } from '../../model/system.ts';
 import type { UpgradeRequest } from '../options/parse-upgrade.ts';
 import type { OptionsWith } from '../options/run-options.ts';
@@ -6,6 +7,8 @@ import type { OptionsWith } from '../options/run-options.ts';
 export interface SubjectFlags extends OptionsWith<'subject'> {
   /** An in-process adapter object. Other processes on this host reach it through the path in `--system`. */
   readonly inProcessAdapter?: AnySystem | undefined;
+  /** Search paths, such as PYTHONPATH, that a real system's members get in place of the inherited ones. */
+  readonly variables?: Environment | undefined;
   readonly upgrade?: UpgradeRequest | undefined;
   /** With `strict`: departed members may still stay listed for the system's own retention time. */
   readonly keepsRetention?: boolean | undefined;

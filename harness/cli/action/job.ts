@@ -3,11 +3,13 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { separateCaches, touchSources } from '../../app/revisions/build-caches.ts';
 import { checkOut } from '../../app/revisions/checkout.ts';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
 import { repositoryOf } from '../../app/revisions/git.ts';
 import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
+import { compareSources } from '../../app/revisions/sources.ts';
 import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { environmentFor } from '../../host/environment.ts';
@@ -72,7 +74,10 @@ export class Job {
     // Flags with an absolute path expect the build to write there, as through $GITHUB_WORKSPACE.
     const isAbsolute = this.#args.some((arg) => arg.includes(trees.working));
     const build = (): Promise<boolean> => this.build(directory, scratch, isAbsolute ? {} : oldBuildVariables(trees));
-    return { directory, scratch: scratch.path, build };
+    const sources = this.buildCommand === '' ? undefined : await compareSources(repository, trees);
+    if (sources !== undefined) await separateCaches(sources, commit, scratch.path);
+    const afterBuild = async (): Promise<unknown> => sources && touchSources(sources, scratch.path);
+    return { directory, scratch: scratch.path, build, afterBuild };
   }
 
   async installPackages(): Promise<void> {

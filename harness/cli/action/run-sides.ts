@@ -10,7 +10,6 @@ import {
   fileClockMs,
   filesWrittenSince,
   keepBuild,
-  markOutdated,
   whyNotDistinct,
   whyNotKept,
 } from '../../app/revisions/keep-build.ts';
@@ -68,20 +67,23 @@ export async function runWithBaseline(commit: string, sides: Sides): Promise<num
 }
 
 async function buildBaseline(commit: string, { job, cwd, log }: Sides) {
-  const { directory: checkout, scratch, build: buildIt } = await job.checkOut(commit, cwd);
+  const { directory: checkout, scratch, build: buildIt, afterBuild } = await job.checkOut(commit, cwd);
   const startMs = await fileClockMs(scratch);
-  if (!(await buildIt())) {
-    log(`the baseline ${commit} does not build`);
-    return undefined;
+  try {
+    if (!(await buildIt())) {
+      log(`the baseline ${commit} does not build`);
+      return undefined;
+    }
+    const build = await job.identify(checkout);
+    const old = build && {
+      build,
+      checkout,
+      written: job.buildCommand === '' ? undefined : filesWrittenSince(startMs, build),
+    };
+    return { checkout, scratch, old };
+  } finally {
+    await afterBuild();
   }
-  const build = await job.identify(checkout);
-  const old = build && {
-    build,
-    checkout,
-    written: job.buildCommand === '' ? undefined : filesWrittenSince(startMs, build),
-  };
-  if (old !== undefined) markOutdated(old);
-  return { checkout, scratch, old };
 }
 
 function tryToKeep(old: BuiltRevision, scratch: string, { cleanup }: Job): Promise<string[] | string> {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
-import { removeLeftBuilds } from '../../app/revisions/image-tags.ts';
+import { removeLeftBuilds } from '../../app/revisions/undo.ts';
 import { readSuiteText, suiteFileIn } from '../../gates/suite/file/find-file.ts';
 import { SUITE_FILE } from '../../gates/suite/suite.ts';
 import { environmentFor } from '../../host/environment.ts';

@@ -1,8 +1,10 @@
 /** Prepares a real system's image on each of a run's engines. */
+
 import { UserError } from '../../model/errors.ts';
 import type { Version } from '../../model/nemesis.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { RunHost } from './hosts/run-hosts.ts';
+import type { ImageResolver } from './image/image-ids.ts';
 import { ensureSystemImage, type SystemImage, type SystemImageRequest } from './image/system-image.ts';
 
 /** Offset from a member's address to the spare one that it gets when replaced. */
@@ -17,6 +19,7 @@ export type SystemImages = Readonly<Record<Version, SystemImage>>;
 export async function prepareSystemImages(
   request: SystemImageRequest,
   { plan, run, hosts }: { plan: Plan; run: string; hosts: readonly RunHost[] },
+  idOf: ImageResolver,
 ): Promise<ReadonlyMap<RunHost, SystemImages>> {
   if (plan.members.length > MAX_SYSTEM_MEMBERS) {
     const hint = `use at most ${MAX_SYSTEM_MEMBERS}`;
@@ -30,11 +33,12 @@ export async function prepareSystemImages(
   };
   const images = new Map<RunHost, SystemImages>();
   for (const host of hosts) {
-    const old = await ensureSystemImage(host.engine, request, { plan, run });
-    images.set(host, {
-      old,
-      new: upgrade === undefined ? old : await ensureSystemImage(host.engine, upgrade, { plan, run }),
-    });
+    const ensure = async (each: SystemImageRequest): Promise<SystemImage> => {
+      const id = each.image && (await idOf({ name: each.image, host: host.host }));
+      return ensureSystemImage(host.engine, { ...each, id }, { plan, run });
+    };
+    const old = await ensure(request);
+    images.set(host, { old, new: upgrade === undefined ? old : await ensure(upgrade) });
   }
   return images;
 }

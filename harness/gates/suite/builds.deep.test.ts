@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { execa, execaNode } from 'execa';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import {
@@ -11,7 +11,9 @@ import {
   writeFiles,
 } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
+import type { AnySystem } from '../../model/system.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import { withBuilds } from './builds.ts';
 import { readSuite } from './file/read-suite.ts';
@@ -26,6 +28,8 @@ const ADAPTER = {
 };
 const BUILD = 'build: mkdir -p bin && cp source bin/app';
 const script = (word: string): string => `#!/bin/sh\n# ${word}\n`;
+
+const commandOf = ({ subject }: LocatedSide) => (subject.only as AnySystem).command({} as never);
 
 /** Commits `old`, and leaves `changes` uncommitted. Returns a check that nothing has changed since. */
 function project(old: Files, changes: Files = {}): () => void {
@@ -185,7 +189,7 @@ test('a new scenario has the old settings, but for those that it sets', async ()
 test('says that both sides are the same build', async () => {
   project({ ...ADAPTER, 'service.mjs': '', README: 'old' }, { README: 'new' });
   const same = expect.stringContaining('the same build');
-  expect(await oldSide()).toMatchObject({ against: same, log: same });
+  expect(await oldSide()).toMatchObject({ against: same, log: same, untestedChanges: ['README'] });
 });
 
 test("refuses an adapter that would run the working tree's service", async () => {
@@ -228,11 +232,103 @@ test('Ctrl-C ends a build with its children, whose output went to stderr', async
 test("variables that name the working tree lead the old build to the old one's files", async () => {
   const build = 'build: mkdir -p bin && cp "$SOURCES/source" bin/app && echo "$PWD" >> "$GITHUB_ENV"';
   project(
-    { ...suiteOf(`system: serf\nbinary: bin/app\n${build}`), 'src/source': script('OLD') },
+    {
+      ...suiteOf(`system: ./a.mjs\nbinary: bin/app\n${build}`),
+      'a.mjs': adapterOf('app', 'none'),
+      'src/source': script('OLD'),
+    },
     { 'src/source': script('NEW') },
   );
   for (const name of ['SOURCES', 'PYTHONPATH']) vi.stubEnv(name, join(process.cwd(), 'src'));
   vi.stubEnv('GITHUB_ENV', join(process.cwd(), '../variables'));
-  expect(await oldSide()).toMatchObject({ versions: ['OLD'], log: expect.stringContaining('warning: PYTHONPATH') });
+  const { versions, side } = await oldSide();
+  expect(versions).toEqual(['OLD']);
+  expect(commandOf(side as LocatedSide).environment?.PYTHONPATH).toMatch(/\/tmp\/hearsay-\d+-\w+\/work\/src$/);
   expect(readFileSync('../variables', 'utf8')).toBe(`${process.cwd()}\n`);
+});
+
+test('a git dependency is installed at its old commit, although its version is the same', {
+  tags: ['slow'],
+}, async () => {
+  project({ ...ADAPTER, 'service.mjs': "import 'gossip';", 'package.json': '{}' });
+  for (const [name, value] of Object.entries({ cache: resolve('../npm'), loglevel: 'silent', allow_git: 'all' }))
+    vi.stubEnv(`npm_config_${name}`, value);
+  for (const word of ['OLD', 'NEW']) {
+    commit('.');
+    const id = commit('../gossip', {
+      'package.json': '{"name": "gossip", "version": "1.0.0"}',
+      'index.js': `// ${word}`,
+    });
+    await execa('npm', ['install', '--no-audit', `git+file://${resolve('../gossip')}#${id}`]);
+  }
+  expect((await oldSide()).versions).toEqual(['OLD']);
+});
+
+test.each(['relative', 'absolute'])('a committed %s link to node_modules becomes a copy', async (kind) => {
+  const build = 'build: echo "// OLD" > node_modules/gossip/index.js';
+  project({ ...ADAPTER, ...suiteOf(`system: ./hearsay/adapter.mjs\n${build}`), '.gitignore': '' });
+  writeFiles('..', { 'packages/gossip/index.js': '// NEW' });
+  symlinkSync(kind === 'relative' ? '../packages' : resolve('../packages'), 'node_modules');
+  commit('.', { 'service.mjs': "import 'gossip';" });
+  expect((await oldSide(undefined, { build: false })).versions).toEqual(['OLD']);
+  expect(readFileSync('../packages/gossip/index.js', 'utf8')).toBe('// NEW');
+});
+
+test("refuses an old side whose binary the working tree's build replaces", async () => {
+  project({ source: script('OLD') });
+  const app = resolve('../app');
+  writeFiles('.', {
+    source: script('NEW'),
+    '../app': script('OLD'),
+    ...suiteOf(`system: serf\nbinary: ${app}\nbuild: cmp -s source ${app} || cp source ${app}`),
+  });
+  await expect(oldSide()).rejects.toMatchObject({ exitCode: EXIT.unknown, message: expect.stringContaining(app) });
+});
+
+test.runIf(process.getuid?.() === 0)(
+  "reads another user's repository only if hearsay.yaml is that user's too",
+  async () => {
+    project({ ...ADAPTER, 'service.mjs': '// OLD' }, { 'service.mjs': '// NEW' });
+    vi.stubEnv('GIT_CONFIG_GLOBAL', '/dev/null');
+    vi.stubEnv('GIT_CONFIG_NOSYSTEM', '1');
+    await execa('chown', ['-R', '12345', '.']);
+    expect((await oldSide()).versions).toEqual(['OLD']);
+    await execa('chown', ['0', 'hearsay.yaml']);
+    await expect(oldSide()).rejects.toThrow('safe.directory');
+  },
+);
+
+test.each([
+  ['an editable install by path', 'src/service', '-e .', false],
+  ['an editable install by import hook', 'service', '-e .', false],
+  ['an editable install that each build repeats', 'service', '-e .', true],
+  ['a copy that each build installs', 'src/service', '.', true],
+])('members of each side import their own code from %s', { tags: ['slow'] }, async (_, directory, what, isBuilt) => {
+  const install = `python ${PIP_INSTALL} ${what}`;
+  const main = (word: string): Files => ({ [`${directory}/__main__.py`]: `print("${word}")` });
+  project(
+    {
+      ...suiteOf(`system: ./a.mjs${isBuilt ? `\nbuild: ${install}` : ''}`),
+      'a.mjs': adapterOf('python', '').replace(/args: .*\]/, "args: ['-m', 'service']"),
+      'pyproject.toml': PYPROJECT,
+      [`${directory}/__init__.py`]: '',
+      ...main('OLD'),
+    },
+    main('NEW'),
+  );
+  vi.stubEnv('PATH', `${resolve('.venv/bin')}:${process.env.PATH}`);
+  await execa('sh', ['-c', `${VENV} .venv && ${install}`]);
+  const outputOf = async (side: LocatedSide): Promise<string> => {
+    const { args, environment: env = {} } = commandOf(side);
+    return (await execa('python', args, { env, cwd: '../tmp' })).stdout;
+  };
+  const suite = readSuite();
+  const scenario = suite.scenarios[0] as Scenario;
+  await withBuilds(suite, { against: 'HEAD', build: true, log: () => undefined }, async (builds) => {
+    expect([await outputOf(builds.baselineOf?.(scenario) as LocatedSide), builds.untestedChanges]).toEqual([
+      'OLD',
+      undefined,
+    ]);
+  });
+  expect(await outputOf(await locateSide(scenario.options))).toBe('NEW');
 });

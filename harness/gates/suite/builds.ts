@@ -5,21 +5,28 @@
 import { dirname } from 'node:path';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
 import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
-import { removeLeftBuilds } from '../../app/revisions/image-tags.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
+import { removeLeftBuilds } from '../../app/revisions/undo.ts';
 import { revisionOf } from '../../app/subjects/identity/revision.ts';
+import { withPinnedImages } from '../../clusters/docker/image/image-ids.ts';
 import type { Environment } from '../../host/environment.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
 import { isIdentified, isSameBuild } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
-import { type BuildContext, buildRevision, type OldRevision } from './baseline/build-revision.ts';
+import {
+  type BuildContext,
+  buildRevision,
+  imagesOf,
+  type OldBuild,
+  type OldRevision,
+} from './baseline/build-revision.ts';
 import { checkNoRevision } from './baseline/check-no-revision.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
-export interface Builds extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared'> {
+export interface Builds extends Pick<SuiteResult, 'revision' | 'against' | 'notCompared' | 'untestedChanges'> {
   baselineOf?(scenario: Scenario): GateFlags['against'];
   /** While there is a checkout to remove, Ctrl-C does not end the process. */
   throwIfInterrupted?(): void;
@@ -47,7 +54,7 @@ export async function withBuilds<T>(
 ): Promise<T> {
   const { against, log } = options;
   await removeLeftBuilds(log);
-  const repository = await repositoryOf(dirname(suite.path));
+  const repository = await repositoryOf(dirname(suite.path), suite.path);
   const head = await revisionOf(repository);
   const revision = head && short(head.commit) + (head.changes === undefined ? '' : '-dirty');
   const commit = against === undefined ? undefined : await commitOf(against, repository);
@@ -63,16 +70,22 @@ export async function withBuilds<T>(
     overwritten: new Set<string>(),
     variables: repository?.location,
   };
+  const pinned = (next: () => Promise<T>): Promise<T> => withPinnedImages(imagesOf(suite.scenarios), next);
   try {
     if (against === undefined || repository === undefined || commit === undefined) {
       if (options.build) await buildWorkingTree(suite, context);
       throwIfInterrupted();
       interrupt.end();
-      return await use({ revision, against, ...(against !== undefined && { baselineOf: () => [against] }) });
+      return await pinned(() =>
+        use({ revision, against, ...(against !== undefined && { baselineOf: () => [against] }) }),
+      );
     }
     const label = commit.startsWith(against) ? short(commit) : `${against} (${short(commit)})`;
-    const builds = await buildBoth(suite, { repository, commit, label }, options, context).finally(throwIfInterrupted);
-    return await use({ ...builds, revision, throwIfInterrupted, signal: interrupt.signal });
+    const old = await buildBoth(suite, { repository, commit, label }, options, context).finally(throwIfInterrupted);
+    return await pinned(async () => {
+      const builds = await compareBuilds(suite, old, label, options).finally(throwIfInterrupted);
+      return use({ ...builds, revision, throwIfInterrupted, signal: interrupt.signal });
+    });
   } finally {
     for (const name of await cleanup.run()) log(`warning: could not remove ${name}`);
     for (const file of context.overwritten) log(`warning: ${file} is still that of ${against}; build it again`);
@@ -96,21 +109,31 @@ async function buildWorkingTree({ path, build }: Suite, context: Context): Promi
   overwritten.clear();
 }
 
+const asUserError = (error: unknown) => (error instanceof UserError ? error : Promise.reject(error));
+
+/** Resolves to an error if there is no old side. */
 async function buildBoth(
   suite: Suite,
   revision: OldRevision,
   options: BuildOptions,
   context: Context,
-): Promise<Builds> {
-  const { label } = revision;
+): Promise<OldBuild | UserError> {
   const attach = suite.scenarios.map((scenario) => scenario.options.attach).find(Boolean);
   if (attach !== undefined)
     throw new UserError('an attached cluster cannot run another revision', attach, 'leave --against out');
-  const old = await buildRevision(suite, revision, context).catch((error: unknown) =>
-    error instanceof UserError ? error : Promise.reject(error),
-  );
+  const old = await buildRevision(suite, revision, context).catch(asUserError);
   if (context.signal.aborted) throw new InterruptedError();
-  if (options.build || context.overwritten.size > 0) await buildWorkingTree(suite, context);
+  if (suite.build === undefined || !(options.build || context.overwritten.size > 0)) return old;
+  await buildWorkingTree(suite, context);
+  return old instanceof UserError ? old : old.afterNextBuild().then(() => old, asUserError);
+}
+
+async function compareBuilds(
+  suite: Suite,
+  old: OldBuild | UserError,
+  label: string,
+  options: BuildOptions,
+): Promise<Builds> {
   // Node caches modules, so nothing of the working tree is loaded before its build. Its mistakes come first, since both
   // sides may have them.
   const same: string[] = [];
@@ -119,24 +142,25 @@ async function buildBoth(
       if (error instanceof UserError) error.message = `${source}: scenario ${name}: ${error.message}`;
       throw error;
     });
-    if (!isIdentified(build)) context.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
-    if (old instanceof Map && isSameBuild(old.get(name)?.build, build)) same.push(name);
+    if (!isIdentified(build)) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
+    if (!(old instanceof UserError) && isSameBuild(old.sides.get(name)?.build, build)) same.push(name);
   }
   if (old instanceof UserError) {
     const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;
     old.message = `cannot compare with ${label}: ${old.message}`;
     if (options.allowRegression !== true) throw Object.assign(old, { exitCode: exitCodeFor({ unknown: true }) });
-    context.log(`warning: ${old.message}`);
+    options.log(`warning: ${old.message}`);
     return { notCompared };
   }
   const isSame = same.length === suite.scenarios.length;
   if (same.length > 0)
-    context.log(
+    options.log(
       `note: ${label} and the working tree give the same build${isSame ? '' : ` for ${same.join(', ')}`}` +
         (suite.build === undefined ? `; ${suite.path} has no build command` : ''),
     );
   return {
     against: isSame ? `${label}, the same build` : label,
-    baselineOf: ({ name }) => old.get(name) as LocatedSide,
+    ...(isSame && old.changed.length > 0 && { untestedChanges: old.changed }),
+    baselineOf: ({ name }) => old.sides.get(name) as LocatedSide,
   };
 }

@@ -38,7 +38,7 @@ type Outcome = ScenarioResult | ScenarioError;
  * Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running.
  */
 export async function runSuite(suite: Suite, options: SuiteOptions): Promise<SuiteResult> {
-  const { out, builds: { revision, against, notCompared } = {} } = options;
+  const { out, builds: { revision, against, notCompared, untestedChanges } = {} } = options;
   const seed = options.seed ?? commonSeed(suite) ?? resumedSeed(out) ?? generateSeed();
   const planned = await planAll(suite, seed, options);
   options.builds?.throwIfInterrupted?.();
@@ -53,7 +53,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
     const codes = scenarios.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode));
     const exitCode = exitCodeOfSuite(codes);
     if (exitCode !== EXIT.interrupted && scenarios.every((each) => 'series' in each)) seal();
-    return { dir, seed, revision, against, notCompared, scenarios, exitCode };
+    return { dir, seed, revision, against, notCompared, untestedChanges, scenarios, exitCode };
   });
 }
 

@@ -49,6 +49,8 @@ export interface SuiteResult {
   readonly against?: string | undefined;
   /** Set if `--against` was given and skipped, such as `not compared with main: its build failed`. */
   readonly notCompared?: string | undefined;
+  /** The tracked files that differ between the revisions, if both sides ran the same build all the same. */
+  readonly untestedChanges?: readonly string[] | undefined;
   /** What a command that repeats a scenario needs, apart from its name and seed. */
   readonly flags?: readonly string[] | undefined;
   readonly scenarios: readonly (ScenarioResult | ScenarioError)[];

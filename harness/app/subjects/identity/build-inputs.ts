@@ -1,8 +1,10 @@
 /** What a subject's build consists of. Subjects list their inputs, and build-identity.ts reads them. */
+
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import type { AnyProtocol } from '../../../../impl/protocol.ts';
 import type { NewBuild } from '../../../clusters/common/backend.ts';
+import type { ImageResolver } from '../../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
 import { isProgramProtocol } from '../../../clusters/sim/program-environment.ts';
 import type { Plan } from '../../../model/plan.ts';
@@ -17,7 +19,7 @@ import { builtinSystems } from '../builtin-systems.ts';
 
 export type BuildInput =
   | { readonly type: 'path'; readonly kind: BuildPart['kind']; readonly path: string }
-  | { readonly type: 'image'; readonly name: string; readonly host: string | undefined }
+  | { readonly type: 'image'; readonly name: string; readonly host: string | undefined; readonly idOf: ImageResolver }
   | { readonly type: 'service'; readonly source: GoSource }
   | { readonly type: 'hearsay' }
   | { readonly type: 'given'; readonly part: BuildPart }

@@ -184,10 +184,12 @@ async function checkOverrideImage(engine: Docker, name: string): Promise<MemberI
 export async function inspectImage(
   engine: Docker,
   name: string,
-): Promise<{ readonly labels: Readonly<Record<string, string>>; readonly size: number } | undefined> {
+): Promise<
+  { readonly id: string; readonly labels: Readonly<Record<string, string>>; readonly size: number } | undefined
+> {
   try {
     const image = await engine.getImage(name).inspect();
-    return { labels: image.Config.Labels ?? {}, size: image.Size };
+    return { id: image.Id, labels: image.Config.Labels ?? {}, size: image.Size };
   } catch (error) {
     if (statusOf(error) === 404) return undefined;
     throw error;

@@ -20,6 +20,8 @@ export interface SystemImageRequest {
   readonly system: SystemPackage;
   /** An image that contains the system. If undefined, one is assembled from the local program. */
   readonly image: string | undefined;
+  /** Of that image, if its name has been resolved. */
+  readonly id?: string | undefined;
 }
 
 export interface SystemImage {
@@ -39,17 +41,17 @@ const CODE = /\.([cm]?[jt]s|py|rb|jar)$/;
  */
 export async function ensureSystemImage(
   engine: Docker,
-  { system, image }: SystemImageRequest,
+  { system, image, id = image }: SystemImageRequest,
   { plan, run }: { readonly plan: Plan; readonly run: string },
 ): Promise<SystemImage> {
-  if (image !== undefined) {
+  if (image !== undefined && id !== undefined) {
     // A script that only the image's build writes is missing here.
     const files = argumentsOf(system, plan).filter((text) => isAbsolute(text) && CODE.test(text));
     const other = localFilesOf(system, plan).find((file) => !CODE.test(file));
     if (other !== undefined) throw notInImage(other, image);
-    if ((await inspectImage(engine, image)) !== undefined) {
-      const program = await findProgramInImage(engine, image, system, run);
-      return { image, program, paths: await findCopies(engine, image, program === '' ? [] : files, run) };
+    if ((await inspectImage(engine, id)) !== undefined) {
+      const program = await findProgramInImage(engine, id, system, run, image);
+      return { image: id, program, paths: await findCopies(engine, id, program === '' ? [] : files, run, image) };
     }
     throw new UnavailableError('the image was not found on the Docker engine', image, `run docker pull ${image}`);
   }
@@ -100,7 +102,7 @@ async function inImage<T>(
  * An image of a project has its files below the working directory. The longest end of a file's path that exists there
  * is its copy.
  */
-async function findCopies(engine: Docker, image: string, files: readonly string[], run: string) {
+async function findCopies(engine: Docker, image: string, files: readonly string[], run: string, name: string) {
   const copies = new Map<string, string>();
   if (files.length === 0) return copies;
   return inImage(engine, image, run, async ({ WorkingDir: root }, has) => {
@@ -109,7 +111,7 @@ async function findCopies(engine: Docker, image: string, files: readonly string[
       const isLocal = existsSync(file);
       for (const path of [...(isLocal ? [] : [file]), ...ends.slice(0, -1)])
         if (!copies.has(file) && (await has(path))) copies.set(file, path);
-      if (isLocal && !copies.has(file)) throw notInImage(file, image);
+      if (isLocal && !copies.has(file)) throw notInImage(file, name);
     }
     return copies;
   });
@@ -124,6 +126,7 @@ export async function findProgramInImage(
   image: string,
   system: Installation,
   run: string,
+  name = image,
 ): Promise<string> {
   if (system.program === '') return '';
   return inImage(engine, image, run, async (config, has) => {
@@ -133,7 +136,7 @@ export async function findProgramInImage(
         if (await has(file)) return program;
     }
     const hint = 'use another image, or specify its executable with --binary';
-    throw new UserError(`this image has no executable ${system.programs.join(' or ')}`, image, hint);
+    throw new UserError(`this image has no executable ${system.programs.join(' or ')}`, name, hint);
   });
 }
 

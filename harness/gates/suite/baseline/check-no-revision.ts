@@ -1,7 +1,9 @@
 /** Tells a value of `nemesis --against` from a revision that the repository lacks. */
+
 import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { commitOf, type Repository, tryGit } from '../../../app/revisions/git.ts';
-import { imageIdOf } from '../../../app/revisions/image-tags.ts';
+import { imageIdOf } from '../../../clusters/docker/image/image-ids.ts';
 import { findProgram } from '../../../clusters/requirements.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
 import type { Scenario, Suite } from '../suite.ts';
@@ -15,12 +17,13 @@ export async function checkNoRevision(
   const what = 'unknown revision for --against';
   if (await commitOf(`origin/${against}`, repository)) throw new UserError(what, against, `use origin/${against}`);
   for (const { options } of scenarios) if (await namesPart(against, options)) return;
-  if (repository === undefined)
-    throw new UserError(
-      `git finds no repository for ${path}`,
-      against,
-      'give --against an old binary, image or NAME=VALUE',
-    );
+  if (repository === undefined) {
+    const { stderr = '' } = await tryGit({ cwd: dirname(path) }, 'rev-parse');
+    const remedy = /git config .*safe\.directory.*/.exec(stderr)?.[0];
+    if (remedy) throw new UserError('the repository belongs to another user', path, `if you trust it, run ${remedy}`);
+    const hint = 'give --against an old binary, image or NAME=VALUE';
+    throw new UserError(`git finds no repository for ${path}`, against, hint);
+  }
   if ((await tryGit(repository, 'rev-parse', '--is-shallow-repository')).stdout === 'true')
     throw new UserError(
       'this shallow clone lacks the revision of --against',

@@ -1,5 +1,7 @@
 import { planRuns } from '../../../app/options/plan-from-options.ts';
 import { type LocatedBuild, locateBuild } from '../../../app/subjects/build-identity.ts';
+import { chooseSubject } from '../../../app/subjects/choose-subject.ts';
+import type { Environment } from '../../../host/environment.ts';
 import { resolveOptions } from '../../../library/resolve-options.ts';
 import type { GateSide } from '../../multi-run/gate.ts';
 import type { Scenario } from '../suite.ts';
@@ -9,8 +11,9 @@ export interface LocatedSide extends GateSide {
 }
 
 /** Loads a scenario's subject, and finds the files and images that it runs. Rejects with a UserError. */
-export async function locateSide(options: Scenario['options']): Promise<LocatedSide> {
-  const { subject, request } = await resolveOptions(options);
+export async function locateSide(options: Scenario['options'], variables?: Environment): Promise<LocatedSide> {
+  const { subject: given, request, protocols } = await resolveOptions(options);
+  const subject = variables === undefined ? given : await chooseSubject({ ...request.subject, variables }, protocols);
   // An adapter's command may depend on the seed.
   const { first } = await planRuns(
     subject,

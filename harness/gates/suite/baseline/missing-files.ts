@@ -1,7 +1,7 @@
 /** The pull request that adds hearsay is compared with a revision that has no adapter yet. */
 import { cpSync, existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { git, type Repository } from '../../../app/revisions/git.ts';
+import { listFiles, type Repository } from '../../../app/revisions/git.ts';
 import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
 import { dependenciesOf } from '../../../app/subjects/identity/dependencies.ts';
 import type { Suite } from '../suite.ts';
@@ -33,7 +33,7 @@ export async function copyMissingFiles(
   for (const path of new Set(named.filter(isMissing)))
     wanted.push(isMissing(dirname(path)) ? dirname(path) : path, ...(await dependenciesOf(path).catch(() => [])));
   if (wanted.length === 0) return [];
-  const names = (await git(repository, 'ls-files', '-z', '-co', '--exclude-standard')).split('\0').filter((name) => {
+  const names = (await listFiles(repository, '-co', '--exclude-standard')).filter((name) => {
     const path = join(trees.working, name);
     return (
       wanted.some((root) => isInside(path, root)) &&

@@ -41,7 +41,10 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
   });
 }
 
-export function suiteJson({ seed, revision, against, notCompared, exitCode }: SuiteResult, { rows }: SuiteSummary) {
+export function suiteJson(
+  { seed, revision, against, notCompared, untestedChanges, exitCode }: SuiteResult,
+  { rows }: SuiteSummary,
+) {
   const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
     ...{ name, result: word, exitCode: result.exitCode, reason: result.reason, report, caveats, changes },
     verdicts: series?.model.verdicts,
@@ -56,6 +59,7 @@ export function suiteJson({ seed, revision, against, notCompared, exitCode }: Su
     revision,
     against,
     notCompared,
+    untestedChanges,
     exitCode,
     scenarios,
   };

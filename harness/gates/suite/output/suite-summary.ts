@@ -91,7 +91,7 @@ function rowOf(scenario: ScenarioResult | ScenarioError, suite: SuiteResult): Sc
   return { name, status, word, outcome: outcomeOf(series), series, report, command };
 }
 
-function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly ScenarioRow[]): Result {
+function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult, rows: readonly ScenarioRow[]): Result {
   const red = rows.filter(({ word }) => word !== 'valid').map(({ name }) => name);
   const expectations = rows.flatMap(({ series }) => series?.model.expectations ?? []);
   const gone = expectations.filter(({ occurred, checked }) => occurred === 0 && checked > 0).length;
@@ -117,6 +117,7 @@ function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly S
         : `${harmAt(detail)}${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
       red.length === 0 && met > 0 && `${plural(met, 'SLO')} met`,
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
+      untestedChanges && sameBuildPhrase(untestedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
       ...expectedPhrase(expectations),
       gone > 0 && detail !== 'counts' && `${plural(gone, 'expected failure')} did not occur`,
@@ -124,6 +125,16 @@ function resultOf({ exitCode, seed, notCompared }: SuiteResult, rows: readonly S
       .filter(Boolean)
       .join(', ') + configPhrase(rows.flatMap(({ outcome }) => outcome.caveats));
   return withWarning(fitResult(wordOf(exitCode), exitCode, reasonAt, undefined, seed), countOf(rows, 'allowed') > 0);
+}
+
+/** Documents come last, since they are not expected to change a build. */
+function sameBuildPhrase(changed: readonly string[], detail: Detail): string {
+  const isDocument = (name: string): number => Number(/\.(md|rst|adoc)$|^(docs?\/|\.)/.test(name));
+  const shown = changed
+    .toSorted((a, b) => isDocument(a) - isDocument(b))
+    .slice(0, detail === 'values' ? 5 : detail === 'names' ? 2 : 1);
+  const more = changed.length > shown.length ? ` and ${changed.length - shown.length} more` : '';
+  return `the same build although ${shown.join(', ').replace(/\p{Cc}/gu, '?')}${more} changed`;
 }
 
 /** These come first, the last of them at the top. */
