@@ -51,9 +51,11 @@ test('the header shows the result, the worst latency, the peak bandwidth and the
     [
       "INVALID 1 of 5 properties violated (lost-writes)",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · loss, partition, kill, pause · seed k7-quiet-otter · exit code 1",
+      "Lost-writes | ✗ violated in anti-entropy",
+      "Refutation | ? unknown in swim",
+      "Convergence | ✓ passed in anti-entropy",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "✗ Acknowledged writes were lost",
       "lost-writes (anti-entropy): 1 of 290 acknowledged writes is held by no correct member at the end",
@@ -106,16 +108,18 @@ test('a valid run with out-of-model data loss is amber, and shows the loss and t
     [
       "VALID 3 properties hold, 1 not checked, 1 violation excused",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · loss, partition, kill, pause · seed k7-quiet-otter · exit code 0",
+      "Refutation | ? unknown in swim",
+      "Convergence | ✓ passed in anti-entropy",
+      "Broadcast-safety | - not checked in this run",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "! Acknowledged writes were lost",
       "lost-writes (anti-entropy): 1 of 290 acknowledged writes is held by no correct member at the end; not a defect: outside the fault model (documented: writes are copied later)",
       "Write 118 of k1 by n3 was acknowledged at 5.9 s; no final view holds it or a later one",
       "? refutation (swim): 2 suspicions were raised less than the bound before the end",
       "Allowed anomalies: acknowledged writes were lost and broadcasts were duplicated or altered.",
-      "Clients: 4 of 9 operations on running members failed between 0 and 2 s.",
+      "4 of 9 client operations failed.",
       "False positives: 12.3 per member-hour.",
     ]
   `);
@@ -139,9 +143,11 @@ test('ranks excused data loss before missing evidence', () => {
     [
       "UNKNOWN no SLO was due (merge_ms.max: no merge)",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · loss, partition, kill, pause · seed k7-quiet-otter · exit code 2",
+      "Refutation | ? unknown in swim",
+      "Convergence | ✓ passed in anti-entropy",
+      "Broadcast-safety | - not checked in this run",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "! Acknowledged writes were lost",
       "lost-writes (anti-entropy): 1 of 290 acknowledged writes is held by no correct member at the end; not a defect: outside the fault model (documented: writes are copied later)",
@@ -205,9 +211,9 @@ test('shows the shrink command for a failure, and names the Byzantine members', 
     [
       "VALID 1 property holds, 4 violations excused",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · 2 × byzantine · seed k7-quiet-otter · exit code 0",
+      "Convergence | ! with exceptions in anti-entropy",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "! convergence (anti-entropy): All 7 members held equal views 1.1 s after the heal; the limit is 9.6 s; not a defect: outside the fault model (Byzantine members)",
       "! convergence (anti-entropy): All 7 members held equal views 1.1 s after the heal; the limit is 9.6 s; not a defect: outside the fault model (Byzantine members)",
@@ -227,9 +233,9 @@ test('shows the shrink command for a failure, and names the Byzantine members', 
     [
       "VALID 1 property holds",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · 2 × byzantine · seed k7-quiet-otter · exit code 0",
+      "Convergence | ✓ passed in anti-entropy",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "False positives: 12.3 per member-hour.",
     ]
@@ -257,9 +263,11 @@ test('an unknown run says which evidence is missing', () => {
     [
       "UNKNOWN 1 of 5 properties lacks evidence (refutation)",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · loss, partition, kill, pause · seed k7-quiet-otter · exit code 2",
+      "Lost-writes | ✗ violated in anti-entropy",
+      "Refutation | ? unknown in swim",
+      "Convergence | ✓ passed in anti-entropy",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "✗ Acknowledged writes were lost",
       "lost-writes (anti-entropy): 1 of 290 acknowledged writes is held by no correct member at the end",
@@ -414,8 +422,7 @@ test('renders a page for an empty or truncated history', () => {
       "INVALID 0 of 0 properties violated ()",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · loss, partition, kill, pause · seed k7-quiet-otter · exit code 1",
       "Latency | – no samples",
-      "Peak bandwidth | – no traffic was recorded",
-      "Mean bandwidth | – no traffic was recorded",
+      "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",
       "The history is truncated: its last line is missing.",
       "Bandwidth",
@@ -507,7 +514,7 @@ test('repeats the overload warning in each section with timings and in the clien
   const { html } = render({}, (verdict) => ({ ...verdict, isOverloaded: true, clients: impact }));
   expect(headerTexts(html).filter((text) => text.includes('274 of 281'))).toMatchInlineSnapshot(`
     [
-      "Clients: 274 of 281 operations on running members failed between 0 and 0 s.",
+      "274 of 281 client operations failed.",
     ]
   `);
   const warnings = ['clients', 'membership', 'coverage', 'latency-detail', 'metrics'].map(

@@ -25,7 +25,7 @@ beforeAll(async () => {
   run = await nemesis('one', '--seed', '<b>|*`s');
 });
 
-test('terminal, HTML, Markdown, JSON, JUnit and OpenMetrics agree on the counts', () => {
+test('terminal, HTML, Markdown, JSON, JUnit and OpenMetrics agree on the counts', async () => {
   const [terminal, markdown, page] = [run.stderr, read('one/summary.md'), read('one/report.html')];
   const [junit, metrics] = [read('one/junit.xml'), read('one/metrics.prom')];
   const { verdict, summary }: { verdict: RunVerdict; summary: RunSummary } = JSON.parse(read('one/report.json'));
@@ -33,7 +33,7 @@ test('terminal, HTML, Markdown, JSON, JUnit and OpenMetrics agree on the counts'
   const gauge = (name: string, status: string) =>
     Number(new RegExp(`^hearsay_${name}\\{.*status="${status}"\\} (\\d+)$`, 'm').exec(metrics)?.[1]);
   const pageText = page.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ');
-  const [, heldInTerminal = ''] = /^Properties\n(.*?)\n\n/ms.exec(terminal) ?? [];
+  const [, heldInTerminal = ''] = /^Properties[^\n]*\n(.*?)\n\n/ms.exec(terminal) ?? [];
 
   expect(valid).toBeGreaterThan(3);
   expect([
@@ -55,11 +55,12 @@ test('terminal, HTML, Markdown, JSON, JUnit and OpenMetrics agree on the counts'
   ]).toEqual(Array(5).fill([2, 1]));
   for (const text of [terminal, markdown, pageText]) expect(text).toContain('1 of 3 SLOs missed');
 
+  const verbose = (await callCli('check', join(root, 'one'), '--verbose')).stdout;
   const rows = summary.latency.filter(({ isPrimary }) => isPrimary);
   expect(rows.length).toBeGreaterThan(2);
   for (const { key, count: n, max } of rows) {
     const lineOf = (text: string) => text.split('\n').find((line) => new RegExp(`[ \`]${key}[ \`]`).test(line));
-    expect(lineOf(terminal)?.split(/ {2,}/)).toEqual(expect.arrayContaining([String(n), max.text]));
+    expect(lineOf(verbose)?.split(/ {2,}/)).toEqual(expect.arrayContaining([String(n), max.text]));
     expect(lineOf(markdown)?.split(' | ')).toEqual(expect.arrayContaining([String(n), markdownText(max.text)]));
     expect(pageText).toContain(escapeText(max.text));
   }

@@ -60,7 +60,7 @@ export function viewStripChart(frame: RunFrame, membership: MembershipChartData,
   const marks = (['alive', 'left', 'suspect', 'dead'] as const).map(strips);
   return {
     id,
-    label: `Each member's view of every other member over time, one strip per pair, grouped by subject`,
+    label: `Each member's view of every other member over time, one strip per pair, grouped by observed member`,
     heightPx: height,
     layers: [...background(frame), separators, laneLabelsAt(labels, groupPx, y), ...marks],
   };
@@ -103,7 +103,7 @@ export function statusCountChart(
   });
   return {
     id,
-    label: `Views of ${running ? 'running' : 'crashed'} members over time, in pairs of observer and subject`,
+    label: `Views of ${running ? 'running' : 'crashed'} members over time, in pairs of observer and observed member`,
     heightPx: 150,
     layers: [...background(frame), line('alive'), line('suspect'), line('dead')],
   };

@@ -1,11 +1,11 @@
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import type { ChartRegistry } from '../chart-registry.ts';
 import { bandwidthChart } from '../charts/bandwidth-chart.ts';
-import { html, type Markup, tableFrame } from '../html.ts';
+import { html, htmlTable, type Markup, tableFrame } from '../html.ts';
 import { PALETTE } from '../palette.ts';
 import { faultLegend, protocolsOf, type ReportModel } from '../report-model.ts';
 import { protocolColour } from '../series-style.ts';
-import { errorRateHighlight, highlightsOf } from '../summary/highlights.ts';
+import { errorRateHighlight, highlightsOf, propertyHighlights } from '../summary/highlights.ts';
 import type { RunSummary } from '../summary/model.ts';
 import { sampledPercentiles } from '../summary/percentiles.ts';
 import { propertyGroups } from '../summary/properties.ts';
@@ -24,11 +24,11 @@ export function runHeader(model: ReportModel): Markup {
     timeline.end === undefined
       ? 'the history is truncated: its last line is missing'
       : timeline.end === 'interrupted' && 'the run was interrupted before its planned end';
-  const notes = [...summary.notes, ...(incomplete ? [{ kind: 'host' as const, text: incomplete }] : [])];
+  const notes = [...summary.first.notes, ...(incomplete ? [{ kind: 'host' as const, text: incomplete }] : [])];
   return resultHeader(
     result,
     [...facts, `exit code ${result.exitCode}`],
-    [...highlightsOf(summary), errorRateHighlight(verdict)],
+    [...propertyHighlights(summary.properties), ...highlightsOf(summary), errorRateHighlight(verdict)],
     findingsAndNotes(summary.findings, notes),
   );
 }
@@ -51,7 +51,13 @@ export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {
   const [slos, checked] = [sloPanel(summary.slos), [propertiesPanel(summary), faultsPanel(summary)]];
   // The side column holds the SLOs if there are any, and has no room for more.
   const hasSlos = summary.slos.length > 0;
-  return html`<div class="overview"><div>${latency}${bandwidthPanel(model, charts)}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;
+  return html`<div class="overview"><div>${recoveryPanel(summary)}${latency}${bandwidthPanel(model, charts)}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;
+}
+
+function recoveryPanel({ first: { recovery } }: RunSummary): Markup | undefined {
+  if (recovery.length === 0) return undefined;
+  const rows = recovery.map(({ title, value, detail }) => ({ title, cells: [value, detail] }));
+  return html`<section id="recovery"><h2>Recovery</h2>${htmlTable({ title: 'time', columns: ['longest', { text: 'meaning' }], rows })}</section>`;
 }
 
 function bandwidthPanel(model: ReportModel, charts: ChartRegistry): Markup {

@@ -7,8 +7,8 @@ import { PERCENTILE_LEGEND, percentileChart } from '../charts/percentile-chart.t
 import { type HtmlValue, html, type Markup, noBreakUnits, shorten } from '../html.ts';
 import { seriesStyles } from '../series-style.ts';
 import { firstScreen, MAX_FINDINGS } from '../summary/findings.ts';
-import { type Highlight, latencyLabel } from '../summary/highlights.ts';
-import type { Finding, LatencyRow, Note, Result, RunRow } from '../summary/model.ts';
+import { latencyLabel } from '../summary/latency.ts';
+import type { Finding, Highlight, LatencyRow, Note, Result, RunRow } from '../summary/model.ts';
 import type { PercentilePoint } from '../summary/percentiles.ts';
 import { latencyTable, mark, sloTable } from './summary-tables.ts';
 
@@ -34,8 +34,8 @@ export function resultHeader(
   below: HtmlValue,
 ): Markup {
   const tiles = highlights.map(
-    ({ title, value = '–', detail }) =>
-      html`<div><dt>${capitalize(title)}</dt><dd><b>${value}</b> ${detail}</dd></div>`,
+    ({ title, value = '–', detail, status }) =>
+      html`<div><dt>${capitalize(title)}</dt><dd><b>${status && [mark(status), ' ']}${value}</b> ${detail}</dd></div>`,
   );
   return html`<header class="headline ${toneOf(result)}">
 <h1 class="result"><span class="word">${result.word.toUpperCase()}</span> <span>${brief(result.reason)}</span></h1>
@@ -80,6 +80,15 @@ function findingItem(
   return html`<li class="${status}">${mark(status)} <b>${brief(text)}</b>${details}${more}</li>`;
 }
 
+const isWarning = ({ kind, text }: Note): boolean => kind === 'host' || isConfigCaveat(text);
+
+export function noteList(notes: readonly Note[]): Markup | undefined {
+  const items = notes.map(
+    (note) => html`<li${isWarning(note) && html` class="warning"`}>${brief(sentence(note.text))}</li>`,
+  );
+  return items.length === 0 ? undefined : html`<ul class="notes" aria-label="Notes">${items}</ul>`;
+}
+
 /** Shows five items at most, and folds the others. Warnings about the host or the configuration always stay open. */
 export function findingsAndNotes<Each extends Finding>(
   findings: readonly Each[],
@@ -87,12 +96,8 @@ export function findingsAndNotes<Each extends Finding>(
   allRuns: readonly RunRow[] = [],
   closingOf: (finding: Each) => HtmlValue = () => undefined,
 ): Markup {
-  const isWarning = ({ kind, text }: Note): boolean => kind === 'host' || isConfigCaveat(text);
   const listsOf = (some: readonly Each[], remarks: readonly Note[]): Markup => {
-    const items = remarks.map(
-      (note) => html`<li${isWarning(note) && html` class="warning"`}>${brief(sentence(note.text))}</li>`,
-    );
-    return html`${some.length > 0 && html`<ul class="findings">${some.map((each) => findingItem(each, allRuns, closingOf(each)))}</ul>`}${items.length > 0 && html`<ul class="notes" aria-label="Notes">${items}</ul>`}`;
+    return html`${some.length > 0 && html`<ul class="findings">${some.map((each) => findingItem(each, allRuns, closingOf(each)))}</ul>`}${noteList(remarks)}`;
   };
   const [shown] = firstScreen(findings);
   const room = Math.max(0, MAX_FINDINGS - shown.length - notes.filter(isWarning).length);

@@ -3,7 +3,7 @@ import { sentence } from '../../harness/util/format.ts';
 import { swatch } from '../chart-registry.ts';
 import { breakable, html, htmlTable, type Markup, tableCells, tableFrame } from '../html.ts';
 import type { SeriesStyle } from '../series-style.ts';
-import { latencyLabel } from '../summary/highlights.ts';
+import { latencyLabel } from '../summary/latency.ts';
 import type { BandwidthRow, LatencyRow, SloRow } from '../summary/model.ts';
 import { sloMark } from '../summary/slos.ts';
 import * as tables from '../summary/tables.ts';

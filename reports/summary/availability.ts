@@ -6,6 +6,7 @@ import { formatDuration, names, plural } from '../../harness/util/format.ts';
 
 /** Shorter gaps in service are not reported. */
 const MIN_MS = 1000;
+const ALWAYS = 'members always reported that they could serve clients';
 
 /**
  * Returns a summary such as `n5, n2 reported for up to 20.2 s that they could not serve clients, 4 others for up to 1.2
@@ -22,6 +23,8 @@ export function servingText(serving: Serving): string {
   const others = unserved.others === undefined ? '' : `, nor ${gapText(unserved.others)}`;
   return `no running member served ${gapText(unserved)}${others}; ${selfReportedText(serving)}`;
 }
+
+export const wasAlwaysServing = (serving: Serving): boolean => servingText(serving).startsWith(ALWAYS);
 
 function gapText({ part: shardNames, forMs, totalMs, parts: shardCount = 1 }: UnservedShard): string {
   const total = totalMs === undefined ? '' : ` at a time (${formatDuration(totalMs)} in all)`;
@@ -42,7 +45,7 @@ function selfReportedText({
   if (unavailable.length === 0) {
     const count = `${plural(responses, 'response')} from ${plural(members, 'member')}`;
     if (missing !== undefined) return `the availability of ${system} is unknown: ${missing} (${count})`;
-    return `members always reported that they could serve clients (${count})`;
+    return `${ALWAYS} (${count})`;
   }
   const forMs = new Map<string, number>();
   for (const { members: unable, fromMs, untilMs } of unavailable)

@@ -39,7 +39,7 @@ export function downMembersText(measurements: Measurements): string | undefined 
  * example: `clients: 70 of 195 operations on running members failed, sent between 14 and 29.8 s: 70 of 95 key writes
  * (CLUSTERDOWN)`
  */
-export function clientsText(clients: ClientSummary, workloads: Workloads = []): string {
+export function clientsText(clients: ClientSummary, workloads: Workloads = [], isBrief = false): string {
   const {
     operations,
     failed,
@@ -68,6 +68,8 @@ export function clientsText(clients: ClientSummary, workloads: Workloads = []): 
   const named = errors.slice(0, MAX_ERRORS).map(({ text }) => text);
   const why = [...named, ...(errors.length > MAX_ERRORS ? ['...'] : [])].join(', ');
   const [outcome, reasons] = why === 'timeout' ? ['timed out', ''] : ['failed', why && ` (${why})`];
+  if (isBrief)
+    return `${formatNumber(failed)} of ${plural(operations, 'client operation')} ${outcome}${breakdownText(clients, workloads)}${reasons}`;
   const count = `${formatNumber(failed)} of ${plural(operations, 'operation')} on running members ${outcome}`;
   const indeterminate = why === 'timeout' ? '; a timed-out operation may still take effect' : '';
   const views =

@@ -2,43 +2,58 @@
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
-import { formatNumber, plural } from '../../harness/util/format.ts';
-import type { LatencyRow, RunSummary } from './model.ts';
+import { plural } from '../../harness/util/format.ts';
+import { metricOf } from './latency.ts';
+import type { Highlight, LatencyRow, PropertyRow, RunSummary } from './model.ts';
+import { worstFirst } from './properties.ts';
+import { isRecovery, longestTime } from './recovery.ts';
 import { readValue } from './values.ts';
 
-export interface Highlight {
-  readonly title: string;
-  /** Undefined if nothing was measured. */
-  readonly value: string | undefined;
-  readonly detail: string;
+const MAIN_PROPERTIES = ['convergence', 'refutation', 'broadcast-safety'];
+const WORDS = {
+  valid: 'passed',
+  invalid: 'violated',
+  unknown: 'unknown',
+  allowed: 'with exceptions',
+  unchecked: 'not checked',
+};
+
+/** Three properties: those that fail the run, then the main ones, then others. Each has its worst status. */
+export function propertyHighlights(properties: readonly PropertyRow[]): Highlight[] {
+  const rows = worstFirst(properties);
+  const names = new Set([
+    ...rows.flatMap(({ name, status }) => (status === 'invalid' || status === 'unknown' ? name : [])),
+    ...MAIN_PROPERTIES.filter((main) => rows.some(({ name }) => name === main)),
+    ...rows.map(({ name }) => name),
+  ]);
+  return [...names].slice(0, MAIN_PROPERTIES.length).map((title) => {
+    const own = rows.filter(({ name }) => name === title);
+    const { status } = own[0] as PropertyRow;
+    const protocols = own.flatMap((row) => (row.status === status ? (row.protocol ?? []) : []));
+    return { title, status, value: WORDS[status], detail: `in ${[...new Set(protocols)].join(', ') || 'this run'}` };
+  });
 }
 
-/** The title with the protocol, if the row is about one of several: `dissemination (rumor)`. */
-export function latencyLabel({ title, key }: LatencyRow): string {
-  return key.includes('/') ? `${title} (${key.slice(0, key.lastIndexOf('/'))})` : title;
-}
-
-/** The first-screen row with the highest maximum. One that never completed ranks above all others. */
-function worstLatency(latency: readonly LatencyRow[]): LatencyRow | undefined {
-  return latency
+/** The longest convergence, or else recovery of any kind, or else latency. One that never completed is the longest. */
+function timeHighlight(latency: readonly LatencyRow[]): Highlight {
+  const rows = latency
     .filter(({ isPrimary }) => isPrimary)
-    .toSorted((a, b) => Math.sign(b.never) - Math.sign(a.never) || b.max.value - a.max.value)[0];
+    .toSorted((a, b) => Math.sign(b.never) - Math.sign(a.never) || b.max.value - a.max.value);
+  const row = rows.find((each) => metricOf(each) === 'convergence_ms') ?? rows.find(isRecovery) ?? rows[0];
+  if (row === undefined) return { title: 'latency', value: undefined, detail: 'no samples' };
+  const time = longestTime(row);
+  return { ...time, title: `longest ${time.title}` };
 }
 
-export function highlightsOf({ latency, bandwidth }: Pick<RunSummary, 'latency' | 'bandwidth'>): Highlight[] {
-  const worst = worstLatency(latency);
-  const never = worst?.never ? `; ${formatNumber(worst.never)} never completed` : '';
-  const [total] = bandwidth;
-  const sent = (detail: string): string => (total === undefined ? 'no traffic was recorded' : detail);
-  return [
-    {
-      title: worst ? `longest ${latencyLabel(worst)}` : 'latency',
-      value: worst?.max.text,
-      detail: worst ? `of ${plural(worst.count, 'sample')}${never}` : 'no samples',
-    },
-    { title: 'peak bandwidth', value: total?.sentPeak?.text, detail: sent('sent by one member in one second') },
-    { title: 'mean bandwidth', value: total?.sentMean?.text, detail: sent('sent per member, payload only') },
-  ];
+export function highlightsOf({
+  latency,
+  bandwidth: [total],
+  resources,
+}: Pick<RunSummary, 'latency' | 'bandwidth' | 'resources'>): Highlight[] {
+  const peak = total?.sentPeak === undefined ? '' : `; peak ${total.sentPeak.text}`;
+  const sent = total === undefined ? 'no traffic was recorded' : `sent on average${peak}`;
+  const detail = resources === undefined ? sent : `${sent}; ${resources}`;
+  return [timeHighlight(latency), { title: 'cost per member', value: total?.sentMean?.text, detail }];
 }
 
 export function errorRateHighlight(run: Measurements & Pick<RunVerdict, 'clients'>): Highlight {

@@ -17,6 +17,13 @@ const PRIMARY = [
   'operation_ms',
 ];
 
+export const metricOf = ({ key }: LatencyRow): string => key.slice(key.lastIndexOf('/') + 1);
+
+/** The title with the protocol, if the row is about one of several: `dissemination (rumor)`. */
+export function latencyLabel({ title, key }: LatencyRow): string {
+  return key.includes('/') ? `${title} (${key.slice(0, key.lastIndexOf('/'))})` : title;
+}
+
 export function latencyRows(measurements: Measurements, protocols: readonly string[]): LatencyRow[] {
   const rank = ({ name }: MetricSpec): number => (PRIMARY.includes(name) ? PRIMARY.indexOf(name) : PRIMARY.length);
   return METRICS.filter(({ unit, shape }) => unit === 'ms' && shape === 'distribution')

@@ -186,7 +186,27 @@ interface CommonSummary {
   readonly result: Result;
 }
 
+/** One value, with the words that explain it. */
+export interface Highlight {
+  readonly title: string;
+  /** Undefined if nothing was measured. */
+  readonly value: string | undefined;
+  readonly detail: string;
+  readonly status?: PropertyStatus;
+}
+
+/** What one run shows without --verbose, and at the top of its page. It is not stored. */
+export interface FirstScreen {
+  /** Undefined for built-in protocols, whose build is hearsay's. */
+  readonly build: string | undefined;
+  readonly recovery: readonly Highlight[];
+  readonly latency: readonly LatencyRow[];
+  /** Only those that change what the reader should believe or do. */
+  readonly notes: readonly Note[];
+}
+
 export interface RunSummary extends CommonSummary {
+  readonly first: FirstScreen;
   readonly faults: readonly FaultRow[];
   readonly properties: readonly PropertyRow[];
   readonly counts: PropertyCounts;

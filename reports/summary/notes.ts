@@ -14,17 +14,22 @@ import { unclaimedAnomalies } from '../../harness/model/results/verdict-display.
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { formatDuration, formatNumber, listed, names, plural } from '../../harness/util/format.ts';
 import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/registry.ts';
-import { servingText } from './availability.ts';
+import { servingText, wasAlwaysServing } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
 import { ratesText } from './load.ts';
 import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
-import type { Note } from './model.ts';
+import type { Note, Value } from './model.ts';
 import { readValue } from './values.ts';
 
 type NoteSource = Omit<RunVerdict, 'format' | 'version' | 'runDir'>;
 
-export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults' | 'systemData'>): Note[] {
+/** `isBrief` keeps only what changes a reader's conclusions, without the details. */
+export function notesOf(
+  run: NoteSource,
+  plan: Pick<Plan, 'workloads' | 'faults' | 'systemData'>,
+  isBrief = false,
+): Note[] {
   const { workloads, faults } = plan;
   const { clients, serving, properties } = run;
   const allowed = unclaimedAnomalies({ properties });
@@ -36,21 +41,21 @@ export function notesOf(run: NoteSource, plan: Pick<Plan, 'workloads' | 'faults'
   return [
     ...notes('data-loss', allowed.length > 0 && `allowed anomalies: ${listed(allowed)}`),
     ...notes('data-loss', amountsText([run], reported)),
-    ...notes('coverage', ...incompleteBroadcasts(run)),
+    ...notes('coverage', ...incompleteBroadcasts(run, isBrief)),
     ...notes(
       'outage',
-      outagesText(run, workloads),
+      !isBrief && outagesText(run, workloads),
       clients && probesText(clients, plan),
-      serving && servingText(serving),
+      serving && !(isBrief && wasAlwaysServing(serving)) && servingText(serving),
     ),
-    ...notes('clients', isClientsNotable ? clientsText(clients, workloads) : downMembersText(run)),
-    ...notes('membership', undetectedText(run), ...memberAnomalyTexts(run), falsePositivesText(run, faults)),
+    ...notes('clients', isClientsNotable ? clientsText(clients, workloads, isBrief) : downMembersText(run)),
+    ...notes('membership', undetectedText(run), ...memberAnomalyTexts(run), falsePositivesText(run, faults, isBrief)),
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
     ...notes('host', disturbance && `${disturbance}, so times may be longer than the cluster needs`),
     ...notes('setup', ...(run.caveats ?? [])),
-    ...notes('load', ratesText(run, faults.length > 0)),
+    ...notes('load', !isBrief && ratesText(run, faults.length > 0)),
   ];
 }
 
@@ -58,19 +63,21 @@ export function notes(kind: Note['kind'], ...texts: readonly (string | false | u
   return texts.flatMap((text) => (text ? [{ kind, text }] : []));
 }
 
-/**
- * Names the outages that certainly occurred, with their bounds. The longest of all is left out if it is that of reads
- * or writes.
- */
-export function outagesText(
-  measurements: Measurements & Pick<RunVerdict, 'clients'>,
-  workloads: Workloads = [],
-): string | undefined {
+/** The outages that certainly occurred. The longest of all is left out if it is that of reads or writes. */
+export function outagesOf(measurements: Measurements): Value[] {
   const [write, read, any] = ['write_outage_ms', 'read_outage_ms', 'outage_ms'].map((key) =>
     readValue(measurements, key),
   );
   const isOther = (any?.low ?? 0) > Math.max(write?.low ?? 0, read?.low ?? 0);
-  const shown = [write, read, isOther ? any : undefined].flatMap((value) => (value?.low ? [value] : []));
+  return [write, read, isOther ? any : undefined].flatMap((value) => (value?.low ? [value] : []));
+}
+
+export function outagesText(
+  measurements: Measurements & Pick<RunVerdict, 'clients'>,
+  workloads: Workloads = [],
+): string | undefined {
+  const shown = outagesOf(measurements);
+  const isOther = shown.some(({ name }) => name === 'outage_ms');
   if (shown.length === 0) return undefined;
   const texts = shown.map(({ name, text }) => `${specOfName(name)?.title} ${text} (${name})`);
   const longest = measurements.clients?.asked?.toSorted((a, b) => b.outageMs - a.outageMs)[0];
@@ -86,7 +93,7 @@ function assistanceTexts({ properties }: NoteSource): string[] {
   return properties.flatMap(({ details }) => (typeof details?.assistance === 'string' ? [details.assistance] : []));
 }
 
-function incompleteBroadcasts({ metrics, properties }: NoteSource): string[] {
+function incompleteBroadcasts({ metrics, properties }: NoteSource, isBrief: boolean): string[] {
   const suffix = '/broadcasts_missing';
   return Object.entries(metrics).flatMap(([key, missing]) => {
     if (!key.endsWith(suffix) || typeof missing !== 'number' || missing === 0) return [];
@@ -97,11 +104,8 @@ function incompleteBroadcasts({ metrics, properties }: NoteSource): string[] {
     );
     const ofProtocol = protocol === MAELSTROM_PROTOCOL ? '' : ` of ${protocol}`;
     const text = `${formatNumber(missing)} of ${plural(all, 'broadcast')}${ofProtocol} missed a member`;
-    return [
-      isBestEffort
-        ? `${text}, which best-effort delivery allows: the coverage property skips broadcasts during severe faults`
-        : text,
-    ];
+    const why = isBrief ? '' : ': the coverage property skips broadcasts during severe faults';
+    return [isBestEffort ? `${text}, which best-effort delivery allows${why}` : text];
   });
 }
 
@@ -122,10 +126,10 @@ function separationsText(faults: readonly PlannedFault[]): string {
   return [...new Set(kinds)].join(' or ') || 'a fault';
 }
 
-function falsePositivesText(run: NoteSource, faults: readonly PlannedFault[]): string | undefined {
+function falsePositivesText(run: NoteSource, faults: readonly PlannedFault[], isBrief: boolean): string | undefined {
   const { properties, members = {}, unpromised = [] } = run;
   const rate = readValue(run, 'false_deaths_per_member_hour');
-  if (rate === undefined) return undefined;
+  if (rate === undefined || (isBrief && rate.value === 0)) return undefined;
   const detection = readValue(run, 'detection_ms.min');
   // Some systems never mark a member dead, so a count of zero would be vacuous.
   const marksMembersDead =
@@ -135,6 +139,8 @@ function falsePositivesText(run: NoteSource, faults: readonly PlannedFault[]): s
       properties.some(({ name, channel = '' }) => name === 'detection' && !unpromised.includes(channel)));
   if (!marksMembersDead) return undefined;
   const { falsePositives, connectedDeaths = 0, separatedDeaths = 0, pausedMembers = [] } = members;
+  if (isBrief && falsePositives !== undefined)
+    return `a running, reachable member was wrongly marked dead (${plural(falsePositives, 'false positive')})`;
   const perHour = `${formatNumber(rate.value)} per member-hour`;
   // Older verdicts have no count of mistakes.
   const mistakes =

@@ -25,10 +25,10 @@ it('ranks a latency that never completed above a longer one that did', () => {
   const slow = new Distribution();
   slow.record(9000);
   const { metrics, metricBounds } = censored();
-  const latency = latencyRows({ metrics: { ...metrics, convergence_ms: slow.metric('ms') }, metricBounds }, []);
+  const latency = latencyRows({ metrics: { ...metrics, operation_ms: slow.metric('ms') }, metricBounds }, []);
   expect(highlightsOf({ latency, bandwidth: [] })[0]).toEqual({
     title: 'longest dissemination',
     value: '> 500 ms',
-    detail: 'of 100 samples; 20 never completed',
+    detail: 'of 100 samples; 20 of 100 never completed',
   });
 });

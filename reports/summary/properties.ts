@@ -59,6 +59,25 @@ export function worstFirst(properties: readonly PropertyRow[]): PropertyRow[] {
   return properties.toSorted((a, b) => STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status));
 }
 
+/** What it means that a property holds, where its name does not say so. */
+const MEANINGS = new Map([
+  ['convergence', 'members agreed'],
+  ['refutation', 'false suspicions were handled correctly'],
+  ['delivery', 'messages were intact'],
+  ['coverage', 'broadcasts reached enough members'],
+  ['broadcast-safety', 'correct members delivered the same messages'],
+  ['mass-conservation', 'sums were preserved'],
+  ['estimate', 'aggregates were accurate'],
+  ['return-to-idle', 'traffic subsided'],
+  ['fault-effect', 'faults took effect'],
+]);
+
+/** Returns a function that adds its meaning to the name of a property, the first time that it sees the name. */
+export function createExplainer(): (name: string) => string {
+  const left = new Map(MEANINGS);
+  return (name) => (left.delete(name) ? `${name} (${MEANINGS.get(name)})` : name);
+}
+
 /** Longer reasons for not checking a property are left to the full list. */
 const MAX_INLINE_REASON = 30;
 

@@ -8,8 +8,9 @@ import { describeBuild } from './build.ts';
 import { findingsOfRun } from './findings.ts';
 import { latencyRows } from './latency.ts';
 import type { NextStep, Result, RunSummary } from './model.ts';
-import { notes, notesOf } from './notes.ts';
+import { notes, notesOf, outagesOf } from './notes.ts';
 import { propertyCounts, propertyRows } from './properties.ts';
+import { firstTimes } from './recovery.ts';
 import { resourcesText } from './resources.ts';
 import { runResult } from './result.ts';
 import { faultRows, setupOf } from './setup.ts';
@@ -27,17 +28,25 @@ export interface RunContext {
 export function summarizeRun(plan: PlanWithoutOps, verdict: RunVerdict, context: RunContext = {}): RunSummary {
   const protocols = plan.channels.map(({ name }) => name);
   const [properties, slos] = [propertyRows(verdict), sloRows(verdict)];
+  const latency = latencyRows(verdict, protocols);
+  const build = context.build && describeBuild(context.build);
+  const caveat = notes('setup', context.caveat);
   return {
-    setup: { ...setupOf(plan, verdict, context.version), build: context.build && describeBuild(context.build) },
+    first: {
+      ...firstTimes(plan, latency, outagesOf(verdict)),
+      build: context.build?.parts.every(({ kind }) => kind === 'hearsay') ? undefined : build,
+      notes: [...notesOf(verdict, plan, true), ...caveat],
+    },
+    setup: { ...setupOf(plan, verdict, context.version), build },
     faults: faultRows(plan, verdict),
     properties,
     counts: propertyCounts(verdict),
-    latency: latencyRows(verdict, protocols),
+    latency,
     bandwidth: bandwidthRows(verdict, protocols),
     resources: resourcesText(verdict),
     slos,
     findings: findingsOfRun(verdict, properties, slos),
-    notes: [...notesOf(verdict, plan), ...notes('setup', context.caveat)],
+    notes: [...notesOf(verdict, plan), ...caveat],
     next: context.next ?? [],
     result: resultOfRun(verdict),
   };

@@ -68,7 +68,7 @@ const SLOS: Pick<RunVerdict, 'slos' | 'slosLeftOut'> = {
   slosLeftOut: [{ metric: 'merge_ms.max', threshold: '< 10s', reason: 'no partition' }],
 };
 
-test('prints setup, faults, properties, latency, bandwidth, SLOs, failures, next commands and the result', () => {
+test('prints setup, faults, properties, recovery, cost, SLOs, failures, next commands and the result', () => {
   const witness = { summary: 'n1 says \u001b[31mn2 is dead', lines: [] };
   const violated = { ...held('detection', 'swim'), verdict: 'invalid', reason: 'too late', witness } as const;
   const { metrics, metricBounds } = detections(1, 3);
@@ -84,17 +84,16 @@ test('prints setup, faults, properties, latency, bandwidth, SLOs, failures, next
     Faults
       loss-1  1-19 s  10 % · all links  827 of 8,399 messages affected (9.85 %)
 
-    Properties
+    Properties  (--verbose shows the evidence and more metrics)
       ✗ swim  detection
-      ✓ swim  convergence
-      ✓ run   no-crash, fault-effect
+      ✓ swim  convergence (members agreed)
+      ✓ run   no-crash, fault-effect (faults took effect)
 
-    Latency                            n     p50  p95  p99     max  never
-      failure detection  detection_ms  4  > 12 s    -    -  > 12 s      3
+    Recovery  (the longest time observed)
+      failure detection  > 12 s  from a crash until another member marked it dead; 3 of 4 never
+                                 completed
 
-    Bandwidth per member  sent mean  sent peak  received mean  received peak  messages
-      total               2.04 kB/s    52 kB/s                                    40/s
-      Payload, unless on the wire. Mean: over the load. Peak: the busiest member's busiest second.
+    Cost per member  2.04 kB/s of payload sent on average, 52 kB/s at peak, 40 messages/s
 
     SLOs                                              measured  threshold
       ✗ failure detection   detection_ms.p50            > 12 s      < 4 s
@@ -149,14 +148,14 @@ describe('latency', () => {
     [100, 0, ['100', '50.5 ms', '95 ms', '99 ms', '100 ms', '0']],
     [98, 2, ['100', '50.5 ms', '95 ms', '> 12 s', '> 12 s', '2']],
   ])('of %d samples that completed and %d that did not', (count, never, cells) => {
-    expect(cellsOf(textOf(detections(count, never)), 'detection_ms')).toEqual(cells);
+    expect(cellsOf(textOf(detections(count, never), { isVerbose: true }), 'detection_ms')).toEqual(cells);
   });
 
-  test('an outage is a note with its bounds, unless there may have been none', () => {
+  test('an outage is shown with its bounds, unless there may have been none', () => {
     const outage = (low: number, high: number | null): string =>
       textOf({ metrics: { write_outage_ms: high ?? low }, metricBounds: { write_outage_ms: [low, high] } });
-    expect(outage(3900, 4100)).toContain('Write outage 3.9-4.1 s');
-    expect(outage(3900, null)).toContain('Write outage > 3.9 s');
+    expect(outage(3900, 4100)).toContain('write outage  3.9-4.1 s');
+    expect(outage(3900, null)).toMatch(/write outage {2}> 3.9 s .*its end was not observed/);
     expect(outage(0, 100)).not.toContain('outage');
   });
 });

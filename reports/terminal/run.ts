@@ -1,7 +1,7 @@
 /** Prints the summary of one run. */
 import { formatNumber, plural } from '../../harness/util/format.ts';
-import type { FaultRow, PropertyRow, RunSummary } from '../summary/model.ts';
-import { propertyGroups, worstFirst } from '../summary/properties.ts';
+import type { FaultRow, Highlight, PropertyRow, RunSummary } from '../summary/model.ts';
+import { createExplainer, propertyGroups, worstFirst } from '../summary/properties.ts';
 import { effectText } from '../summary/setup.ts';
 import { joinSections, markOf, paintMark, printable, type Terminal, widthOf, wrap } from './layout.ts';
 import {
@@ -23,19 +23,49 @@ const BANDWIDTH_LEGEND = "Payload, unless on the wire. Mean: over the load. Peak
 export function runText(summary: RunSummary, terminal: Terminal, remarks: readonly string[] = []): string {
   // With --verbose, the list of properties has the reasons of the others.
   const findings = summary.findings.filter(({ harm }) => !terminal.isVerbose || harm === 'data' || harm === 'recovery');
+  const { first, setup, slos } = summary;
+  const measurements = terminal.isVerbose
+    ? [
+        latencyLines('Latency', summary.latency, terminal),
+        bandwidthLines(summary.bandwidth, BANDWIDTH_LEGEND, terminal),
+        resourceLines(summary.resources, terminal),
+        noteLines(summary.notes, terminal),
+      ]
+    : [
+        recoveryLines(first.recovery, terminal),
+        latencyLines('Latency', first.latency, terminal),
+        resourceLines(costText(summary), terminal),
+        noteLines(first.notes, terminal),
+      ];
   return joinSections([
-    setupLines(summary.setup, terminal),
+    setupLines(terminal.isVerbose ? setup : { ...setup, build: first.build }, terminal),
     faultLines(summary.faults, terminal),
     propertyLines(summary.properties, terminal),
-    latencyLines('Latency', summary.latency, terminal),
-    bandwidthLines(summary.bandwidth, BANDWIDTH_LEGEND, terminal),
-    resourceLines(summary.resources, terminal),
-    noteLines(summary.notes, terminal),
-    sloLines(summary.slos, terminal),
+    ...measurements,
+    terminal.isVerbose || slos.length > 0 ? sloLines(slos, terminal) : [],
     ...findingSections(findings, terminal),
     remarks.flatMap((text) => wrap('', text, terminal, 2)),
     closingLines(summary.next, summary.result, terminal),
   ]);
+}
+
+function recoveryLines(rows: readonly Highlight[], terminal: Terminal): string[] {
+  if (rows.length === 0) return [];
+  const width = (column: 'title' | 'value'): number => Math.max(...rows.map((row) => row[column]?.length ?? 0));
+  const lines = rows.flatMap(({ title, value = '', detail }) => {
+    const prefix = `  ${title.padEnd(width('title'))}  ${value.padStart(width('value'))}  `;
+    return wrap(prefix, detail, terminal);
+  });
+  return [`${terminal.paint('bold', 'Recovery')}  (the longest time observed)`, ...lines];
+}
+
+function costText({ bandwidth: [total], resources }: RunSummary): string | undefined {
+  const sent = [
+    total?.sentMean && `${total.sentMean.text} of payload sent on average`,
+    total?.sentPeak && `${total.sentPeak.text} at peak`,
+    total?.messages?.text.replace('/', ' messages/'),
+  ];
+  return [sent.filter(Boolean).join(', '), resources].filter(Boolean).join('\n') || undefined;
 }
 
 function faultLines(faults: readonly FaultRow[], terminal: Terminal): string[] {
@@ -65,14 +95,16 @@ function propertyLines(properties: readonly PropertyRow[], terminal: Terminal): 
   if (terminal.isVerbose) return [heading, ...worstFirst(properties).flatMap((row) => reasonLines(row, terminal))];
   const groups = propertyGroups(properties);
   const width = Math.max(...groups.map(({ label }) => label.length));
+  const explain = createExplainer();
   const lines = groups.flatMap(({ status, label, names }) => {
-    const [first = '', ...rest] = wrap(`  ${markOf(status)} ${label.padEnd(width)}  `, names.join(', '), terminal);
+    const text = (status === 'valid' ? names.map(explain) : names).join(', ');
+    const [first = '', ...rest] = wrap(`  ${markOf(status)} ${label.padEnd(width)}  `, text, terminal);
     return [paintMark(first, status, terminal), ...rest];
   });
   const legend = groups.some(({ status }) => status === 'allowed')
-    ? `  (${markOf('allowed')} partly checked or excused)`
+    ? `${markOf('allowed')} partly checked or excused; `
     : '';
-  return [heading + legend, ...lines];
+  return [`${heading}  (${legend}--verbose shows the evidence and more metrics)`, ...lines];
 }
 
 function reasonLines({ name, protocol, status, reason, witness }: PropertyRow, terminal: Terminal) {

@@ -14,12 +14,12 @@ const report = (overrides: Partial<ProgressReport> = {}): ProgressReport => ({
   ...overrides,
 });
 
-function watch(isTTY: boolean, environment: CliIo['environment'] = {}) {
+function watch(isTTY: boolean, environment: CliIo['environment'] = {}, isVerbose = false) {
   let text = '';
   let now = 0;
   const stream = { isTTY, columns: 60, write: (more: string) => (text += more) };
   const io: CliIo = { stdout: stream, stderr: stream, environment };
-  const line = createProgressLine(io, PLAN, () => now);
+  const line = createProgressLine(io, PLAN, () => now, isVerbose);
   return {
     line,
     read: () => text,
@@ -52,8 +52,19 @@ test('omits agreement while all members are down', () => {
   expect(describeProgress(down, PLAN)).toMatchInlineSnapshot(`"final reads  340/600 operations  faults: none"`);
 });
 
-test('without a terminal, prints a plain line every five seconds and at each new phase', () => {
+test('without a terminal, prints the start, the heal, and a line every minute', () => {
   const { line, read, advance } = watch(false);
+  for (const phase of ['load', 'load', 'heal', 'final', 'final', 'done'] as const) {
+    line.update(report({ phase }));
+    advance(30_000);
+  }
+  expect(read()).toBe(
+    'running the client load, 12 s left\nfaults healed, waiting until all members agree\nfinal reads\n',
+  );
+});
+
+test('with --verbose and without a terminal, prints a plain line every five seconds and at each new phase', () => {
+  const { line, read, advance } = watch(false, {}, true);
   for (let ms = 0; ms < 12_000; ms += 100) {
     line.update(report());
     advance(100);

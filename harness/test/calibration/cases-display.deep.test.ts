@@ -59,7 +59,14 @@ test('the row of several runs has all their samples, and the range of their medi
 });
 
 test('a burst shows as the peak, and its receiver as the busiest member', async () => {
-  const { stdout } = await run('burst', ...BROADCAST, ...set('fillPerSecond=2', 'burst=50'), '--rate', '6/min');
+  const { stdout } = await run(
+    'burst',
+    ...BROADCAST,
+    ...set('fillPerSecond=2', 'burst=50'),
+    '--rate',
+    '6/min',
+    '--verbose',
+  );
   const kilobytes = (label: string): number[] => cellsOf(stdout, label).map(Number.parseFloat);
   const [, sentPeak = 0, receivedMean = 0, receivedPeak = 0] = kilobytes('total');
   // 50 messages of 1 kB at once, on top of 2 a second from each member to the first.
@@ -69,7 +76,7 @@ test('a burst shows as the peak, and its receiver as the busiest member', async 
 });
 
 test("the suite's bandwidth table has the verdict's values, with and without headers", async () => {
-  const { stdout, stderr } = await run('suite', '--partition', '--loss', '0.1', '--json');
+  const { stdout, stderr } = await run('suite', '--partition', '--loss', '0.1', '--json', '--verbose');
   const verdict = JSON.parse(stdout) as RunVerdict;
   const textOf = (name: string): string => formatReading(name, readMetric(verdict, name) as Reading);
   for (const [label, bytes, scope] of [

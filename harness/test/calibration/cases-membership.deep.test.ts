@@ -48,7 +48,7 @@ it('a mistake that is never refuted misses the SLO on refutation', async () => {
 });
 
 it('a partition is no mistake', async () => {
-  const result = await run('19', detector({}, '--partition'), { false_deaths_per_member_hour: '< 1/h' });
+  const result = await run('19', detector({}, '--partition', '--verbose'), { false_deaths_per_member_hour: '< 1/h' });
   expect(result).toMatchObject({ exitCode: 0, statuses: ['met'] });
   expect(result.verdict.members).toMatchObject({ falsePositives: 0, connectedDeaths: 0, separatedDeaths: 12 });
   expect(result.stdout.replace(/\s+/g, ' ')).toContain(
@@ -60,7 +60,7 @@ it('a mistake that four observers share is one', async () => {
   const flags = detector({ mistakeAtMs: 5000, mistakeForMs: 2000 });
   const { verdict, stdout } = await run('25', flags, { 'refutation_ms.max': '< 3s' });
   expect(verdict.members).toMatchObject({ falsePositives: 1, connectedDeaths: 4, separatedDeaths: 0 });
-  expect(stdout).toContain('False positives: 1 (36 per member-hour), by 4 observers');
+  expect(stdout).toContain('wrongly marked dead (1 false positive)');
 });
 
 it('case f: paused observers are left out of detection', async () => {

@@ -47,9 +47,8 @@ it.each([
   writeFileSync(slo, 'write_outage_ms: "< 2s"\n');
   const { code, stdout, read } = await nemesis(...store({ downForMs: 4000, ...settings }), '--slo', slo);
   expect(code).toBe(3);
-  for (const output of [stdout, read('report.html')]) {
-    expect(output.replace(/\s+|&nbsp;/g, ' ')).toContain(`Write outage ${text} (write_outage_ms)`);
-  }
+  expect(stdout.replace(/\s+/g, ' ')).toContain(`write outage ${text} in which`);
+  expect(read('report.html').replace(/\s+|&nbsp;/g, ' ')).toContain(`Write outage ${text} (write_outage_ms)`);
 });
 
 it.each([{ shards: 3 }, { waits: 1 }])('without probes the bounds still contain the truth: %o', async (settings) => {

@@ -149,8 +149,16 @@ const PHRASES: readonly (readonly [pattern: string, ...names: string[]])[] = [
   [String.raw`([\w.]+) (< ${VALUE}) in (\d+ of \d+) runs?[,)]`, '', '$ threshold', '$ met in'],
   [`write outage (${VALUE}) \\(write_outage_ms\\)`, 'write_outage_ms value'],
   [`read outage (${VALUE}) \\(read_outage_ms\\)`, 'read_outage_ms value'],
-  [`Peak bandwidth (${VALUE}) sent`, 'bandwidth total sent peak'],
-  [`Mean bandwidth (${VALUE}) sent`, 'bandwidth total sent mean'],
+  [`sent on average; peak (${VALUE})`, 'bandwidth total sent peak'],
+  [`(${VALUE}) at peak`, 'bandwidth total sent peak'],
+  [`Cost per member (${VALUE})`, 'bandwidth total sent mean'],
+  [`write outage (${VALUE}) in which`, 'write_outage_ms value'],
+  [`read outage (${VALUE}) in which`, 'read_outage_ms value'],
+  [`convergence (${VALUE}) from the end`, 'latency convergence_ms max'],
+  [`partition recovery (${VALUE}) from the end`, 'latency merge_ms max'],
+  [`failure detection (${VALUE}) from a crash`, 'latency detection_ms max'],
+  [`rejoin (${VALUE}) from a restart`, 'latency return_ms max'],
+  [`refutation (${VALUE}) to clear`, 'latency refutation_ms max'],
   [String.raw`(\d+) of (\d+) runs? valid`, 'valid runs', 'runs'],
   [String.raw`(?:Valid|valid runs:) (\d+) of (\d+)\b`, 'valid runs', 'runs'],
   [String.raw`(\d+) of (\d+) runs? invalid`, 'invalid runs', 'runs'],
@@ -180,14 +188,6 @@ function figuresOfJunit(junit: string): Figure[] {
     return group === 'slo' ? [...figuresOfText(`(${metric}): ${message}`), ...tally] : figuresOfText(message);
   });
   return [...ofSlos, ...captures(junit, /"exitCode" value="(\d+)"/g).map((code): Figure => ['exit code', code])];
-}
-
-/** The tile has the maximum of the latency row that it names. */
-function figuresOfTile(page: string): Figure[] {
-  const [, title, max = '', count = ''] = /Longest (.*)\n(.*) of ([\d,]+) samples?/.exec(fromMarkup(page)) ?? [];
-  const row = pageRows(page).find(({ label }) => label.startsWith(`${title} `));
-  const key = row?.label.trim().split(' ').at(-1);
-  return title === undefined ? [] : [[`latency ${key} max`, max] as const, [`latency ${key} n`, count] as const];
 }
 
 /** A remark on an SLO counts the samples of the latency table, unless it says that it is about one run. */
@@ -234,7 +234,7 @@ class Figures {
       ...figuresOfText(text).filter(([name]) => this.#scope !== 'suite' || /exit code|more findings/.test(name)),
     ];
     this.add(`${prefix}terminal`, read(terminalRows(terminal), terminal));
-    this.add(`${prefix}page`, [...read(pageRows(page), fromMarkup(page)), ...figuresOfTile(page)]);
+    this.add(`${prefix}page`, read(pageRows(page), fromMarkup(page)));
     this.add(`${prefix}page`, figuresOfRemarks(page));
     this.add(`${prefix}markdown`, read(markdownRows(markdown), fromMarkdown(markdown)));
     this.add(`${prefix}junit`, figuresOfJunit(junit));

@@ -51,7 +51,10 @@ function summaryOf(plan: Plan, lines: History): string {
     verdict,
     exitCode: exitCode(verdict, sloResults),
   };
-  return runText(summarizeRun(plan, run), { paint: (_, text) => text, columns: 100 });
+  const summary = summarizeRun(plan, run);
+  return [false, true]
+    .map((isVerbose) => runText(summary, { paint: (_, text) => text, columns: 100, isVerbose }))
+    .join('');
 }
 
 /** Matches a latency row in which at least the median, or the maximum of few samples, is a finite time. */
@@ -89,8 +92,8 @@ describe('a positive statement needs evidence', () => {
     ['no write is lost', PARTITIONED, /✓ anti-entropy .*lost-writes/, withoutTypes('view')],
     ['reads are correct', PARTITIONED, /✓ anti-entropy .*stale-reads/, allTimedOut],
     ['broadcasts arrived', PARTITIONED, rowOf('broadcast_all_ms'), withoutKinds('deliver')],
-    ['clients were served', KILLED, /client latency +operation_ms/, withoutTypes('invoke', 'ok', 'fail', 'info')],
-    ['clients got responses', PARTITIONED, /client latency +operation_ms +[\d,]+ +\d/, allTimedOut],
+    ['clients were served', KILLED, / operation_ms +\d/, withoutTypes('invoke', 'ok', 'fail', 'info')],
+    ['clients got responses', PARTITIONED, / operation_ms +[\d,]+ +\d/, allTimedOut],
     ['faults took effect', PARTITIONED, /✓ run .*fault-effect/, withoutCounts],
     ['SLOs are met', PARTITIONED, /SLOs? met/, withoutKinds('status', 'recall', 'apply')],
     ['properties hold', PARTITIONED, /properties hold/, withoutTypes('phase', 'end')],

@@ -1,0 +1,58 @@
+/** How long the cluster took to recover, each time with the words that define it. */
+import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
+import type { PlanWithoutOps } from '../../harness/model/plan.ts';
+import { formatNumber, plural } from '../../harness/util/format.ts';
+import { latencyLabel, metricOf } from './latency.ts';
+import type { FirstScreen, Highlight, LatencyRow, Value } from './model.ts';
+
+const MEANINGS: Readonly<Record<string, string>> = {
+  convergence_ms: 'from the end of a fault or of the load until members agreed',
+  merge_ms: 'from the end of a partition until its suspicions were cleared',
+  detection_ms: 'from a crash until another member marked it dead',
+  return_ms: 'from a restart until another member listed it as alive',
+  refutation_ms: 'to clear a false suspicion, once the member was reachable',
+};
+
+export const isRecovery = (row: LatencyRow): boolean => metricOf(row) in MEANINGS;
+
+export function longestTime(row: LatencyRow): Highlight {
+  const { max, count, never } = row;
+  const meaning = MEANINGS[metricOf(row)] ?? `of ${plural(count, 'sample')}`;
+  const open = never === 0 ? '' : `; ${formatNumber(never)} of ${formatNumber(count)} never completed`;
+  return { title: latencyLabel(row), value: max.text, detail: meaning + open };
+}
+
+/**
+ * Divides the main times of a run between the list of recovery times and a table. Of several protocols under faults,
+ * only the recovery fits on a first screen.
+ */
+export function firstTimes(
+  { faults, channels }: PlanWithoutOps,
+  latency: readonly LatencyRow[],
+  outages: readonly Value[],
+): Pick<FirstScreen, 'recovery' | 'latency'> {
+  const primary = latency.filter(({ isPrimary }) => isPrimary);
+  const rows = faults.length === 0 ? [] : primary.filter(isRecovery);
+  if (channels.length === 1 || rows.length === 0)
+    return {
+      recovery: [...rows.map(longestTime), ...outages.map(outageTime)],
+      latency: primary.filter((row) => !rows.includes(row)),
+    };
+  // A protocol's convergence includes its recovery from partitions.
+  const isIncluded = (row: LatencyRow): boolean =>
+    rows.some((other) => other !== row && other.key === row.key.replace(/merge_ms$/, 'convergence_ms'));
+  const ofData = outages.filter(({ name }) => name !== 'outage_ms');
+  return {
+    recovery: [...rows.filter((row) => !isIncluded(row)).map(longestTime), ...ofData.map(outageTime)],
+    latency: [],
+  };
+}
+
+function outageTime({ name, text, high }: Value): Highlight {
+  const open = Number.isFinite(high) ? '' : '; its end was not observed';
+  return {
+    title: specOfName(name)?.title ?? name,
+    value: text,
+    detail: `in which a running member kept failing requests${open}`,
+  };
+}
