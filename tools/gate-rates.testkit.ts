@@ -1,5 +1,5 @@
 /**
- * `npm run -s tool -- gate-rates` prints the gate's error rates for docs/releases.md. It prints the rates so far after
+ * `npm run -s tool -- gate-rates` prints the gate's error rates for docs/evidence.md. It prints the rates so far after
  * every 10 comparisons. Further arguments select subjects by their membership protocol.
  */
 import { parseArgs } from 'node:util';

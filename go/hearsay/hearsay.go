@@ -145,7 +145,7 @@ func OnLeave(leave func()) {
 	tell(map[string]any{"canLeave": true})
 }
 
-// Observe records an event in the history: a `kind` and its fields, as in docs/reference/results.md.
+// Observe records an event in the history: a `kind` and its fields, as in docs/reference/files.md.
 func Observe(observation any) { tell(map[string]any{"observe": observation}) }
 
 // View reports the member's current view. Converged members have equal views.

@@ -1,5 +1,5 @@
 /**
- * Every comparison of a model with a real system, and of a fit with a larger cluster. docs/reference/capacity.md has the
+ * Every comparison of a model with a real system, and of a fit with a larger cluster. docs/evidence.md has the
  * commands.
  */
 

@@ -12,7 +12,7 @@ const STATUSES: readonly unknown[] = ['alive', 'suspect', 'dead', 'left'];
 /** Throws a UserError. */
 export function checkObservation(observation: Data): void {
   if (!isRecord(observation) || typeof observation.kind !== 'string') {
-    const hint = 'pass hearsay.Observe a map or struct with a kind, as in docs/reference/results.md';
+    const hint = 'pass hearsay.Observe a map or struct with a kind, as in docs/reference/files.md';
     throw new UserError("the glue's observation has no kind", JSON.stringify(observation), hint);
   }
   if (observation.kind !== 'status') return;

@@ -1,11 +1,11 @@
-/** The help pages, and the tables of docs/reference/commands.md. After changing a command or flag, run `npm test -- help -u`. */
-import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+/** The help pages, and the manual's flags and faults. After changing a command or flag, run `npm test -- help -u`. */
+
 import type { CommandUnknownOpts } from '@commander-js/extra-typings';
 import { expect, test } from 'vitest';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
 import { COMMAND_ALIASES, flagAliasesOf } from '../../app/options/aliases.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
+import { code, expectGenerated, list, table } from '../../test/manual/generated.testkit.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import { createProgram } from '../program.testkit.ts';
 import { windowText } from './list-text.ts';
@@ -48,7 +48,6 @@ test.each([
   expect(await callCli(...line.split(' '))).toEqual({ code: 64, stdout: '', stderr: expect.stringContaining(hint) });
 });
 
-const code = (text: string): string => `\`${text}\``;
 const withAliases = (name: string, aliases: readonly string[]): string =>
   aliases.length === 0 ? code(name) : `${code(name)} (${aliases.map(code).join(', ')})`;
 
@@ -62,36 +61,31 @@ function flagsCell(name: string, { options }: CommandUnknownOpts): string {
   const cells = flags
     .filter((flag) => !(takesFaults && FAULT_FLAGS.includes(flag)))
     .map((flag) => withAliases(flag, aliasesOf(flag)));
-  return [...(takesFaults ? ['the [faults](#faults)'] : []), ...cells].join(', ');
+  return [...(takesFaults ? ['the [faults](faults.md#kinds-of-fault)'] : []), ...cells].join(', ');
 }
 
-/** The rows of each generated table, by its header. */
-const TABLES: Readonly<Record<string, readonly (readonly string[])[]>> = {
-  '| alias | stands for |': COMMAND_ALIASES.map(({ alias, command, argumentAs, ifFlag }) =>
+test('the manual lists every command, flag and fault', async () => {
+  const commands = LEAVES.map(([name, command]) => [
+    code(name),
+    command.summary() || command.description(),
+    flagsCell(name, command),
+  ]);
+  const aliases = COMMAND_ALIASES.map(({ alias, command, argumentAs, ifFlag }) =>
     [
       [alias, ifFlag],
       [...command, argumentAs ?? ifFlag],
-    ].map((words) => code(words.join(' ').trim())),
-  ),
-  '| command | flags (aliases) |': LEAVES.map(([name, command]) => [code(name), flagsCell(name, command)]).filter(
-    ([, flags]) => flags !== '',
-  ),
-  '| flag | effect | window |': CLI_NEMESES.map((nemesis) => [
+    ]
+      .map((words) => code(words.join(' ').trim()))
+      .join(' stands for '),
+  );
+  const faults = CLI_NEMESES.map((nemesis) => [
     code(`--${nemesis.type}`),
     nemesis.summary,
     windowText(defaultWindowOf(nemesis)),
-  ]),
-};
-
-test('the tables of docs/reference/commands.md are current', async () => {
-  const path = fileURLToPath(new URL('../../../docs/reference/commands.md', import.meta.url));
-  const blocks = readFileSync(path, 'utf8').split('\n\n');
-  for (const [header, rows] of Object.entries(TABLES)) {
-    const index = blocks.findIndex((block) => block.startsWith(header));
-    expect(index, header).toBeGreaterThan(0);
-    blocks[index] = [header, header.replace(/[^|]+/g, '---'), ...rows.map((cells) => `| ${cells.join(' | ')} |`)].join(
-      '\n',
-    );
-  }
-  await expect(blocks.join('\n\n')).toMatchFileSnapshot(path);
+  ]);
+  await expectGenerated('docs/reference/commands.md', {
+    flags: table(['command', 'purpose', 'flags'], commands),
+    aliases: list(aliases),
+  });
+  await expectGenerated('docs/reference/faults.md', { faults: table(['flag', 'effect', 'window'], faults) });
 });

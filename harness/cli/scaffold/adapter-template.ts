@@ -31,7 +31,7 @@ export function adapterText(name: string, launch: Launch, docs: string): string 
     launch.type === 'node'
       ? [...hooks.map(([flag, path]) => `'${flag}', ${located(path)}`), located(launch.script)].join(', ')
       : '';
-  return `// Tells hearsay how to start a member and talk to it. The guide is ${docs}/adapters.md.
+  return `// Tells hearsay how to start a member and talk to it. The guide is ${docs}/guide/your-service.md.
 ${script && "import { fileURLToPath } from 'node:url';\n"}
 const PORT = 8080;
 const DETECTION_MS = ${launch.type === 'go' ? '12_000' : '8000'};

@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { checkers } from '../../../workloads/registry.ts';
+import { code, expectGenerated, list } from '../../test/manual/generated.testkit.ts';
 import { parseExpectations, VIOLATION_FORMS } from './violation-forms.ts';
 
 it('has forms for every property that can be violated', () => {
@@ -9,16 +8,15 @@ it('has forms for every property that can be violated', () => {
   expect([...Object.keys(VIOLATION_FORMS), 'preload', 'fault-effect']).toEqual(properties);
 });
 
-it('the manual lists every form', async () => {
-  const path = fileURLToPath(new URL('../../../docs/reference/configuration.md', import.meta.url));
-  const rows = Object.entries(VIOLATION_FORMS).flatMap(([property, forms]) =>
-    Object.entries(forms).map(
-      ([form, doc], index) => `| ${index === 0 ? `\`${property}\`` : ''} | \`${form}\` | ${doc} |`,
-    ),
-  );
-  const table = ['| property | form | meaning |', '|---|---|---|', ...rows].join('\n');
-  const [before, , after] = readFileSync(path, 'utf8').split(/(?<=<!-- forms: .* -->)|(?=<!-- end of forms)/);
-  await expect(`${before}\n\n${table}\n\n${after}`).toMatchFileSnapshot(path);
+it('the manual lists every property and form', async () => {
+  const formsOf = new Map(Object.entries(VIOLATION_FORMS));
+  const items = checkers
+    .flatMap((checker) => checker.properties)
+    .map(({ name, doc }) => {
+      const forms = Object.entries(formsOf.get(name) ?? {}).map(([form, meaning]) => `${code(form)}: ${meaning}`);
+      return `${list([`**${code(name)}**: ${doc}`])}\n${list(forms, '  ')}`.trim();
+    });
+  await expectGenerated('docs/reference/properties.md', { properties: items.join('\n') });
 });
 
 it.each([

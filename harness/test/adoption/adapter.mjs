@@ -1,4 +1,4 @@
-// An adapter for service.mjs, with only what docs/adapters.md and `hearsay list WORKLOAD` ask for.
+// An adapter for service.mjs, with only what docs/guide/your-service.md and `hearsay list WORKLOAD` ask for.
 import { fileURLToPath } from 'node:url';
 
 export default {

@@ -1,4 +1,4 @@
-// An adapter for relay.mjs, with only what docs/adapters.md asks for. It has no claims.
+// An adapter for relay.mjs, with only what docs/guide/your-service.md asks for. It has no claims.
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';

@@ -1,9 +1,32 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+
+export const DIRECTORIES = [
+  'corpus',
+  'docker',
+  'docs',
+  'examples',
+  'go',
+  'harness',
+  'extensions',
+  'tools',
+  'impl',
+  'nemesis',
+  'reports',
+  'workloads',
+];
+
+/** Returns the files at the root of the checkout, and everything in its own directories. */
+export const sourceFiles = (): string[] => [
+  ...readdirSync('.').filter((name) => name.includes('.')),
+  ...DIRECTORIES.flatMap((dir) =>
+    readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => join(dir, name)),
+  ),
+];
 
 /** Returns the anchors that GitHub generates for a page's headings. */
 function anchorsOf(text: string): string[] {
-  return [...text.matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
+  return [...text.replace(/^```.*?^```/gms, '').matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading
       .toLowerCase()
       .replace(/[^\p{L}\p{N}\s_-]/gu, '')
@@ -21,3 +44,7 @@ export function deadLinks(page: string, text: string, exists: (path: string) => 
     return anchor !== undefined && !anchorsOf(path === '' ? text : readFileSync(target, 'utf8')).includes(anchor);
   });
 }
+
+/** Returns the pages of the manual that a text names, with their anchors. A template may begin with `${docs}`. */
+export const pagesNamedIn = (text: string): string[] =>
+  text.replace(/\$\{docs\}/g, 'docs').match(/(?<=^|[^\w/]|(?:hearsay|\}|\.)\/)docs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? [];

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import manifest from '../../../package.json' with { type: 'json' };
-import { deadLinks } from './links.testkit.ts';
+import { deadLinks, pagesNamedIn } from './links.testkit.ts';
 import { packedFiles } from './packed.testkit.ts';
 
 const packed = await packedFiles();
@@ -38,10 +38,11 @@ test('every link and anchor resolves within the package', () => {
 });
 
 test('every page that a message or template names is in the package', () => {
-  const namedIn = (text: string) => text.match(/(?<=^|[^\w/]|hearsay\/)docs\/[\w/-]+\.md(?:#[\w-]+)?/g) ?? [];
   const code = texts.filter(({ path }) => !path.endsWith('.md'));
-  expect(findIn(code, namedIn).length).toBeGreaterThan(5);
-  expect(findIn(code, (text) => namedIn(text).flatMap((page) => deadLinks('.', `[](${page})`, isPacked)))).toEqual([]);
+  expect(findIn(code, pagesNamedIn).length).toBeGreaterThan(5);
+  expect(findIn(code, (text) => pagesNamedIn(text).flatMap((page) => deadLinks('.', `[](${page})`, isPacked)))).toEqual(
+    [],
+  );
 });
 
 test('every path in node_modules/hearsay exists there', () => {

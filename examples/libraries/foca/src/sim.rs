@@ -151,7 +151,7 @@ fn tell(value: Value) {
     write(EVENT, &[value.to_string().as_bytes()]);
 }
 
-/// Records an event in the history: a `kind` and its fields, as in docs/reference/results.md.
+/// Records an event in the history: a `kind` and its fields, as in docs/reference/files.md.
 pub fn observe(observation: Value) {
     tell(json!({ "observe": observation }));
 }

@@ -1,5 +1,5 @@
 /**
- * Alertmanager's files for TLS (docs/https.md): what a user's files turn on, and the equivalent for a member of a run.
+ * Alertmanager's files for TLS (https.md in its docs): what a user's files turn on, and the equivalent for a member of a run.
  */
 import type { ConfigTaken, Member } from '../../../../harness/model/system.ts';
 import { NO_EFFECT, REPLACED } from '../shared/config-rules.ts';

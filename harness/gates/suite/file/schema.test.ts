@@ -8,12 +8,13 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { UserError } from '../../../model/errors.ts';
+import { code, expectGenerated, table, wrapped } from '../../../test/manual/generated.testkit.ts';
 import { keysOf, PLACES, type Place } from './keys.ts';
 import { STRUCTURAL_MISTAKES } from './mistakes.testkit.ts';
 import { parseSuite } from './read-suite.ts';
 import { descriptionOf, suiteSchema } from './schema.testkit.ts';
 
-const MANUAL = resolve('docs/reference/configuration.md');
+const MANUAL = 'docs/reference/configuration.md';
 const schemaText = JSON.stringify(suiteSchema(), null, 2);
 const validator = z.fromJSONSchema(JSON.parse(schemaText));
 const schemaAccepts = (text: string): boolean => validator.safeParse(parse(text, { merge: true })).success;
@@ -66,25 +67,16 @@ it("accepts the manual's files, as the reader does", () => {
 });
 
 it('lists every option in the manual', async () => {
-  const tables: Record<string, Place> = {
-    'a scenario': PLACES.scenario,
-    capacity: PLACES.capacity,
-    explore: PLACES.explore,
-  };
-  const rowsOf = (place: Place): string[] =>
-    [...new Set(place.options.values())]
-      .map(
-        (option) =>
-          `| \`${option.name}\` | ${option.type} | ${descriptionOf(option, place).replaceAll('|', '\\|')} |\n`,
-      )
-      .sort();
-  const text = Object.entries(tables).reduce(
-    (page, [name, place]) => {
-      const table = new RegExp(`^(\\| option of ${name} .*\\n.*\\n)(\\|.*\\n)*`, 'm');
-      expect(page).toMatch(table);
-      return page.replace(table, (_, head) => head + rowsOf(place).join(''));
-    },
-    readFileSync(MANUAL, 'utf8'),
-  );
-  await expect(text).toMatchFileSnapshot(MANUAL);
+  const optionsOf = (place: Place) => [...new Set(place.options.values())].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const rows = optionsOf(PLACES.scenario)
+    .filter(({ type }) => type !== 'fault')
+    .map((option) => [code(option.name), option.type, descriptionOf(option, PLACES.scenario)]);
+  const sections = (['capacity', 'explore'] as const).map((section) => {
+    const names = optionsOf(PLACES[section]).map(({ name }) => code(name));
+    return wrapped(`The options of ${code(section)} are ${names.join(', ')}.`);
+  });
+  await expectGenerated(MANUAL, {
+    options: table(['option', 'type', 'meaning'], rows),
+    sections: sections.join('\n\n'),
+  });
 });

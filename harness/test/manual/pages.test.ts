@@ -1,0 +1,99 @@
+/** The manual's size and form, and the ways into it from messages and from users' files. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { COLUMNS, code, expectGenerated, list, table } from './generated.testkit.ts';
+import { deadLinks, pagesNamedIn, sourceFiles } from './links.testkit.ts';
+
+const read = (path: string): string => readFileSync(path, 'utf8');
+const files = sourceFiles();
+const pages = files.filter((path) => path.endsWith('.md'));
+const pagesIn = (...prefixes: string[]) => pages.filter((page) => prefixes.some((prefix) => page.startsWith(prefix)));
+
+/** Pages that released versions named in the files that they wrote, or in examples that users copy. */
+const RELEASED_PATHS = [
+  'docs/real-systems.md', // 0.2: the adapter to start from
+  'docs/own-system.md', // 0.3: the same
+  'docs/releases.md', // 0.3: the example of a workflow
+  'docs/history.md', // 0.3: the wrappers of libraries
+  'docs/extending.md', // 0.4: the adapter to start from
+  'docs/results.md', // 0.4 to 0.6: the wrappers of libraries
+  'docs/adapters.md', // 0.5 and 0.6: the adapters of `init` and `new system`
+  'docs/configuration.md', // 0.5 and 0.6: hearsay.yaml
+];
+
+test.each([
+  [['README.md', 'docs/guide/'], 9000],
+  [['docs/'], 45_000],
+  [['CONTRIBUTING.md'], 2500],
+])('%j has at most %i words', (prefixes, limit) => {
+  const text = pagesIn(...prefixes)
+    .map(read)
+    .join('\n');
+  expect(text.match(/\S+/g)?.length).toBeLessThanOrEqual(limit);
+});
+
+/** Returns the lines of prose that are too long. Code, tables and a single long word cannot be wrapped. */
+const longLines = (text: string): string[] =>
+  text
+    .replace(/^ *```.*?^ *```/gms, '')
+    .replace(/\n(\n {4}.*)+/g, '')
+    .split('\n')
+    .filter((line) => line.length > COLUMNS && !/^ *(\||!\[|\S+$)/.test(line));
+
+test('prose is wrapped', () => {
+  const long = 'word '.repeat(25);
+  expect(longLines(`${long}\n\n    ${long}\n\n| ${long}\n\n- a\n  - b\n    ${long}`)).toHaveLength(2);
+  const checked = pagesIn('docs/', 'README.md', 'CONTRIBUTING.md');
+  expect(checked.flatMap((page) => longLines(read(page)).map((line) => `${page}: ${line}`))).toEqual([]);
+});
+
+test('only one page has a table of exit codes', () => {
+  expect(pages.filter((page) => /^\| (exit )?code \|/m.test(read(page)))).toEqual(['docs/reference/commands.md']);
+});
+
+test("the manual's first page leads to every other", () => {
+  const index = read('docs/README.md');
+  const unlisted = pagesIn('docs/').filter((page) => !index.includes(`](${page.replace('docs/', '')})`));
+  expect(unlisted.sort()).toEqual(['docs/README.md', ...RELEASED_PATHS].sort());
+});
+
+test('every extension that users meet has one page', () => {
+  const met = readdirSync('extensions').filter((name) => name !== 'sandbox');
+  expect(readdirSync('docs/extensions')).toEqual(met.map((name) => `${name}.md`));
+});
+
+test.each(RELEASED_PATHS)('%s leads to a current page', (page) => {
+  expect(read(page)).toMatch(/\]\((guide|reference)\//);
+  expect(deadLinks(page, read(page))).toEqual([]);
+});
+
+test('every page that a message, template, schema or comment names is a current one', () => {
+  const named = files
+    .filter(
+      (path) => /\.(m?[jt]s|go|rs|py|sh|ya?ml|schema\.json|md)$/.test(path) && !/\.test\.ts$|\/compat\//.test(path),
+    )
+    .flatMap((path) => pagesNamedIn(read(path)).map((page) => ({ path, page })));
+  expect(named.map(({ path }) => path)).toContain('harness/cli/scaffold/adapter-template.ts');
+  const isStale = (page: string) =>
+    RELEASED_PATHS.some((old) => page.startsWith(old)) || deadLinks('.', `[](${page})`).length > 0;
+  expect(named.filter(({ page }) => isStale(page))).toEqual([]);
+});
+
+test("the manual lists the action's inputs", async () => {
+  const inputs: Record<string, { description: string; default?: string }> = parse(read('action.yml')).inputs;
+  const rows = Object.entries(inputs).map(([name, input]) => [
+    code(name),
+    input.default ? code(input.default) : '',
+    input.description,
+  ]);
+  await expectGenerated('docs/reference/ci.md', { inputs: table(['input', 'default', 'meaning'], rows) });
+});
+
+test('the manual lists each known failure as recorded in its corpus file', async () => {
+  const items = readdirSync('corpus/systems').map((file) => {
+    const { title = '', upstream = '' }: Record<string, string> = JSON.parse(read(`corpus/systems/${file}`));
+    return `${code(file.replace('.json', ''))}: ${title.replace(/^.*?: /, '')} (${upstream.split(':')[0]})`;
+  });
+  await expectGenerated('docs/extensions/studies.md', { failures: list(items) });
+});
