@@ -150,6 +150,7 @@ async function measure(
       if (runs.measured.size === 0) throw nothingMeasured(runs);
       return run === undefined ? 'the cluster did not start' : { ...run, plan: runs.planOf(spec).plan };
     }));
+  const rateRuns = [...runs.measured.values()].map(withUsableMetrics);
   const request = atFoundRate(given, rate);
   const crashAt = (members: number, awaitsTimers = false) =>
     runs.planOf({ ...largest, members, kind: 'crash', awaitsTimers });
@@ -179,7 +180,7 @@ async function measure(
   const perMemberMs = runs.overhead?.perMemberMs ?? subject.startMs ?? 1000;
   const plannedMs = target.cluster === 'sim' ? 0 : crashAt(largest.members).plan.closing.healAtMs;
   return {
-    ...{ rate, out, request: { ...request, system } },
+    ...{ rate, rateRuns, out, request: { ...request, system } },
     byLoad: design.loads.map((load) => new Estimates(capacity, () => subject.only.syncIntervalScale, load, model)),
     // A run that was set aside for its warm-up still has its verdict.
     runs: [...runs.measured.values()].filter((run) => run.spec.kind === 'crash' || sampled.runs.includes(run)),

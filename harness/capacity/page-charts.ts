@@ -4,6 +4,7 @@ import type { ChartRegistry } from '../../reports/chart-registry.ts';
 import { html, type Markup } from '../../reports/html.ts';
 import { seriesColour } from '../../reports/palette.ts';
 import { specOfName } from '../facts/metrics/format-metric.ts';
+import { readMetric } from '../model/results/measurements.ts';
 import { capitalize, displayUnit } from '../util/format.ts';
 import { headlinesOf, mainHeadlines } from './answer.ts';
 import { isSameLoad, loadOf, type Point, pointText, valuesOf } from './load.ts';
@@ -45,6 +46,13 @@ function layersOf(points: readonly Plotted[], xTitle: string, yTitle: string, co
   ];
 }
 
+/** The rates that `--find rate` ran at this size. They show the approach to the limit, of which a fit knows nothing. */
+const searchedRates = ({ rateRuns = [] }: Study, members: number, figure: string): Plotted[] =>
+  rateRuns.flatMap((run) => {
+    const { value = 0, high = Infinity } = (run.spec.members === members && readMetric(run, figure)) || {};
+    return Number.isFinite(high) ? { x: run.spec.ratePerSecond ?? 0, value, low: value, high: value, isRun: true } : [];
+  });
+
 export function answerCharts(study: Study, { members, sizes }: CapacitySummary, registry: ChartRegistry): Markup[] {
   const main = heaviest(study);
   const asked: Point = { ...main.load, members };
@@ -65,18 +73,21 @@ export function answerCharts(study: Study, { members, sizes }: CapacitySummary, 
       return { x, point, estimates: own ?? (main.model?.sampled.check && main.under(loadOf(point))) };
     });
     return mainHeadlines(headlinesOf(main, members)).flatMap(({ figure, name: metric }, index) => {
-      const found = along.flatMap(({ x, point, estimates }) => {
+      const estimated = along.flatMap(({ x, point, estimates }) => {
         const estimate = estimates?.valueAt(point.members, figure);
-        return estimate && Number.isFinite(estimate.between[1]) ? { x, ...estimate } : [];
+        const { value = 0, between: [low, high] = [0, Infinity], basis } = estimate ?? {};
+        return Number.isFinite(high) ? { x, value, low, high, isRun: basis !== 'extrapolated' } : [];
       });
+      const searched = axis === 'ratePerSecond' ? searchedRates(study, members, figure) : [];
+      const found = searched.length > 1 ? searched : estimated;
       if (found.length < 2) return [];
       const [unit, size] = displayUnit(specOfName(figure)?.unit ?? '', Math.max(...found.map(({ value }) => value)));
-      const points = found.map(({ x, value, between: [low, high], basis }) => ({
+      const points = found.map(({ x, value, low, high, isRun }) => ({
         x,
         value: value / size,
         low: low / size,
         high: high / size,
-        isRun: basis !== 'extrapolated',
+        isRun,
       }));
       const label = `${capitalize(metric)} by ${name}`;
       const chart = {

@@ -21,6 +21,7 @@ const CAPACITY_STYLE = `${STYLE}
 .plan th small{display:block;white-space:nowrap}.plan td small{white-space:normal}.plan .text{padding-left:16px}
 .plan .scroll table tbody th{min-width:0!important}.warning{color:var(--doubt)}#method .pairs th{width:9em}
 #answer table{font-size:14px}#answer h2{margin-top:8px}#answer ul{margin:10px 0;padding-left:18px;font-size:14px}#answer pre{font-size:12px}
+@media(max-width:700px){#answer .number{white-space:normal}#answer tbody th{min-width:0!important}#answer table{font-size:12px}}
 @media(min-width:1100px){#answer .plan{grid-template-columns:5fr 3fr}}
 #growth{grid-template-columns:repeat(auto-fill,minmax(min(100%,250px),1fr));gap:0 8px}
 `;

@@ -1,6 +1,7 @@
 /** Everything that one call of `capacity` measured. */
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { Estimates } from './estimates.ts';
+import type { MeasuredRun } from './measured-run.ts';
 import type { RateAnswer } from './rate-search.ts';
 import type { CapacityRequest } from './request.ts';
 import type { CapacityRun } from './rows.ts';
@@ -15,6 +16,8 @@ export interface Study {
   readonly runs: readonly CapacityRun[];
   readonly failed?: readonly FailedRun[] | undefined;
   readonly rate?: RateAnswer | undefined;
+  /** The runs of `--find rate` on a real system. */
+  readonly rateRuns?: readonly MeasuredRun[] | undefined;
   /** Where the runs are stored, if they are. */
   readonly out?: string | undefined;
   /** Forecasts how long one run of this size takes. */

@@ -43,10 +43,13 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
     });
 
     it('finds a rate just below its limit of 75/s', async ({ skip }) => {
-      const { json, stderr } = await capacity('--members 3 --set relay.paceMs=20 --find rate --rate 50/s --time 8s');
+      const { json, stderr, out } = await capacity(
+        '--members 3 --set relay.paceMs=20 --find rate --rate 50/s --time 8s',
+      );
       skip(json.rateSearch?.isLowerBound === true, OVERLOADED);
       expect(json.highestRatePerSecond, stderr).toBeLessThan(75);
       expect(json.highestRatePerSecond).toBeGreaterThan(0.85 * 75);
+      expect(readFileSync(join(out, 'capacity.html'), 'utf8')).toContain('Bandwidth by rate');
     });
 
     it('names a size that does not start, and keeps its logs and the other sizes', async () => {
