@@ -150,7 +150,9 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
       `~ is estimated from runs of ${capacity.sizes[0]?.members} to ${largestRun} members, with a 95 % prediction interval`,
     request.asked.length * study.byLoad.length > 1 &&
       'costs are per member, in the steady state; intervals are in brackets',
-    model && request.workloads?.includes('register') && 'the rate counts operations, of which about half are writes',
+    model &&
+      request.ratePerSecond !== undefined &&
+      `a rate counts the operations of the whole cluster${request.workloads?.includes('register') ? ', of which about half are writes' : ''}`,
     hasLatency &&
       estimates.runBasis === 'measured' &&
       request.system?.cluster !== 'kubernetes' &&

@@ -101,9 +101,13 @@ export async function measureSystem(
   const created = earlierSeed === undefined ? createOutputDirectory(out, OUT_HINT) : undefined;
   if (created !== undefined) writeOutputFiles(created, { [SEED_FILE]: `${seed}\n`, [VERSION_FILE]: '2\n' });
   if (setup.config !== undefined) log(`${setup.config.summary}\n`);
-  log(
-    `measuring up to ${request.members.at(-1)} members; to resume, repeat the command with --out ${shellQuote(out)}\n`,
-  );
+  const hasTag = setup.subject.identity
+    .inputs(prepared.plan)
+    .some((input) => input.type === 'given' && input.part.kind === 'image' && input.part.digest === undefined);
+  const resuming = hasTag
+    ? 'this cannot be resumed, unless --image has the form NAME@sha256:DIGEST'
+    : `to resume, repeat the command with --out ${shellQuote(out)}`;
+  log(`measuring up to ${request.members.at(-1)} members; ${resuming}\n`);
   if (setup.version1)
     log('note: an earlier release stored these runs, so their build is matched by version and file times\n');
   const target = { ...prepared.target, keepsLogs: true };

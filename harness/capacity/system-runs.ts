@@ -9,6 +9,7 @@ import type { Arm } from '../gates/runner/arm.ts';
 import type { LegacyMarker } from '../gates/runner/capabilities.ts';
 import { runExperiment } from '../gates/runner/experiment.ts';
 import { InterruptedError, isStartFailure } from '../model/errors.ts';
+import type { Build } from '../model/recorded/build.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
 import { readHistory } from '../run/store/history-file.ts';
 import { FILES, MARKERS } from '../run/store/store.ts';
@@ -56,6 +57,8 @@ export class SystemRuns {
   /** The time that the largest run took beyond its plan, for each member. Undefined if all runs were stored. */
   overhead: { readonly members: number; readonly perMemberMs: number } | undefined;
   readonly #execution: SystemExecution;
+  /** By the directory of a first run. A build that cannot be identified gets another digest each time it is asked. */
+  readonly #builds = new Map<string, Promise<Build>>();
 
   constructor(execution: SystemExecution) {
     this.#execution = execution;
@@ -114,9 +117,10 @@ export class SystemRuns {
     const startedAt = new Map<RunSpec, number>();
     const arms: SpecArm[] = [];
     for (const spec of specs) {
+      const identify = () => identifyBuild(subject, this.planOf(spec).plan);
       arms.push({
         ...{ spec, target },
-        build: (await identifyBuild(subject, this.planOf(spec).plan)).digest,
+        build: (await entryOf(this.#builds, this.#directoryOf(spec, 1), identify)).digest,
         planOf: (run) => this.planOf(spec, run).plan,
         directoryOf: (run) => this.#directoryOf(spec, run),
         progressOf: (run) => {

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { capacityJson } from '../../capacity/results.ts';
 import { callCli } from '../../cli/call-cli.testkit.ts';
+import { skipLoudly, startTestEngine } from '../../clusters/docker/engine.testkit.ts';
 import { whySystemCannotRun } from '../../clusters/netns/requirements.testkit.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 
@@ -50,6 +51,33 @@ describe.skipIf(await whySystemCannotRun('node', 'install Node.js'))(
       expect(json.highestRatePerSecond, stderr).toBeLessThan(75);
       expect(json.highestRatePerSecond).toBeGreaterThan(0.85 * 75);
       expect(readFileSync(join(out, 'capacity.html'), 'utf8')).toContain('Bandwidth by rate');
+    });
+
+    it.skipIf(skipLoudly('capacity in containers'))('measures containers', async ({ onTestFinished }) => {
+      const engine = await startTestEngine();
+      onTestFinished(() => engine.stop(), 60_000);
+      const { json, stderr } = await capacity(
+        `--members 3 --rate 20/s --message-size 1kB --runs 1 --cluster docker --docker-host ${engine.host}`,
+      );
+      const sent = json.answers?.find(({ figure }) => figure === 'bytes_per_member_second')?.value ?? 0;
+      expect(Math.abs(sent / (20 * (2 / 3) * 1025 + 10) - 1), stderr).toBeLessThan(0.1);
+    });
+
+    it('repeats a run of a build that cannot be identified, as an image tag in Kubernetes cannot', async () => {
+      const sources = mkdtempSync(join(directory, 'sources-'));
+      for (let index = 0; index <= 20_000; index++) writeFileSync(join(sources, `${index}.js`), '');
+      const adapter = join(directory, 'unidentified.mjs');
+      writeFileSync(
+        adapter,
+        `import relay from ${JSON.stringify(RELAY)};
+      const withSources = (command) => ({ ...command, args: [...command.args, ${JSON.stringify(sources)}] });
+      export default { ...relay, command: (member) => withSources(relay.command(member)) };`,
+      );
+      const flags = ['--members', '3', '--rate', '5/s', '--runs', '2', '--time', '3s'];
+      const { stderr, out } = await capacity(flags.join(' '), adapter);
+      expect(stderr).toContain('of 2 runs');
+      const resumed = await callCli('capacity', '--system', adapter, ...flags, '--out', out);
+      expect(resumed.stderr).toContain('a stored run is of another build');
     });
 
     it('names a size that does not start, and keeps its logs and the other sizes', async () => {
