@@ -36,7 +36,11 @@ export function containerOfRun(args: Words, host: ProcessState): Container {
   // An unknown variable may hold options. It is the image only if no other word can be.
   const isOptions = (word = ''): boolean => isUnresolved(word) && /^\w+$/.test(word) && !/image/i.test(word);
   while (rest[0]?.startsWith('-') || isOptions(rest[0])) {
-    const [option = '', attached] = (rest.shift() ?? '').split(/=(.*)/s);
+    // Switches may be joined with a last short option, and that with its value: `-deA=1` is `-d -e A=1`.
+    const word = (rest.shift() ?? '')
+      .replace(/^-[ditPq]*([acehlmpuvw])/, '-$1')
+      .replace(/^(-[acehlmpuvw])(?=[^=])/, '$1=');
+    const [option = '', attached] = word.split(/=(.*)/s);
     const takesValue = /^(--.+|-[ditPq]*\w)$/.test(option) && !SWITCH.test(option) && !rest[0]?.startsWith('-');
     options.push([option, attached ?? (takesValue ? rest.shift() : undefined) ?? '']);
     if (isOptions(option)) Object.assign(state.left, strayArguments([option]));

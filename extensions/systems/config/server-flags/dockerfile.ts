@@ -1,5 +1,6 @@
 /** Reads the container of a Dockerfile, by the rules of BuildKit's parser. */
 import type { ServerFiles } from '../../../../harness/model/systems/command-line.ts';
+import { refusingIgnored } from './dockerignore.ts';
 import { followFileCommand } from './file-commands.ts';
 import { type Container, forkState, newState, noteStopSignal, pathIn } from './process-state.ts';
 import { filesOfImage, NO_FILES, withCopy } from './server-files.ts';
@@ -72,13 +73,15 @@ interface Stage {
   /** The container does not get these variables. */
   readonly buildArguments: Variables;
   hasOwnCommand: boolean;
+  hasTriggers?: boolean;
 }
 
 /** Reads the last stage. */
-export function containerOfDockerfile(text: string, context: ServerFiles): Container {
+export function containerOfDockerfile(text: string, files: ServerFiles, fileName = 'Dockerfile'): Container {
   if (OTHER_ESCAPE.test(text)) throw new Error('it has an escape directive, as for Windows, which is not supported');
+  const context = refusingIgnored(files, fileName);
   const ofImage = (image: string): Stage => ({
-    container: { name: '', image, entrypoint: [], args: [], state: newState(filesOfImage(context)) },
+    container: { name: '', image, entrypoint: [], args: [], state: newState(filesOfImage(files)) },
     buildArguments: new Map(),
     hasOwnCommand: false,
   });
@@ -94,6 +97,7 @@ export function containerOfDockerfile(text: string, context: ServerFiles): Conta
     }
     const [image = '', , name] = wordsOf(instruction.value, new Map(globals));
     const base = /^\d+$/.test(image) ? undefined : stages.get(image.toLowerCase());
+    if (base?.hasTriggers) throw new Error(`its stage ${image} has ONBUILD instructions, which are not supported`);
     stage = ofImage(image);
     if (base !== undefined) {
       const container = { ...base.container, state: forkState(base.container.state) };
@@ -123,6 +127,7 @@ function follow({ name, value, document }: Instruction, stage: Stage, { globals,
   if (name === 'ENTRYPOINT')
     stage.container = { ...container, entrypoint: command, args: stage.hasOwnCommand ? container.args : [] };
   else if (name === 'CMD') Object.assign(stage, { container: { ...container, args: command }, hasOwnCommand: true });
+  else if (name === 'ONBUILD') stage.hasTriggers = true;
   else if (name === 'WORKDIR') state.directory = pathIn(state, expandValue(value, variables));
   else if (name === 'STOPSIGNAL') noteStopSignal(state, name, expandValue(value, variables));
   else if (name === 'RUN' && list) followFileCommand(list[0] ?? '', list.slice(1), state);

@@ -5,6 +5,7 @@ import { type Files, manifestOf, readConfigOf } from './read-config.testkit.ts';
 
 const FILES = { 'r.conf': 'hz 1\n', 'd/r.conf': 'hz 20\n' };
 const read = (main: string, files: Files = {}) => readConfigOf('redis', { main, ...FILES, ...files });
+const COPIES = 'FROM redis\nCOPY d/ /c/\nCMD ["/c/r.conf"]';
 const service = (fields: string): string => `services: {a: {image: redis, ${fields}}}`;
 
 it.each([
@@ -51,6 +52,15 @@ it.each<[string, Files?]>([
   [service("command: '--hz ${H:-1} && echo'"), { '.env': 'H: 20' }],
   [service(`command: 'sh -c "redis-server --hz $$G"', env_file: e`), { '.env': 'H=20', e: 'G=${H:-1}' }],
   [service("command: r.conf, working_dir: /c, volumes: ['./d:/c']")],
+  ["docker run -de H=20 redis sh -c 'redis-server --hz ${H:-1}'"],
+  ["docker run -iteH=20 redis sh -c 'redis-server --hz ${H:-1}'"],
+  ['docker run -dv ./d:/c -w/c -p1:1 redis r.conf'],
+  ['[Service]\nUnsetEnvironment=O\nEnvironment="O=--hz 1"\nExecStart=redis-server --hz 20 $O'],
+  ['[Service]\nEnvironment=A=20 B=1\nUnsetEnvironment=A=1 B=1\nExecStart=redis-server --hz ${A}${B}'],
+  ['FROM redis\nONBUILD CMD ["r.conf"]\nCMD ["--hz", "20"]'],
+  [COPIES, { '.dockerignore': '*.conf\n# d\ndd\nr.conf' }],
+  [COPIES, { '.dockerignore': '*\r\n!d/*.conf\r\n' }],
+  [COPIES, { '.dockerignore': 'd', 'main.dockerignore': '' }],
   ['include: [d/c.yaml]', { 'd/c.yaml': service("command: /c/r.conf, volumes: ['.:/c']") }],
   ['include: [{path: d/c.yaml}]', { 'd/c.yaml': service('command: --hz $A$B'), 'd/.env': 'A=1\nB=0', '.env': 'A=2' }],
 ])('follows %j', (main, files) => {
@@ -89,6 +99,9 @@ it.each([
 it('refuses what Docker reads by other rules, or not at all', () => {
   expect(() => read('# syntax=a\n# escape=`\nFROM redis\nCMD ["r.conf"]')).toThrow('escape directive');
   expect(() => read('docker run --env-file e redis r.conf', { e: 'export H=1' })).toThrow('has a space');
+  expect(() => read('FROM redis AS a\nONBUILD ENV H=2\nFROM a\nCMD ["r.conf"]')).toThrow('ONBUILD');
+  for (const pattern of ['d/r.conf', '/d/', '**/*.conf', '?/[q-s].*', '!d\n**'])
+    expect(() => read(COPIES, { '.dockerignore': pattern })).toThrow(/\.dockerignore excludes.*given/);
 });
 
 it('ends on input that multiplies', () => {

@@ -38,14 +38,26 @@ export function invocationsInFile(path: string, content: string, server: Server,
   const override = basename(path).replace(/compose(\.ya?ml)$/, 'compose.override$1');
   if (override !== basename(path) && files.read(override) !== undefined) left[override] = NOT_MERGED;
   const reconfiguration = new Reconfiguration(server);
-  const starts = invocationsIn(withoutTemplates(text), server, files, new InvocationFinder(server, reconfiguration));
+  const starts = invocationsIn(
+    path,
+    withoutTemplates(text),
+    server,
+    files,
+    new InvocationFinder(server, reconfiguration),
+  );
   return reconfiguration.addTo(starts).map((start) => ({
     ...start,
     left: { ...start.left, ...left },
   }));
 }
 
-function invocationsIn(text: string, server: Server, files: ServerFiles, finder: InvocationFinder): Invocation[] {
+function invocationsIn(
+  path: string,
+  text: string,
+  server: Server,
+  files: ServerFiles,
+  finder: InvocationFinder,
+): Invocation[] {
   const state = newState(files);
   const joined = logicalLines(text);
   if (/^\s*["']?--?\w/.test(joined)) {
@@ -60,7 +72,7 @@ function invocationsIn(text: string, server: Server, files: ServerFiles, finder:
     return found.length > 0 ? found : invocationsInVariables(state, server, commands.length === 0);
   }
   const containers = isDockerfile(text)
-    ? [containerOfDockerfile(text, files)]
+    ? [containerOfDockerfile(text, files, basename(path))]
     : containersOfYaml(text, files, server.name);
   if (containers.length > 0) return containers.flatMap((container) => finder.inContainer(container));
   if (/^(services|include):/m.test(joined))

@@ -44,7 +44,14 @@ export function readUnit(text: string, state: ProcessState): { before: Words[]; 
     if (commands.join().includes('$') || state.files.read(path) !== undefined)
       loadEnvironment(state, path, state.files, 'systemd');
   }
-  const split = (command: string): Words => wordsOfCommand(command, state.variables);
+  const expanded = new Map(state.variables);
+  for (const word of values.get('UnsetEnvironment')?.flatMap(splitSetting) ?? []) {
+    const [name, value] = parseAssignment(word);
+    if (word.includes('=') && state.variables.get(name) !== value) continue;
+    state.variables.delete(name);
+    expanded.set(name, '');
+  }
+  const split = (command: string): Words => wordsOfCommand(command, expanded);
   return { before: values.get('ExecStartPre')?.map(split) ?? [], commands: commands.map(split) };
 }
 
