@@ -5,7 +5,8 @@ name: release gate
 on:
   pull_request:
     types: [opened, reopened, synchronize, labeled, unlabeled]
-permissions: { contents: read }
+  merge_group:
+permissions: { contents: read, pull-requests: read }
 # A new commit cancels the runs of the previous one. A new label waits for them.
 concurrency:
   group: release gate ${{ github.ref }}
@@ -16,7 +17,16 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7
-        with: { fetch-depth: 2 }
+        with: { fetch-depth: 0 }
+      # A merge queue's event has no labels, but its branch is named after the pull request.
+      - id: queue
+        if: github.event_name == 'merge_group'
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          entry=${GITHUB_REF##*/pr-}
+          gh api "repos/$GITHUB_REPOSITORY/pulls/${entry%-*}" \
+            --jq '"allow=\(any(.labels[].name; ascii_downcase == "allow-regression"))"' >> "$GITHUB_OUTPUT"
       # Push a copy of hearsay's repository to your organization, and name it here.
       # Pin a full commit hash: a tag can move, and this runs as root.
       - uses: YOUR_ORG/hearsay@COMMIT_SHA
@@ -28,4 +38,4 @@ jobs:
           # Your thresholds; start from hearsay's slo.yaml, or leave this out.
           slo: slo.yaml
           sudo: true
-          allow-regression: ${{ contains(github.event.pull_request.labels.*.name, 'allow-regression') }}
+          allow-regression: ${{ contains(github.event.pull_request.labels.*.name, 'allow-regression') || steps.queue.outputs.allow == 'true' }}

@@ -1,6 +1,7 @@
 /** The programs that the action runs: the user's build, and hearsay itself, as root if the input `sudo` says so. */
 
 import { existsSync, realpathSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { separateCaches, touchSources } from '../../app/revisions/build-caches.ts';
@@ -18,9 +19,21 @@ import type { Scratch } from '../../host/scratch.ts';
 import { InterruptedError, InvariantError, UnavailableError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { GATE_DEFAULTS } from '../../slo/run-counts.ts';
+import { exportScript, SUDO_WITH_VARIABLES } from '../common/sudo.ts';
 import { type Environment, requiredVariable, splitArgs } from './inputs.ts';
 
 const againstFlags = (against: readonly string[]): string[] => against.flatMap((value) => ['--against', value]);
+
+const OWNER = `${process.getuid?.()}:${process.getgid?.()}`;
+
+const sudo = (args: readonly string[], input = '') =>
+  execa('sudo', args, { input, stderr: 'inherit', reject: false, ...environmentFor('command') });
+
+async function rootsFilesAtHome(): Promise<string[]> {
+  if (process.getuid?.() === 0) return [];
+  const { stdout } = await sudo(['find', '-H', homedir(), '-xdev', '-user', 'root', '-print0']);
+  return stdout.split('\0');
+}
 
 export class Job {
   readonly out: string;
@@ -129,39 +142,47 @@ export class Job {
     );
   }
 
-  /** `hearsay test` also builds, so it needs the job's variables, and writes into the working tree. */
+  /**
+   * `hearsay test` also builds, so it needs the job's variables and the toolchains in its home directory. It writes to
+   * the caches there, and into the working tree.
+   */
   async runSuite(args: readonly string[]): Promise<number> {
-    const sudo = this.#sudo.flatMap((word) => (word === 'sudo' ? [word, '--preserve-env', '--set-home'] : word));
+    const test = ['test', ...args, '--out', this.out];
+    if (this.#sudo.length === 0) return this.#hearsay(test, '.');
+    const before = new Set(await rootsFilesAtHome());
     try {
-      return await this.#hearsay(['test', ...args, '--out', this.out], '.', sudo);
+      const variables = exportScript(environmentFor('command', this.#own.marker).env);
+      return await this.#hearsay(test, '.', SUDO_WITH_VARIABLES, variables);
     } finally {
       await this.takeOwnership('.');
+      const created = (await rootsFilesAtHome()).filter((path) => !before.has(path));
+      await sudo(['xargs', '-0r', 'chown', '-h', OWNER], created.join('\0'));
     }
   }
 
   /** Gives what root has written back to the runner's user. */
   async takeOwnership(directory: string): Promise<void> {
-    if (this.#sudo.length === 0 || !existsSync(directory)) return;
-    await execa('sudo', ['chown', '-R', `${process.getuid?.()}:${process.getgid?.()}`, directory], {
-      stdio: 'inherit',
-      reject: false,
-      ...environmentFor('command'),
-    });
+    if (this.#sudo.length > 0 && existsSync(directory)) await sudo(['chown', '-R', OWNER, directory]);
   }
 
-  async #hearsay(args: readonly string[], cwd: string, sudo = this.#sudo): Promise<number> {
+  async #hearsay(args: readonly string[], cwd: string, prefix = this.#sudo, input?: string): Promise<number> {
     try {
-      const { exitCode } = await this.#run([...sudo, process.execPath, programPath('cli.js'), ...args], cwd);
-      return exitCode ?? EXIT.internal;
+      const command = [...prefix, process.execPath, programPath('cli.js'), ...args];
+      return (await this.#run(command, cwd, 'inherit', input)).exitCode ?? EXIT.internal;
     } finally {
       await this.takeOwnership(this.out);
     }
   }
 
-  async #run([file = '', ...args]: readonly string[], cwd = '.', stdio: 'inherit' | 'pipe' = 'inherit') {
+  async #run(
+    [file = '', ...args]: readonly string[],
+    cwd = '.',
+    stdio: 'inherit' | 'pipe' = 'inherit',
+    input?: string,
+  ) {
     const result = await execa(file, args, {
       cwd,
-      stdio,
+      stdio: [input === undefined ? stdio : Buffer.from(input), stdio, stdio],
       reject: false,
       cancelSignal: this.#signal,
       forceKillAfterDelay: false,

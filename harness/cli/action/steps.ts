@@ -15,6 +15,7 @@ import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
 import type { CliIo } from '../common/io.ts';
+import { baselineCommit } from './baseline.ts';
 import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } from './inputs.ts';
 import { Job } from './job.ts';
 import { printWarning } from './print-warning.ts';
@@ -22,13 +23,6 @@ import { hasResult, runCommit, runWithBaseline } from './run-sides.ts';
 
 function setOutput(environment: Environment, name: string, value: string | number): void {
   appendFileSync(requiredVariable(environment, 'GITHUB_OUTPUT'), `${name}=${value}\n`);
-}
-
-async function baselineCommit({ BASELINE }: Environment): Promise<string | undefined> {
-  if (!BASELINE) return undefined;
-  const commit = await commitOf(BASELINE, await repositoryOf('.'));
-  if (commit !== undefined) return commit;
-  throw new UserError('the baseline is not in the checkout', BASELINE, 'raise fetch-depth in actions/checkout');
 }
 
 export async function prepareStep({ environment }: CliIo): Promise<undefined> {
@@ -69,7 +63,7 @@ async function runJob(job: Job, environment: Environment, log: (line: string) =>
   const commit = await baselineCommit(environment);
   await job.installPackages();
   if (runsSuite(environment)) {
-    const code = await job.runSuite(suiteArgs(environment));
+    const code = await job.runSuite(suiteArgs({ ...environment, BASELINE: commit }));
     setOutput(environment, 'code', code);
     return existsSync(join(job.out, FILES.markdown)) ? undefined : code;
   }

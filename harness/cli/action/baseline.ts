@@ -1,0 +1,31 @@
+/** Resolves the input `baseline` to a commit. */
+import { readFileSync } from 'node:fs';
+import { commitOf, type Repository, repositoryOf, tryGit } from '../../app/revisions/git.ts';
+import { UserError } from '../../model/errors.ts';
+import type { Environment } from './inputs.ts';
+
+interface GitHubEvent {
+  readonly merge_group?: { readonly base_sha: string };
+  readonly pull_request?: Readonly<Record<'base' | 'head', { sha: string; ref: string }> & { commits: number }>;
+}
+
+async function baseOfEvent({ GITHUB_EVENT_PATH: path, GITHUB_SHA }: Environment, repository: Repository) {
+  const { merge_group: group, pull_request: request }: GitHubEvent = path ? JSON.parse(readFileSync(path, 'utf8')) : {};
+  if (request === undefined) return group?.base_sha ?? 'HEAD^1';
+  const [head, merged] = [await commitOf('HEAD', repository), await commitOf('HEAD^2', repository)];
+  // GitHub's merge commit has the base as its first parent. The event's `base.sha` can be older.
+  const isMerge = head === GITHUB_SHA || merged === request.head.sha;
+  if (head === request.head.sha ? request.commits === 1 : isMerge) return 'HEAD^1';
+  const base = (await commitOf(`refs/remotes/origin/${request.base.ref}`, repository)) ?? request.base.sha;
+  return (await tryGit(repository, 'merge-base', 'HEAD', base)).stdout || `the merge base with ${request.base.ref}`;
+}
+
+export async function baselineCommit(environment: Environment): Promise<string | undefined> {
+  const { BASELINE: given } = environment;
+  if (!given) return undefined;
+  const repository = await repositoryOf('.');
+  const revision = given === 'auto' && repository !== undefined ? await baseOfEvent(environment, repository) : given;
+  const commit = await commitOf(revision, repository);
+  if (commit !== undefined) return commit;
+  throw new UserError('the baseline is not in the checkout', revision, 'set fetch-depth: 0 in actions/checkout');
+}
