@@ -60,7 +60,7 @@ test('a project in a subdirectory is built first, and gets a workflow at the roo
   );
   expect(result).toMatchObject({ code: 0 });
   expect(parse(read('hearsay.yaml'))).toMatchObject({ protocol: './built.mjs', build: 'cp source.mjs built.mjs' });
-  const { defaults, steps } = parse(read('../../.github/workflows/hearsay-apps-a.yml')).jobs.test;
+  const { defaults, steps } = parse(read('../../.github/workflows/hearsay-apps-a.yml')).jobs.scenario;
   expect(defaults.run['working-directory']).toBe('apps/a');
   expect(steps).toContainEqual({ run: 'npm ci', 'working-directory': '.' });
 });

@@ -5,6 +5,7 @@ import { publishDirectory } from '../../app/execution/latest-link.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
 import { parseRuns, parseSeed } from '../../app/options/parse-options.ts';
 import { withBuilds } from '../../gates/suite/builds.ts';
+import { combineSuite, inputsOf } from '../../gates/suite/combine.ts';
 import { readSuite } from '../../gates/suite/file/read-suite.ts';
 import { writeSuiteFiles } from '../../gates/suite/output/suite-files.ts';
 import { DEFAULT_RUNS } from '../../gates/suite/plan-scenario.ts';
@@ -54,6 +55,12 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
     )
     .option(...runFlag('parallel'))
     .option('--out <dir>', 'a new directory for the results, or that of an interrupted test', textFlag('--out'))
+    .option('--list', "print the scenarios' names, and run nothing")
+    .option(
+      '--combine <dir>',
+      'run nothing, and combine the results of tests with the same flags in dir',
+      textFlag('--combine'),
+    )
     .option(...runFlag('verbose'))
     .option(...runFlag('markdown'))
     .option(...runFlag('json'))
@@ -62,18 +69,33 @@ export function addTestCommand(program: Command, io: CliIo, finish: Finish): voi
       const idle = (flags.maxRuns && '--max-runs') ?? (flags.allowRegression && '--allow-regression');
       if (idle && flags.against === undefined)
         throw new UserError(`${idle} has no effect without --against`, undefined, 'add --against, or leave it out');
+      if (flags.list && flags.combine !== undefined)
+        throw new UserError('--list cannot be used with --combine', undefined, 'leave one of them out');
       const all = await readSuite(flags.file);
       const suite = selectScenarios(all, names);
+      if (flags.list) {
+        const listed = suite.scenarios.map(({ name }) => name);
+        io.stdout.write(`${flags.json ? JSON.stringify(listed) : listed.join('\n')}\n`);
+        return;
+      }
       const isSelection = suite.scenarios.length < all.scenarios.length;
       const progress = suiteProgress(io);
-      const ran = await withBuilds(suite, { ...flags, log: progress.log }, (builds) =>
-        runSuite(suite, { ...flags, ...progress, builds, isSelection }),
-      );
+      const inputs = await inputsOf(suite, flags);
+      const ran =
+        flags.combine !== undefined
+          ? combineSuite(suite, flags.combine, { ...flags, inputs, isSelection })
+          : await withBuilds(suite, { ...flags, log: progress.log }, (builds) =>
+              runSuite(suite, { ...flags, ...progress, builds, isSelection }),
+            );
       const { file, against, runs, maxRuns } = flags;
       const repeated = Object.entries({ file, against, runs, 'max-runs': maxRuns });
-      const result = { ...ran, flags: repeated.flatMap(([flag, value]) => (value ? [`--${flag}`, `${value}`] : [])) };
+      const result = {
+        ...ran,
+        inputs,
+        flags: repeated.flatMap(([flag, value]) => (value ? [`--${flag}`, `${value}`] : [])),
+      };
       await writeSuiteFiles(result);
-      if (result.exitCode === EXIT.interrupted)
+      if (result.exitCode === EXIT.interrupted && flags.combine === undefined)
         progress.log(`to resume, repeat the command with --out ${shellQuote(result.dir)}`);
       showSuite(result, flags, io, publishDirectory(result.dir, flags.out));
       finish(result.exitCode);

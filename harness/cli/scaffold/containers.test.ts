@@ -46,7 +46,7 @@ test.each(['linux', 'darwin'])(
     const { image, build } = await initTwice();
     expect(build).toBe(`docker build -t ${image} -f hearsay/Dockerfile .`);
     expect(readFileSync('hearsay/Dockerfile', 'utf8')).toContain('\nRUN npm ci\n');
-    expect(readFileSync('.github/workflows/hearsay.yml', 'utf8')).not.toContain('sudo -E');
+    expect(readFileSync('.github/workflows/hearsay.yml', 'utf8')).not.toContain('sudo bash');
   },
 );
 

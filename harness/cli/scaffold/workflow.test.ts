@@ -14,7 +14,7 @@ test.each([`\${{ github.token }}`, `a$\${{'b'}}\${{`, 'a\nb: c', 'a: #b'])('the 
   process.chdir(name);
   const { subject } = await resolveOptions({ protocol: 'swim' });
   const { defaults, steps } = parse((await workflowFor(subject, { image: `example.org/${name}` }, undefined)).text).jobs
-    .test;
+    .scenario;
   expect(evaluated(defaults.run['working-directory'])).toBe(name);
   expect(evaluated(steps[2].with['cache-dependency-path'])).toBe(`${name}/go.mod`);
   expect(evaluated(steps[4].run)).toMatch(/^docker pull (?!.*EVALUATED)/s);
@@ -23,7 +23,7 @@ test.each([`\${{ github.token }}`, `a$\${{'b'}}\${{`, 'a\nb: c', 'a: #b'])('the 
 async function workflowOf(options: Options = {}) {
   const { text, gaps } = await workflowFor((await resolveOptions({ protocol: 'swim' })).subject, options, undefined);
   const { on, jobs } = parse(text);
-  return { text, gaps, branches: on.push.branches, steps: jobs.test.steps };
+  return { text, gaps, branches: on.push.branches, steps: jobs.scenario.steps };
 }
 
 const INSTALLED = {

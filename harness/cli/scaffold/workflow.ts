@@ -6,6 +6,7 @@ import { installedPrefix, shellQuote } from '../../app/execution/self-command.ts
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { SUDO_WITH_VARIABLES } from '../common/sudo.ts';
 import { packageManager } from './package-manager.ts';
 import {
   defaultBranch,
@@ -37,7 +38,7 @@ function scalar(text: string): string {
   return /\p{Cc}/u.test(literal) ? JSON.stringify(literal) : stringify(literal, { lineWidth: 0 }).trim();
 }
 
-/** Returns the steps that install the project and the subject. */
+/** Returns the steps that install the project and the subject, and those of them that install hearsay. */
 async function setUpSteps({ only }: Subject, options: Options, build: string | undefined, cluster: string) {
   const { binary, image } = options;
   const steps: string[] = [];
@@ -53,12 +54,14 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
     steps.push('- uses: actions/setup-go@v6', '  with:', `    ${choice}`, `    cache-dependency-path: ${file}`);
   }
   const { lock, directory, setUp, install } = await packageManager();
+  const start = steps.length;
   if (setUp !== undefined) run(setUp);
   run(install);
   const ignored = await ignoredProblem(join(directory, lock));
   if (ignored !== undefined) gaps.push(`${lock}: ${ignored}`);
   const installDir = fromRoot(directory);
   if (installDir !== fromRoot('.')) steps.push(`  working-directory: ${scalar(installDir)}`);
+  const installSteps = steps.slice(start);
 
   // The image of hearsay's containers is made of the runner's tools.
   const packages =
@@ -75,27 +78,46 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
       gaps.push(`the image ${image}: add build: COMMAND to hearsay.yaml, or a step that pulls it from your registry`);
   } else if (build === undefined && binary !== undefined) gaps.push(`${binary}: add build: COMMAND to hearsay.yaml`);
   if (cluster === 'kubernetes') gaps.push('a Kubernetes cluster: add a step that configures kubectl');
-  return { steps, gaps };
+  return { steps, installSteps, gaps };
 }
 
 export async function workflowFor(subject: Subject, options: Options, build: string | undefined): Promise<Workflow> {
   const cluster =
     options.cluster === undefined || options.cluster === 'auto' ? subject.defaults.cluster : options.cluster;
-  const { steps, gaps } = await setUpSteps(subject, options, build, cluster);
+  const { steps, installSteps, gaps } = await setUpSteps(subject, options, build, cluster);
   const dir = fromRoot('.');
   // Each project of a repository has its own workflow.
   const name = dir === '.' ? 'hearsay' : `hearsay-${dir.replace(/\W+/g, '-')}`;
-  const needsRoot = cluster === 'netns';
   const branch = await defaultBranch();
   // A filter is a pattern, and within a list it needs quotes.
   const branches = branch === undefined ? 'main, master' : JSON.stringify(branch.replace(/[+!]/g, '\\$&'));
   const submodules = existsSync(join(repositoryRoot(), '.gitmodules')) ? '\n          submodules: recursive' : '';
-  const text = `# Runs the scenarios of hearsay.yaml. A pull request is also compared with its base, and the label
-# allow-regression accepts a regression.
+  const hearsay = `${installedPrefix()} test`;
+  const flags = `--out "$RUNNER_TEMP/hearsay" \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}`;
+  const asRoot = `# On Ubuntu, only root may create network namespaces. The pipe gives it this job's variables.
+          trap 'sudo chown -fR "$USER" "$RUNNER_TEMP/hearsay" || true' EXIT
+          # shellcheck disable=SC2016
+          export -p | ${SUDO_WITH_VARIABLES.map(shellQuote).join(' ')} \\
+            `;
+  const setUpNode = `- uses: actions/setup-node@v6
+        with:
+          node-version: ${process.versions.node.split('.')[0]}`;
+  // Only a job's defaults may have an expression, which `scalar` can write.
+  const runner = (minutes: number): string => `runs-on: ubuntu-24.04
+    timeout-minutes: ${minutes}${dir === '.' ? '' : `\n    defaults:\n      run:\n        working-directory: ${scalar(dir)}`}`;
+  const planned = (output: string): string => expression(`needs.plan.outputs.${output}`);
+  const checkOut = `- uses: actions/checkout@v7
+        with:
+          ref: ${planned('commit')}${submodules}`;
+  const variables = `BASE: ${planned('base')}
+          ALLOW: ${planned('allow')}`;
+  const text = `# Runs each scenario of hearsay.yaml in a job of its own. Make the last job, ${name}, the required check.
+# A pull request is also compared with its base, and the label allow-regression accepts a regression.
 name: ${name}
 on:
   pull_request:
     types: [opened, reopened, synchronize, labeled, unlabeled]
+  merge_group:
   push:
     branches: [${branches}]
   workflow_dispatch:
@@ -106,36 +128,97 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 90${dir === '.' ? '' : `\n    defaults:\n      run:\n        working-directory: ${scalar(dir)}`}
+  plan:
+    ${runner(15)}
+    permissions:
+      contents: read
+      pull-requests: read
+    outputs:
+      ${['scenarios', 'commit', 'base', 'allow'].map((key) => `${key}: ${expression(`steps.plan.outputs.${key}`)}`).join('\n      ')}
+      attempt: ${expression('github.run_attempt')}
     steps:
-      # A pull request is checked out as a merge commit, whose first parent is the base.
+      # The other jobs test the commit that is checked out here.
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 2${submodules}
-      - uses: actions/setup-node@v6
-        with:
-          node-version: ${process.versions.node.split('.')[0]}
-      ${steps.join('\n      ')}${needsRoot ? '\n      # On Ubuntu, only root may create network namespaces.' : ''}
+          fetch-depth: 0
+          filter: blob:none${submodules}
+      ${[setUpNode, ...installSteps].join('\n      ')}
+      - name: List the scenarios, and find the base
+        id: plan
+        env:
+          BASE: ${expression('github.event.merge_group.base_sha')}
+          ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || ''")}
+          GH_TOKEN: ${expression('github.token')}
+        run: |
+          if [ -n "$GITHUB_BASE_REF" ]; then
+            BASE=$(git merge-base HEAD "refs/remotes/origin/$GITHUB_BASE_REF")
+          elif [[ -n $BASE && $GITHUB_REF =~ /pr-([0-9]+)-[0-9a-f]+$ ]]; then
+            # A merge queue's event has no labels, but its branch is named after the pull request.
+            ALLOW=$(gh api "repos/$GITHUB_REPOSITORY/pulls/\${BASH_REMATCH[1]}" \\
+              --jq '.labels[].name | select(ascii_downcase == "allow-regression")')
+          fi
+          scenarios=$(${hearsay} --list --json)
+          printf '%s\\n' "scenarios=$scenarios" "commit=$(git rev-parse HEAD)" "base=$BASE" "allow=$ALLOW" >> "$GITHUB_OUTPUT"
+
+  scenario:
+    needs: plan
+    ${runner(90)}
+    strategy:
+      fail-fast: false
+      matrix:
+        scenario: ${expression('fromJSON(needs.plan.outputs.scenarios)')}
+    steps:
+      ${[checkOut, setUpNode, ...steps].join('\n      ')}
       - name: Test
         env:
-          BASE: ${expression("github.event_name == 'pull_request' && 'HEAD^1' || ''")}
-          ALLOW: ${expression("contains(github.event.pull_request.labels.*.name, 'allow-regression') || ''")}
-        run: >-
-          ${needsRoot ? 'sudo -E env "PATH=$PATH" ' : ''}${installedPrefix()} test --out "$RUNNER_TEMP/hearsay"
-          \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}
-      - name: Summary
-        if: ${expression('!cancelled()')}
-        working-directory: ${expression('runner.temp')}
+          SCENARIO: ${expression('matrix.scenario')}
+          ${variables}
         run: |
-          if [ -d hearsay ]; then sudo chown -R "$USER" hearsay; fi
-          if [ -f hearsay/summary.md ]; then cat hearsay/summary.md >> "$GITHUB_STEP_SUMMARY"; fi
+          git cat-file -e "\${BASE:-HEAD}" || git fetch --depth 1 --no-tags --no-recurse-submodules origin "$BASE"
+          ${cluster === 'netns' ? asRoot : ''}${hearsay} "$SCENARIO" ${flags}
+      - uses: actions/upload-artifact@v7
+        if: ${expression('!cancelled()')}
+        with:
+          name: scenario.${planned('attempt')}.${expression('matrix.scenario')}
+          path: ${expression('runner.temp')}/hearsay
+          if-no-files-found: error
+          overwrite: true
+          retention-days: 7
+
+  ${name}:
+    needs: [plan, scenario]
+    # GitHub counts a required check that was skipped as passed.
+    if: always()
+    ${runner(15)}
+    steps:
+      ${[checkOut, setUpNode, ...installSteps].join('\n      ')}
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: scenario.${planned('attempt')}.*
+          path: ${expression('runner.temp')}/scenarios
+      - name: Combine the results
+        if: always()
+        env:
+          JOBS: ${expression('needs.scenario.result')}
+          ${variables}
+        run: |
+          mkdir -p "$RUNNER_TEMP/scenarios"
+          code=0
+          ${hearsay} --combine "$RUNNER_TEMP/scenarios" ${flags} || code=$?
+          # A job that was run again and did not finish leaves the results of its earlier attempt.
+          if [ "$code" = 0 ] && [ "$JOBS" != success ]; then
+            rm -r "$RUNNER_TEMP/hearsay"
+            echo "unknown: a scenario's job did not succeed ($JOBS); run it again" | tee -a "$GITHUB_STEP_SUMMARY"
+            exit 2
+          fi
+          cat "$RUNNER_TEMP/hearsay/summary.md" >> "$GITHUB_STEP_SUMMARY"
+          exit "$code"
       - uses: actions/upload-artifact@v7
         if: ${expression('!cancelled()')}
         with:
           name: ${name}
           path: ${expression('runner.temp')}/hearsay
+          overwrite: true
 `;
   return { path: relative('', join(repositoryRoot(), '.github/workflows', `${name}.yml`)), text, gaps };
 }

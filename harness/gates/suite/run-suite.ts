@@ -32,7 +32,10 @@ export interface SuiteOptions
   onPlanned?(scenarios: readonly PlannedScenario[]): void;
 }
 
-type Outcome = ScenarioResult | ScenarioError;
+export type Outcome = ScenarioResult | ScenarioError;
+
+export const exitCodeOfScenarios = (outcomes: readonly Outcome[]): number =>
+  exitCodeOfSuite(outcomes.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode)));
 
 /**
  * Rejects with a UserError if a scenario cannot be planned. One whose cluster does not start leaves the others running.
@@ -50,8 +53,7 @@ export async function runSuite(suite: Suite, options: SuiteOptions): Promise<Sui
   return inDirectoryOf(out, setup, async ({ path: dir, seal }) => {
     options.onPlanned?.(planned);
     const scenarios = await runAll(planned, dir, options);
-    const codes = scenarios.map((each) => ('series' in each ? each.series.model.result.exitCode : each.exitCode));
-    const exitCode = exitCodeOfSuite(codes);
+    const exitCode = exitCodeOfScenarios(scenarios);
     if (exitCode !== EXIT.interrupted && scenarios.every((each) => 'series' in each)) seal();
     return { dir, seed, revision, against, notCompared, untestedChanges, scenarios, exitCode };
   });
@@ -131,7 +133,7 @@ async function runAll(planned: readonly PlannedScenario[], out: string, options:
 }
 
 /** Undefined if the scenario has no result, or no SLO on a metric. */
-function hasDueSlo(outcome: Outcome): boolean | undefined {
+export function hasDueSlo(outcome: Outcome): boolean | undefined {
   const all = 'series' in outcome ? outcome.series.runs.summary.slos : undefined;
   const slos = (all ?? []).filter(({ metric }) => metric !== UNKNOWN_RUNS.name);
   return slos.length === 0 ? undefined : slos.some(({ runs }) => runs > 0);

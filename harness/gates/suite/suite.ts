@@ -40,9 +40,14 @@ export interface ScenarioError {
   readonly exitCode: number;
 }
 
+/** What tests must have in common for their results to be combined. */
+export type SuiteInputs = Readonly<Record<string, string | number | boolean | undefined>>;
+
 export interface SuiteResult {
   readonly dir: string;
-  readonly seed: string;
+  /** Undefined if tests with different seeds were combined. */
+  readonly seed: string | undefined;
+  readonly inputs?: SuiteInputs;
   /** The tested commit, such as `1a2b3c4` or `1a2b3c4-dirty`. Undefined outside a repository. */
   readonly revision?: string | undefined;
   /** What it was compared with, such as `main (5d6e7f8)`. */

@@ -6,8 +6,8 @@ import { chmodSync, copyFileSync, mkdtempSync, readFileSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
-import { parse } from 'yaml';
 import { writeFiles } from '../../app/subjects/project.testkit.ts';
+import { WorkflowRun } from '../../cli/scaffold/runner.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { Account } from './account.testkit.ts';
@@ -30,15 +30,9 @@ const STEP_TIMEOUT_MS = 20 * 60_000;
 const ATTEMPTS = 3;
 const RUNNER = { hasSudo: true, isInDockerGroup: true, hasNoNamespaces: true };
 
-interface Step {
-  readonly run?: string;
-  readonly env?: Readonly<Record<string, string>>;
-  readonly 'working-directory'?: string;
-}
-
 /**
  * Rejects with the output of the first command that fails. Resolves to hearsay.yaml, and to the summary of the
- * workflow's job.
+ * workflow's last job.
  */
 export async function followReadme(row: Row, options: PathOptions): Promise<{ suite: string; summary: string }> {
   const directory = mkdtempSync(join(tmpdir(), 'hearsay-machine-'));
@@ -109,7 +103,7 @@ export async function followReadme(row: Row, options: PathOptions): Promise<{ su
     if (options.isQuick) writeFileSync(suite, `runs: 1\n${readFileSync(suite, 'utf8')}`);
     await use(`${printed(second, /next/)} crash`);
     await run(
-      'git add --all && git commit --quiet --message tests && git commit --quiet --allow-empty --message change',
+      'git add --all && git commit --quiet --message tests && git branch base && git commit --quiet --allow-empty --message change',
       project,
     );
     return project;
@@ -117,24 +111,23 @@ export async function followReadme(row: Row, options: PathOptions): Promise<{ su
 
   async function onRunner(project: string): Promise<string> {
     const { account, run } = await machine('runner', { account: RUNNER, ...(row.engine && { engine: 'local' }) });
-    const { steps } = parse(readFileSync(join(project, '.github/workflows/hearsay.yml'), 'utf8')).jobs.test;
-    await run(
-      `git config --global safe.directory '*' && git clone --quiet --depth 2 file://${project} shop && mkdir temp`,
+    const text = readFileSync(join(project, '.github/workflows/hearsay.yml'), 'utf8');
+    const sha = await run(`git config --global safe.directory '*' && git rev-parse HEAD`, project);
+    const trigger = options.isPullRequest ? { event_name: 'pull_request', base_ref: 'base' } : { event_name: 'push' };
+    const workflow = new WorkflowRun(
+      options.isPullRequest ? text.replaceAll('hearsay test --', 'hearsay test crash --') : text,
+      { ...trigger, sha },
+      {
+        origin: project,
+        root: account.home,
+        async shell(script, cwd, env) {
+          // A repeated step needs an empty directory again.
+          const command = env.SCENARIO === undefined ? script : `sudo rm -rf "$RUNNER_TEMP/hearsay"; ${script}`;
+          return { exitCode: 0, all: await run(command, cwd, env) };
+        },
+      },
     );
-    const [clone, temp] = [join(account.home, 'shop'), join(account.home, 'temp')];
-    const github = { CI: 'true', RUNNER_TEMP: temp, GITHUB_STEP_SUMMARY: join(temp, 'step.md') };
-    for (const { run: script, env, 'working-directory': cwd } of steps as Step[]) {
-      if (script === undefined) continue;
-      const isComparing = options.isPullRequest && env?.BASE !== undefined;
-      const command = isComparing ? script.replace('hearsay test', 'hearsay test crash') : script;
-      // A repeated step needs an empty directory again.
-      await run(
-        env === undefined ? command : `sudo rm -rf "$RUNNER_TEMP/hearsay"; ${command}`,
-        cwd === undefined ? clone : temp,
-        { ...github, ...(isComparing && { BASE: 'HEAD^1' }) },
-      );
-    }
-    return readFileSync(github.GITHUB_STEP_SUMMARY, 'utf8');
+    return (await workflow.attempt()).summary ?? '';
   }
 
   try {

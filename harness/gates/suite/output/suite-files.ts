@@ -34,7 +34,7 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
     [FILES.markdown]: suiteMarkdown(summary),
     [FILES.junit]: suiteJunit(
       measured.map(({ outcome }) => outcome),
-      { seed, ...(revision && { revision }), ...(against && { against }) },
+      { ...(seed && { seed }), ...(revision && { revision }), ...(against && { against }) },
     ),
     [FILES.openMetrics]: suiteMetrics(measured, revision),
     [SUITE_RESULT_FILE]: `${JSON.stringify(suiteJson(suite, summary), null, 1)}\n`,
@@ -42,7 +42,7 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
 }
 
 export function suiteJson(
-  { seed, revision, against, notCompared, untestedChanges, exitCode }: SuiteResult,
+  { seed, revision, against, notCompared, untestedChanges, inputs, exitCode }: SuiteResult,
   { rows }: SuiteSummary,
 ) {
   const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
@@ -60,6 +60,7 @@ export function suiteJson(
     against,
     notCompared,
     untestedChanges,
+    inputs,
     exitCode,
     scenarios,
   };

@@ -61,7 +61,7 @@ export function summarizeSuite(suite: SuiteResult): SuiteSummary {
     revision && `revision ${revision}`,
     against && `against ${against}`,
     notCompared,
-    `seed ${seed}`,
+    seed && `seed ${seed}`,
   ];
   return {
     result: resultOf(suite, rows),
@@ -77,7 +77,8 @@ function rowOf(scenario: ScenarioResult | ScenarioError, suite: SuiteResult): Sc
   const { name } = scenario;
   const { runs, next } = 'series' in scenario ? scenario.series.model : { runs: [], next: [] };
   // A scenario may have a seed of its own.
-  const args = ['test', name, ...flags, '--seed', runs[0]?.seed ?? suite.seed];
+  const seed = runs[0]?.seed ?? suite.seed;
+  const args = ['test', name, ...flags, ...(seed === undefined ? [] : ['--seed', seed])];
   const command = next.find(({ label }) => label === 'replay')?.text ?? formatCommand(args.map(shellQuote).join(' '));
   if ('error' in scenario) {
     const { exitCode, error: reason } = scenario;

@@ -1,0 +1,195 @@
+/** Runs generated workflows job by job, on a protocol in the simulator. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, expect, test } from 'vitest';
+import { commit, enterProject, git, protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
+import { hasProgram } from '../../clusters/requirements.ts';
+import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { resolveOptions } from '../../library/resolve-options.ts';
+import { callCli } from '../call-cli.testkit.ts';
+import { chartlessCli } from '../chartless-cli.testkit.ts';
+import { type Trigger, WorkflowRun } from './runner.testkit.ts';
+import { workflowFor } from './workflow.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'hearsay-workflow-'));
+afterAll(() => rmSync(root, { recursive: true, force: true }));
+writeFiles(join(root, 'bin'), {
+  npm: '#!/bin/sh\n',
+  'apt-get': '#!/bin/sh\n',
+  npx: `#!/bin/sh\nshift 2; exec '${process.execPath}' '${chartlessCli(root)}' "$@"\n`,
+  // Like sudo-rs, it keeps no variable.
+  sudo: `#!/bin/sh\nexec env -i 'PATH=${root}/bin:/usr/bin:/bin' "$@"\n`,
+  gh: '#!/bin/sh\ncase $2 in repos/team/shop/pulls/7) echo allow-regression ;; */pulls/8) ;; *) exit 1 ;; esac\n',
+});
+
+const SUITE = `protocol: ./built.mjs
+build: cp "\${SOURCE:-source.mjs}" built.mjs
+cluster: sim
+members: 6
+time: 2s
+runs: 1
+seed: 1
+scenarios:
+  steady: {}
+`;
+const ADDED = { 'hearsay.yaml': `${SUITE}  lossy: { loss: 5% }\n` };
+const HARMFUL = { 'source.mjs': protocolWithFanout(5) };
+const SLOW = { tags: ['slow'] };
+
+const generated = async (options: Options = {}): Promise<string> =>
+  (await workflowFor((await resolveOptions({ protocol: 'swim' })).subject, options, undefined)).text;
+const own = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
+
+/** The change is followed by a harmless commit, so the parent of the branch's head is not its base. */
+async function openPullRequest(change: Record<string, string>) {
+  const origin = enterProject({
+    'hearsay.yaml': SUITE,
+    'source.mjs': protocolWithFanout(3),
+    '.gitignore': 'built.mjs\nruns\n',
+  });
+  const fork = commit(origin);
+  git(origin, 'branch', '--move', '--force', 'main');
+  const text = await generated();
+  git(origin, 'checkout', '-b', 'request');
+  commit(origin, change);
+  const head = commit(origin, { NOTES: 'a' });
+  git(origin, 'checkout', 'main');
+  const base = commit(origin, { OTHER: 'a' });
+  commit(origin, { OTHER: 'b' });
+  git(origin, 'checkout', base);
+  git(origin, 'merge', '--no-ff', '--no-edit', 'request');
+  const request = (...labels: string[]): Trigger => ({
+    ...{ event_name: 'pull_request', sha: git(origin, 'rev-parse', 'HEAD'), base_ref: 'main' },
+    event: { pull_request: { head: { sha: head }, labels: labels.map((name) => ({ name })) } },
+  });
+  const start = (trigger: Trigger, workflow = text, variables = {}): WorkflowRun =>
+    new WorkflowRun(workflow, trigger, {
+      origin,
+      root: mkdtempSync(join(root, 'run ')),
+      shell: (script, cwd, env) =>
+        execa('bash', ['-ec', script], {
+          ...({ cwd, all: true, reject: false, stdin: 'ignore' } as const),
+          env: { ...env, ...variables, USER: String(process.getuid?.()), PATH: `${root}/bin:${process.env.PATH}` },
+        }),
+    });
+  return { text, fork, base, head, request, start, push: { event_name: 'push', sha: head } };
+}
+
+test.skipIf(!hasProgram(process.env, 'actionlint'))(
+  'actionlint accepts each kind of workflow, and the example',
+  async () => {
+    const directory = `a: \${{ b }}`;
+    commit(enterProject({ '.gitmodules': '', 'package-lock.json': '', [`${directory}/go.mod`]: '' }));
+    const texts = [own('../../../examples/release-gate.yml')];
+    for (const cwd of ['.', directory]) {
+      process.chdir(cwd);
+      for (const options of [{}, { cluster: 'netns' }, { cluster: 'docker', image: 'example.org/a' }] as const)
+        texts.push(await generated(options));
+    }
+    for (const input of texts)
+      expect(await execa('actionlint', ['-'], { input, reject: false })).toMatchObject({ stdout: '', exitCode: 0 });
+  },
+);
+
+async function expectSameAsCommand(change: Record<string, string>, labels: string[], code: number): Promise<void> {
+  const { start, request, base } = await openPullRequest({ ...ADDED, ...change });
+  const run = start(request(...labels));
+  const check = await run.attempt();
+  const single = await callCli('test', '--against', base, '--json', ...labels.map((label) => `--${label}`));
+  expect([check.exitCode ?? 0, single.code], check.log).toEqual([code, code]);
+  expect([...run.jobs.keys()]).toEqual(['plan', 'steady', 'lossy', 'hearsay']);
+  const report = run.artifacts.get('hearsay') ?? '';
+  const combined = JSON.parse(readFileSync(join(report, 'suite.json'), 'utf8'));
+  expect(combined).toEqual(JSON.parse(single.stdout));
+  expect(check.summary?.split('\n')[0]).toBe(readFileSync('runs/latest/summary.md', 'utf8').split('\n')[0]);
+  for (const scenario of combined.scenarios) expect(existsSync(join(report, scenario.report))).toBe(true);
+}
+
+test('a regression has the result of the single command, also in a scenario that was added later', () =>
+  expectSameAsCommand(HARMFUL, [], 3));
+test('so has a harmless change', SLOW, () => expectSameAsCommand({}, [], 0));
+test('so has an accepted regression', SLOW, () => expectSameAsCommand(HARMFUL, ['allow-regression'], 0));
+
+test('a lost job fails the check until it is run again', async () => {
+  const { start, push } = await openPullRequest(ADDED);
+  const run = start(push);
+  expect(await run.attempt({ lossy: 'failure' })).toMatchObject({
+    exitCode: 2,
+    summary: expect.stringContaining('lossy: no result'),
+  });
+  expect(await run.attempt({ plan: 'kept', steady: 'kept' })).toMatchObject({
+    result: 'success',
+    summary: expect.stringContaining('2 scenarios passed'),
+  });
+});
+
+test('the results of an earlier attempt do not stand in for a job that did not run', SLOW, async () => {
+  const { start, push } = await openPullRequest(ADDED);
+  const run = start(push);
+  expect((await run.attempt()).result).toBe('success');
+  for (const fates of [
+    { plan: 'kept', steady: 'kept', lossy: 'failure' },
+    { plan: 'kept', steady: 'kept', lossy: 'cancelled' },
+    { plan: 'kept', scenario: 'skipped' },
+    { lossy: 'success' },
+    { plan: 'failure' },
+    { plan: 'cancelled' },
+  ] as const) {
+    const { result, summary } = await run.attempt(fates);
+    expect([fates, result, summary]).toEqual([fates, 'failure', expect.stringMatching(/^.*unknown: /)]);
+  }
+});
+
+test.for([{ 'hearsay.yaml': 'scenarios: {}' }, { 'hearsay.yaml': SUITE.replace('cp ', 'false ') }])(
+  'a file without scenarios or a broken build fails the check (%#)',
+  SLOW,
+  async (change) => {
+    const { start, push } = await openPullRequest(change);
+    expect((await start(push).attempt()).result).toBe('failure');
+  },
+);
+
+test('a merge queue that rebases compares with its base, and follows the label', SLOW, async () => {
+  const { start, head, fork } = await openPullRequest(HARMFUL);
+  const queued = (number: number) =>
+    start({
+      ...{ event_name: 'merge_group', sha: head, event: { merge_group: { base_sha: fork } } },
+      ref: `refs/heads/gh-readonly-queue/main/pr-${number}-${fork}`,
+    }).attempt();
+  expect((await queued(8)).exitCode).toBe(3);
+  expect(await queued(7)).toMatchObject({ result: 'success', summary: expect.stringContaining('accepted') });
+  expect((await queued(404)).result).toBe('failure');
+});
+
+test("a checkout of the pull request's head is compared with the merge base", SLOW, async () => {
+  const { start, request, text, head, fork } = await openPullRequest(HARMFUL);
+  const run = start(request(), text.replace(/( +)fetch-depth: 0/, `$&\n$1ref: ${head}`));
+  expect((await run.attempt()).exitCode).toBe(3);
+  expect(run.jobs.get('plan')?.outputs).toMatchObject({ commit: head, base: fork });
+});
+
+test("as root, the build has the job's variables, and a failure stays one", SLOW, async () => {
+  const { start, push } = await openPullRequest({ "it's $a.mjs": protocolWithFanout(3), 'source.mjs': 'broken' });
+  const text = await generated({ cluster: 'netns' });
+  expect(await start(push, text, { SOURCE: "it's $a.mjs" }).attempt()).toMatchObject({ result: 'success' });
+  const broken = start(push, text);
+  await broken.attempt();
+  expect(broken.jobs.get('steady')?.result).toBe('failure');
+});
+
+test.for(['0.5.0', '0.6.0'])('the workflow that %s wrote keeps working', SLOW, async (release) => {
+  const { start, request, push } = await openPullRequest(HARMFUL);
+  const text = own(`__snapshots__/workflow-${release}.yml`);
+  for (const [trigger, code] of [
+    [request(), 3],
+    [request('allow-regression'), 0],
+    [push, 0],
+  ] as const) {
+    const run = start(trigger, text);
+    const { exitCode = 0, summary } = await run.attempt();
+    expect([exitCode, summary]).toEqual([code, expect.stringContaining(`exit code ${code}`)]);
+    expect(existsSync(join(run.artifacts.get('hearsay') ?? '', 'report.html'))).toBe(true);
+  }
+});
