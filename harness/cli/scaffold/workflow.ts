@@ -197,6 +197,7 @@ jobs:
           pattern: scenario.${planned('attempt')}.*
           path: ${expression('runner.temp')}/scenarios
       - name: Combine the results
+        id: combine
         if: always()
         env:
           JOBS: ${expression('needs.scenario.result')}
@@ -207,14 +208,14 @@ jobs:
           ${hearsay} --combine "$RUNNER_TEMP/scenarios" ${flags} || code=$?
           # A job that was run again and did not finish leaves the results of its earlier attempt.
           if [ "$code" = 0 ] && [ "$JOBS" != success ]; then
-            rm -r "$RUNNER_TEMP/hearsay"
+            echo stale=true >> "$GITHUB_OUTPUT"
             echo "unknown: a scenario's job did not succeed ($JOBS); run it again" | tee -a "$GITHUB_STEP_SUMMARY"
             exit 2
           fi
           cat "$RUNNER_TEMP/hearsay/summary.md" >> "$GITHUB_STEP_SUMMARY"
           exit "$code"
       - uses: actions/upload-artifact@v7
-        if: ${expression('!cancelled()')}
+        if: ${expression('!cancelled() && !steps.combine.outputs.stale')}
         with:
           name: ${name}
           path: ${expression('runner.temp')}/hearsay

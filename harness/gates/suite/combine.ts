@@ -8,6 +8,7 @@ import { SUITE_RESULT_FILE } from '../../app/execution/suite-directory.ts';
 import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
 import { sha256 } from '../../app/subjects/identity/digest.ts';
 import { UserError } from '../../model/errors.ts';
+import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import { FILES } from '../../run/store/store.ts';
@@ -65,7 +66,7 @@ function differenceOf(part: Part, inputs: SuiteInputs): string | undefined {
   return key && `another ${key} (${part.inputs[key] ?? 'none'}, expected ${inputs[key] ?? 'none'})`;
 }
 
-const unknown = (name: string, error: string): Outcome => ({ name, error, exitCode: EXIT.unknown });
+const unknown = (name: string, error: string): Outcome => ({ name, error, exitCode: exitCodeFor({ unknown: true }) });
 
 /** Copies a scenario's results to `out`, and evaluates their summaries again. */
 function collect(name: string, parts: readonly Part[], inputs: SuiteInputs, out: string): Outcome {
@@ -79,7 +80,7 @@ function collect(name: string, parts: readonly Part[], inputs: SuiteInputs, out:
   if (difference !== undefined) return unknown(name, `result of ${difference}; run the scenario again`);
   const [source, copy] = [join(part.dir, name), join(out, name)];
   if (isDirectory(source)) cpSync(source, copy, { recursive: true, verbatimSymlinks: true });
-  if (report === undefined) return { name, error: reason, exitCode: exitCode || EXIT.unknown };
+  if (report === undefined && exitCode !== EXIT.ok) return { name, error: reason, exitCode };
   const dir = part.against === undefined ? copy : gateDirectories(copy).comparison;
   try {
     const series = summarizeSeries({ ...storedSeries(dir, readSummary(dir)), report: join(dir, FILES.report) });
