@@ -12,7 +12,7 @@ import { DEFAULT_GRACE_MS, type RestartFault } from './restart.ts';
 import { type AddFault, checkFits, type RemoveFault, STEP_MS } from './scale.ts';
 import { TARGET_NAME } from './targets.ts';
 
-const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names', 'reuse-addresses'] as const;
+const SWITCHES = ['ungated', 'hold', 'rollback', 'same-address', 'new-names', 'reuse-addresses', 'extend'] as const;
 
 export interface RolloutArgument {
   /** How many members restart at a time. */
@@ -35,7 +35,7 @@ export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
     'restarts members gracefully as a StatefulSet does: from the last to the first, at new addresses, each when the ' +
     'ones before are ready. Options, separated by commas: a batch size (2); members, in order (n1,n2); min-ready=10s, ' +
     'to wait longer; ungated, to wait only until the process has started; hold, to stop halfway; rollback, to undo ' +
-    'it afterwards; same-address; new-names, as in a Deployment; reuse-addresses, to give each process the address that the step before freed (a batch swaps addresses)',
+    'it afterwards; extend, to go on beyond --time until it is done; same-address; new-names, as in a Deployment; reuse-addresses, to give each process the address that the step before freed (a batch swaps addresses)',
   family: 'process',
   needs: ['kill'],
   defaultWindow: [0.1, 0.8],
@@ -49,6 +49,7 @@ export const rollout: RequestedNemesis<RolloutFault, RolloutArgument> = {
       return passes * Math.ceil(reached(names.length || members, switches) / batch);
     },
     waitMs: ({ minReadyMs }) => minReadyMs,
+    extendsTime: ({ switches }) => switches.includes('extend'),
   },
   modifiers: () => ['--grace', '--restart-without-state'],
   plan: planRollout,

@@ -248,6 +248,8 @@ interface Deployment<Argument> {
   steps(argument: Argument, members: number): number;
   /** Returns how long each step waits on purpose. */
   waitMs?(argument: Argument): number;
+  /** Whether a run may last beyond a given `--time` until the steps are done. */
+  extendsTime?(argument: Argument): boolean;
 }
 
 /** How faults are planned from the value of a flag. */

@@ -137,12 +137,12 @@ export function withExtendedCrashes(plan: Plan, protocols: readonly AnyDeclarati
 
 /**
  * Lets the load last until the steps of a deployment are done. Other faults may hold all of them up, so they get its
- * length once more.
+ * length once more. If `defaultMs` is longer than the plan, they get as long as in a plan of that length.
  */
-export function withExtendedSteps(plan: Plan): Plan {
+export function withExtendedSteps(plan: Plan, defaultMs = 0): Plan {
   const { closing, faults } = plan;
   if (faults.every(({ after }) => after === undefined)) return plan;
-  const extendMs = Math.min(closing.healAtMs, PLAN_LIMITS.timeMs - closing.healAtMs);
+  const extendMs = Math.min(2 * Math.max(closing.healAtMs, defaultMs), PLAN_LIMITS.timeMs) - closing.healAtMs;
   return { ...plan, closing: { ...closing, extendMs } };
 }
 

@@ -156,6 +156,18 @@ describe('the default length', () => {
     expect(await warningsWith(10_000)).toEqual([expect.stringContaining('use --time')]);
   });
 
+  it.each([
+    ['min-ready=1s', 'unknown'],
+    ['min-ready=1s,extend', 'valid'],
+  ])('if it is given, and a partition holds up --rollout %s, is %s', (rollout, verdict) => {
+    const plan = planFor(
+      'swim',
+      { rollout, partition: 'all' },
+      { restartWithoutState: true, members: 5, time: 13_000 },
+    );
+    expect(run(plan).of('fault-effect').verdict).toBe(verdict);
+  });
+
   it('is extended until the steps that a partition held up are done', () => {
     const plan = planFor('swim', { rollout: 'min-ready=10s', partition: 'all' }, { restartWithoutState: true });
     expect(run({ ...plan, closing: { ...plan.closing, extendMs: undefined } }).executed.skipped).toBeDefined();

@@ -15,7 +15,7 @@ export type Options = Scenario['options'];
 /** The options of a scenario, or why it is left out. */
 export type StandardScenarios = Readonly<Record<string, Options | string>>;
 
-/** A rollout's default length allows 8 s for each restart. A process in a namespace needs this fraction at most. */
+/** A rollout's default length allows 8 s for each restart. Most processes need less than this fraction. */
 const ROLLOUT_SHARE = 0.4;
 
 const plan = (name: string, options: Options) =>
@@ -82,13 +82,12 @@ export async function standardScenarios(shared: Options): Promise<StandardScenar
 
 async function rollingRestart(shared: Options, usualMs: number): Promise<Options> {
   const options = { rollout: 'same-address' };
-  // The first process of a container ignores SIGTERM unless it handles it. A given `time` would not be extended for a
-  // slow engine.
+  // The first process of a container ignores SIGTERM unless it handles it.
   if (shared.image !== undefined || shared.cluster === 'docker') return { ...options, grace: '3s' };
   if (shared.cluster === 'sim') return options;
   return plan('rolling-restart', { ...shared, ...options }).then(
     ({ after }) => ({
-      ...options,
+      rollout: `${options.rollout},extend`,
       time: `${Math.round(Math.max(usualMs, ROLLOUT_SHARE * after.planOf(1).closing.healAtMs) / 1000)}s`,
     }),
     () => options,
