@@ -48,7 +48,7 @@ const HELP: CommandHelp = {
     'Search for bugs with random plans: in protocols, programs and Go services in the simulator, on all CPUs, or in a real system. Stops at the first failure; on real clusters, at the first that recurs.',
   examples: [
     ['explore --protocol textbook/swim', 'finds a bug within seconds'],
-    ['explore --runs 100000 --keep-going --out found', 'saves a plan for each kind of failure'],
+    ['explore --runs 100000 --keep-going --out found', 'saves a plan per kind of failure'],
     ['explore --protocol memberlist --keep-going --for 10m'],
     ['explore --protocol memberlist --binary ./checkout --against v0.7.0 --for 10m'],
     ['explore --protocol dskit --faults all,-discovery', 'every kind of fault but one'],
@@ -62,7 +62,7 @@ const HELP: CommandHelp = {
       'A trial is one random plan and its run. "pairs" are kinds of fault that were active together; "sometimes" are branches of a protocol that a search should reach.',
     Metrics:
       "With --keep-going and --out, each trial's metrics are stored. hearsay compare finds regressions between two searches with the same --seed.",
-    'With --against':
+    '--against':
       'Plans are directed at the changed Go code, and run with both builds. Failures that both have are listed and pass. A new failure gives exit code 1, and a worse metric 3, once further schedules confirm it. If no changed line ran, or too few trials did, the exit code is 2.',
     'Exit codes': [
       '0 no violation',
@@ -133,7 +133,7 @@ export function addExploreCommand(program: Command, io: CliIo, finish: Finish, k
     .option('--keep-going', 'collect all failures')
     .option(
       '--parallel <n>',
-      'worker threads, or maximum concurrent clusters of a system (default: 1 per CPU)',
+      'worker threads, or maximum concurrent clusters of a system (default: 1 thread per CPU, or the clusters that the host carries)',
       once('--parallel', EXPLORE_PARSERS.parallel),
     )
     .option(

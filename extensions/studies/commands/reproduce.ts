@@ -71,7 +71,7 @@ export function addReproduceCommand(program: Command, streams: CliIo, finish: Fi
       `runs of the failure, and as many of its control (default: ${DEFAULT_RUNS}; ${DEFAULT_RUNS_PER_FAILURE} for a whole system)`,
       integerFlag('--runs', 1, 1000),
     )
-    .option(...runFlag('binary'))
+    .option(...runFlag('binary', 'run this build of the system'))
     .option(
       '--cluster <kind>',
       `netns or docker (default: ${SYSTEMS_CLUSTER}; docker with --image)`,

@@ -98,9 +98,11 @@ export function addTuneCommand(program: Command, io: CliIo, finish: Finish, prot
     )
     .option(...runFlag('parallel'));
   command
-    .option(...runFlag('members', 'cluster size (default: 7; a system: 6)'))
-    .option(...runFlag('time', 'duration of load and faults (default: 20s; a system: longer)'))
-    .option(...runFlag('workload'))
+    .option(...runFlag('members', 'cluster size (default: 7; a system has its own)'))
+    .option(
+      ...runFlag('time', 'duration of load and faults (default: 20s, or as the subject, profile and checks need)'),
+    )
+    .option(...runFlag('workload', 'client workloads (default: all that apply)'))
     .option(...runFlag('rate'));
   const faults = addFaultFlags(command);
   command

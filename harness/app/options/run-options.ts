@@ -53,12 +53,12 @@ export const OPTION_GROUPS = {
       'startCluster',
       'names',
     ]),
-    profile: parsed('<quick|production>', parsers.parseProfile, 'shortened or real timeouts (default: quick)', [
-      'planning',
-      'startCluster',
-      'names',
-      'noPreload',
-    ]),
+    profile: parsed(
+      '<quick|production>',
+      parsers.parseProfile,
+      'shortened or real timeouts (default: quick for protocols, production for systems)',
+      ['planning', 'startCluster', 'names', 'noPreload'],
+    ),
     set: {
       ...settings(
         '<key=value>',
@@ -73,24 +73,27 @@ export const OPTION_GROUPS = {
     cluster: parsed(
       '<kind>',
       parseCluster,
-      'sim, local, netns, docker, kubernetes, auto (default: local; netns for a system)',
+      'sim, local, netns, docker, kubernetes, auto (default: local; netns for a system, or docker with --image; sim for what only runs there)',
       ['subject', 'backend', 'startCluster', 'names', 'noPreload'],
     ),
-    members: integer('<n>', parsers.parseMemberCount, 'cluster size (default: 7; systems and scenarios differ)', [
-      'planning',
-      'startCluster',
-      'noPreload',
-    ]),
+    members: integer(
+      '<n>',
+      parsers.parseMemberCount,
+      'cluster size (default: 7; 5 for a program; systems and presets have their own)',
+      ['planning', 'startCluster', 'noPreload'],
+    ),
     time: parsed(
       '<duration>',
       parsers.parseTime,
       'duration of load and faults (default: 20s, or as the subject, profile and checks need)',
       ['planning', 'noPreload'],
     ),
-    workload: commaList('<names>', parsers.parseWorkloads, 'client workloads (default: all that apply)', [
-      'planning',
-      'names',
-    ]),
+    workload: commaList(
+      '<names>',
+      parsers.parseWorkloads,
+      'client workloads (default: all that apply; broadcast for a program; read-only with --attach)',
+      ['planning', 'names'],
+    ),
     rate: parsed('<rate>', parsers.parseLoadRate, 'operations per workload, cluster-wide: 20/s', [
       'planning',
       'startCluster',
@@ -151,11 +154,11 @@ export const OPTION_GROUPS = {
       'startCluster',
       'noPreload',
     ]),
-    plan: text('<file>', 'run a saved plan; only --set and --upgrade-to can change it', [
-      'subject',
-      'planning',
-      'withPlan',
-    ]),
+    plan: text(
+      '<file>',
+      'run a saved plan; --set and --upgrade-to change it, and --slo adds the reads and the waiting that its SLOs need',
+      ['subject', 'planning', 'withPlan'],
+    ),
     planOnly: toggle('write the plan to stdout or into --out, and exit', ['command', 'cliOnly', 'noPreload']),
   },
   'Gating and output:': {
@@ -191,7 +194,7 @@ export const OPTION_GROUPS = {
     ]),
     json: toggle('print the result as JSON on stdout, everything else on stderr', DISPLAY),
     markdown: toggle('print a summary for CI or a pull request', DISPLAY),
-    verbose: toggle('list every property, fault and metric', DISPLAY),
+    verbose: toggle('also print the details that the summary leaves out', DISPLAY),
   },
   'With --system:': {
     binary: text('<file>', 'run this build; in sim, a Go checkout or version, also for a Go --protocol', [

@@ -34,7 +34,7 @@ const HEADINGS: Readonly<Record<Kind, string>> = {
   protocols: 'PROTOCOLS (--protocol NAME)',
   systems: 'SYSTEMS (--system NAME; node stands for --program COMMAND)',
   workloads: 'WORKLOADS (--workload NAME)',
-  scenarios: 'SCENARIOS (--scenario NAME)',
+  scenarios: 'PRESETS (--scenario NAME)',
   faults: 'FAULTS (--NAME)',
   properties: 'PROPERTIES',
   metrics: 'METRICS (for --slo)',

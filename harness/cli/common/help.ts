@@ -51,7 +51,7 @@ export function introOf({ description, examples = [] }: Pick<CommandHelp, 'descr
 
 export function notesOf(notes: Readonly<Record<string, Note>>): string {
   const lines = Object.entries(notes).flatMap(([label, note]) =>
-    wrap(label.padEnd(LABEL_WIDTH), typeof note === 'string' ? note : rowsOf(note), PAGE),
+    wrap(`${label} `.padEnd(LABEL_WIDTH), typeof note === 'string' ? note : rowsOf(note), PAGE, LABEL_WIDTH),
   );
   return `\n${lines.join('\n')}`;
 }
