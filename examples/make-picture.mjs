@@ -20,15 +20,15 @@ async function screenshot(name, flags, selector) {
     cwd: root,
     reject: false,
   });
-  const page = await browser.newPage({ viewport: { width: 1280, height: 770 }, deviceScaleFactor: 1 });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 700 }, deviceScaleFactor: 1 });
   await page.goto(pathToFileURL(join(run, 'report.html')).href);
   await (selector ? page.locator(selector).first() : page).screenshot({ path: join(root, 'docs', `${name}.png`) });
 }
 
 try {
-  const tutorial = ['--partition', '--loss', '0.1', '--seed', '1'];
-  await screenshot('report', tutorial);
-  await screenshot('space-time', ['--program', './examples/nodes/broadcast-once.mjs', ...tutorial], '#space-time');
+  const firstRun = ['--partition', '--loss', '0.1', '--seed', '1'];
+  await screenshot('report', firstRun);
+  await screenshot('space-time', ['--program', './examples/nodes/broadcast-once.mjs', ...firstRun], '#space-time');
   const crashInPartition = ['--partition', '--kill', 'n1', '--members', '5', '--seed', 'picture'];
   await screenshot('membership', crashInPartition, '#membership figure');
 } finally {

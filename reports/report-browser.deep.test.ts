@@ -95,7 +95,7 @@ test('the pages of a run, of several runs and of a comparison are accessible', a
     );
     await callCliWithCharts('compare', at('before'), at('after'), '--out', at('compared'));
     const read = (name: string): string => readFileSync(join(at(name), 'report.html'), 'utf8');
-    expect(read('one')).toMatch(/id="percentiles".*id="bandwidth-overview"/s);
+    expect(read('one')).toMatch(/id="bandwidth-overview".*id="percentiles"/s);
     expect(read('compared')).toMatch(/class="by-run".*id="regression-0".*id="pooled-/s);
     const urls = ['one', 'after', 'compared'].map((name) => pathToFileURL(join(at(name), 'report.html')).href);
     const page = await browser.newPage();

@@ -22,6 +22,7 @@ const OVERVIEW_STYLE = `.bar{display:flex;align-items:baseline;gap:24px;font-siz
 .bar+.headline{padding-top:6px}
 .result{display:flex;align-items:baseline;gap:12px;font-size:20px;line-height:1.3}.result .word{flex:none;font-size:20px;padding:2px 10px}.result+.setting{margin:4px 0;max-width:none;font-size:13px}
 .tiles{display:grid;grid-template-columns:repeat(3,minmax(0,1fr));gap:10px;margin:8px 0;font-size:12px;line-height:1.35;color:var(--soft)}
+.tiles:where(:has(>:nth-child(4):last-child)){grid-template-columns:1.5fr 1fr 1fr 1fr}
 .tiles div{padding:6px 12px;border:1px solid var(--line);border-radius:6px}.tiles dd{margin:0}.tiles b{display:block;font-size:20px;color:var(--ink)}
 .findings{list-style:none;margin:8px 0;padding:0;font-size:14px;line-height:1.4}.findings>li{margin:4px 0;padding:5px 12px;border-left:3px solid var(--line);background:var(--panel)}
 .findings>.invalid,.findings>.missed{border-color:var(--bad)}.findings>.unknown{border-color:var(--doubt)}.witness{margin:2px 0 0 1.3em;max-width:none}
@@ -65,7 +66,7 @@ p{margin:8px 0;max-width:80ch}
 .headline{padding-top:18px}
 .brand{color:var(--soft);font-size:13px;letter-spacing:.04em;margin:0;float:right}
 .setting{color:var(--soft);margin:6px 0}main>section:first-child h2{margin-top:20px}
-h1{margin:6px 0 4px;font-size:15px}
+h1{margin:6px 0 4px;font-size:22px}
 .word{display:inline-block;font-size:28px;line-height:1.25;font-weight:750;letter-spacing:.01em;padding:4px 16px;border-radius:6px;color:#fff;background:#59636e}
 .valid .word{background:#00694c}.invalid .word{background:#b3261e}.unknown .word,.doubt .word{background:#8a5a00}
 .why{font-size:20px;line-height:1.35;margin:8px 0 10px}

@@ -51,7 +51,7 @@ export function runOverview(model: ReportModel, charts: ChartRegistry): Markup {
   const [slos, checked] = [sloPanel(summary.slos), [propertiesPanel(summary), faultsPanel(summary)]];
   // The side column holds the SLOs if there are any, and has no room for more.
   const hasSlos = summary.slos.length > 0;
-  return html`<div class="overview"><div>${recoveryPanel(summary)}${latency}${bandwidthPanel(model, charts)}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;
+  return html`<div class="overview"><div>${recoveryPanel(summary)}${bandwidthPanel(model, charts)}${latency}${hasSlos && html`<div class="halves">${checked}</div>`}</div><div class="side">${!hasSlos && checked}${slos}</div></div>`;
 }
 
 function recoveryPanel({ first: { recovery } }: RunSummary): Markup | undefined {

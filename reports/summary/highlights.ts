@@ -1,5 +1,6 @@
 /** The few values that a page shows first. */
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
+import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { plural } from '../../harness/util/format.ts';
@@ -14,7 +15,7 @@ const WORDS = {
   valid: 'passed',
   invalid: 'violated',
   unknown: 'unknown',
-  allowed: 'with exceptions',
+  allowed: 'excused',
   unchecked: 'not checked',
 };
 
@@ -28,9 +29,16 @@ export function propertyHighlights(properties: readonly PropertyRow[]): Highligh
   ]);
   return [...names].slice(0, MAIN_PROPERTIES.length).map((title) => {
     const own = rows.filter(({ name }) => name === title);
-    const { status } = own[0] as PropertyRow;
-    const protocols = own.flatMap((row) => (row.status === status ? (row.protocol ?? []) : []));
-    return { title, status, value: WORDS[status], detail: `in ${[...new Set(protocols)].join(', ') || 'this run'}` };
+    const { status, reason } = own[0] as PropertyRow;
+    const protocols = own.flatMap((row) =>
+      row.status === status && row.protocol !== MAELSTROM_PROTOCOL ? (row.protocol ?? []) : [],
+    );
+    return {
+      title,
+      status,
+      value: /^partly checked/.exec(reason)?.[0] ?? WORDS[status],
+      detail: `in ${[...new Set(protocols)].join(', ') || 'this run'}`,
+    };
   });
 }
 

@@ -58,9 +58,7 @@ test('without a terminal, prints the start, the heal, and a line every minute', 
     line.update(report({ phase }));
     advance(30_000);
   }
-  expect(read()).toBe(
-    'running the client load, 12 s left\nfaults healed, waiting until all members agree\nfinal reads\n',
-  );
+  expect(read()).toBe('load is running, 12 s left\nfaults healed, waiting until all members agree\nfinal reads\n');
 });
 
 test('with --verbose and without a terminal, prints a plain line every five seconds and at each new phase', () => {
