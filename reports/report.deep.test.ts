@@ -211,7 +211,7 @@ test('shows the shrink command for a failure, and names the Byzantine members', 
     [
       "VALID 1 property holds, 4 violations excused",
       "swim, rumor, anti-entropy · 7 members · local · 30 s · 2 × byzantine · seed k7-quiet-otter · exit code 0",
-      "Convergence | ! with exceptions in anti-entropy",
+      "Convergence | ! excused in anti-entropy",
       "Latency | – no samples",
       "Cost per member | – no traffic was recorded",
       "Error rate | – no data operations on running members",

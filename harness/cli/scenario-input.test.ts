@@ -45,7 +45,7 @@ describe('flags', () => {
     ['two', ['--scenario', 'sensors', '--scenario', 'peer-to-peer'], ['--scenario']],
     ['a protocol', ['--scenario', 'sensors', '--protocol', 'swim'], ['--protocol swim']],
     ['a workload', ['--scenario', 'sensors', '--workload', 'aggregate'], ['--workload aggregate']],
-    ['more members than it has', ['--scenario', 'sensors', '--nodes', '9'], ['--members', '9', 'scenario', '8']],
+    ['more members than it has', ['--scenario', 'sensors', '--nodes', '9'], ['--members', '9', 'preset', '8']],
     ['too few members', ['--scenario', 'service-mesh', '--nodes', '4'], ['--members', '4', '5', '100']],
     [
       'a setting of another protocol',

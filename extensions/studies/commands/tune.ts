@@ -102,7 +102,7 @@ export function addTuneCommand(program: Command, io: CliIo, finish: Finish, prot
     .option(
       ...runFlag('time', 'duration of load and faults (default: 20s, or as the subject, profile and checks need)'),
     )
-    .option(...runFlag('workload', 'client workloads (default: all that apply)'))
+    .option(...runFlag('workload'))
     .option(...runFlag('rate'));
   const faults = addFaultFlags(command);
   command

@@ -91,7 +91,7 @@ export const OPTION_GROUPS = {
     workload: commaList(
       '<names>',
       parsers.parseWorkloads,
-      'client workloads (default: all that apply; broadcast for a program; read-only with --attach)',
+      'client workloads (default: all that apply; broadcast for a program; read-only in an attached cluster)',
       ['planning', 'names'],
     ),
     rate: parsed('<rate>', parsers.parseLoadRate, 'operations per workload, cluster-wide: 20/s', [
@@ -156,7 +156,7 @@ export const OPTION_GROUPS = {
     ]),
     plan: text(
       '<file>',
-      'run a saved plan; --set and --upgrade-to change it, and --slo adds the reads and the waiting that its SLOs need',
+      'run a saved plan; --set and --upgrade-to change it, and SLOs add the reads and the waiting that they need',
       ['subject', 'planning', 'withPlan'],
     ),
     planOnly: toggle('write the plan to stdout or into --out, and exit', ['command', 'cliOnly', 'noPreload']),
