@@ -20,7 +20,7 @@ async function screenshot(name, flags, selector) {
     cwd: root,
     reject: false,
   });
-  const page = await browser.newPage({ viewport: { width: 1280, height: 700 }, deviceScaleFactor: 1 });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 674 }, deviceScaleFactor: 1 });
   await page.goto(pathToFileURL(join(run, 'report.html')).href);
   await (selector ? page.locator(selector).first() : page).screenshot({ path: join(root, 'docs', `${name}.png`) });
 }
