@@ -60,6 +60,7 @@ export async function exploreAgainst(
     interrupt = trapInterrupt(() => controller.abort());
     const tally = emptyTally();
     const blocks = new Uint8Array(covered.reduce((sum, file) => sum + file.blocks.length, 0));
+    const reached = new Set<number>();
     let first: Pair | undefined;
     const startMs = performance.now();
     const elapsedMs = (): number => Math.round(performance.now() - startMs);
@@ -75,6 +76,7 @@ export async function exploreAgainst(
         if (pair?.schedule === 0) addTally(tally, pair.tally);
         if (pair?.schedule === 0 && pair.trial === 0) first = pair;
         for (const [block, count] of pair?.blocks.entries() ?? []) if (count > 0) blocks[block] = count;
+        for (const block of pair?.reached.keys() ?? []) reached.add(block);
         return pair;
       },
       onProgress: (...state) => progress.update(() => formatPairProgress(...state, budgetMs && budgetMs - elapsedMs())),
@@ -94,7 +96,7 @@ export async function exploreAgainst(
       falsePositiveRate: FALSE_POSITIVE_RATE,
       elapsedMs: elapsedMs(),
       ...result,
-      changedLines: change && changedLinesOf(change, blocks),
+      changedLines: change && changedLinesOf(change, reached),
       onPlan: given && first && worseIn(first, minChange, change),
       leftOut: namesIn(declared).filter((name) => !namesIn(api).includes(name)),
       tally,

@@ -36,7 +36,11 @@ function outcomeOf({ fails = {}, slowdown = 1, noise = 0.2, logs }: Behaviour, s
   }
   if (logs !== undefined) measures.set('message', { ...scale, value: logs, type: 'log' });
   const failureOf = (property: string) =>
-    ({ verdict: property === 'run' ? 'unknown' : 'invalid', property, summary: '' }) as const;
+    ({
+      verdict: property === 'run' ? 'unknown' : 'invalid',
+      property: property.replace(/^(no-crash):.*/, '$1'),
+      summary: '',
+    }) as const;
   return { calls: [], measures, failures: new Map(failed.map(([name]) => [name, failureOf(name)])) };
 }
 
@@ -135,6 +139,16 @@ describe('a differential search', () => {
     expect(counts).toMatchObject({ trials: 1, repeats: 6 });
     const plan = regressions[0]?.example.plans.new as Plan;
     expect([actionsOf(plan), plan.faults, plan.members.length]).toEqual([['ping'], [], 3]);
+  });
+
+  it('names a deadlock whose cycles differ, and one that the old build lacks beside one that it has', async () => {
+    const random = split('cycles');
+    const cycle = (name: unknown) => ({ 'no-crash: deadlock': 1, [`no-crash: deadlock: ${name}`]: 1 });
+    const varying: Build = () => ({ fails: random.next() < 7 / 9 ? { ...cycle(random.int(4)), run: 1 } : {} });
+    expect(await search(always(), varying)).toMatchObject({ names: ['no-crash: deadlock'], unconfirmed: [] });
+    const [known, added] = [always({ fails: cycle('a') }), always({ fails: cycle('b') })];
+    expect((await search(always(), added)).names).toEqual(['no-crash: deadlock']);
+    expect((await search(known, added)).names).toEqual(['no-crash: deadlock: b']);
   });
 
   it('keeps the faults that a failure or a slowdown needs', async () => {

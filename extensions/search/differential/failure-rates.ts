@@ -70,7 +70,10 @@ export class FailureRates {
       const record = this.#records.get(name) as FailureRecord;
       const factor = newFailureFactor(true, expected?.name === name ? expected.rate : 0);
       record.evidence = record.evidence === undefined ? 1 : record.evidence * factor;
-      const earlier = failure.property === NO_CRASH ? [] : hits.slice(0, index).map(([other]) => other);
+      // A crash follows from no other failure, but it can be a case of a more general one.
+      const earlier = hits
+        .slice(0, index)
+        .flatMap(([other]) => (failure.property !== NO_CRASH || name.startsWith(`${other}: `) ? other : []));
       record.precededBy = earlier.filter((other) => record.precededBy?.includes(other) ?? true);
       if (record.hits.size === 0) Object.assign(record, { failure, example: exampleOf(pair) });
       const { first = pair, count = 0 } = record.hits.get(pair.trial) ?? {};

@@ -9,13 +9,13 @@ const PANIC = /^(panic|fatal error): /;
 const OWN_FRAME = /^(?:(?=main\.)|[\w-]+\.[\w.-]+\/(?:\S*\/)?)(\S+)\([^()]*\)$/;
 
 /** Replaces quoted values, and every word with a digit: times, line numbers, addresses and the names of members. */
-export function templateOf(text: string): string {
-  return text
+export function templateOf(text: string, maxLength = MAX_TEMPLATE_LENGTH): string {
+  const template = text
     .replace(/(=?)"[^"]*"/g, (quoted, equals) => (equals === '' ? '0' : quoted))
     .replace(/[^\s"=()[\],]+/g, (word) => (/\d/.test(word) ? '#' : word))
     .replace(/#(?:,? #)+/g, '#')
-    .replace(/^# /, '')
-    .slice(0, MAX_TEMPLATE_LENGTH);
+    .replace(/^# /, '');
+  return template.length <= maxLength ? template : `${template.slice(0, maxLength).replace(/ \S*$/, '')} ...`;
 }
 
 /** Go numbers the closures of a function, so adding one renames the others. */

@@ -81,7 +81,7 @@ export interface Pair extends Pick<PairTask, 'trial' | 'schedule'>, Sides<RunOut
   readonly isNewOnly: boolean;
   /** The time of the first line in which the histories differ. */
   readonly divergesAtMs: number | undefined;
-  /** When the new build first ran each changed or nearby block, ms. */
+  /** When the new build first ran each changed or nearby block, and the old build each deleted branch, ms. */
   readonly reached: ReadonlyMap<number, number>;
   /** Roughly proportional to the CPU time of its runs, but the same on every machine. */
   readonly cost: number;

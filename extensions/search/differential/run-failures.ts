@@ -14,6 +14,7 @@ import { type MemberLogs, templateOf, withoutClosures } from './member-logs.ts';
 import type { RunFailure } from './pair.ts';
 
 export const NO_CRASH = 'no-crash';
+const DEADLOCK = `${NO_CRASH}: deadlock`;
 
 type Entry = readonly [signature: string, failure: RunFailure];
 
@@ -34,8 +35,13 @@ export class RunFailures {
     const panic = this.#logs.takePanic(line.member);
     if ((!isUnexpected && cause !== 'timeout') || cause === 'downed') return;
     const summary = `${line.member} crashed at ${formatTimestamp(line.time)}: ${describeExitReason(line.reason ?? '')}`;
-    const signature = `${NO_CRASH}: ${panic ?? templateOf(describeExitReason(detail))}`;
-    this.#crashes.push([signature, { verdict: 'invalid', property: NO_CRASH, summary, atMs: line.time / 1e6 }]);
+    const failure = { verdict: 'invalid', property: NO_CRASH, summary, atMs: line.time / 1e6 } as const;
+    // One wrong lock order forms cycles with many callers. Each may be too rare to confirm, so they also count together.
+    const signatures =
+      cause === 'deadlock'
+        ? [DEADLOCK, `${DEADLOCK}: ${templateOf(withoutClosures(detail), Infinity)}`]
+        : [`${NO_CRASH}: ${panic ?? templateOf(describeExitReason(detail))}`];
+    for (const signature of signatures) this.#crashes.push([signature, failure]);
   }
 
   /** Crashes come first, since other failures follow from them. */

@@ -3,7 +3,7 @@ import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { firstVersionOf, versionSetBy } from '../../../harness/model/plans/upgrade.ts';
 import { emptyCoverage } from '../coverage.ts';
-import { MemberLogs } from './member-logs.ts';
+import { MemberLogs, templateOf } from './member-logs.ts';
 import { withMixedVersions, withOneBuild } from './mixed-versions.ts';
 import { RunFailures } from './run-failures.ts';
 import { RunMeasures } from './run-measures.ts';
@@ -27,6 +27,24 @@ it('tells panics apart by their function, and not by member, index, closure or l
     'assertions: a',
     'assertions: b',
   ]);
+});
+
+it('counts a deadlock as such and by its whole cycle, and cuts other texts between words', () => {
+  const failures = new RunFailures(new MemberLogs());
+  const cycle = Array(4).fill('serf.(*Serf).Stats waits for a lock that serf.(*Serf).Leave took').join(', and ');
+  failures.line({
+    type: 'member',
+    event: 'crash',
+    member: 'n1',
+    life: 1,
+    time: 0,
+    reason: `unexpected: deadlock: ${cycle}`,
+  });
+  expect([...failures.end([{ ...INVALID, name: 'no-crash' }]).keys()]).toEqual([
+    'no-crash: deadlock',
+    `no-crash: deadlock: ${cycle}`,
+  ]);
+  expect(templateOf(cycle)).toMatch(/Stats \.\.\.$/);
 });
 
 it('attributes a panic that a deferred function repeats to where it began', () => {

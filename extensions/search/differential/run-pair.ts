@@ -6,7 +6,7 @@ import { sampledKindOf } from '../../../harness/slo/fault-kinds.ts';
 import { rerunIfStalled } from '../../../harness/subjects/watchdog/watchdog.ts';
 import { type Data, settingsOf } from '../../../impl/protocol.ts';
 import { hasPreemption } from '../../../nemesis/preempt.ts';
-import type { CodeChange } from '../../go/services/change/code-change.ts';
+import { type CodeChange, FIRST_OLD_BLOCK } from '../../go/services/change/code-change.ts';
 import type { CoverageCounters } from '../../go/services/coverage-counters.ts';
 import type { TrialSpace } from '../generate/trial-space.ts';
 import { withSeed } from '../shrink/regenerate-plan.ts';
@@ -62,7 +62,7 @@ export function runPair(given: Plan, task: PairTask, space: TrialSpace, deps: Pa
     strata: [...strataOf(plan), ...(isMixed ? ['mixed versions'] : [])],
     isNewOnly,
     divergesAtMs: divergenceMs(before.lines, after.lines),
-    reached: after.reached,
+    reached: new Map([...before.reached, ...after.reached]),
     cost: after.cost + (isNewOnly ? 0 : before.cost),
     tally,
     blocks: after.blocks,
@@ -129,6 +129,11 @@ function costOfLine(line: HistoryLine): number {
   return line.type === 'member' && line.event === 'up' ? START_COST : 1;
 }
 
+function thatRan(blocks: readonly number[], counters: Sides<CoverageCounters>): number[] {
+  const deleted = blocks.filter((block) => block >= FIRST_OLD_BLOCK).map((block) => block - FIRST_OLD_BLOCK);
+  return [...counters.new.thatRan(blocks), ...counters.old.thatRan(deleted).map((block) => FIRST_OLD_BLOCK + block)];
+}
+
 function observe(plan: Plan, deps: AnyTrialDependencies, go: PairDependencies['go']): ObservedRun {
   return rerunIfStalled(() => {
     const logs = new MemberLogs();
@@ -144,13 +149,14 @@ function observe(plan: Plan, deps: AnyTrialDependencies, go: PairDependencies['g
       cost += costOfLine(line);
       failures.line(line);
       measures.line(line);
-      const ran = go?.counters.new.thatRan(awaited) ?? [];
+      const ran = go === undefined ? [] : thatRan(awaited, go.counters);
       for (const block of ran) reached.set(block, 'time' in line ? line.time / 1e6 : 0);
       if (ran.length > 0) awaited = awaited.filter((block) => !reached.has(block));
     };
     const result = attemptTrialOrUnknown(plan, deps, { measures: true, record, log: logs.write.bind(logs) });
     const [old, { blocks = new Uint8Array(), wakeUps = 0 } = {}] = [go?.counters.old.take(), go?.counters.new.take()];
-    for (const block of awaited) if (blocks[block] === 1) reached.set(block, Infinity);
+    for (const block of awaited)
+      if ((blocks[block] ?? old?.blocks[block - FIRST_OLD_BLOCK]) === 1) reached.set(block, Infinity);
     return {
       result,
       outcome: { failures: failures.end(result.properties), measures: measures.end(result), calls: measures.calls },

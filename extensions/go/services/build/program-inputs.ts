@@ -17,8 +17,8 @@ export interface SourceFile {
 export interface ProgramInputs {
   /** The hand-written files of the packages under test. */
   readonly files: readonly SourceFile[];
-  /** A hash of everything else: dependencies, glue, and generated and embedded files. */
-  readonly others: string;
+  /** The version or hash of each other input: dependencies, glue, and uncovered, generated and embedded files. */
+  readonly others: Readonly<Record<string, string>>;
 }
 
 export interface BuildInputs extends ProgramInputs {
@@ -34,25 +34,27 @@ export function inputsOf(
   files: readonly SourceFile[],
   build: BuildDirectory,
 ): BuildInputs {
-  const hash = createHash('sha256');
+  const others: Record<string, string> = {};
   const known = new Set(files.map((file) => `${file.package}/${file.name}`));
   const modules = Object.fromEntries(tested.flatMap(({ Module }) => (Module?.Dir ? [[Module.Path, Module.Dir]] : [])));
   const built: string[] = [];
   for (const listed of packages.toSorted((a, b) => (a.ImportPath < b.ImportPath ? -1 : 1))) {
     const { ImportPath, Dir = '', Module, GoFiles = [], SFiles = [], EmbedFiles = [] } = listed;
     if (Module === undefined) continue;
-    hash.update(`${ImportPath} ${Module.GoVersion} ${listed.DefaultGODEBUG}\n`);
+    others[ImportPath] = `${Module.GoVersion} ${listed.DefaultGODEBUG}`;
     const { Path, Version } = Module.Replace ?? Module;
     const isTested = Module.Path in modules;
     if (isTested) built.push(...GoFiles.map((name) => `${ImportPath}/${name}`));
     // Go's module cache is immutable, unlike a vendor directory.
-    if (!isTested && Dir.includes(`@${Version}`)) hash.update(`${Path}@${Version}\n`);
+    if (!isTested && Dir.includes(`@${Version}`)) others[`${Module.Path} (version)`] = `${Path}@${Version}`;
     else
       for (const name of [...GoFiles, ...SFiles, ...EmbedFiles])
         if (!known.has(`${ImportPath}/${name}`))
-          hash.update(`${name}\n`).update(build.readBytes(join(Dir, name)) ?? '');
+          others[`${ImportPath}/${name}`] = createHash('sha256')
+            .update(build.readBytes(join(Dir, name)) ?? '')
+            .digest('hex');
   }
-  return { files, others: hash.digest('hex'), modules, built };
+  return { files, others, modules, built };
 }
 
 /**

@@ -17,6 +17,8 @@ export interface LineBlocks {
   readonly own: number | undefined;
   /** For a statement that was deleted just before the line. */
   readonly before: number | undefined;
+  /** For its last statement, as in `if full { return }`. */
+  readonly last?: number | undefined;
 }
 
 interface Span {
@@ -68,6 +70,15 @@ export class BlockMap {
     return this.#lines.get(line) ?? { own: undefined, before: undefined };
   }
 
+  /** Returns the first block of each branch that these consecutive lines open, if they have a statement of it too. */
+  branchesIn(lines: readonly CodeLine[]): number[] {
+    return lines.flatMap((line, at) => {
+      const [{ own, last }, next, end] = [this.of(line), lines[at + 1], line.tokens.at(-1)?.text];
+      const inner = end === '{' || end === ':' ? next && this.of(next).own : last;
+      return inner !== undefined && (inner !== own || line.text === '} else {') ? inner : [];
+    });
+  }
+
   entryOf(declaration: Declaration): number | undefined {
     return this.#entries.get(declaration);
   }
@@ -114,7 +125,8 @@ export class BlockMap {
       });
       const first = line.tokens.findIndex(({ text }) => !/^([}),]|else)$/.test(text));
       const before = isCase(line.tokens[0] as Token) ? atStart : blocks[0];
-      this.#lines.set(line, { own: blocks[Math.max(0, first)], before });
+      const last = blocks[line.tokens.findLastIndex(({ text }) => text !== '}')];
+      this.#lines.set(line, { own: blocks[Math.max(0, first)], before, last });
     }
   }
 }

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { withScratch } from '../../../../harness/host/scratch.ts';
 import { hasGo } from '../build/go-modules.testkit.ts';
 import { blocksIn } from '../build/instrument.ts';
-import { changeBetween } from './code-change.ts';
+import { changeBetween, FIRST_OLD_BLOCK } from './code-change.ts';
 
 const SOURCE = `package list
 
@@ -43,20 +43,27 @@ func min(a, b int) int { // min
 }
 `;
 
-/** Names each block by the comment on the line where it starts. */
-function changeTo(text: string, { others = '', isBuilt = true } = {}) {
+function blocksOf(text: string) {
   const annotated = withScratch(({ path }) => {
     writeFileSync(join(path, 'list.go'), text);
     return execFileSync('go', ['tool', 'cover', '-mode=set', '-var=x', join(path, 'list.go')], { encoding: 'utf8' });
   });
-  const file = { package: 'example.org/list', name: 'list.go', isBuilt };
   const blocks = blocksIn(annotated.split('\nvar x = struct')[1] ?? '');
-  const [old, next] = [
-    { files: [{ ...file, text: SOURCE }], others: '' },
+  return { blocks, names: blocks.map(([line]) => /\/\/ (\w+)/.exec(text.split('\n')[line - 1] ?? '')?.[1]) };
+}
+
+/** Names each block by the comment on the line where it starts. */
+function changeTo(text: string, { others = {}, isBuilt = true, from = SOURCE } = {}) {
+  const file = { package: 'example.org/list', name: 'list.go', isBuilt };
+  const [old, next] = [blocksOf(from), blocksOf(text)];
+  const covered = ({ blocks }: typeof old) => (isBuilt ? [{ ...file, blocks, exported: {} }] : []);
+  const change = changeBetween(
+    { files: [{ ...file, text: from }], others: {} },
     { files: [{ ...file, text }], others },
-  ];
-  const change = changeBetween(old, next, isBuilt ? [{ ...file, blocks, exported: {} }] : []);
-  const nameOf = (block: number) => /\/\/ (\w+)/.exec(text.split('\n')[(blocks[block]?.[0] ?? 0) - 1] ?? '')?.[1];
+    { old: covered(old), new: covered(next) },
+  );
+  const nameOf = (block: number) =>
+    block < FIRST_OLD_BLOCK ? next.names[block] : `old ${old.names[block - FIRST_OLD_BLOCK]}`;
   const lines = change.lines.map(({ line, blocks }) => `${line} ${blocks.map(nameOf)}`.trim());
   return { ...change, lines, guards: change.guards?.map(nameOf).sort(), nameOf };
 }
@@ -73,7 +80,7 @@ describe.skipIf(!hasGo)('the change between two Go sources (needs go)', () => {
     ['a deleted call', '\t\tl.drop(n)\n', '', ['13 large'], ['large']],
     ['the only statement of a case', '\t\tl.count++\n', '', ['19 after'], ['after']],
     ['the value of a case', 'case 2', 'case 3', ['20 after'], ['after']],
-    ['a deleted case', '\tcase 1: // one\n\t\tl.count++\n', '', ['18 after'], ['after', 'entry']],
+    ['a deleted case', '\tcase 1: // one\n\t\tl.count++\n', '', ['18 old one'], ['after', 'entry']],
     ['a closure', 'min(n, 0)', 'min(n, 1)', ['27 closure'], ['closure']],
     [
       'a statement that moves to another branch',
@@ -91,6 +98,24 @@ describe.skipIf(!hasGo)('the change between two Go sources (needs go)', () => {
     expect(changeTo(edited(from, to))).toMatchObject({ lines, guards });
   });
 
+  it.each([
+    ['a guard', 'if a < 0 { // guard\nreturn 0\n}', ['32 old guard']],
+    ['a guard on one line', 'if a < 0 { return 0 } // guard', ['32 old guard']],
+    ['a long condition', 'if a < 0 &&\nb < 0 { // guard\nreturn 0\n}', ['32 old guard']],
+    ['two branches', 'if a < 0 { // yes\na++\n} else { // no\na--\n}', ['32 old yes', '32 old no']],
+    ['a loop', 'for a > b { // loop\na--\n}', ['32 old loop']],
+    ['a statement and a guard', 'a++\nif a < 0 { // guard\nreturn 0\n}', ['32 old guard', '32 min']],
+    ['a literal', '_ = []int{\n1,\n}', ['32 min']],
+  ])('leaves the branches to the old build after deleting %s', (_, deleted, lines) => {
+    const from = edited('\treturn a', `${deleted}\n\treturn a`);
+    expect(changeTo(SOURCE, { from })).toMatchObject({ lines, guards: ['min'] });
+  });
+
+  it('finds a deleted guard beside an edited line', () => {
+    const from = edited('\treturn a', 'if a < 0 { // guard\nreturn 0\n}\nreturn b');
+    expect(changeTo(SOURCE, { from }).lines).toEqual(['32 min', '33 old guard']);
+  });
+
   it('sees nothing in comments, CRLF, a byte order mark or the order of functions', () => {
     const [head = '', last = ''] = SOURCE.split(/(?=func min)/);
     const moved = head.replace('func (l *List) Probe', `${last}/* if x {\n */ func (l *List) Probe`);
@@ -98,7 +123,12 @@ describe.skipIf(!hasGo)('the change between two Go sources (needs go)', () => {
   });
 
   it('cannot rule out an effect of other inputs, and lists the lines of a file that is not built', () => {
-    expect(changeTo(SOURCE, { others: 'other' })).toMatchObject({ lines: [], guards: undefined, words: undefined });
+    expect(changeTo(SOURCE, { others: { 'a/b.go': '1' } })).toMatchObject({
+      uncovered: ['a/b.go'],
+      lines: [],
+      guards: undefined,
+      words: undefined,
+    });
     expect(changeTo(edited('n < 0', 'n < 1'), { isBuilt: false })).toMatchObject({ lines: ['14'], guards: [] });
   });
 
@@ -118,9 +148,9 @@ it('does not take a field for an import of the same name, when a function moves 
   const [head, moved] = ['package a\nimport "log"\nvar _ = log.Ldate\n', 'func f(x T) {\n\tx.log.Print()\n}\n'];
   const inputs = (...texts: string[]) => ({
     files: texts.map((text, index) => ({ package: 'a', name: `${index}.go`, text, isBuilt: true })),
-    others: '',
+    others: {},
   });
-  expect(changeBetween(inputs(head + moved), inputs(head, `package a\n${moved}`), [])).toMatchObject({
+  expect(changeBetween(inputs(head + moved), inputs(head, `package a\n${moved}`), { old: [], new: [] })).toMatchObject({
     lines: [],
     guards: [],
   });

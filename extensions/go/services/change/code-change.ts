@@ -1,4 +1,4 @@
-/** What differs between two builds of a Go program, in terms of the new one's coverage blocks. */
+/** What differs between two builds of a Go program, in terms of their coverage blocks. */
 import { diffArrays } from 'diff';
 import type { CoveredFile } from '../../../../harness/model/systems/code-coverage.ts';
 import { addTo, entryOf } from '../../../../impl/primitives/entries.ts';
@@ -11,6 +11,9 @@ const MAX_EDITS = 1000;
 /** Limits the blocks that a search follows, besides the changed ones. */
 const MAX_NEARBY_BLOCKS = 400;
 const CONCURRENCY = /^(go|chan|select|close|atomic|sync|R?(Unl|L)ock|Wait|Done)$|<-/;
+
+/** The old build's blocks are numbered from here. Only it can show that a run took a branch which is now deleted. */
+export const FIRST_OLD_BLOCK = 2 ** 24;
 
 export interface ChangedLine {
   /** The package's import path, and the file's name. */
@@ -37,6 +40,8 @@ export interface CodeChange {
   /** The words of the strings on changed lines. Undefined if code without source has changed too. */
   readonly words: readonly string[] | undefined;
   readonly isConcurrent: boolean;
+  /** The files and modules that differ, but have no coverage counters. */
+  readonly uncovered?: readonly string[];
 }
 
 interface FileLine extends CodeLine {
@@ -56,18 +61,25 @@ export const wordsOf = (text: string): string[] => text.match(/[A-Za-z]{3,}/g) ?
 
 const pathOf = (file: SourceFile): string => `${file.package}/${file.name}`;
 
-/** `covered` has the new build's blocks. */
-export function changeBetween(old: ProgramInputs, next: ProgramInputs, covered: readonly CoveredFile[]): CodeChange {
-  const blocks = new BlockMap(covered);
+export function changeBetween(
+  old: ProgramInputs,
+  next: ProgramInputs,
+  covered: Readonly<Record<'old' | 'new', readonly CoveredFile[]>>,
+): CodeChange {
+  const [blocks, oldBlocks] = [new BlockMap(covered.new), new BlockMap(covered.old)];
   const parsed = new Map<string, Declaration[]>();
   const parse = ({ text }: SourceFile): Declaration[] => entryOf(parsed, text, () => declarationsOf(text));
   for (const file of next.files) if (file.isBuilt) blocks.add(file, parse(file));
+  for (const file of old.files) if (file.isBuilt) oldBlocks.add(file, parse(file));
   const [before, after] = [unitsOf(old, next, parse), unitsOf(next, old, parse)];
-  const change = new ChangeBuilder(blocks);
+  const change = new ChangeBuilder(blocks, oldBlocks);
   for (const key of new Set([...before.keys(), ...after.keys()])) {
     for (const hunk of hunksOf(before.get(key) ?? [], after.get(key) ?? [])) change.add(hunk);
   }
-  return change.end(old.others === next.others);
+  const uncovered = Object.keys({ ...old.others, ...next.others }).filter(
+    (name) => old.others[name] !== next.others[name],
+  );
+  return { ...change.end(uncovered.length === 0), uncovered };
 }
 
 /**
@@ -118,6 +130,18 @@ function isSelfContained(lines: readonly CodeLine[]): boolean {
   return depth === 0;
 }
 
+/** Whether these lines do nothing unless one of their branches is taken. */
+function isConditional(lines: readonly CodeLine[]): boolean {
+  let [depth, isContinued] = [0, false];
+  for (const { text, tokens } of lines) {
+    if (depth === 0 && /^(case |default |} else )/.test(text)) return true;
+    if (depth === 0 && !isContinued && !/^(if|switch) [^;]*$|^for /.test(text)) return false;
+    for (const token of tokens) depth += nestingOf(token.text);
+    isContinued = /(&&|\|\|)$/.test(text);
+  }
+  return true;
+}
+
 /** Otherwise the hunk moves unchanged statements into another branch. */
 const keepsStructure = ({ removed, added }: Hunk): boolean =>
   (isSelfContained(removed) && isSelfContained(added)) ||
@@ -125,13 +149,17 @@ const keepsStructure = ({ removed, added }: Hunk): boolean =>
 
 class ChangeBuilder {
   readonly #blocks: BlockMap;
+  readonly #oldBlocks: BlockMap;
+  /** For each deleted branch, the new build's block at its place. */
+  readonly #places = new Map<number, number[]>();
   readonly #lines = new Map<string, ChangedLine>();
   readonly #guards = new Set<number>();
   readonly #words = new Set<string>();
   #isLocal = true;
   #isConcurrent = false;
 
-  constructor(blocks: BlockMap) {
+  constructor(blocks: BlockMap, oldBlocks: BlockMap) {
+    this.#oldBlocks = oldBlocks;
     this.#blocks = blocks;
   }
 
@@ -148,10 +176,7 @@ class ChangeBuilder {
       !isFunction || name === 'init' || (receiver !== undefined && source === lines[0]);
     if (all.some(isGlobal)) this.#isLocal = false;
     for (const line of added) this.#addLine(line);
-    if (added.length === 0 && next?.declaration.isFunction) {
-      const { own, before } = this.#blocks.of(next.source);
-      this.#addStatement(next, isSelfContained(removed) ? before : own);
-    }
+    if (next?.declaration.isFunction) this.#addDeletions(hunk, next);
     // The callers of a deleted function now mean a built-in one, such as min.
     for (const { declaration, file } of added.length === 0 && next === undefined ? removed.slice(0, 1) : [])
       for (const block of this.#blocks.mentionsOf(declaration.name, file.package)) this.#guard(block);
@@ -166,7 +191,7 @@ class ChangeBuilder {
     const predecessors = new Map<number, number[]>();
     const queue = new Set([...changed, ...branches.slice(0, MAX_NEARBY_BLOCKS)]);
     for (const block of queue) {
-      predecessors.set(block, this.#blocks.predecessorsOf(block));
+      predecessors.set(block, this.#places.get(block) ?? this.#blocks.predecessorsOf(block));
       for (const earlier of predecessors.get(block) ?? [])
         if (queue.size < changed.size + MAX_NEARBY_BLOCKS) queue.add(earlier);
     }
@@ -178,6 +203,21 @@ class ChangeBuilder {
       words: hasSameOthers ? [...this.#words] : undefined,
       isConcurrent: this.#isConcurrent,
     };
+  }
+
+  #addDeletions({ removed, added }: Hunk, next: FileLine): void {
+    const { own, before } = this.#blocks.of(next.source);
+    const place = (isSelfContained(removed) ? before : own) ?? this.#blocks.entryOf(next.declaration);
+    const branches = this.#oldBlocks.branchesIn(removed.map(({ source }) => source));
+    // Otherwise they were rewritten, and their new lines count.
+    const areDeleted = branches.length > this.#blocks.branchesIn(added.map(({ source }) => source)).length;
+    for (const block of areDeleted ? branches.map((each) => FIRST_OLD_BLOCK + each) : []) {
+      this.#lines.set(String(block), { file: pathOf(next.file), line: next.number, blocks: [block] });
+      this.#places.set(block, place === undefined ? [] : [place]);
+    }
+    if (added.length > 0) return;
+    if (areDeleted && isConditional(removed)) this.#guard(place);
+    else this.#addStatement(next, place);
   }
 
   #addLine(line: FileLine): void {

@@ -3,28 +3,33 @@ import { addTo } from '../../../../impl/primitives/entries.ts';
 import type { CodeChange } from '../../../go/services/change/code-change.ts';
 
 export interface ChangedLines {
-  /** Lines with code. A deletion counts as the line after it. */
+  /** Lines with code. A deletion, and each deleted branch, counts as the line after it. */
   readonly total: number;
   readonly ran: number;
   /** By import path and file name. */
   readonly neverRan: Readonly<Record<string, readonly number[]>>;
   /** The builds differ at most in comments, layout, tests and the places of functions. */
   readonly isUnchanged: boolean;
-  /** Dependencies, glue, or generated or embedded files differ too. Their lines are not counted. */
+  /** Inputs without coverage counters differ too. Their lines are not counted. */
   readonly hasOtherChanges: boolean;
+  readonly otherChanges: readonly string[];
 }
 
-/** `blocks` has 1 for each block of the new build that ran. */
-export function changedLinesOf({ lines, guards, words }: CodeChange, blocks: Uint8Array): ChangedLines {
-  const missed = lines.filter((line) => line.blocks.every((block) => blocks[block] === 0));
+/** `reached` has the changed blocks that ran. */
+export function changedLinesOf(
+  { lines, guards, words, uncovered = [] }: CodeChange,
+  reached: ReadonlySet<number>,
+): ChangedLines {
+  const missed = lines.filter((line) => line.blocks.every((block) => !reached.has(block)));
   const neverRan = new Map<string, number[]>();
-  for (const { file, line } of missed) addTo(neverRan, file, line);
+  for (const { file, line } of missed) if (neverRan.get(file)?.at(-1) !== line) addTo(neverRan, file, line);
   return {
     total: lines.length,
     ran: lines.length - missed.length,
     neverRan: Object.fromEntries(neverRan),
     isUnchanged: lines.length === 0 && guards?.length === 0,
     hasOtherChanges: words === undefined,
+    otherChanges: uncovered,
   };
 }
 

@@ -74,7 +74,9 @@ export const listedFindings = (report: DifferentialReport): (readonly [string, r
 export const notesOf = ({ leftOut, changedLines }: DifferentialReport): string[] => [
   ...(leftOut.length === 0 ? [] : [`not tested, as the new build lacks them: ${names(leftOut)}`]),
   ...(changedLines?.hasOtherChanges
-    ? ['dependencies, glue or generated files differ too; it is not known which of their changes ran']
+    ? [
+        `these changed but have no coverage counters, so it is not known whether their changes ran: ${names(changedLines.otherChanges)}; for hand-written Go code, add its package to go.cover`,
+      ]
     : []),
 ];
 

@@ -32,7 +32,7 @@ async function load({ builds, space }: ComparisonTask): Promise<Loaded> {
   // Two modules differ in more than their Go source.
   if (loaded.sources === undefined || builds.old.binary === undefined) return { ...loaded, go: undefined };
   const [old, next] = [latestBuild(loaded.sources.old), latestBuild(loaded.sources.new)];
-  const change = changeBetween(...withUnbuiltFiles(old.inputs, next.inputs), next.covered);
+  const change = changeBetween(...withUnbuiltFiles(old.inputs, next.inputs), { old: old.covered, new: next.covered });
   return { ...loaded, go: { change, counters: { old: old.counters, new: next.counters } } };
 }
 
