@@ -6,9 +6,11 @@ import { AMOUNT_SPECS } from '../facts/metrics/declarations/amounts.ts';
 import { type ComparedMetric, type ComparedRow, estimateOf, gapIn, type SkippedMetric, type Total } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
 import { PAIRED } from './designs.ts';
-import { mannWhitneyP } from './rank-tests.ts';
+import { type Interval, mannWhitneyP } from './rank-tests.ts';
 import { sampleOf } from './run-values.ts';
+import { studentT } from './student-t.ts';
 import type { SummarizedRun } from './summary.ts';
+import { twoPointP } from './trimmed-t.ts';
 
 type Runs = readonly SummarizedRun[];
 
@@ -27,6 +29,26 @@ export const isDataRow = ({ figure }: { readonly figure: ComparedMetric }): bool
 
 const rateOf = ([count, of = 1]: Total): number => count / of;
 
+/**
+ * Returns the half-width of the 95% t-interval of a difference of rates. Failures come in bursts, so the runs are the
+ * independent units (a ratio estimator). Each sample has the runs' contributions to the error.
+ */
+function halfWidthOf(samples: readonly (readonly number[])[]): number | undefined {
+  const degrees = Math.min(...samples.map(({ length }) => length)) - 1;
+  const errors = samples.map((each) => Math.hypot(...each) * Math.sqrt(each.length / (each.length - 1)));
+  return degrees < 1 ? undefined : studentT(degrees) * Math.hypot(...errors);
+}
+
+/** Whether the correlation of these residuals is more than two standard errors below 0. */
+const isNegativelyCorrelated = (a: readonly number[], b: readonly number[]): boolean =>
+  a.reduce((sum, each, pair) => sum + each * (b[pair] ?? 0), 0) <
+  (-2 * Math.hypot(...a) * Math.hypot(...b)) / Math.sqrt(a.length);
+
+function signTestP(low: readonly number[], high: readonly number[]): number {
+  const rises = high.map((value, pair) => value - (low[pair] ?? 0)).filter(Boolean);
+  return twoPointP(rises.filter((rise) => rise > 0).length, rises.length, 0.5);
+}
+
 /** `totalIn` is undefined for a run that cannot show the failure. */
 export function testCounts(
   figure: ComparedMetric,
@@ -41,7 +63,9 @@ export function testCounts(
       totals.map((total) => ({ figures: { rate: rateOf(total) } })),
       'rate',
     );
-    return { sample, rate: count / Math.max(1, of), total: [count, totals[0]?.[1] && of] as const };
+    const rate = count / Math.max(1, of);
+    const residuals = totals.map(([own, items = 1]) => (own * of - count * items) / Math.max(1, of) ** 2);
+    return { sample, rate, residuals, total: [count, totals[0]?.[1] && of] as const };
   };
   const [a, b] = [sideOf(before), sideOf(after)];
   const [from, to] = [a.sample.values, b.sample.values];
@@ -49,13 +73,31 @@ export function testCounts(
   // half of the level.
   const isPaired = look !== undefined && from.length === before.length && to.length === after.length;
   const paired = isPaired && from.some(Boolean) ? PAIRED.test(from, to, a.rate) : undefined;
-  const combined = (rankP: number, pairP: number | undefined) =>
-    Math.min(1, pairP === undefined ? rankP : 2 * Math.min(rankP, pairP));
+  // Both overstate the evidence if a failure of one run spares its partner, as when they compete. The sign test does not.
+  const areOpposed = isPaired && isNegativelyCorrelated(a.residuals, b.residuals);
+  const combined = (low: readonly number[], high: readonly number[], pairP: number | undefined): number => {
+    const rankP = mannWhitneyP(low, high);
+    const p = Math.min(1, pairP === undefined ? rankP : 2 * Math.min(rankP, pairP));
+    return areOpposed ? Math.max(p, signTestP(low, high)) : p;
+  };
   const varies = new Set([...from, ...to]).size > 1;
-  const higherP = varies ? combined(mannWhitneyP(from, to), paired?.higherP) : 1;
-  const lowerP = varies ? combined(mannWhitneyP(to, from), paired?.lowerP) : 1;
+  const higherP = varies ? combined(from, to, paired?.higherP) : 1;
+  const lowerP = varies ? combined(to, from, paired?.lowerP) : 1;
   const estimate = estimateOf(figure, a.sample, b.sample, Math.min(1, 2 * higherP, 2 * lowerP), undefined);
-  return { row: { ...estimate, before: a.rate, after: b.rate, totals: [a.total, b.total] }, higherP, lowerP, varies };
+  const halfWidth = halfWidthOf(
+    isPaired ? [b.residuals.map((each, pair) => each - (a.residuals[pair] ?? 0))] : [a.residuals, b.residuals],
+  );
+  const [rise, highest] = [b.rate - a.rate, b.total[1] === undefined ? Infinity : Math.max(1, b.rate)];
+  const interval: Interval | undefined =
+    halfWidth === undefined
+      ? undefined
+      : [Math.max(-a.rate, rise - halfWidth), Math.min(highest - a.rate, rise + halfWidth)];
+  return {
+    row: { ...estimate, interval, before: a.rate, after: b.rate, totals: [a.total, b.total] },
+    higherP,
+    lowerP,
+    varies,
+  };
 }
 
 /**

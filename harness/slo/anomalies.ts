@@ -4,7 +4,7 @@
  */
 import { VIOLATION_TEXTS } from '../model/results/verdict-display.ts';
 import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
-import { ALPHA, type ComparedRow, estimateOf } from './compare.ts';
+import { ALPHA, type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
 import { holm, mannWhitneyP } from './rank-tests.ts';
 import { sampleOf } from './run-values.ts';
@@ -137,20 +137,50 @@ export function testAnomalies(selected: SelectedRuns, hasSameProtocols: boolean)
 const NEW_SUSPECTED_P = { data: 0.25, other: 0.125 };
 const NEW_UNDECIDED_P = 0.02;
 
+/**
+ * Small totals differ several times over by chance. A rise must exceed this many standard deviations of independent
+ * failures to ask for more runs, and to keep a comparison from passing: 0 to 10, or 10 to 29.
+ */
+const TOTAL_DEVIATIONS = { suspected: 2, far: 3 };
+
+function deviationsOfRise({ before, after, totals }: CountTest['row']): number {
+  const [[a], [b]] = totals ?? [[0], [0]];
+  return (after - before) / Math.sqrt(before ** 2 / Math.max(1, a) + after ** 2 / Math.max(1, b));
+}
+
 /** Decides the tests, which together have the level `alpha`. A rise of a count must also exceed the relative margin. */
-export function decideCounts(tests: readonly CountTest[], alpha: number, margin: number): ComparedRow[] {
+export function decideCounts(
+  tests: readonly CountTest[],
+  alpha: number,
+  margin: number,
+  isPaired = false,
+): ComparedRow[] {
   const varying = tests.filter(({ varies }) => varies).length;
   const isHigher = holm(tests, ({ higherP }) => higherP, varying, alpha);
   const isLower = holm(tests, ({ lowerP }) => lowerP, varying, alpha);
-  return tests.map(({ row, higherP }, index): ComparedRow => {
+  return tests.map(({ row, higherP, varies }, index): ComparedRow => {
     const { figure, before, after, totals, sides } = row;
+    const rise = after - before;
     const least = totals === undefined ? 0 : Math.max(figure.least, margin * before);
-    if (before - after > least && isLower[index]) return { ...row, change: 'better' };
-    if (after - before <= least) return { ...row, change: before - after <= least ? 'same' : 'unclear' };
-    if (isHigher[index]) return { ...row, change: 'worse' };
+    if (-rise > least && isLower[index]) return { ...row, change: 'better' };
+    // The minimum allows for the host's timing, which pairs share. It excuses no failure that the old build hardly had.
+    const isMultiplied = isPaired && rise > Math.max(FAR_MARGINS, margin) * before;
+    if ((rise > least || isMultiplied) && isHigher[index]) return { ...row, change: 'worse' };
+    const possibleHarm = varies && (totals !== undefined || rise > 0) ? possibleHarmOf(row, least) : undefined;
+    if (rise <= least) return { ...row, change: possibleHarm || -rise > least ? 'unclear' : 'same', possibleHarm };
+    // Ranks and trimmed means overlook a few runs that lose everything, so the total of lost data needs no significance.
+    const deviations = isDataRow(row) && rise > FAR_MARGINS * least ? deviationsOfRise(row) : 0;
     const isNew = figure.name === 'unchecked' ? after === 1 : before === 0;
-    const isSuspected = higherP <= (isNew ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other'] : ALPHA) || undefined;
-    const isFarWorse = (isNew && higherP <= NEW_UNDECIDED_P) || undefined;
-    return { ...row, change: 'unclear', isSuspected, isFarWorse, runsNeeded: isSuspected && 3 * sides[1].n };
+    const suspectedP = isNew ? NEW_SUSPECTED_P[isDataRow(row) ? 'data' : 'other'] : ALPHA;
+    const isSuspected = higherP <= suspectedP || deviations > TOTAL_DEVIATIONS.suspected || undefined;
+    const isFarWorse = (isNew && higherP <= NEW_UNDECIDED_P) || deviations > TOTAL_DEVIATIONS.far || undefined;
+    return {
+      ...row,
+      change: 'unclear',
+      possibleHarm,
+      isSuspected,
+      isFarWorse,
+      runsNeeded: isSuspected && 3 * sides[1].n,
+    };
   });
 }

@@ -51,11 +51,11 @@ export function trimmedMean(values: readonly number[]): TrimmedMean {
  * with a probability of up to 1/4, and such differences have no variance, so the t-test overstates them. Returns the
  * binomial probability of at least `higher` such pairs, which is used as a lower limit of the p-value.
  */
-export function twoPointP(higher: number, pairs: number): number {
-  let [sum, term] = [0, 0.75 ** pairs];
+export function twoPointP(higher: number, pairs: number, chance = 0.25): number {
+  let [sum, term] = [0, (1 - chance) ** pairs];
   for (let count = 0; count <= pairs; count++) {
     if (count >= higher) sum += term;
-    term *= (pairs - count) / (3 * (count + 1));
+    term *= (chance * (pairs - count)) / ((1 - chance) * (count + 1));
   }
   return Math.min(1, sum);
 }

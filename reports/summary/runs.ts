@@ -39,6 +39,7 @@ export interface RunsContext {
         readonly text: string;
         brief(detail: Detail): string;
         readonly isSkipped?: true;
+        readonly isUndecided?: boolean;
         /** Its regressions. */
         readonly findings?: readonly Finding[];
       }
@@ -130,7 +131,7 @@ function withSloValues(worst: Measurements, totals: RunTotals, slos: readonly Sl
 export const withHighestPeaks = (totals: RunTotals): Measurements => atWorst(totals, (key) => /(^|\/)peak_/.test(key));
 
 function notesOfRuns(
-  { runs, totals, expectations = [] }: Summary,
+  { runs, totals, pairing, expectations = [] }: Summary,
   slos: readonly SloRow[],
   findings: readonly Finding[],
 ): Note[] {
@@ -168,7 +169,10 @@ function notesOfRuns(
       open && `the ${open.name} property was not checked in any run: ${open.reason}`,
       totals === undefined && 'this summary has no pooled samples: hearsay check computes them from the runs',
     ),
-    ...notes('host', ...uncountedLines(runs)),
+    ...notes(
+      'host',
+      ...uncountedLines(runs, pairing && ' from pooled latency and bandwidth, but not from the comparison'),
+    ),
     ...notes('setup', ...new Set(runs.flatMap(({ caveats = [] }) => caveats))),
   ];
 }
@@ -227,9 +231,10 @@ function resultOfRuns(
       ...(runsCode === EXIT.ok ? gaps : []),
     ];
     const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief(detail)];
-    // What passed is left out beside a failure.
-    const own =
-      runsCode === EXIT.ok && exitCode !== EXIT.ok ? [] : [[...ofRuns, ...sloPhrases(slos, detail)].join(', ')];
+    // What passed is left out beside a failure, and where a possible harm needs the room.
+    const isCrowded = detail === 'counts' && exitCode === EXIT.ok && comparison?.isUndecided;
+    const phrases = isCrowded ? gaps : [...ofRuns, ...sloPhrases(slos, detail)];
+    const own = (runsCode === EXIT.ok && exitCode !== EXIT.ok) || phrases.length === 0 ? [] : [phrases.join(', ')];
     const isComparedShown = exitCode === EXIT.ok || comparison?.exitCode !== EXIT.ok || comparison.isSkipped;
     return [...own, ...(isComparedShown ? compared : [])].join('; ') + config;
   });

@@ -55,7 +55,11 @@ test('a gate takes enough runs to show a regression', async () => {
   const slower = [`set: { swim.probeIntervalMs: 600 }\n${BOTH}`, 'crash', '--against', 'probeIntervalMs=200'] as const;
   const { code, out, stdout, stderr } = await runTest(...slower);
   expect(stdout.replace(/ \\\n +/g, ' ')).toMatch(/ test crash --file \S+ --against \S+ --seed 1\n/);
-  expect(readFileSync(join(out, 'report.html'), 'utf8')).toMatch(/ open><summary>Comparison.*?detection_ms/s);
+  expect(readFileSync(join(out, 'report.html'), 'utf8')).toMatch(
+    /Regressions in .*?detection_ms.*id="scenario-crash"/s,
+  );
+  // Only one of the file's scenarios ran.
+  expect(readFileSync(join(out, 'summary.md'), 'utf8')).toContain('shared by 2 scenarios');
   expect(stderr).toContain('crash: 10 runs of each build');
   expect(code).toBe(3);
   expect((await runTest(...slower, '--allow-regression')).code).toBe(0);

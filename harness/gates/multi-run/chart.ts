@@ -103,6 +103,43 @@ export function distributionChart({ id, label, name, sides }: DistributionChart)
   return { id, label, heightPx: HISTOGRAM_PX * sides.length, layers };
 }
 
+const BAR_PX = 36;
+
+/** One labelled bar for each side, for what has no histogram. */
+export function barChart(
+  id: string,
+  label: string,
+  bars: readonly { name: string; colour: string; value: number; text: string }[],
+): Chart {
+  const x = {
+    type: 'quantitative',
+    scale: { domain: [0, 2 * Math.max(...bars.map(({ value }) => value))] },
+    axis: null,
+  };
+  const y = { type: 'quantitative', scale: { domain: [0, bars.length], nice: false }, axis: null };
+  const layers = bars.flatMap((bar, index): HistogramLayer[] => {
+    const [data, middle] = [{ values: [bar] }, bars.length - index - 0.5];
+    const [end, row] = [
+      { ...x, field: 'value' },
+      { ...y, datum: middle },
+    ];
+    return [
+      {
+        data,
+        mark: { type: 'rect', color: bar.colour, opacity: 0.75 },
+        encoding: { x: end, x2: { datum: 0 }, y: { ...y, datum: middle - 0.3 }, y2: { datum: middle + 0.3 } },
+      },
+      { data, mark: { type: 'text', align: 'left', dx: 6 }, encoding: { x: end, y: row, text: { field: 'text' } } },
+      {
+        data,
+        mark: { type: 'text', align: 'right', fontWeight: 'bold' },
+        encoding: { x: { value: -8 }, y: row, text: { field: 'name' } },
+      },
+    ];
+  });
+  return { id, label, heightPx: BAR_PX * bars.length, layers };
+}
+
 /** Returns the smallest of 1, 2, 5, 10, 20, ... that is not below `width`. */
 function roundBinWidth(width: number): number {
   const minWidth = Math.max(width, 1e-9);

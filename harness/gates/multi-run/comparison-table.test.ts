@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { Summary } from '../../slo/summary.ts';
 import { compareRuns } from './comparison.ts';
-import { htmlChanges, markdownChanges, markdownTable, terminalTable } from './comparison-table.ts';
+import { comparisonSection, markdownChanges, markdownTable, terminalTable } from './comparison-table.ts';
 import { sidesOf } from './paired-gate.testkit.ts';
 
 const NAME = 'detection_ms.p50';
@@ -18,7 +18,7 @@ function formatsOf(a: readonly number[], b: readonly number[]): string[] {
   const [before, after] = sides.map((side) => ({ ...side, ran: '' })) as unknown as [Summary, Summary];
   const table = { comparison: compareRuns(before, after), before, after };
   const terminal = terminalTable(table, { paint: (_, text) => text, columns: 100, isVerbose: true });
-  return [terminal, markdownTable(table), markdownChanges(table), htmlChanges(table).text];
+  return [terminal, markdownTable(table), markdownChanges(table), comparisonSection(table, undefined).text];
 }
 
 it.each([

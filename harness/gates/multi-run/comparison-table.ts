@@ -15,6 +15,7 @@ import { formatDuration, percent, plural } from '../../util/format.ts';
 import { markdownText } from '../../util/markdown.ts';
 import {
   amountText,
+  byPossibleHarm,
   type ComparedRuns,
   discardedRunLines,
   medianText,
@@ -34,7 +35,7 @@ export interface ComparisonTable {
 const GROUPS = [
   { change: 'worse', heading: 'Regressions', mark: '✗', colour: 'red', style: 'invalid' },
   { change: 'better', heading: 'Improvements', mark: '✓', colour: 'green', style: 'valid' },
-  { change: 'unclear', heading: 'Inconclusive', mark: '?', colour: 'yellow', style: 'unknown' },
+  { change: 'unclear', heading: 'Undecided', mark: '?', colour: 'yellow', style: 'unknown' },
   { change: 'same', heading: 'Unchanged', mark: '=', colour: 'gray', style: 'unchecked' },
 ] as const satisfies readonly { change: MetricChange; [field: string]: string }[];
 
@@ -43,8 +44,8 @@ const HEADINGS = ['metric', 'key', 'before', 'after', 'change', '95% CI', 'p', '
 const FIRST_NUMBER = 2;
 
 function groupsOf({ rows }: ComparedRuns) {
-  const farFirst = rows.toSorted((a, b) => Number(b.isFarWorse ?? false) - Number(a.isFarWorse ?? false));
-  return GROUPS.map((group) => ({ ...group, rows: farFirst.filter(({ change }) => change === group.change) })).filter(
+  const sorted = rows.toSorted(byPossibleHarm);
+  return GROUPS.map((group) => ({ ...group, rows: sorted.filter(({ change }) => change === group.change) })).filter(
     (group) => group.rows.length > 0,
   );
 }
@@ -125,21 +126,33 @@ function notesOf(
   const selected = selectRuns(before, after);
   const [a, b] = [selected.before.length, selected.after.length];
   const test = selected.look === undefined ? 'Mann-Whitney U' : 'trimmed t-test of pairs, group-sequential';
+  const { comparisons = 1 } = selected.look ?? {};
+  const shared = comparisons === 1 ? '' : `, shared by ${comparisons} scenarios`;
   const runs = a === b ? `${plural(a, 'run')} per side` : `${plural(a, 'run')} before and ${b} after`;
   return [
     ...[...keysByCaveat].map(([caveat, keys]) => `${keys.join(', ')}: ${caveat}`),
     ...skippedLines(comparison.skipped),
     ...discardedRunLines(before, after),
+    ...(selected.look === undefined ? machineLines(before, after) : []),
     ...faultShiftLines(before, after),
     ...storedCaveats([...before.runs, ...after.runs]),
     `Median of ${runs} ± 95% confidence interval (CI). A change counts if it exceeds ${percent(change)} and is\n` +
-      `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}).`,
+      `significant (two-sided ${test}, Holm-corrected, α = ${ALPHA}${shared}).`,
     ...(shown.some((row) => cellsOf(row).some((cell) => cell.endsWith(NOISY))) ? [NOISY_NOTE] : []),
     ...(shown.some(({ totals }) => totals)
       ? ['Failures are totals of all runs. The test ranks the runs by their rate of failures.']
       : []),
     'Each run gives one value, whereas the summary of a series pools the samples of all runs.',
   ];
+}
+
+function machineLines({ recorded: before }: Summary, { recorded: after }: Summary): string[] {
+  if (before === undefined && after === undefined) return [];
+  const [a, b] = [before, after].map((side) => (side ? `${side.date} on ${side.machine}` : 'date and machine unknown'));
+  if (a === b) return [`both sides: ${a}`];
+  const differ = before && after && before.machine !== after.machine;
+  const warning = 'the machines differ, which can cause or hide a change; use --against to run both builds on one';
+  return [`before: ${a}`, `after: ${b}`, ...(differ ? [warning] : [])];
 }
 
 /** The window follows the timers, which may be what changed, so a difference is no reason to refuse. */
@@ -159,8 +172,8 @@ function headerOf({ before, after }: ComparisonTable): string[] {
   ];
 }
 
-/** Without `isVerbose`, the terminal shows this many inconclusive rows, and no unchanged ones. */
-const MAX_INCONCLUSIVE_SHOWN = 3;
+/** Without `isVerbose`, the terminal shows this many undecided rows, and no unchanged ones. */
+const MAX_UNDECIDED_SHOWN = 3;
 
 /** The room for a row's indentation and mark. */
 const INDENT = '    ';
@@ -170,8 +183,7 @@ export function terminalTable(table: ComparisonTable, terminal: Terminal): strin
   const { paint, isVerbose = false } = terminal;
   const groups = groupsOf(table.comparison).map((group) => {
     const isShown = (row: ComparedRow, index: number): boolean =>
-      isVerbose ||
-      (row.change === 'unclear' ? row.isFarWorse || index < MAX_INCONCLUSIVE_SHOWN : row.change !== 'same');
+      isVerbose || (row.change === 'unclear' ? row.isFarWorse || index < MAX_UNDECIDED_SHOWN : row.change !== 'same');
     return { ...group, shown: group.rows.filter(isShown) };
   });
   const shown = groups.flatMap((group) => group.shown);
@@ -222,7 +234,7 @@ export function markdownChanges(table: ComparisonTable): string {
   const groups = groupsOf(table.comparison);
   const rows = groups.flatMap(({ change, style, rows }) =>
     rows
-      .filter(({ isFarWorse }) => change !== 'same' && (change !== 'unclear' || isFarWorse))
+      .filter((row) => change !== 'same' && (change !== 'unclear' || row.isFarWorse || row.possibleHarm?.isLikely))
       .map((row) => {
         const [title = '', key = '', before = '', after = '', amount = '', , p = ''] = cellsOf(row);
         const stress = (cell: string) => (change === 'worse' ? `**${markdown.text(cell)}**` : markdown.text(cell));
@@ -239,26 +251,27 @@ export function markdownChanges(table: ComparisonTable): string {
   ]);
 }
 
-/** The unchanged metrics are folded away. `charts` follow the regressions. */
+/** `charts` follow the regressions. */
 export const comparisonSection = (table: ComparisonTable, charts: Markup | undefined): Markup =>
-  html`<section id="comparison"><h2>Comparison with the baseline</h2>${htmlChanges(table, charts)}</section>`;
+  html`<section id="comparison"><h2>Comparison with the baseline</h2>${htmlRows(table, 'worse')}${charts}${htmlOtherChanges(table)}</section>`;
 
-export function htmlChanges(table: ComparisonTable, charts?: Markup): Markup {
+export function htmlRows({ comparison }: ComparisonTable, ...changes: MetricChange[]): Markup | undefined {
   const columns = HEADINGS.map((text, column) => (column < FIRST_NUMBER ? { text } : text));
-  const tableOf = (groups: ReturnType<typeof groupsOf>): Markup | undefined => {
-    const bodies = groups.map(({ heading, mark, style, rows }) => {
-      const lines = rows.map((row) => {
-        const [title, key, ...numbers] = cellsOf(row);
-        return html`<tr><th scope="row"><span class="mark ${style}" aria-hidden="true">${mark}</span> ${title}</th><td><code>${key}</code></td>${tableCells(columns.slice(FIRST_NUMBER), numbers)}</tr>`;
-      });
-      return html`<tbody><tr><th scope="rowgroup" colspan="${HEADINGS.length}"><strong>${heading}</strong></th></tr>${lines}</tbody>`;
+  const groups = groupsOf(comparison).filter(({ change }) => changes.includes(change));
+  const bodies = groups.map(({ heading, mark, style, rows }) => {
+    const lines = rows.map((row) => {
+      const [title, key, ...numbers] = cellsOf(row);
+      return html`<tr><th scope="row"><span class="mark ${style}" aria-hidden="true">${mark}</span> ${title}</th><td><code>${key}</code></td>${tableCells(columns.slice(FIRST_NUMBER), numbers)}</tr>`;
     });
-    return bodies.length === 0 ? undefined : tableFrame(columns, bodies);
-  };
-  const having = (...changes: MetricChange[]) =>
-    groupsOf(table.comparison).filter(({ change }) => changes.includes(change));
-  const unchanged = having('same');
-  return html`${tableOf(having('worse'))}${charts}${tableOf(having('better', 'unclear'))}
-${unchanged.map(({ rows }) => html`<details><summary>${plural(rows.length, 'metric')} unchanged</summary>${tableOf(unchanged)}</details>`)}
+    return html`<tbody><tr><th scope="rowgroup" colspan="${HEADINGS.length}"><strong>${heading}</strong></th></tr>${lines}</tbody>`;
+  });
+  return bodies.length === 0 ? undefined : tableFrame(columns, bodies);
+}
+
+/** All but the regressions. The unchanged metrics are folded away. */
+export function htmlOtherChanges(table: ComparisonTable): Markup {
+  const unchanged = table.comparison.rows.filter(({ change }) => change === 'same').length;
+  return html`${htmlRows(table, 'better', 'unclear')}
+${unchanged > 0 && html`<details><summary>${plural(unchanged, 'metric')} unchanged</summary>${htmlRows(table, 'same')}</details>`}
 ${notesOf(table, table.comparison.rows).map((note) => html`<p class="note">${note}</p>`)}`;
 }

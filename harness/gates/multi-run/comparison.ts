@@ -17,6 +17,7 @@ import {
 } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { DEFINITIONS, isComparable, isEstimatedTraffic } from '../../slo/definitions.ts';
+import { difference } from '../../slo/rank-tests.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
 import { formatChange, formatNumber, names, plural } from '../../util/format.ts';
@@ -173,7 +174,9 @@ export function discardedRunLines(before: Summary, after: Summary): string[] {
   const { before: a, after: b, look } = selectRuns(before, after);
   if (look !== undefined) {
     const pairs = a.filter((run, pair) => run.isOverloaded || b[pair]?.isOverloaded).length;
-    return pairs === 0 ? [] : [`${plural(pairs, 'pair')} ran on an overloaded machine, which can hide small changes`];
+    const [old, next] = [a, b].map((runs) => runs.filter(({ isOverloaded }) => isOverloaded).length);
+    const which = `${plural(pairs, 'pair')} ran on an overloaded machine (${plural(old ?? 0, 'run')} before, ${next} after)`;
+    return pairs === 0 ? [] : [`all ${a.length} pairs are compared; ${which}, which can hide small changes`];
   }
   return Object.entries({ before, after }).flatMap(([side, { runs }]) =>
     uncountedLines(runs).map((line) => `${side}, ${line}`),
@@ -199,16 +202,35 @@ export function conclusion(comparison: ComparedRuns, maxNamed = Number.POSITIVE_
     return [`${regressions}${due === 0 ? '' : `; ${plural(due, 'metric')} not compared`}`, ...improvements].join('\n');
   }
   if (missing !== undefined) return missing;
-  const inconclusive = rows.filter(({ change }) => change === 'unclear').length;
   const uncompared = skipped.filter(({ figure }) => figure.property !== undefined).length;
   const lacksResources = skipped.some(isResourceRow) && !rows.some(isResourceRow);
   return [
-    `no regression${inconclusive === 0 ? '' : ` (${inconclusive} inconclusive)`}`,
+    undecidedText(rows) ?? 'no regression',
     ...atRisk.slice(0, 1).map(describeChange),
     ...(uncompared === 0 ? [] : [`${plural(uncompared, 'count')} of failures not compared`]),
     ...(lacksResources ? ['resources not compared'] : []),
     ...improvements,
   ].join('; ');
+}
+
+/** Orders rows by the harm that they may hide: a likely one or a rise of lost data first, and then the largest. */
+export function byPossibleHarm(a: ComparedRow, b: ComparedRow): number {
+  const urgency = (row: ComparedRow): number =>
+    row.possibleHarm === undefined
+      ? -1
+      : [row.isFarWorse, row.possibleHarm.isLikely, isDataRow(row) && row.after > row.before].filter(Boolean).length;
+  return urgency(b) - urgency(a) || difference(a.possibleHarm?.margins ?? 0, b.possibleHarm?.margins ?? 0);
+}
+
+/** Returns `3 metrics undecided (dissemination p50 up to +248 %)`, or undefined if all regressions are ruled out. */
+export function undecidedText(rows: readonly ComparedRow[], isBrief = false): string | undefined {
+  const open = rows.filter(({ possibleHarm }) => possibleHarm !== undefined).sort(byPossibleHarm);
+  const [row] = open;
+  if (row?.possibleHarm === undefined) return undefined;
+  const { amount } = row.possibleHarm;
+  const limit = Number.isFinite(amount) ? `up to ${amountText(row, amount)}` : 'has no upper bound';
+  const harm = row.figure.isFrequency ? describeChange(row) : `${row.figure.doc} ${limit}`;
+  return isBrief ? `undecided: ${harm}` : `${plural(open.length, 'metric')} undecided (${harm})`;
 }
 
 const isResourceRow = ({ figure }: Pick<ComparedRow, 'figure'>): boolean => figure.isResource === true;
@@ -248,7 +270,8 @@ export function amountText(row: ComparedRow, amount: number): string {
   if (!Number.isFinite(amount)) return amount < 0 ? 'now completes' : 'never completes';
   if (row.figure.isFrequency) return formatChange(Number(amount.toFixed(2)));
   if (isRelative(row)) return formatChange(Number((amount / Math.abs(row.before)).toFixed(3)));
-  if (row.totals !== undefined && amount !== 0) return 'new';
+  if (row.totals !== undefined && amount !== 0)
+    return `${sign}${formatNumber(Math.round(Math.abs(amount) * (row.totals[1][1] ?? row.sides[1].n)))}`;
   return amount === 0 ? '0' : `${sign}${formatMetric(row.figure.name, Math.abs(amount))}`;
 }
 

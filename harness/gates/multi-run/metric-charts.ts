@@ -5,13 +5,13 @@ import { breakable, html, htmlTable, type Markup } from '../../../reports/html.t
 import { storedPercentiles } from '../../../reports/summary/percentiles.ts';
 import { formatReading, specOfName } from '../../facts/metrics/format-metric.ts';
 import { splitStatistic } from '../../model/results/measurements.ts';
-import type { ComparedMetric, MetricChange } from '../../slo/compare.ts';
+import type { ComparedMetric, ComparedRow, MetricChange } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { type RunSample, sampleOf } from '../../slo/run-values.ts';
 import { countedRuns, type Summary } from '../../slo/summary.ts';
 import { capitalize, formatChange, plural } from '../../util/format.ts';
-import { distributionChart, type HistogramSeries } from './chart.ts';
-import { type ComparedRuns, isMetric, isRelative, medianText } from './comparison.ts';
+import { barChart, distributionChart, type HistogramSeries } from './chart.ts';
+import { type ComparedRuns, describeChange, isMetric, isRelative, medianText } from './comparison.ts';
 import { shownMetricsOf } from './metrics.ts';
 
 export interface ChartedRuns {
@@ -27,26 +27,41 @@ const CHANGE_LABELS: Readonly<Record<MetricChange, string>> = {
   worse: 'regression',
   better: 'improvement',
   same: 'unchanged',
-  unclear: 'inconclusive',
+  unclear: 'undecided',
 };
 
 const sampleIn = ({ runs }: Summary, name: string): RunSample => sampleOf(countedRuns(runs), name);
 
-const regressionsOf = ({ comparison }: ChartedRuns): ComparedMetric[] =>
-  (comparison?.rows ?? [])
-    .filter(({ change, figure }) => change === 'worse' && isMetric(figure))
-    .map(({ figure }) => figure);
+const regressionsOf = ({ comparison }: ChartedRuns): ComparedRow[] =>
+  (comparison?.rows ?? []).filter(({ change }) => change === 'worse');
 
-/** Shows both sides of each regression: their values by run and, for a latency, their pooled samples by percentile. */
-export function regressionCharts(runs: ChartedRuns): Markup | undefined {
+/**
+ * Shows both sides of each regression: their values by run and, for a latency, their pooled samples by percentile.
+ * `prefix` keeps apart the ids of several comparisons on one page.
+ */
+export function regressionCharts(runs: ChartedRuns, prefix = ''): Markup | undefined {
   const regressions = regressionsOf(runs);
   if (regressions.length === 0) return undefined;
-  const keys = regressions.map(({ name }) => splitStatistic(name).key);
-  const cards = regressions.map((metric, index) => [
-    metricCard(metric, `regression-${index}`, runs),
-    keys.lastIndexOf(keys[index] ?? '') === index && pooledCard(keys[index] ?? '', `pooled-${index}`, runs),
+  const keys = regressions.map(({ figure }) => splitStatistic(figure.name).key);
+  const cards = regressions.map((row, index) => [
+    isMetric(row.figure) && !row.figure.isCompletedOnly && row.sides.every(({ never }) => never === 0)
+      ? metricCard(row.figure, `${prefix}regression-${index}`, runs)
+      : barCard(row, `${prefix}regression-${index}`, runs),
+    keys.lastIndexOf(keys[index] ?? '') === index && pooledCard(keys[index] ?? '', `${prefix}pooled-${index}`, runs),
   ]);
   return html`<div class="cards">${cards}</div>`;
+}
+
+/** An event that never completed gets a bar as long as it was awaited. */
+function barCard(row: ComparedRow, id: string, { charts }: ChartedRuns): Markup {
+  const barOf = (side: 0 | 1, name: 'before' | 'after', colour: string) => {
+    const value = Number.isFinite(row[name]) ? row[name] : row.sides[side].median.low;
+    return { name, colour, value, text: medianText(row, side) };
+  };
+  const { never } = row.sides[1];
+  const caption = `Regression: ${describeChange(row)}${never === 0 ? '' : `, never completed in ${plural(never, 'run')}`}.`;
+  const chart = barChart(id, caption, [barOf(0, 'before', BEFORE_COLOUR), barOf(1, 'after', AFTER_COLOUR)]);
+  return html`<div><h3>${capitalize(row.figure.doc)}</h3>${charts.compactFigure(chart, [], caption)}</div>`;
 }
 
 function pooledCard(key: string, id: string, { summary, baseline, charts }: ChartedRuns): Markup | undefined {
@@ -65,7 +80,7 @@ function pooledCard(key: string, id: string, { summary, baseline, charts }: Char
 /** Shows the informative metrics that did not regress. */
 export function metricsSection(runs: ChartedRuns): Markup {
   const { summary, baseline, comparison } = runs;
-  const regressed = regressionsOf(runs).map(({ name }) => name);
+  const regressed = regressionsOf(runs).map(({ figure }) => figure.name);
   const metrics = shownMetricsOf(summary.runs)
     .map(({ metric }) => metric)
     .filter(({ name }) => !regressed.includes(name));

@@ -166,13 +166,13 @@ test('notes below the result that runs lost writes, or had no guarantees to chec
   );
 });
 
-test('charts the pairs of an overloaded host, and no anomaly', () => {
+test('charts the pairs of an overloaded host, and an anomaly', () => {
   const run = (ms: number, harm: string[]) => ({ figures: { forming_ms: ms }, harm, isOverloaded: true as const });
   const { pairs } = pairedGate((i) => [run(1000 + i, []), run(2000 + i, ['writes were lost'])]);
   const [before, after] = sidesOf(pairs, 10);
   const head = { format: 'hearsay-summary', version: 1, hearsay: '1', ran: 'x' } as const;
   const input = { summary: { ...head, ...after }, baseline: { ...head, ...before }, reports: [], events: undefined };
   const page = runsPage(input, () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' }));
-  expect(page.match(/id="regression-\d"/g)).toHaveLength(1);
+  expect(page.match(/id="regression-\d"/g)).toHaveLength(2);
   expect(page).not.toContain('NaN');
 });

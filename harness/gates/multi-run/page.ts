@@ -20,7 +20,7 @@ import { type RunsContext, summarizeRuns } from '../../../reports/summary/runs.t
 import { setupFacts } from '../../../reports/summary/setup.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { listed, plural } from '../../util/format.ts';
-import { compareRuns, setupChanges } from './comparison.ts';
+import { compareRuns, hasRegression, setupChanges } from './comparison.ts';
 import { comparisonSection } from './comparison-table.ts';
 import { allMetricsTable, metricsSection, regressionCharts } from './metric-charts.ts';
 import { comparisonOutcome, type GateContext } from './result-line.ts';
@@ -64,7 +64,7 @@ export function runsPage(input: RunsPage, draw: ChartRenderer): string {
   const header = resultHeader(
     result,
     facts,
-    [...highlightsOf(model), runsHighlight(model.verdicts)],
+    comparison && hasRegression(comparison) ? [] : [...highlightsOf(model), runsHighlight(model.verdicts)],
     findingsAndNotes(model.findings, model.notes, runs),
   );
   const body = html`${navigation(links)}${header}
@@ -77,22 +77,25 @@ ${model.latency.length > 0 && html`<details class="fold"><summary>Latency in det
   return documentOf(`${result.word} · ${plural(runs.length, 'run')} · hearsay`, body);
 }
 
+export const pooledText = ({ pooledRuns, runs: { length } }: RunsSummary): string =>
+  `${pooledRuns === length ? '' : `${pooledRuns} of `}${plural(length, 'run')} pooled`;
+
 function overview(model: RunsSummary, { totals }: Summary, charts: ChartRegistry): Markup {
   const percentilesOf = (key: string) => (totals === undefined ? [] : storedPercentiles(totals, key));
   const bandwidth = bandwidthTable(model.bandwidth.filter(({ isPrimary }) => isPrimary));
   const legend = 'Payload, unless on the wire. Mean: the median of the runs. Peak: the busiest second of any run.';
-  return html`<div class="overview">${latencyPanel(`Latency, ${plural(model.pooledRuns, 'run')} pooled`, model.latency, percentilesOf, charts, model.setup.subject.split(', '))}
+  return html`<div class="overview">${latencyPanel(`Latency, ${pooledText(model)}`, model.latency, percentilesOf, charts, model.setup.subject.split(', '))}
 <div class="halves">${sloPanel(model.slos)}<section id="bandwidth"><h2>Bandwidth</h2>${bandwidth}<p class="note">${bandwidth === undefined ? 'No traffic was recorded.' : legend}</p></section></div></div>`;
 }
 
-function runsTable({ summary: { runs }, reports }: RunsPage): Markup {
+function runsTable({ summary: { runs, pairing }, reports }: RunsPage): Markup {
   const rows = runs.map((run, index) => {
     const { seed, verdict, isOverloaded, harm: anomalies = [] } = run;
     const report = reports[index];
     const number = report === undefined ? index + 1 : html`<a href="${report}">${index + 1}</a>`;
     const anomalyNote = anomalies.length > 0 && ` allowed anomalies: ${listed(anomalies)}`;
     const expectedNote = run.expected && ` expected failures: ${listed(Object.keys(run.expected))}`;
-    const result = html`<span class="badge ${verdict}">${verdict}</span>${expectedNote}${anomalyNote}${isOverloaded && ' (excluded: the host was overloaded)'}`;
+    const result = html`<span class="badge ${verdict}">${verdict}</span>${expectedNote}${anomalyNote}${isOverloaded && ` (${pairing ? 'not pooled' : 'excluded'}: the host was overloaded)`}`;
     return { title: number, cells: [result, seed] };
   });
   return htmlTable({ title: 'run', columns: [{ text: 'verdict' }, { text: 'seed' }], rows }, 'narrow');

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { removeResults } from '../../app/execution/remove-results.ts';
 import type { RunTarget } from '../../app/execution/run-once.ts';
-import { storeSummary } from '../../app/execution/run-summary.ts';
+import { recordedOn, storeSummary } from '../../app/execution/run-summary.ts';
 import { identifyBuild } from '../../app/subjects/build-identity.ts';
 import { makeDirectories, removeFile } from '../../host/directories.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -52,6 +52,7 @@ export async function seriesArm(request: SeriesRequest): Promise<SeriesArm> {
       slos: slo?.slos,
       build,
       pairing,
+      recorded: recordedOn(cluster),
       expect,
     }),
     directoryOf: (run) => join(dir, `run-${String(run).padStart(String(runs).length, '0')}`),

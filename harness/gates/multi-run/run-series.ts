@@ -12,7 +12,7 @@ import { RunTotalsRecorder } from '../../slo/run-totals.ts';
 import type { Slo } from '../../slo/slo-file.ts';
 import { type SummarizedRun, type Summary, summarize } from '../../slo/summary.ts';
 
-export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 'build' | 'pairing'> {
+export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 'build' | 'pairing' | 'recorded'> {
   /** The plan of the first run. */
   readonly plan: Plan;
   /** Undefined without an SLO file. */
@@ -58,12 +58,13 @@ export class RunSeries {
 
   /** Lacks the totals, which are too costly to compute after each run. */
   interimSummary(): Summary {
-    const { plan, cluster, version, build, pairing, expect } = this.#setup;
+    const { plan, cluster, version, build, pairing, recorded, expect } = this.#setup;
     const summary = summaryOf(plan, {
       cluster,
       version,
       build,
       pairing,
+      recorded,
       runs: [...this.#runs],
       slos: this.#slos?.end(),
     });

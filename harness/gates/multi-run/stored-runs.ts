@@ -4,10 +4,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDirectory, readText } from '../../app/execution/files.ts';
+import { recordedOn } from '../../app/execution/run-summary.ts';
 import { recheckStoredRun, type StoredRunOptions } from '../../app/execution/stored-run.ts';
 import { readSlo } from '../../app/options/read-slo.ts';
 import { UserError } from '../../model/errors.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import { readHistory } from '../../run/store/history-file.ts';
 import { FILES } from '../../run/store/store.ts';
 import { parseSummary, SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import { plural } from '../../util/format.ts';
@@ -40,6 +42,15 @@ function runsIn(dir: string): (string | undefined)[] {
   });
 }
 
+function recordedIn(run: string): Summary['recorded'] {
+  let recorded: Summary['recorded'];
+  const visit: Parameters<typeof readHistory>[1] = (line) => {
+    if (line.type === 'environment') recorded = recordedOn(line.cluster, line);
+  };
+  readHistory(join(run, FILES.history), visit, { partial: true });
+  return recorded;
+}
+
 /** Whether `dir` is a run or a directory of runs, and still has the plan and the history of each. */
 export function hasAllHistories(dir: string): boolean {
   const runs = runsIn(dir);
@@ -66,6 +77,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
   const { plan, verdict, subject } = await recheck(first);
   const series = new RunSeries({
     pairing: storedSummary(dir)?.pairing,
+    recorded: storedSummary(dir)?.recorded ?? recordedIn(first),
     expect: storedSummary(dir)?.expectations,
     plan,
     cluster: verdict.cluster,

@@ -118,7 +118,12 @@ function ofSuite(summaries: Record<string, Summary>): Surfaces {
   showSuite(suite, {}, { stdout: stream, stderr: stream, environment: {} });
   const summary = summarizeSuite(suite);
   const outcomes = summary.rows.map(({ outcome }) => outcome);
-  return { terminal, page: suitePage(summary), markdown: suiteMarkdown(summary), junit: suiteJunit(outcomes, {}) };
+  return {
+    terminal,
+    page: suitePage(summary, stubRenderer),
+    markdown: suiteMarkdown(summary),
+    junit: suiteJunit(outcomes, {}),
+  };
 }
 
 function expectTitles(surfaces: Surfaces, patterns: readonly RegExp[]): void {

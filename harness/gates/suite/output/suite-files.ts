@@ -1,4 +1,5 @@
 /** The files that tell the result of a suite. All of them agree with its exit code. */
+import { loadCharts } from '../../../../reports/chart.ts';
 import { suiteJunit } from '../../../../reports/junit.ts';
 import { documentOf, folded, list, table, text } from '../../../../reports/markdown/layout.ts';
 import { findingList, sloTable } from '../../../../reports/markdown/summary.ts';
@@ -30,7 +31,7 @@ export async function writeSuiteFiles(suite: SuiteResult): Promise<void> {
     return { outcome, pooled: totals && withHighestPeaks(totals) };
   });
   writeAllAtomically(suite.dir, {
-    [FILES.report]: suitePage(summary),
+    [FILES.report]: suitePage(summary, await loadCharts()),
     [FILES.markdown]: suiteMarkdown(summary),
     [FILES.junit]: suiteJunit(
       measured.map(({ outcome }) => outcome),

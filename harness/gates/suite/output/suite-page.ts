@@ -1,18 +1,23 @@
-/** The page of a suite. It opens with scenarios against results, and links to each scenario's own page. */
+/** The page of a suite. It opens with scenarios against results, then shows the regressions, and links to each scenario's own page. */
+import type { ChartRenderer } from '../../../../reports/chart.ts';
+import { ChartRegistry } from '../../../../reports/chart-registry.ts';
 import { documentOf, footerOf } from '../../../../reports/document.ts';
 import { html, htmlTable, type Markup } from '../../../../reports/html.ts';
 import { brief, findingsAndNotes, navigation, resultHeader } from '../../../../reports/sections/overview.ts';
 import { bandwidthTable, latencyTable, mark, sloTable } from '../../../../reports/sections/summary-tables.ts';
 import { setupFacts } from '../../../../reports/summary/setup.ts';
 import { plural } from '../../../util/format.ts';
-import { htmlChanges } from '../../multi-run/comparison-table.ts';
+import { htmlOtherChanges, htmlRows } from '../../multi-run/comparison-table.ts';
+import { regressionCharts } from '../../multi-run/metric-charts.ts';
+import { pooledText } from '../../multi-run/page.ts';
 import { findingsOf, notesOf, type ScenarioRow, type SuiteSummary, WARNING_LEGEND } from './suite-summary.ts';
 
 const idOf = ({ name }: ScenarioRow): string => `scenario-${name}`;
 const link = ({ name, report }: ScenarioRow): Markup =>
   report ? html`<a href="${report}">${name}</a>` : html`${name}`;
 
-export function suitePage(summary: SuiteSummary): string {
+export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
+  const charts = new ChartRegistry(draw);
   const { result, facts, rows, heads, cellsOf } = summary;
   const lines = rows.map((row) => {
     const badge = html`<span class="badge ${row.status === 'allowed' ? 'doubt' : row.status}">${row.word}</span>`;
@@ -35,8 +40,15 @@ export function suitePage(summary: SuiteSummary): string {
     ],
   );
   const body = html`${navigation(rows.map((row) => [idOf(row), row.name]))}${header}
-<main>${rows.map(scenarioSection)}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
+<main>${rows.map((row) => regressionSection(row, charts))}${rows.map(scenarioSection)}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
   return documentOf(`${result.word} · ${plural(rows.length, 'scenario')} · hearsay`, body);
+}
+
+function regressionSection(row: ScenarioRow, charts: ChartRegistry): Markup | undefined {
+  const table = row.series?.compared;
+  if (table === undefined) return undefined;
+  const cards = regressionCharts({ ...table, summary: table.after, baseline: table.before, charts }, `${row.name}-`);
+  return cards && html`<section><h2>Regressions in ${link(row)}</h2>${htmlRows(table, 'worse')}${cards}</section>`;
 }
 
 function scenarioSection(row: ScenarioRow): Markup {
@@ -45,9 +57,9 @@ function scenarioSection(row: ScenarioRow): Markup {
   const details =
     model &&
     html`<p class="note">${setupFacts(model.setup).filter(Boolean).join(' · ')}</p>${model.slos.length > 0 && sloTable(model.slos)}
-<details class="fold"${model.slos.length === 0 && ' open'}><summary>Latency and bandwidth, ${plural(model.pooledRuns, 'run')} pooled</summary>${latencyTable(model.latency.filter(({ isPrimary }) => isPrimary))}${bandwidthTable(model.bandwidth.filter(({ isPrimary }) => isPrimary))}</details>`;
+<details class="fold"${model.slos.length === 0 && ' open'}><summary>Latency and bandwidth, ${pooledText(model)}</summary>${latencyTable(model.latency.filter(({ isPrimary }) => isPrimary))}${bandwidthTable(model.bandwidth.filter(({ isPrimary }) => isPrimary))}</details>`;
   const comparison =
     series?.compared &&
-    html`<details class="fold"${outcome.changes.some((change) => change.status === 'worse') && ' open'}><summary>Comparison with the baseline</summary>${htmlChanges(series.compared)}</details>`;
-  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${details}${comparison}</section>`;
+    html`<details class="fold"><summary>Comparison with the baseline</summary>${htmlOtherChanges(series.compared)}</details>`;
+  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${comparison}${details}</section>`;
 }

@@ -11,6 +11,7 @@ import { expectedPhrase } from '../../../model/results/expectation.ts';
 import { configPhrase } from '../../../model/systems/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
+import { undecidedText } from '../../multi-run/comparison.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { ScenarioError, ScenarioResult, SuiteResult } from '../suite.ts';
 
@@ -48,6 +49,7 @@ const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome)
   'properties held': ({ model }) => model.properties?.held,
   'not checked': ({ model }) => model.properties?.unchecked.length,
   regressions: ({ compared }, { changes }) => compared && countOf(changes, 'worse', 'accepted'),
+  undecided: ({ compared }) => compared?.comparison.rows.filter(({ possibleHarm }) => possibleHarm).length || undefined,
 };
 
 export function summarizeSuite(suite: SuiteResult): SuiteSummary {
@@ -111,12 +113,14 @@ function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult,
     const titles = [...new Set(briefs.map(([short]) => short))].slice(0, detail === 'names' ? 2 : 1);
     return briefs[0] === undefined ? '' : `${detail === 'values' ? briefs[0][1] : titles.join(', ')}; `;
   };
+  const compared = red.length > 0 ? [] : rows.flatMap(({ series }) => series?.compared?.comparison.rows ?? []);
   const reasonAt = (detail: Detail): string =>
     [
       red.length === 0
         ? `${all} passed`
         : `${harmAt(detail)}${red.length} of ${all} did not pass${inBrackets(red, detail)}`,
-      red.length === 0 && met > 0 && `${plural(met, 'SLO')} met`,
+      red.length === 0 && met > 0 && !(detail === 'counts' && undecidedText(compared)) && `${plural(met, 'SLO')} met`,
+      undecidedText(compared, detail !== 'values'),
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       untestedChanges && sameBuildPhrase(untestedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,

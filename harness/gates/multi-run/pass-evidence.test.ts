@@ -1,0 +1,129 @@
+/** What a comparison claims when it finds no regression, and what its pages show first. */
+import { describe, expect, it } from 'vitest';
+import type { Summary } from '../../slo/summary.ts';
+import { suitePage } from '../suite/output/suite-page.ts';
+import { summarizeSuite } from '../suite/output/suite-summary.ts';
+import { compareRuns, conclusion, exitCodeOf } from './comparison.ts';
+import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
+import { seriesMarkdown, summarizeSeries } from './series-summary.ts';
+
+const timed = (ms: number) => ({ figures: { 'detection_ms.p50': ms } });
+const counting = (name: string, of: number) => (count: number) => ({
+  figures: { [name]: count },
+  amounts: { [name]: [count, of] as const },
+});
+const tenOf = (pairOf: (index: number) => Pair) => Array.from({ length: 10 }, (_, index) => pairOf(index));
+
+function seriesOf(sides: readonly Pick<Summary, 'runs' | 'recorded'>[]) {
+  const [baseline, summary] = sides.map((side) => ({ ...side, ran: '' })) as [Summary, Summary];
+  return summarizeSeries({ dir: undefined, baseline, summary, mode: 'gate' });
+}
+
+function suiteOf(pairOf: (index: number) => Pair) {
+  const series = seriesOf(sidesOf(tenOf(pairOf), 10));
+  const { exitCode } = series.model.result;
+  return summarizeSuite({ dir: '', seed: '1', scenarios: [{ name: 'crash', series }], exitCode });
+}
+
+describe.for([
+  ['lost_keys', 82],
+  ['lost_keys', 100_000],
+  ['unreadable_keys', 82],
+  ['missed_deliveries', 200],
+] as const)('%s of %i', ([name, of]) => {
+  const losing = counting(name, of);
+
+  it.for([1, 3])('never pass if %i of 10 runs lose much, although the old build loses a little', (runs) => {
+    const pairOf = (i: number): Pair => [losing(Number(i % 5 === 4)), losing(i % 10 < runs ? 82 : 0)];
+    for (const comparison of [pairedGate(pairOf, 10, 7).comparison, compareRuns(...sidesOf(tenOf(pairOf)))]) {
+      expect(exitCodeOf(comparison)).not.toBe(0);
+      expect(conclusion(comparison)).toContain(name.replace('_', ' '));
+    }
+  });
+
+  it('pass if small totals differ as they do by chance', () => {
+    expect(pairedGate((i) => [losing(Number(i === 9)), losing(Number(i < 3))]).code).toBe(0);
+  });
+});
+
+it('fails a build that misses a few deliveries in every run, where the old one missed none', () => {
+  const missing = counting('missed_deliveries', 1000);
+  expect([0, 10].map((old) => pairedGate(() => [missing(old), missing(old + 4)]).code)).toEqual([3, 0]);
+});
+
+it('does not count a pair twice if a failure always hits one of its two runs', () => {
+  const losing = counting('lost_keys', 82);
+  const pairs = tenOf((i) => [losing(i === 0 ? 82 : 0), losing(i === 0 ? 0 : 82)]);
+  // Nine or ten heads of ten have a probability of 11 in 1,024.
+  expect(compareRuns(...sidesOf(pairs, 10))).toMatchObject({
+    nextLook: 20,
+    rows: [{ p: expect.closeTo(22 / 1024, 6) }],
+  });
+});
+
+it('gives equal totals the interval of a paired t-test, and calls them undecided', () => {
+  const losing = counting('lost_keys', 100);
+  const { comparison, code } = pairedGate((i) => [losing(i % 2 ? 30 : 0), losing(i % 2 ? 0 : 30)]);
+  // The differences are ±0.3, so their standard error is 0.1, and t is 2.262.
+  expect(comparison.rows[0]?.interval?.[1]).toBeCloseTo(0.2262, 3);
+  expect([code, conclusion(comparison)]).toEqual([
+    0,
+    expect.stringMatching(/^1 metric undecided \(lost keys up to \+151 %/),
+  ]);
+});
+
+it('says "no regression" only if each is ruled out, and otherwise names the possible harm in every last line', () => {
+  const alternating =
+    (a: number, b: number) =>
+    (i: number): Pair => [timed(1000), timed(i % 2 ? a : b)];
+  for (const pairOf of [alternating(990, 1010), alternating(400, 1010)])
+    expect(conclusion(pairedGate(pairOf).comparison)).toBe('no regression');
+  const { result, rows } = suiteOf(alternating(500, 2000));
+  for (const line of [result.line, rows[0]?.series?.model.result.line])
+    expect(line).toMatch(/undecided..failure detection p50 up to \+99.9 %.*exit code 0$/);
+});
+
+it('does not pass a change that is not significant, if its whole interval is far beyond the margin', () => {
+  const pairs = tenOf((i) => [timed(1000), timed(i < 2 ? 990 : 9000)]);
+  const [before, after] = sidesOf(pairs, 10);
+  const pairing = { id: 'gate', runs: 10, maxRuns: 10, comparisons: 100 };
+  expect(exitCodeOf(compareRuns(before, { ...after, pairing }))).toBe(2);
+});
+
+it('needs more evidence in one of seven scenarios than in a single gate', () => {
+  const pairOf = (i: number): Pair => [timed(1000), timed(i % 10 < 3 ? 990 : 1500)];
+  expect([1, 7].map((scenarios) => pairedGate(pairOf, 10, scenarios))).toMatchObject([
+    { code: 3, pairs: { length: 10 } },
+    { code: 3, pairs: { length: 20 } },
+  ]);
+});
+
+it('names the date and machine of separate runs, and warns if the machines differ', () => {
+  const [before, after] = sidesOf(tenOf(() => [timed(1000), timed(1000)]));
+  const textOn = (machine: string) =>
+    seriesMarkdown(
+      seriesOf([
+        { ...before, recorded: { machine: '2 x Xeon', date: '2026-01-02' } },
+        { ...after, recorded: { machine, date: '2026-03-04' } },
+      ]),
+    );
+  expect(textOn('8 x EPYC')).toMatch(/2026-01-02 on 2 x Xeon.*2026-03-04 on 8 x EPYC.*machines differ/s);
+  expect(textOn('2 x Xeon')).not.toContain('machines differ');
+});
+
+it("opens a test's page with a chart of each regression, and says what overloaded runs count for", () => {
+  const never = {
+    ...timed(12_000),
+    bounds: { 'detection_ms.p50': [12_000, null] as const },
+    harm: ['writes were lost'],
+  };
+  const overloaded = (is: boolean) => is && { isOverloaded: true as const };
+  const suite = suiteOf((i) => [
+    { ...timed(1000), ...overloaded(i === 0) },
+    { ...never, ...overloaded(i === 1) },
+  ]);
+  const page = suitePage(suite, () => ({ wide: '<svg></svg>', narrow: '<svg></svg>' }));
+  expect(page).toMatch(/Regressions in crash.*"crash-regression-0".*"crash-regression-1".*id="scenario-crash"/s);
+  expect(page).toContain('1 run excluded from pooled latency and bandwidth, but not from the comparison');
+  expect(page).toContain('all 10 pairs are compared; 2 pairs ran on an overloaded machine (1 run before, 1 after)');
+});
