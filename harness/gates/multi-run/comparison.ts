@@ -139,6 +139,12 @@ export function runsOfNextLook(before: ComparedSummary, after: ComparedSummary, 
   return compareRuns(before, after, change).nextLook;
 }
 
+/** Names the first change that is not significant, but keeps the comparison from passing. */
+export function farWorseText({ rows }: RunComparison): string | undefined {
+  const row = rows.find(({ isFarWorse }) => isFarWorse);
+  return row && `undecided: ${describeChange(row)}`;
+}
+
 function farWorseLines(rows: readonly ComparedRow[]): string[] {
   const far = rows.filter(({ isFarWorse }) => isFarWorse);
   if (far.length === 0) return [];

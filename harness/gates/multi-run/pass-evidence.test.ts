@@ -46,6 +46,13 @@ describe.for([
   });
 });
 
+it('names a far higher total in every last line', () => {
+  const losing = counting('lost_keys', 82);
+  const { result, rows } = suiteOf((i) => [losing(Number(i > 5)), losing(i === 0 ? 79 : 0)]);
+  for (const line of [result.line, rows[0]?.series?.model.result.line])
+    expect(line).toMatch(/lost keys 79 of 820 \(was 4 of 820\).*exit code 2$/);
+});
+
 it('fails a build that misses a few deliveries in every run, where the old one missed none', () => {
   const missing = counting('missed_deliveries', 1000);
   expect([0, 10].map((old) => pairedGate(() => [missing(old), missing(old + 4)]).code)).toEqual([3, 0]);

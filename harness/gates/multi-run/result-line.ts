@@ -7,7 +7,15 @@ import type { RunsContext } from '../../../reports/summary/runs.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
-import { type ComparedRuns, conclusion, describeChange, exitCodeOf, medianText, undecidedText } from './comparison.ts';
+import {
+  type ComparedRuns,
+  conclusion,
+  describeChange,
+  exitCodeOf,
+  farWorseText,
+  medianText,
+  undecidedText,
+} from './comparison.ts';
 
 /** The maximum number of metrics in the result line. The table lists all. */
 const MAX_NAMED_METRICS = 3;
@@ -34,7 +42,8 @@ export function comparisonOutcome(
   const exitCode = exitCodeOf(comparison);
   const regressions = comparison.rows.filter(({ change }) => change === 'worse').map(({ figure }) => figure.doc);
   const undecided = undecidedText(comparison.rows, true);
-  const passed = exitCode === EXIT.ok ? (undecided ?? 'no regression') : 'the comparison is undecided';
+  const passed =
+    exitCode === EXIT.ok ? (undecided ?? 'no regression') : (farWorseText(comparison) ?? 'the comparison is undecided');
   const brief = (detail: Detail): string =>
     regressions.length > 0 ? plural(regressions.length, 'regression') + inBrackets(regressions, detail) : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');

@@ -40,7 +40,7 @@ export function suitePage(summary: SuiteSummary, draw: ChartRenderer): string {
     ],
   );
   const body = html`${navigation(rows.map((row) => [idOf(row), row.name]))}${header}
-<main>${rows.map((row) => regressionSection(row, charts))}${rows.map(scenarioSection)}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
+<main><div id="comparison">${rows.map((row) => regressionSection(row, charts))}</div>${rows.map(scenarioSection)}</main>${footerOf(html`suite.json, next to this file, has these results.`)}`;
   return documentOf(`${result.word} · ${plural(rows.length, 'scenario')} · hearsay`, body);
 }
 
@@ -61,5 +61,5 @@ function scenarioSection(row: ScenarioRow): Markup {
   const comparison =
     series?.compared &&
     html`<details class="fold"><summary>Comparison with the baseline</summary>${htmlOtherChanges(series.compared)}</details>`;
-  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${comparison}${details}</section>`;
+  return html`<section id="${idOf(row)}"><h2>${mark(status)} ${name}</h2><p>${brief(outcome.result.reason)}${report && html` · <a href="${report}">full report of ${name}</a>`}</p>${details}${comparison}</section>`;
 }

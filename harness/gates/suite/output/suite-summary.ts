@@ -3,6 +3,7 @@
 import { relative } from 'node:path';
 import { inOrder } from '../../../../reports/summary/findings.ts';
 import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
+import { notes } from '../../../../reports/summary/notes.ts';
 import { type Detail, fitResult, inBrackets, withWarning, wordOf } from '../../../../reports/summary/result.ts';
 import { sloDetail } from '../../../../reports/summary/slos.ts';
 import { formatCommand } from '../../../app/execution/artifacts.ts';
@@ -11,7 +12,7 @@ import { expectedPhrase } from '../../../model/results/expectation.ts';
 import { configPhrase } from '../../../model/systems/omitted-keys.ts';
 import { EXIT } from '../../../model/verdict.ts';
 import { plural } from '../../../util/format.ts';
-import { undecidedText } from '../../multi-run/comparison.ts';
+import { farWorseText, undecidedText } from '../../multi-run/comparison.ts';
 import { outcomeOf, type SeriesSummary } from '../../multi-run/series-summary.ts';
 import type { ScenarioError, ScenarioResult, SuiteResult } from '../suite.ts';
 
@@ -49,7 +50,6 @@ const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome)
   'properties held': ({ model }) => model.properties?.held,
   'not checked': ({ model }) => model.properties?.unchecked.length,
   regressions: ({ compared }, { changes }) => compared && countOf(changes, 'worse', 'accepted'),
-  undecided: ({ compared }) => compared?.comparison.rows.filter(({ possibleHarm }) => possibleHarm).length || undefined,
 };
 
 export function summarizeSuite(suite: SuiteResult): SuiteSummary {
@@ -147,7 +147,11 @@ const NOTE_ORDER: readonly Note['kind'][] = ['outage', 'data-loss', 'setup', 'ho
 
 /** The notes of all scenarios, expected failures first. A note that several share stands once. */
 export function notesOf({ rows }: SuiteSummary) {
-  const all = rows.flatMap(({ name, series }) => series?.model.notes.map((note) => ({ ...note, name })) ?? []);
+  const all = rows.flatMap(({ name, series }) =>
+    [...notes('evidence', undecidedText(series?.compared?.comparison.rows ?? [])), ...(series?.model.notes ?? [])].map(
+      (note) => ({ ...note, name }),
+    ),
+  );
   return [...new Map(all.map(({ text, kind }) => [text, kind]))]
     .map(([text, kind]) => {
       const names = all.filter((note) => note.text === text).map(({ name }) => name);
@@ -186,7 +190,12 @@ function findingsIn({ series, outcome: { result }, word }: ScenarioRow): readonl
   if (word === 'valid') return all.filter(({ status }) => status === 'allowed');
   if (all.some(({ status }) => status !== 'allowed')) return all;
   const isError = word === 'error';
-  const brief = isError ? ([result.reason.replace(/[:;(].*/s, '').trim(), result.reason] as const) : undefined;
+  const far = series?.compared && farWorseText(series.compared.comparison);
+  const brief = isError
+    ? ([result.reason.replace(/[:;(].*/s, '').trim(), result.reason] as const)
+    : far
+      ? ([far, far] as const)
+      : undefined;
   const harm = isError ? 'recovery' : 'evidence';
   return [...all, { harm, status: 'unknown', text: result.reason, brief, evidence: [], effects: [], runs: [] }];
 }
