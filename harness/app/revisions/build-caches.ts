@@ -5,8 +5,8 @@
  * that hearsay cannot see, so each build must start with sources that are newer than all output. A fresh checkout is;
  * the working tree's files are touched.
  */
-import { lutimesSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { existsSync, lutimesSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeFile } from '../../host/directories.ts';
 import { UNDO_FILE } from '../../host/scratch.ts';
@@ -43,8 +43,28 @@ export function withOwnCacheMounts(dockerfile: string, prefix: string): string {
   });
 }
 
+/**
+ * While git applies commits, it keeps the index in memory across its hooks, and takes a touched file for a local change.
+ * It reads the index again after a command of `rebase --exec`. Linux only.
+ */
+async function isApplyingCommits(cwd: string): Promise<boolean> {
+  if (process.env.GIT_EXEC_PATH === undefined || !existsSync('/proc')) return false;
+  const done = resolve(cwd, (await tryGit({ cwd }, 'rev-parse', '--git-dir')).stdout, 'rebase-merge/done');
+  if (existsSync(done) && /(^|\n)(x|exec) .*\s*$/.test(readFileSync(done, 'utf8'))) return false;
+  return readdirSync('/proc').some((pid) => {
+    try {
+      const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+      return (
+        /^[^\0]*git\0(-.*\0)?(rebase|am|cherry-pick|revert)\0/.test(command) && readlinkSync(`/proc/${pid}/cwd`) === cwd
+      );
+    } catch {
+      return false;
+    }
+  });
+}
+
 export interface TouchedSources {
-  /** A changed file that could not be touched, because it belongs to another user. */
+  /** A changed file that could not be touched, because it belongs to another user or git is applying commits. */
   readonly refused: string | undefined;
   /** Once the working tree is built, gives the files that both revisions share their earlier times back. */
   restore(): void;
@@ -53,6 +73,7 @@ export interface TouchedSources {
 /** Keeps the order of the times, which tells make whether a tracked file must be generated again. */
 export async function touchSources({ trees, names, changed }: Sources, scratch: string): Promise<TouchedSources> {
   await sleep(FILE_CLOCK_TICK_MS);
+  const mayTouch = !(await isApplyingCommits(trees.working));
   const timeOf = (name: string): number | undefined => statsOf(join(trees.working, name))?.mtimeMs;
   const setTime = (name: string, ms: number): number | undefined => {
     try {
@@ -69,7 +90,7 @@ export async function touchSources({ trees, names, changed }: Sources, scratch: 
     .sort((a, b) => a.earlierMs - b.earlierMs)
     .map((file, index, all) => {
       if (file.earlierMs !== all[index - 1]?.earlierMs) nextMs += STEP_MS;
-      return { ...file, touchedMs: setTime(file.name, nextMs) };
+      return { ...file, touchedMs: mayTouch ? setTime(file.name, nextMs) : undefined };
     });
   removeFile(join(scratch, UNDO_FILE));
   // Otherwise the next output could be older than its source.

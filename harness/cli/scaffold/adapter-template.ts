@@ -3,7 +3,9 @@
 /** Paths are relative to the adapter. */
 export type Launch =
   | {
-      readonly type: 'node';
+      readonly type: 'script';
+      /** A name on the PATH, or a path. */
+      readonly interpreter: string;
       readonly script: string;
       readonly hooks?: readonly (readonly [flag: string, path: string])[];
     }
@@ -11,10 +13,12 @@ export type Launch =
   | { readonly type: 'process'; readonly program: string }
   | { readonly type: 'image' };
 
+const located = (path: string): string => `fileURLToPath(new URL(${stringLiteral(path)}, import.meta.url))`;
+
 function programLines(name: string, launch: Launch): string {
   switch (launch.type) {
-    case 'node':
-      return "program: 'node',";
+    case 'script':
+      return `program: ${(launch.interpreter.includes('/') ? located : stringLiteral)(launch.interpreter)},`;
     case 'go':
       return `program: ${stringLiteral(launch.program)},\n  go: ${stringLiteral(launch.source)},`;
     case 'process':
@@ -25,11 +29,13 @@ function programLines(name: string, launch: Launch): string {
 }
 
 export function adapterText(name: string, launch: Launch, docs: string): string {
-  const located = (path: string): string => `fileURLToPath(new URL(${stringLiteral(path)}, import.meta.url))`;
-  const hooks = (launch.type === 'node' && launch.hooks) || [];
   const script =
-    launch.type === 'node'
-      ? [...hooks.map(([flag, path]) => `'${flag}', ${located(path)}`), located(launch.script)].join(', ')
+    launch.type === 'script'
+      ? [
+          ...(launch.hooks ?? []).map(([flag, path]) => `'${flag}', ${located(path)}`),
+          ...(launch.interpreter === 'java' ? ["'-jar'"] : []),
+          located(launch.script),
+        ].join(', ')
       : '';
   return `// Tells hearsay how to start a member and talk to it. The guide is ${docs}/guide/your-service.md.
 ${script && "import { fileURLToPath } from 'node:url';\n"}

@@ -2,6 +2,7 @@
  * Where `init` runs a real system on a machine without network namespaces: in containers, from a Dockerfile if the
  * service is the user's.
  */
+
 import { existsSync } from 'node:fs';
 import { relative } from 'node:path';
 import { systemsClusterOn } from '../../app/cluster-registry.ts';
@@ -10,6 +11,7 @@ import { hasProgram } from '../../clusters/requirements.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { UnavailableError } from '../../model/errors.ts';
+import { nodeBuild } from './find-build.ts';
 import { packageManager } from './package-manager.ts';
 import { manifestIn, nodeEntry } from './project.ts';
 import type { NewFile } from './write-files.ts';
@@ -74,15 +76,23 @@ async function nodeImageFiles(script: string): Promise<NewFile[]> {
   // The lock file of a parent directory is outside the build's context.
   const installs = relative('.', directory) === '' ? [setUp, install] : ['npm install'];
   const { dependencies = {}, scripts } = manifestIn('.');
-  // A prepare script needs development packages.
-  const command = [scripts?.prepare && 'npm pkg delete scripts.prepare', ...installs].filter(Boolean).join(' && ');
+  const build = await nodeBuild(script);
+  // A build and a prepare script need development packages.
+  const command = [
+    build && 'export NODE_ENV=development',
+    scripts?.prepare && 'npm pkg delete scripts.prepare',
+    ...installs,
+    build,
+  ]
+    .filter(Boolean)
+    .join(' && ');
   const hasPackages = Object.keys(dependencies).some((name) => name !== 'hearsay');
   const text = `# The image in which hearsay runs the service. The adapter's command replaces CMD.
 FROM node:${process.versions.node.split('.')[0]}
 ENV NODE_ENV=production
 WORKDIR /service
 COPY . .
-${hasPackages ? `RUN ${command}` : `# If the service gets dependencies: RUN ${command}`}
+${hasPackages || build ? `RUN ${command}` : `# If the service gets dependencies: RUN ${command}`}
 CMD ${JSON.stringify(['node', script])}
 `;
   const ignore = { path: '.dockerignore', text: '.git\n**/node_modules\nruns\n' };

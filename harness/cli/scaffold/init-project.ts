@@ -49,8 +49,10 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
   const { go, measure } = request;
   const existing = suiteFileIn('.');
   if (existing !== undefined) return measureAgain(existing, request, io);
-  const { options: given, scaffold, containers, install } = await chooseInitSubject(request.options, go);
-  const steps = [install, request.build, containers?.build].filter((step) => step !== undefined);
+  const { options: given, scaffold, containers, install, build: found } = await chooseInitSubject(request.options, go);
+  const steps = [install, (request.build ?? found) || undefined, containers?.build].filter(
+    (step) => step !== undefined,
+  );
   // A user's command may be a list, whose failure must stop the next step.
   const build =
     steps.length < 2 ? steps[0] : steps.map((step) => (/[;|&#\n]/.test(step) ? `(${step}\n)` : step)).join(' && ');

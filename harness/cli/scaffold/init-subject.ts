@@ -1,15 +1,19 @@
 /** Decides what `init` tests, and prepares an adapter or glue if there is none. */
+
 import { existsSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
+import { readText } from '../../app/execution/files.ts';
 import { builtinProtocols } from '../../app/protocol-registry.ts';
 import { builtinSystems } from '../../app/subjects/builtin-systems.ts';
+import { isProgram } from '../../clusters/requirements.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { UserError } from '../../model/errors.ts';
 import { type ChosenSubject, GO_SCAFFOLD } from '../extension-points.ts';
 import { adapterText, type Launch } from './adapter-template.ts';
 import { type Containers, chooseContainers } from './containers.ts';
+import { buildOf, jvmBuild, otherEntry, pythonBuild, VENV_PYTHON } from './find-build.ts';
 import { packageManager } from './package-manager.ts';
-import { directoryWith, explicitPath, nodeEntry, packageDir, projectName } from './project.ts';
+import { directoryWith, explicitPath, ignoredProblem, nodeEntry, packageDir, projectName } from './project.ts';
 
 export const ADAPTER = './hearsay/adapter.mjs';
 
@@ -20,6 +24,8 @@ export interface InitSubject extends ChosenSubject {
   readonly containers?: Containers;
   /** Installs the service's packages, before its build. */
   readonly install?: string;
+  /** The project's own build step. */
+  readonly build?: string | undefined;
 }
 
 export async function chooseInitSubject(given: Options, go: string | undefined): Promise<InitSubject> {
@@ -35,25 +41,55 @@ export async function chooseInitSubject(given: Options, go: string | undefined):
       'leave the others out',
     );
   if (go !== undefined) return (await GO_SCAFFOLD.loadOne()).initSubject(given, go);
-  if ((protocol ?? program) !== undefined) return { options: given };
-  const containers = await chooseContainers({ system, ...given }, ownName());
-  const options = { system, ...given, ...containers?.options };
-  const script = nodeEntry();
+  if ((protocol ?? program) !== undefined) {
+    // A build has nothing to do with a source file that runs as it is.
+    const file =
+      String(protocol ?? program)
+        .split(' ')
+        .at(-1) ?? '';
+    return { options: given, build: (await ignoredProblem(file)) && (await buildOf(file)) };
+  }
+  const isOwn = system.endsWith('.mjs') && image === undefined;
+  // A jar or a script is an argument of the adapter's command, and not its program.
+  const isScript =
+    isOwn && binary !== undefined && SCRIPT.test(binary) && (binary.endsWith('.jar') || !isProgram(binary));
+  const { binary: _, ...withoutBinary } = given;
+  const rest = { system, ...(isScript ? withoutBinary : given) };
+  const containers = await chooseContainers(rest, ownName());
+  const options = { ...rest, ...containers?.options };
+  const entry = binary ?? (isOwn ? entryOf(system) : undefined);
   const chosen =
-    existsSync(system) || !system.endsWith('.mjs') ? { options } : withAdapter(options, launchOf(given, containers));
-  if (containers !== undefined) return { ...chosen, containers };
+    existsSync(system) || !system.endsWith('.mjs')
+      ? { options }
+      : withAdapter(options, launchOf(isScript ? withoutBinary : given, entry, containers));
+  const build = entry === undefined || options.image !== undefined ? undefined : await buildOf(entry);
+  if (containers !== undefined) return { ...chosen, containers, build };
   // Another revision gets a copy of node_modules, which only npm's lock file can be checked against.
   const { setUp, install } = await packageManager();
-  const isNode = script !== undefined && system.endsWith('.mjs') && (image ?? binary) === undefined;
-  return isNode && setUp !== undefined ? { ...chosen, install } : chosen;
+  const isNode = isOwn && options.binary === undefined && nodeEntry() !== undefined;
+  return { ...chosen, build, ...(isNode && setUp !== undefined && { install }) };
 }
 
-function launchOf(given: Options, containers: Containers | undefined): Launch {
+const SCRIPT = /\.(jar|py|[cm]?[jt]s)$/;
+
+/** Returns the file that members run: one that an existing adapter names, or else the project's entry point. */
+function entryOf(adapter: string): string | undefined {
+  if (!existsSync(adapter)) return jvmBuild() === undefined ? (nodeEntry() ?? otherEntry()) : otherEntry();
+  const named = readText(adapter, 'the adapter').match(/(?<=new URL\(\s*['"])\.[^'"]+/g) ?? [];
+  const files = named.map((path) => `./${relative('.', join(dirname(adapter), path))}`);
+  // A Python script needs no build unless the adapter runs it in the project's environment.
+  return files.find((file) => /\.(jar|[cm]?[jt]s)$|\/(bin|target)\//.test(file)) ?? nodeEntry();
+}
+
+function launchOf(given: Options, entry: string | undefined, containers: Containers | undefined): Launch {
   if (given.image !== undefined || containers?.hasOwnCommand) return { type: 'image' };
   if (given.binary !== undefined) return { type: 'process', program: basename(given.binary) };
-  const script = nodeEntry();
-  if (script !== undefined) {
+  if (entry !== undefined) {
     const fromAdapter = (path: string): string => explicitPath(dirname(String(given.system ?? ADAPTER)), path);
+    const launch = { type: 'script', script: fromAdapter(entry) } as const;
+    if (entry.endsWith('.jar')) return { ...launch, interpreter: 'java' };
+    if (/\.py$|^\.venv\//.test(entry))
+      return { ...launch, interpreter: pythonBuild() === undefined ? 'python3' : fromAdapter(VENV_PYTHON) };
     // With Plug'n'Play, Node finds packages only through these.
     const hooks = Object.entries({ '--require': '.pnp.cjs', '--experimental-loader': '.pnp.loader.mjs' }).flatMap(
       ([flag, file]) => {
@@ -61,11 +97,13 @@ function launchOf(given: Options, containers: Containers | undefined): Launch {
         return directory === undefined ? [] : [[flag, fromAdapter(join(directory, file))] as const];
       },
     );
-    return { type: 'node', script: fromAdapter(script), hooks };
+    return { ...launch, interpreter: 'node', hooks };
   }
   if (given.system !== undefined) return { type: 'process', program: ownName() };
+  if (jvmBuild() !== undefined)
+    throw new UserError('init found no jar here', undefined, `add --binary FILE.jar, or first run ${jvmBuild()}`);
   throw new UserError(
-    'init found no Node service here, and needs to know what to test',
+    'init found no Node, JVM or Python service here, and needs to know what to test',
     undefined,
     `add --go DIR, --image NAME, --binary FILE, --system ${ADAPTER} for any other service, or a built-in one such as --system serf`,
   );

@@ -6,6 +6,7 @@ import { environmentFor } from '../../host/environment.ts';
 import { directoryWith, manifestIn } from './project.ts';
 
 export interface PackageManager {
+  readonly program: 'npm' | 'pnpm' | 'yarn';
   /** package.json if there is no lock file. */
   readonly lock: string;
   /** Has that file. */
@@ -27,7 +28,7 @@ export async function packageManager(): Promise<PackageManager> {
       /^git(hub|lab)?[+:]/.test(String(source)),
     );
     const install = `npm ${lock === 'package.json' ? 'install' : 'ci'}${hasGit ? ' --allow-git=root' : ''}`;
-    return { lock, directory, setUp: undefined, install };
+    return { program: 'npm', lock, directory, setUp: undefined, install };
   }
   const program = lock === 'yarn.lock' ? 'yarn' : 'pnpm';
   // Yarn 2 and later have another lock format, another package and another flag.
@@ -41,5 +42,11 @@ export async function packageManager(): Promise<PackageManager> {
   const version = /^\d+\.\d+\.\d+$/.test(stdout) && !(isBerry && stdout.startsWith('1.')) ? `@${stdout}` : '';
   // Node 25 and later come without Corepack. --force replaces the links of another installation.
   const setUp = `npm install --global --force ${isBerry ? '@yarnpkg/cli-dist' : program}${version}`;
-  return { lock, directory, setUp, install: `${program} install --${isBerry ? 'immutable' : 'frozen-lockfile'}` };
+  return {
+    program,
+    lock,
+    directory,
+    setUp,
+    install: `${program} install --${isBerry ? 'immutable' : 'frozen-lockfile'}`,
+  };
 }

@@ -10,7 +10,7 @@ import type { NewFile } from './write-files.ts';
 
 interface Manifest {
   readonly main?: unknown;
-  readonly scripts?: { readonly start?: unknown; readonly prepare?: unknown };
+  readonly scripts?: Readonly<Partial<Record<'start' | 'start:prod' | 'prepare' | 'build' | 'compile', unknown>>>;
   readonly dependencies?: Readonly<Record<string, unknown>>;
   readonly devDependencies?: { readonly hearsay?: unknown };
 }
@@ -50,8 +50,18 @@ export function manifestIn(dir: string): Manifest {
 /** Returns the script that starts a Node service, if the project seems to be one. */
 export function nodeEntry(): string | undefined {
   const { main, scripts } = manifestIn('.');
-  const started = /\bnode\s.*?(\S+\.[cm]?[jt]s)\s*$/.exec(String(scripts?.start))?.[1];
+  const [started] = [scripts?.start, scripts?.['start:prod']].flatMap((command) => {
+    const text = String(command);
+    // Node adds the extension, as in `node dist/main`.
+    const bare = /(?<![\w-])node (\S+\/[\w-]+)$/.exec(text)?.[1];
+    return (
+      /\bnode\s.*?(\S+\.[cm]?[jt]s)\s*$/.exec(text)?.[1] ?? (bare && (existsSync(bare) ? bare : `${bare}.js`)) ?? []
+    );
+  });
   const usual = ['server', 'service', 'index', 'main', 'app'].flatMap((name) => [`${name}.js`, `${name}.mjs`]);
+  // A compiler may not have written it yet.
+  const compiled = (scripts?.build || existsSync('tsconfig.json')) && /\/.*\.[cm]?js$/.test(String(main));
+  if (compiled) return started ?? String(main);
   return started ?? [String(main), ...usual, ...usual.map((file) => `src/${file}`)].find((file) => existsSync(file));
 }
 

@@ -1,4 +1,4 @@
-/** A build that ends in `docker build -t app`, on a real engine. No container runs. */
+/** A build that ends in `docker build -t app`, on a real engine. */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,6 +6,7 @@ import { execa, execaNode } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sha256 } from '../../app/subjects/identity/digest.ts';
 import { commit, enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
+import { NODE_PATH } from '../../clusters/common/image-layout.ts';
 import { removeImages } from '../../clusters/docker/cleanup.ts';
 import { engineAt } from '../../clusters/docker/engine/engine.ts';
 import {
@@ -14,12 +15,13 @@ import {
   type TestEngine,
   whyNoPrivateEngine,
 } from '../../clusters/docker/engine.testkit.ts';
-import { CONTENT_LABEL, ensureImported } from '../../clusters/docker/image/image.ts';
+import { CONTENT_LABEL, ensureImage, ensureImported } from '../../clusters/docker/image/image.ts';
 import { hasProgram } from '../../clusters/requirements.ts';
 import { programPath } from '../../host/program-path.ts';
 import type { LocatedSide } from './baseline/locate-side.ts';
 import { withBuilds } from './builds.ts';
 import { readSuite } from './file/read-suite.ts';
+import { runSuite } from './run-suite.ts';
 import type { Scenario } from './suite.ts';
 
 const whyNot = hasProgram(process.env, 'docker') ? whyNoPrivateEngine() : 'no docker';
@@ -101,5 +103,28 @@ LABEL team=ours
     const left = await engine.listImages({ filters: { label: [CONTENT_LABEL] } });
     const tags = left.flatMap(({ RepoTags }) => RepoTags ?? []).filter((tag) => !tag.includes('<none>'));
     expect(tags.sort()).toEqual(['derived:latest', 'team/hearsay:pushed']);
+  });
+
+  it('is the one that was built, although another job moves the tag before members start', {
+    tags: ['slow'],
+  }, async () => {
+    vi.stubEnv('DOCKER_HOST', server.host);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const engine = engineAt(server.host);
+    const adapter = `export default { name: 'app', program: '${NODE_PATH}',
+      command: () => ({ args: ['-e', 'console.error("release", process.env.RELEASE); process.exit(1)'] }),
+      connect: () => ({ view: () => Promise.reject(new Error('down')), close() {} }) };`;
+    const build = (release: string): string => `docker build -q -t moved --build-arg NAME=${release} .`;
+    enterProject({
+      Dockerfile: `FROM ${(await ensureImage(engine)).name}\nARG NAME\nENV RELEASE=$NAME\n`,
+      'a.mjs': adapter,
+      'hearsay.yaml': `system: ./a.mjs\nimage: moved\nmembers: 2\nruns: 1\nbuild: ${build('ours')}\nscenarios: { steady: {} }`,
+    });
+    const [suite, log] = [readSuite(), () => undefined];
+    const outcome = await withBuilds(suite, { build: true, log }, async (builds) => {
+      await execa('sh', ['-c', build('theirs')]);
+      return runSuite(suite, { builds, log, onRun: log }).then(({ scenarios }) => JSON.stringify(scenarios), String);
+    });
+    expect(new Set(outcome.match(/release (ours|theirs)/g))).toEqual(new Set(['release ours']));
   });
 });

@@ -54,7 +54,7 @@ for (const [name, { source, project }] of Object.entries(BUILD_SYSTEMS))
 
       expect((await gate(base, 'false', '--no-build')).exitCode).toBe(EXIT.unknown);
       await expectNewCode('after a failed build');
-      for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+      for (const signal of (['SIGINT', 'SIGKILL'] as const).slice(0, isShared ? 2 : 1)) {
         const child = gate(base, 'touch $ROOT/built; sleep 600');
         await vi.waitUntil(() => existsSync('built'), { timeout: 240_000 });
         child.kill(signal);
