@@ -58,7 +58,7 @@ function chartOf(title: string, cells: readonly PaperCell[], index: number): Cha
   const x = {
     type: 'quantitative',
     scale: { domain: [-maxDifference, maxDifference], nice: false },
-    axis: { title: 'difference from the published value, %', tickCount: 7, format: '+~g' },
+    axis: { title: 'difference from the published value, %', tickCount: 7, format: '+d' },
   };
   const y = { field: 'name', type: 'ordinal', sort: null, axis: { title: null } };
   const layers: Layers = [
