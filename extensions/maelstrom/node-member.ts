@@ -45,7 +45,7 @@ export class NodeMember implements MemberHandle, Receiver {
   /** Messages sent since the last tick, for the rate limit. */
   #messages = 0;
 
-  constructor(shared: NodeProcessContext, launch: Launch, log: string, events: MemberEvents) {
+  constructor(shared: NodeProcessContext, launch: Launch, log: string, events: MemberEvents, storedLog = log) {
     this.#shared = shared;
     this.#launch = launch;
     this.#events = events;
@@ -54,7 +54,7 @@ export class NodeMember implements MemberHandle, Receiver {
       this.#end();
       if (exitReason === 'SIGKILL') events.ended(exitReason);
       else {
-        const stderr = `${errorLineOfLog(log)} (all of it: ${log})`;
+        const stderr = `${errorLineOfLog(log)} (all of it: ${storedLog})`;
         events.ended(`${exitReason}; on stderr it said: ${stderr}${this.#session.hint}`);
       }
     };

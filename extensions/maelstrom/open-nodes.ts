@@ -22,7 +22,7 @@ export function createOpenNodes(
 ): OpenCluster {
   let program: string | undefined;
   const open = createOpenReal(openBackend, {
-    async createLauncher(backend, { plan, directory }) {
+    async createLauncher(backend, { plan, directory, results = directory }) {
       if (program === undefined) {
         const built = languageOf(command)?.buildNative(command);
         program = built === undefined ? command : `exec '${built}'`;
@@ -40,7 +40,8 @@ export function createOpenNodes(
           const prefix = backend.prefixOf?.(member) ?? [];
           const nodeCommand = prefix.length === 0 ? shellCommand : shellLine([...prefix, 'sh', '-c', shellCommand]);
           const shared = { ...common, clock, router, command: nodeCommand };
-          return new NodeMember(shared, launch, join(directory, 'members', `${member}.log`), events);
+          const log = join('members', `${member}.log`);
+          return new NodeMember(shared, launch, join(directory, log), events, join(results, log));
         },
         async close() {
           clock.close();

@@ -3,6 +3,7 @@
  * response proves nothing, because it may depend on a lost message, so reads are retried until one succeeds.
  */
 import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
+import { quoteOutput } from '../../harness/util/mask.ts';
 import type { ResponseHandler } from './clients.ts';
 import type { Clock } from './clock.ts';
 import type { MaelstromBody } from './messages.ts';
@@ -77,7 +78,7 @@ export class NodeReader {
       sendRead(HANG_TIMEOUT_MS, (response) => {
         if (response === undefined || generation !== this.#generation) return;
         const view = response.type === 'read_ok' ? readOf(response) : undefined;
-        if (view === undefined) malformed = JSON.stringify(response).slice(0, 200);
+        if (view === undefined) malformed = quoteOutput(JSON.stringify(response), 200);
         else this.#end(view, polls);
       });
     const retry = (): void => {

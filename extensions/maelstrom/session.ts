@@ -4,6 +4,7 @@
 
 import { formatExitReason } from '../../harness/model/recorded/exit-reason.ts';
 import { higher, isOffset } from '../../harness/model/recorded/log-offsets.ts';
+import { quoteOutput } from '../../harness/util/mask.ts';
 import type { Data, Observation, Outcome } from '../../impl/protocol.ts';
 import { endsProcesses } from '../../nemesis/registry.ts';
 import { elementOf, NOTHING_TO_REQUEST } from '../../workloads/node-workloads.ts';
@@ -173,7 +174,7 @@ export class Session {
   #outcomeOf(request: Request, response: MaelstromBody, element: number | undefined): Outcome {
     if (request.type === 'read' && response.code === NO_SUCH_KEY) return { type: 'ok', value: { value: null } };
     if (response.type === 'error') {
-      const error = `error ${response.code}: ${String(response.text ?? '').slice(0, 200)}`;
+      const error = `error ${response.code}: ${quoteOutput(String(response.text ?? ''), 200)}`;
       // A compare-and-set that found a different value is a no-op, not an availability failure.
       if (request.type === 'cas' && [NO_SUCH_KEY, PRECONDITION_FAILED].includes(response.code as number))
         return { type: 'fail', error: 'the key held another value', nothingToDo: true };
@@ -184,7 +185,7 @@ export class Session {
     }
     const { workload, lastOffsets } = this.#options.shared;
     if (workload.isWellFormed?.(response) === false) {
-      return { type: 'info', error: `it answered ${request.type} with ${JSON.stringify(response).slice(0, 200)}` };
+      return { type: 'info', error: `it answered ${request.type} with ${quoteOutput(JSON.stringify(response), 200)}` };
     }
     if (request.type === 'send' && isOffset(response.offset)) {
       const key = String(request.key);

@@ -1,6 +1,7 @@
 /** An error in an adapter, worded for its author: what went wrong, and where to fix it. */
 import { basename } from 'node:path';
 import { excerpt, UserError } from '../../harness/model/errors.ts';
+import { quoteOutput } from '../../harness/util/mask.ts';
 
 export interface AdapterProblem {
   readonly what: string;
@@ -9,7 +10,7 @@ export interface AdapterProblem {
 
 /** Describes an exception from an adapter. `method` is the adapter function that threw, such as `command()`. */
 export function adapterProblemOf(method: string, error: unknown, owner = 'adapter'): AdapterProblem {
-  const message = excerpt(error instanceof Error ? error.message : String(error));
+  const message = excerpt(quoteOutput(error instanceof Error ? error.message : String(error)));
   return { what: `the ${owner}'s ${method} failed: ${message}`, hint: `fix it${sourceLocationOf(error)}` };
 }
 

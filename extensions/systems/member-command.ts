@@ -8,6 +8,7 @@ import { isUint8Array } from 'node:util/types';
 import { UserError } from '../../harness/model/errors.ts';
 import type { AnySystem, Member, MemberCommand } from '../../harness/model/system.ts';
 import { checkKeys } from '../../harness/subjects/unknown-keys.ts';
+import { addSecretArguments, addSecrets } from '../../harness/util/mask.ts';
 import { adapterProblemOf, toUserError } from './adapter-errors.ts';
 
 /**
@@ -29,6 +30,8 @@ export function commandOf(
   if (what !== undefined && hint !== undefined)
     throw toUserError(system.name, { what: `the ${owner}'s command() ${what}`, hint }, given);
   checkKeys(system.name, 'command()', command, owner === 'protocol' ? 'refuse' : 'warn');
+  addSecrets(command.environment ?? {});
+  addSecretArguments(command.args);
   return command;
 }
 

@@ -27,6 +27,13 @@ const DROPPED_FOR_ALL = anyOf(
 /** A debugger's port and coverage hooks are meant for the controller. */
 const NODE = 'NODE_(OPTIONS|V8_COVERAGE)';
 
+/** For a process in a run's network namespaces, from which no route leads to a proxy. */
+export const WITHOUT_PROXY: Environment = Object.fromEntries(
+  ['http_proxy', 'https_proxy', 'all_proxy', 'grpc_proxy']
+    .flatMap((name) => [name, name.toUpperCase()])
+    .map((name) => [name, undefined]),
+);
+
 interface Policy {
   readonly dropped?: RegExp;
   readonly set?: (inherited: Environment) => Environment;

@@ -8,6 +8,7 @@ import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync } from '
 import type { Socket } from 'node:net';
 import { hostname, tmpdir } from 'node:os';
 import { basename, join, sep } from 'node:path';
+import { attempt } from '../util/attempt.ts';
 import { adoptDirectory, createNewDirectory, removeDirectory } from './directories.ts';
 import { type Environment, environmentFor, SCRATCH_VARIABLE } from './environment.ts';
 import { isRunning, pidNamespace } from './process-stat.ts';
@@ -156,14 +157,7 @@ export function takeOver(path: string): boolean {
  */
 export function removeAbandoned(parent: string): string[] {
   const pending: string[] = [];
-  const attempt = (step: () => unknown): unknown => {
-    try {
-      return step();
-    } catch {
-      // Another process is removing it too, or it cannot be removed. Neither concerns this command.
-      return false;
-    }
-  };
+  // Another process may be removing a directory too, or it cannot be removed. Neither concerns this command.
   attempt(() => {
     const root = realpathSync(parent);
     const abandoned = readdirSync(root)

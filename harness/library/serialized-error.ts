@@ -1,4 +1,5 @@
 /** Carries errors between threads. Structured cloning would drop `name` and `exitCode`. */
+import { mask } from '../util/mask.ts';
 
 export interface SerializedError {
   readonly name: string;
@@ -13,8 +14,8 @@ export function serializeError(error: unknown): SerializedError {
   const { name = 'Error', message = String(error), stack, exitCode, code }: Partial<SerializedError> = Object(error);
   return {
     name,
-    message,
-    stack,
+    message: mask(String(message)),
+    stack: stack && mask(stack),
     ...(typeof exitCode === 'number' && { exitCode }),
     ...(typeof code === 'string' && { code }),
   };

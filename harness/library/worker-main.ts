@@ -5,6 +5,7 @@ import { preloadSubjects } from '../app/protocol-registry.ts';
 import { EXTENSIONS } from '../builtins.ts';
 import { installExtensions } from '../model/extension-point.ts';
 import { sendConsoleToStderr } from '../subjects/protocols/console-to-stderr.ts';
+import { addSecrets, mask } from '../util/mask.ts';
 import { importAdapter } from './adapter-bridge.ts';
 import { executeCapacity } from './capacity.ts';
 import { executeCompare } from './compare.ts';
@@ -29,11 +30,12 @@ const send = (message: FromWorker): void => port.postMessage(message);
 // caller's.
 for (const name of Object.keys(process.env)) delete process.env[name];
 for (const [name, value] of Object.entries(environment)) if (value !== undefined) process.env[name] = value;
+addSecrets(environment);
 
 // Node buffers a worker's output until its event loop runs, and drops it at exit, so send it as messages immediately.
 for (const stream of ['stdout', 'stderr'] as const) {
   process[stream].write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean => {
-    send({ type: 'output', stream, chunk });
+    send({ type: 'output', stream, chunk: typeof chunk === 'string' ? mask(chunk) : chunk });
     const callback = rest.at(-1);
     if (typeof callback === 'function') process.nextTick(callback);
     return true;

@@ -2,6 +2,7 @@
 
 import type { Setting, SettingsSpec } from '../../impl/protocol.ts';
 import { UserError, unknownName } from '../model/errors.ts';
+import { addSecretSetting } from '../model/plans/secret-settings.ts';
 import { findName } from '../util/find-name.ts';
 
 /** The settings specification of any protocol. */
@@ -58,6 +59,7 @@ export function checkSettingValues(
       );
     }
     const value = values[key];
+    addSecretSetting(key, setting, value);
     if (!settingAccepts(setting, value) && !isRaised(setting, value)) {
       const hint = `expected ${describeSetting(setting)}`;
       throw new UserError(`${where}.${key} is out of range`, JSON.stringify(value), hint);

@@ -3,6 +3,7 @@ import type { AnyDeclaration, Setting } from '../../impl/protocol.ts';
 import { UserError } from '../model/errors.ts';
 import type { PlannedChannel } from '../model/plan.ts';
 import { channelAt } from '../model/plans/upgrade.ts';
+import { isMasked } from '../util/mask.ts';
 import { checkSettingValues } from './check-settings.ts';
 
 /** Throws a UserError. `where` names the source of the upgrade. */
@@ -10,7 +11,7 @@ export function checkUpgrade(channel: PlannedChannel, protocol: AnyDeclaration, 
   if (channel.upgrade === undefined) return;
   const { settings } = channelAt(channel, 'new');
   checkSettingValues(protocol.settings, settings, `${where}.settings`);
-  const problem = protocol.checkSettings?.(settings, members);
+  const problem = Object.values(settings).some(isMasked) ? undefined : protocol.checkSettings?.(settings, members);
   if (problem !== undefined) throw new UserError(`${where}: ${problem}`, undefined, 'change the settings');
   const spec = protocol.settings as Readonly<Record<string, Setting<unknown>>>;
   // Signing keys are planned for the whole run, and the checks of an aggregation assume one schedule of epochs.

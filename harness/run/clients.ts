@@ -2,13 +2,17 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Outcome } from '../../impl/protocol.ts';
+import { NOTHING_TO_REQUEST } from '../../workloads/node-workloads.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { type HistorySink, MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { isApiOperation } from '../model/systems/api.ts';
+import { quoteOutput } from '../util/mask.ts';
 
 const NS_PER_MS = 1e6;
 const RUN_ENDED = 'run ended';
+/** Checkers read these, so they are never masked. */
+const OWN_ERRORS = [MEMBER_DOWN, TIMEOUT_ERROR, NOTHING_TO_REQUEST, RUN_ENDED];
 /** How early a cluster with `schedule` gets an operation: longer than the controller pauses under a heavy load. */
 const LEAD_MS = 500;
 /** It gets the operations of this much time at once. */
@@ -230,7 +234,10 @@ export class ClientPool {
       );
     } else {
       const noOp = outcome.type === 'fail' && outcome.nothingToDo === true ? { value: { nothingToDo: true } } : {};
-      this.#record({ type: outcome.type, time, process, op, member, f, ...noOp, error: outcome.error });
+      const error = OWN_ERRORS.includes(outcome.error)
+        ? outcome.error
+        : outcome.error && quoteOutput(`${outcome.error}`);
+      this.#record({ type: outcome.type, time, process, op, member, f, ...noOp, error });
     }
     // As in Jepsen, a process is retired after an `info`.
     if (outcome.type !== 'info') addTo(this.#idle, member, process);

@@ -1,6 +1,7 @@
 /** Records the lifecycle of a real system's processes, and the errors of the adapter's calls. Times are in ns. */
 import type { ProcessReport } from '../model/cluster.ts';
 import type { HistorySink, ProcessLine, ProcessState } from '../model/history.ts';
+import { quoteOutput } from '../util/mask.ts';
 
 /** Further errors of a process are only counted. */
 const MAX_DISTINCT_ERRORS = 20;
@@ -61,7 +62,7 @@ export class ProcessTracker {
     const process = this.#processes.get(member);
     if (process === undefined) return;
     if (report.type === 'state') process.state = report;
-    else if (report.type === 'error') this.#fold(process, report.call, report.error);
+    else if (report.type === 'error') this.#fold(process, report.call, quoteOutput(report.error));
     else if (process.isUp && report.isResponding !== (process.silentSince === undefined)) {
       if (report.isResponding) this.#flush(member);
       const since = Math.max(0, this.#now() - Math.round(report.forMs * 1e6));

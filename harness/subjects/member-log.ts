@@ -3,6 +3,7 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StderrLogger } from '../clusters/sim/program-environment.ts';
 import { ignoreDiskFull } from '../model/disk-full.ts';
+import { quoteOutput } from '../util/mask.ts';
 
 /** Returns a logger that writes into the run's directory, or undefined if the run has none. */
 export function createMemberLog(directory: string | undefined): StderrLogger | undefined {
@@ -12,6 +13,6 @@ export function createMemberLog(directory: string | undefined): StderrLogger | u
   return (member, text) =>
     ignoreDiskFull(() => {
       mkdirSync(logDir, { recursive: true });
-      appendFileSync(join(logDir, `${member}.log`), text);
+      appendFileSync(join(logDir, `${member}.log`), quoteOutput(text));
     });
 }

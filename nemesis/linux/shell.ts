@@ -1,7 +1,7 @@
 /** Runs commands inside a network namespace, which may belong to root or to an unprivileged user. */
 import { createInterface } from 'node:readline';
 import { execa } from 'execa';
-import { environmentFor } from '../../harness/host/environment.ts';
+import { type Environment, environmentFor } from '../../harness/host/environment.ts';
 
 /** A failed command. The message is one line with the command and its error output. */
 export class CommandError extends Error {
@@ -41,7 +41,7 @@ const RUN_TIMEOUT_MS = 20_000;
  * Returns a shell that enters a namespace with this command prefix (`ip netns exec NAME`). An empty prefix runs
  * commands directly.
  */
-export function prefixShell(prefix: readonly string[], env: Readonly<Record<string, string>> = {}): NamespaceShell {
+export function prefixShell(prefix: readonly string[], env: Environment = {}): NamespaceShell {
   return {
     run: async (command, stdin) => {
       const [program, ...args] = [...prefix, ...command];
@@ -70,7 +70,7 @@ export function shellOfPid(pid: number): NamespaceShell {
   return prefixShell(['nsenter', '--target', String(pid), '--net', '--']);
 }
 
-function startProgram(command: readonly string[], env: Readonly<Record<string, string>>): RunningProgram {
+function startProgram(command: readonly string[], env: Environment): RunningProgram {
   const [program, ...args] = command;
   if (program === undefined) throw new CommandError(command, 'no command');
   const child = execa(program, args, {

@@ -7,6 +7,13 @@ const HINT = 'use HOST:PORT,HOST:PORT, such as node-a:7373,node-b:7373';
 
 /** Parses a list of `HOST[:PORT]`, where HOST may be a hostname. Each member is named by its entry as typed. */
 export function parseMembers(text: string): WatchedCluster['members'] {
+  // Not quoted, since a password may contain any separator.
+  if (text.includes('@'))
+    throw new UserError(
+      '--addresses contains credentials',
+      undefined,
+      `put them in HEARSAY_USERNAME and HEARSAY_PASSWORD; ${HINT}`,
+    );
   const members = text.split(',').map((part) => {
     const name = part.trim();
     const [, host, port] = /^(\w[\w.-]*)(?::(\d{1,5}))?$/.exec(name) ?? [];

@@ -1,4 +1,5 @@
 /** Reads what the members of a run log: how often each warning occurs, and where a Go program panicked. */
+import { quoteOutput } from '../../../harness/util/mask.ts';
 
 const MAX_TEMPLATE_LENGTH = 160;
 const MAX_TEMPLATES = 100;
@@ -51,7 +52,7 @@ export class MemberLogs {
   write(member: string, text: string): void {
     const lines = `${this.#unfinished.get(member) ?? ''}${text}`
       .split('\n')
-      .map((line) => line.slice(0, MAX_LINE_LENGTH));
+      .map((line) => quoteOutput(line, MAX_LINE_LENGTH));
     this.#unfinished.set(member, lines.pop() ?? '');
     for (const line of lines) this.#read(member, line);
   }

@@ -1,6 +1,7 @@
 /** Explains to the user why a member does not respond. The hint comes first, because long messages are truncated. */
 import { rewordClientError } from '../../../harness/model/recorded/client-error.ts';
 import type { Member } from '../../../harness/model/system.ts';
+import { quoteOutput } from '../../../harness/util/mask.ts';
 
 /**
  * The systems' errors for missing or wrong credentials, each with what to do. Consul and Serf have tokens, but no
@@ -18,7 +19,9 @@ const ACCESS_HINTS: readonly (readonly [error: RegExp, hint: string])[] = [
 export const accessHintOf = (message: string): string | undefined =>
   ACCESS_HINTS.find(([error]) => error.test(message))?.[1];
 
-export function errorMessageOf(error: unknown): string {
+export const errorMessageOf = (error: unknown): string => quoteOutput(unmaskedMessageOf(error));
+
+function unmaskedMessageOf(error: unknown): string {
   // The cause of a fetch error contains the real reason.
   const { cause = error } = error instanceof Error ? error : {};
   return rewordClientError(cause instanceof Error ? cause.message : String(cause));
@@ -29,7 +32,7 @@ export function errorMessageOf(error: unknown): string {
  */
 export function describeMemberError(error: unknown, { ifRefused }: Pick<Member, 'ifRefused'> = {}): string {
   const message = describeCallError(error);
-  const hint = accessHintOf(message);
+  const hint = accessHintOf(unmaskedMessageOf(error));
   if (hint !== undefined) return `${hint}: ${message}`;
   return ifRefused !== undefined && /ECONNREFUSED|no connection/.test(message) ? ifRefused : message;
 }

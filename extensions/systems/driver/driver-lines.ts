@@ -1,4 +1,6 @@
 /** The driver's output: each line is a JSON array of reports, or what a custom adapter printed. */
+
+import { quoteOutput } from '../../../harness/util/mask.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 
 /** Console output of an adapter. */
@@ -41,7 +43,8 @@ export function onReport<T extends object>(driver: Pick<RunningProgram, 'onLine'
   driver.onLine((line) => {
     for (const parsed of parseLine<T>(line)) {
       // On a terminal, clear the progress line first.
-      if ('printed' in parsed) process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[2K' : ''}${parsed.printed}\n`);
+      if ('printed' in parsed)
+        process.stderr.write(`${process.stderr.isTTY ? '\r\u001b[2K' : ''}${quoteOutput(String(parsed.printed))}\n`);
       else handle(parsed);
     }
   });

@@ -23,6 +23,7 @@ import { connectRemoteAdapter } from '../../../harness/subjects/adapter/adapter-
 import { listenTcpProxy } from '../../../harness/subjects/adapter/tcp-proxy.ts';
 import { sendConsoleToStderr } from '../../../harness/subjects/protocols/console-to-stderr.ts';
 import { LineSplitter } from '../../../harness/util/line-splitter.ts';
+import { addSecrets } from '../../../harness/util/mask.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import { loadSystem, systems } from '../registry.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
@@ -194,11 +195,20 @@ async function countTraffic(originNs: bigint): Promise<void> {
   }
 }
 
+/** In a container, the driver does not have the controller's environment, and learns secrets only from these. */
+function membersIn(command: DriverCommand | ClusterCommand): readonly Member[] {
+  if ('watch' in command) return command.watch;
+  if ('settingsOf' in command) return command.settingsOf;
+  return 'boot' in command && command.member !== undefined ? [command.member] : [];
+}
+
 const splitter = new LineSplitter();
 process.stdin.setEncoding('utf8');
 process.stdin.on('data', (chunk: string) => {
   for (const line of splitter.push(chunk)) {
     const command = JSON.parse(line) as DriverCommand | ClusterCommand;
+    for (const member of membersIn(command))
+      addSecrets({ ...Object(member.settings), HEARSAY_PASSWORD: member.password });
     if ('proxySocket' in command) listenTcpProxy(command.proxySocket);
     else if ('settingsOf' in command) void reportSettings(command.settingsOf);
     else if ('dataDirectoriesOf' in command) void reportDataDirectories(command.dataDirectoriesOf);

@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import type { ProcessState } from '../../../harness/model/history.ts';
+import { quoteOutput } from '../../../harness/util/mask.ts';
 
 const [LOG_LINES, MAX_LINE_LENGTH, MAX_TAIL_LENGTH] = [5, 200, 1 << 16];
 const LISTEN = '0A';
@@ -11,7 +12,7 @@ const LISTEN = '0A';
 /** Returns the last lines of a process's output. Of lines that differ only in digits, the last stands for all. */
 export function logTail(output = ''): string[] {
   const lines = new Map<string, string>();
-  for (const line of stripVTControlCharacters(output.slice(-MAX_TAIL_LENGTH)).split('\n')) {
+  for (const line of quoteOutput(stripVTControlCharacters(output.slice(-MAX_TAIL_LENGTH))).split('\n')) {
     const text = line.trimEnd().slice(0, MAX_LINE_LENGTH);
     const key = text.replace(/\d+/g, '0');
     lines.delete(key);

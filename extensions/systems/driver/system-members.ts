@@ -18,6 +18,7 @@ import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts
 import type { Access, AnySystem, Member, MemberCommand } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
+import { mask } from '../../../harness/util/mask.ts';
 import type { AddedMember } from '../../../impl/protocol.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -149,7 +150,8 @@ export function explainExit(
 /** Returns the first line that matches `pattern`, without the prefix (time, source location) before the match. */
 function findLine(output: string, pattern: RegExp): string | undefined {
   const found = output.split('\n').find((line) => pattern.test(line));
-  return found?.slice(found.search(pattern)).slice(0, MAX_LINE_LENGTH);
+  // A checker reads the words of this line, so it is not masked as a quote.
+  return found && mask(found.slice(found.search(pattern))).slice(0, MAX_LINE_LENGTH);
 }
 
 /** Finds the operator step that a member's start is part of, such as taking over the place of a dead member. */

@@ -1,7 +1,8 @@
 /** `runs/latest`, a symbolic link to the newest output under `runs/`. */
-import { lstatSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
+import { lstatSync, readlinkSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { removeFile } from '../../host/directories.ts';
+import { attempt } from '../../util/attempt.ts';
 
 const LATEST = 'latest';
 
@@ -30,6 +31,24 @@ export function linkLatest(directory: string, root = 'runs'): string | undefined
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Runs a command that publishes results, so that the link never presents earlier ones as those of a command that has
+ * failed. The link is removed at the start, in case the command is killed, unless its arguments may refer to it.
+ */
+export async function withoutStaleLatest(args: readonly string[], run: () => Promise<number>): Promise<number> {
+  const link = resolve('runs', LATEST);
+  const target = attempt(() => readlinkSync(link));
+  if (target === undefined) return run();
+  const writtenAt = () => attempt(() => lstatSync(link).ctimeMs);
+  const before = writtenAt();
+  if (!args.some((arg) => arg.includes(`${sep}${LATEST}`))) attempt(() => removeFile(link));
+  const code = await run();
+  // This restores the link only if nothing was published, as after --help.
+  if (code === 0) attempt(() => symlinkSync(target, link, 'dir'));
+  else if (writtenAt() === before) attempt(() => removeFile(link));
+  return code;
 }
 
 /**

@@ -1,11 +1,19 @@
-import { execa } from 'execa';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import type { Socket } from 'node:net';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Environment, environmentFor } from '../../host/environment.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { signalGroup } from '../../host/signal-group.ts';
 import { InterruptedError } from '../../model/errors.ts';
+import { quoteOutput } from '../../util/mask.ts';
 
 const GRACE_MS = 5000;
-const DESCRIPTORS = { stdout: 1, stderr: 2 } as const;
+/** A daemon that the build starts may keep its output open. */
+const OUTPUT_WAIT_MS = 1000;
+/** Node's pipes are sockets, which a script cannot open as /dev/stderr. */
+const THROUGH_PIPES = `exec bash -ec "$0" > >(trap '' TERM; exec cat) 2> >(trap '' TERM; exec cat >&2)`;
 
 export interface BuildOptions {
   readonly cwd: string;
@@ -13,7 +21,7 @@ export interface BuildOptions {
   /** The build's processes end with it. */
   readonly scratch: Scratch;
   readonly signal: AbortSignal;
-  readonly output: keyof typeof DESCRIPTORS;
+  readonly output: 'stdout' | 'stderr';
 }
 
 /**
@@ -25,14 +33,17 @@ export async function runBuild(
 ): Promise<boolean> {
   if (signal.aborted) throw new InterruptedError();
   // In its own process group, because a compiler that outlives the shell would write into what is being removed.
-  const shell = execa('bash', ['-ec', command], {
+  const shell = spawn('bash', ['-c', THROUGH_PIPES, command], {
     cwd,
     detached: true,
-    stdio: ['ignore', DESCRIPTORS[output], 'inherit'],
-    reject: false,
+    stdio: ['ignore', 'pipe', 'pipe'],
     ...environmentFor('command', { ...variables, ...scratch.marker }),
   });
   scratch.watchGroup(shell.pid);
+  const printed = Promise.all([
+    printMasked(shell.stdout as Socket, output),
+    printMasked(shell.stderr as Socket, 'stderr'),
+  ]);
   const signalBuild = (name: NodeJS.Signals): void => void (shell.pid !== undefined && signalGroup(shell.pid, name));
   let timer: NodeJS.Timeout | undefined;
   const stop = (): void => {
@@ -40,7 +51,8 @@ export async function runBuild(
     timer = setTimeout(signalBuild, GRACE_MS, 'SIGKILL');
   };
   signal.addEventListener('abort', stop);
-  const { failed } = await shell;
+  const [code] = await once(shell, 'exit').catch(() => []);
+  await Promise.race([printed, sleep(OUTPUT_WAIT_MS)]);
   signal.removeEventListener('abort', stop);
   clearTimeout(timer);
   if (signal.aborted) {
@@ -49,5 +61,11 @@ export async function runBuild(
   }
   scratch.watchGroup(undefined);
   if (signal.aborted) throw new InterruptedError();
-  return !failed;
+  return code === 0;
+}
+
+/** Bypasses the escaping of CI commands, which a build may print on purpose. */
+async function printMasked(input: Socket, to: BuildOptions['output']): Promise<void> {
+  for await (const line of createInterface({ input: input.unref(), crlfDelay: Number.POSITIVE_INFINITY }))
+    Object.getPrototypeOf(process[to]).write.call(process[to], `${quoteOutput(line)}\n`);
 }

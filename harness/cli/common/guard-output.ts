@@ -1,10 +1,11 @@
-/** Guards the stdout and stderr of an executable: no text becomes a CI command, and a failed write is no crash. */
+/** Guards an executable's output: secrets are masked, no text becomes a CI command, and a failed write is no crash. */
 import { closeSync, fstatSync, writeFileSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import { isatty } from 'node:tty';
 import { inspect } from 'node:util';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { mask } from '../../util/mask.ts';
 import { createCiCommandEscaper } from './escape-ci-commands.ts';
 
 type Stream = typeof process.stdout | typeof process.stderr;
@@ -32,7 +33,7 @@ function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
   });
   stream.write = (chunk: string | Uint8Array, second?: BufferEncoding | Written, third?: Written): boolean => {
     const [encoding, written] = typeof second === 'function' ? [undefined, second] : [second, third];
-    const text = escapeCommands(decoder.write(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk));
+    const text = escapeCommands(mask(decoder.write(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)));
     if (!isFile) return writeUnescaped(stream, text, written);
     // Node's stream for a file ignores a short write, so output that fills the disk would be truncated without an
     // error.

@@ -2,6 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { LEAVE_MS, type Termination } from '../../model/cluster.ts';
 import type { UserError } from '../../model/errors.ts';
+import { quoteOutput } from '../../util/mask.ts';
 import type { MemberReport, PeerAddress } from './control.ts';
 import type { MemberHandle } from './deployment.ts';
 import { forwardReport, impossibleTime } from './forward-report.ts';
@@ -147,7 +148,10 @@ export class Boot {
         run.effects.add(report.counts);
         break;
       case 'failed':
-        this.failure = { reason: report.reason, portInUse: report.portInUse };
+        this.failure = {
+          reason: report.hasThrown ? quoteOutput(report.reason) : report.reason,
+          portInUse: report.portInUse,
+        };
         // A member that throws while it shuts down has crashed, although it was told to exit.
         if (report.hasThrown && this.exitReason === 'terminated') this.exitReason = undefined;
         break;

@@ -9,6 +9,7 @@ import { directoryOf, needsKeys, privateKeyOf } from '../../model/plans/keys.ts'
 import { neighboursOf } from '../../model/plans/overlay.ts';
 import { type Discovery, seedsOf } from '../../model/plans/seeds.ts';
 import { channelAt, firstVersionOf } from '../../model/plans/upgrade.ts';
+import { quoteOutput } from '../../util/mask.ts';
 import type { ReadUsage } from '../usage/usage-reader.ts';
 import { type ControllerCommand, type InitCommand, type PeerAddress, pairKey } from './control.ts';
 import type { Address, EndDetails } from './deployment.ts';
@@ -85,7 +86,7 @@ export class MemberSupervisor {
       ended: (exitStatus, details) => run.guarded(() => this.#onExit(slot, boot, exitStatus, details)),
       restartedExternally: () => run.guarded(() => events.returned?.(slot.name)),
       garbled: (line) => {
-        const reason = `it wrote a line that is not a report: ${line.slice(0, 200)}`;
+        const reason = `it wrote a line that is not a report: ${quoteOutput(line, 200)}`;
         boot.ready({ reason, portInUse: undefined });
         // While the member is only being prepared, open-real.ts handles the failure.
         if (boot.started) run.fail(new InvariantError(`member ${slot.name}: ${reason}`));

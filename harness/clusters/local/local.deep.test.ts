@@ -240,7 +240,9 @@ describe('local cluster', () => {
     expect([...dropped.keys()].sort()).toContain('foreign');
   });
 
-  it("stores the members' logs and state in the run directory", async () => {
+  it("stores the members' logs and state in the run directory, if asked", async ({ onTestFinished }) => {
+    process.env.HEARSAY_KEEP_STATE = '1';
+    onTestFinished(() => void delete process.env.HEARSAY_KEEP_STATE);
     const runDir = join(directory, 'run');
     await ClusterFixture.run((options) => openLocal({ ...options, directory: runDir }), {
       plan: planOf(1),

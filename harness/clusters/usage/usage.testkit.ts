@@ -162,7 +162,7 @@ function readProc(readings: Readings, run: string, memoryOf: UsageTestOptions['m
     try {
       if (!/^[^\0]*node\0[^\0]*(relay\.mjs|member\.js)\0$/.test(read('cmdline'))) continue;
       const logs = `${readlinkSync(`/proc/${pid}/fd/2`)} ${read('environ')}`;
-      const member = MEMBERS.find((name) => logs.includes(`${run}/members/${name}.log`));
+      const member = MEMBERS.find((name) => logs.includes(`=${run}`) && logs.includes(`/members/${name}.log`));
       if (member === undefined) continue;
       const [user, system] = read('stat').split(' ').slice(13, 15);
       const openFiles = readdirSync(`/proc/${pid}/fd`).length;

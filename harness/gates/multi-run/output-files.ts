@@ -8,6 +8,7 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';
+import { mask } from '../../util/mask.ts';
 import { type RunsPage, runsPage } from './page.ts';
 
 const NS_PER_MS = 1e6;
@@ -22,7 +23,7 @@ export function beginEvents(path: string): void {
 export function appendEvents(path: string, lines: string, commit?: () => void): void {
   const { size } = statSync(path);
   try {
-    appendFileSync(path, lines);
+    appendFileSync(path, mask(lines));
     commit?.();
   } catch (error) {
     truncateSync(path, size);

@@ -13,6 +13,7 @@ import { removeFile } from '../../host/directories.ts';
 import { InvariantError, UserError } from '../../model/errors.ts';
 import { type Plan, planText } from '../../model/plan.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
+import { mask } from '../../util/mask.ts';
 import type { Arm, CheckedRun } from './arm.ts';
 import type { LegacyMarker, RunRecords } from './capabilities.ts';
 import { RESUME_HINT } from './resumable-directory.ts';
@@ -84,7 +85,8 @@ export const lacksReport = (directory: string): boolean =>
 export function hasHistoryOf(arm: Arm, plan: Plan, directory: string): boolean {
   const stored = textIn(directory, FILES.plan);
   if (stored === undefined || !existsSync(join(directory, FILES.history))) return false;
-  if (stored === planText(withFaultCaveats(planForSlos(plan, arm.target.slo), arm.target.subject))) return true;
+  const planned = planText(withFaultCaveats(planForSlos(plan, arm.target.slo), arm.target.subject));
+  if (mask(stored) === mask(planned)) return true;
   throw new UserError('a stored run has other settings, times or seeds', directory, RESUME_HINT);
 }
 

@@ -11,6 +11,7 @@ import { removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runConditionsOf } from '../../slo/conditions.ts';
+import { mask } from '../../util/mask.ts';
 import { lockDirectory } from './directory-lock.ts';
 
 const FILE = 'experiment.json';
@@ -102,7 +103,8 @@ export async function inDirectoryOf<T>(
   use: (directory: ResumableDirectory) => Promise<T>,
 ): Promise<T> {
   const stored = storedSetup(out);
-  const changed = stored && Object.keys({ ...setup, ...stored }).find((key) => stored[key] !== setup[key]);
+  const changed =
+    stored && Object.keys({ ...setup, ...stored }).find((key) => mask(`${stored[key]}`) !== mask(`${setup[key]}`));
   if (changed !== undefined) {
     const difference = `${changed}: ${stored?.[changed] ?? 'none'} → ${setup[changed] ?? 'none'}`;
     throw new UserError(`the output directory has another experiment (${difference})`, out, RESUME_HINT);

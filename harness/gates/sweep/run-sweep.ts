@@ -8,6 +8,7 @@ import type { Plan } from '../../model/plan.ts';
 import { FILES } from '../../run/store/store.ts';
 import { exitCodeOfRuns } from '../../slo/outcome.ts';
 import type { SloOverRuns } from '../../slo/over-runs.ts';
+import { maskSetting } from '../../util/mask.ts';
 import { runSeries, type SeriesArm, seriesArm } from '../multi-run/repeat-series.ts';
 import { writeSeriesFiles } from '../multi-run/result-files.ts';
 import type { ValueRuns } from './csv.ts';
@@ -47,10 +48,13 @@ export async function runSweep(
   const arms: (SeriesArm & Pick<ValueResult, 'value' | 'directory'>)[] = [];
   let executor: ReturnType<typeof openThreads>;
   try {
-    for (const value of values) {
+    for (const given of values) {
+      // Planning finds out whether the value is a secret, which must not name a directory.
+      await planOf(given, 1);
+      const value = maskSetting(setting.key, given) === given ? given : `masked-${arms.length + 1}`;
       const directory = encodeURIComponent(`${setting.key}-${value}`);
       const series = { dir: join(output.path, directory), name: `${setting.key}=${value}`, runs, target };
-      arms.push({ ...(await seriesArm({ ...series, planOf: (run) => planOf(value, run) })), value, directory });
+      arms.push({ ...(await seriesArm({ ...series, planOf: (run) => planOf(given, run) })), value, directory });
     }
     const threads = Math.min(parallel ?? values.length, availableParallelism());
     executor = openThreads(target, planOf(values[0] ?? '', 1), threads);

@@ -1,6 +1,7 @@
 /** The two sides of an upgrade: what members run as the `old` and as the `new` version. */
 import { type AnyDeclaration, type Data, settingsOf } from '../../../impl/protocol.ts';
 import { type PlannedFault, processOf } from '../../../nemesis/registry.ts';
+import { maskSetting } from '../../util/mask.ts';
 import { targetsOf } from '../fault.ts';
 import type { Version } from '../nemesis.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
@@ -58,7 +59,7 @@ export function newSideOf<Known extends AnyDeclaration>(
 export function describeUpgrade({ channels }: Pick<Plan, 'channels'>): string | undefined {
   const changes = channels.flatMap(({ name, settings, upgrade }) => [
     ...Object.entries(upgrade?.settings ?? {}).map(
-      ([key, value]) => `${name}.${key} ${settings[key] ?? 'default'} → ${value}`,
+      ([key, value]) => `${name}.${key} ${maskSetting(key, settings[key] ?? 'default')} → ${maskSetting(key, value)}`,
     ),
     ...(upgrade?.config === undefined ? [] : [`configuration from ${upgrade.config.file}`]),
   ]);

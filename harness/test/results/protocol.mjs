@@ -1,0 +1,19 @@
+// A broadcast protocol that logs its secrets, and puts them into the error of every third operation.
+import toy from '../compat/f8a873a/own/toy-protocol.mjs';
+import adapter from './adapter.mjs';
+
+const secretsOf = ({ authToken, password, store }) =>
+  [process.env.GOSSIP_KEY, process.env.DB_PASSWORD, authToken, password, store].join(' ');
+
+export default {
+  ...toy,
+  name: 'beat',
+  settings: { ...toy.settings, ...adapter.settings },
+  checkSettings: ({ authToken }) => (authToken.includes('7') ? undefined : 'the token is malformed'),
+  handle(state, event, ctx) {
+    if (event.type !== 'operation' || event.id % 3 > 0) return toy.handle(state, event, ctx);
+    console.log(`denied: ${secretsOf(ctx.settings)}`);
+    if (process.env.CRASHES) throw new Error(`denied: ${secretsOf(ctx.settings)}`);
+    ctx.reply(event.id, { type: 'fail', error: `denied: ${secretsOf(ctx.settings)}` });
+  },
+};

@@ -1,0 +1,75 @@
+import { afterEach, expect, test } from 'vitest';
+import { escapeText } from '../../reports/html.ts';
+import { excerpt } from '../model/errors.ts';
+import { addSecretArguments, addSecrets, mask, quoteOutput } from './mask.ts';
+import { split } from './rng.ts';
+
+const forget = (): void => void Reflect.deleteProperty(globalThis, 'hearsaySecrets');
+afterEach(forget);
+
+test.each([
+  ['GOSSIP_KEY PGPASSWORD MYSQL_PWD authToken SECRET_KEY_BASE RELEASE_COOKIE REDISCLI_AUTH requirepass', true],
+  ['PWD OLDPWD SSH_AUTH_SOCK GIT_AUTHOR_EMAIL TOKEN_FILE CACHE_KEY keyspace GIT_CONFIG_KEY_0 MONKEY', false],
+])('the values of %s are masked: %s', (names, isSecret) => {
+  for (const [at, name] of names.split(' ').entries()) {
+    addSecrets({ [name]: `Value${at}x` });
+    expect(mask(`Value${at}x`), name).toBe(isSecret ? `[masked:${name}]` : `Value${at}x`);
+  }
+});
+
+test('a secret of any characters is masked in every escaping, and JSON stays valid', () => {
+  const random = split('1', 'secrets');
+  const alphabet = [...` !"#$%&'()*+,-./:;<=>?@[\\]^_\`{|}~aZ9é😀`];
+  for (let trial = 0; trial < 300; trial++) {
+    forget();
+    const some = (): string => random.sample(alphabet, random.int(4)).join('');
+    const secret = `${some()}Qq1${some()}Ww2${some()}`;
+    addSecrets({ TOKEN: secret });
+    const json = JSON.stringify({ a: secret, b: `\\${secret}"`, c: JSON.stringify(secret) });
+    expect(Object.keys(JSON.parse(mask(json))), secret).toEqual(['a', 'b', 'c']);
+    for (const text of [
+      secret,
+      json,
+      escapeText(secret),
+      encodeURIComponent(secret),
+      secret.replaceAll("'", `'\\''`),
+    ]) {
+      expect(mask(text), secret).not.toMatch(/Qq1|Ww2/);
+      expect(mask(mask(text))).toBe(mask(text));
+    }
+  }
+});
+
+test.each([
+  ['redis://:a@db and amqp://u:p@ss@mq/', 'redis://:[masked]@db and amqp://u:[masked]@mq/'],
+  ['https://token@git/a https://u:p@git/a', 'https://[masked]@git/a https://u:[masked]@git/a'],
+  ['pekko://app@a:2552,pekko://app@b:2552 http://a:80/@b', 'pekko://app@a:2552,pekko://app@b:2552 http://a:80/@b'],
+])('masks only the passwords of %s', (text, masked) => {
+  expect([mask(text), mask(masked)]).toEqual([masked, masked]);
+});
+
+test('an ordinary word is masked only in a quote, and as a whole word', () => {
+  addSecrets({ PASSWORD: 'valid', TOKEN: 'ok' });
+  expect(mask('{"verdict":"valid"}')).toBe('{"verdict":"valid"}');
+  expect(quoteOutput('ok, invalid login valid')).toBe('ok, invalid login [masked:PASSWORD]');
+});
+
+test('finds the secrets within documents, lists, options and arguments', () => {
+  addSecrets({
+    TLS_KEY: '-----BEGIN KEY-----\nLine1Line1Line1\n-----END KEY-----',
+    GOSSIP_KEYS: '["Key1Key1Key1Key1","Key2Key2Key2Key2"]',
+    JAVA_OPTS: '-Xmx1g -Ddb.password=Option1',
+    DSN: 'mysql://u:Url%2F12@db?token=Query1',
+  });
+  addSecretArguments(['--requirepass', 'Argument1', '--name', 'Member1']);
+  const masked = mask('Line1Line1Line1 Key2Key2Key2Key2 Option1 Url/12 Query1 Argument1 Member1');
+  expect(masked).toMatch(/^(\[masked:[\w-]+\] ){6}Member1$/);
+});
+
+test('recognizes a secret that is cut short, or part of a Basic header', () => {
+  const secret = 'Abc123'.repeat(5);
+  addSecrets({ TOKEN: secret });
+  expect(excerpt(`${'x'.repeat(70)} ${secret}`)).not.toContain('Abc');
+  expect(quoteOutput(`${secret.slice(0, 20)}...`)).toBe('[masked:TOKEN]...');
+  for (const user of ['a', 'ab', 'abc']) expect(quoteOutput(btoa(`${user}:${secret}`))).toContain('[masked:TOKEN]');
+});

@@ -1,0 +1,136 @@
+/**
+ * Replaces the secrets that this thread knows with `[masked:NAME]`. Result files and the output streams all pass through
+ * `mask`. A secret that is an ordinary word or number cannot be replaced there, since a password `valid` would rewrite
+ * the verdict. It is masked where hearsay quotes another program, and after the name of its setting.
+ */
+import { isOrdinary, secretsIn, URL_PASSWORD } from './secret-values.ts';
+
+/** `own`: hearsay's text, which may contain quotes. `quoted`: nothing but another program's text. */
+type Origin = 'own' | 'quoted';
+
+interface Secret {
+  readonly name: string;
+  isOrdinary: boolean;
+  /** The settings that have it as their value. */
+  readonly settings: Set<string>;
+}
+
+interface Known {
+  readonly secrets: Map<string, Secret>;
+  readonly seen: Set<string>;
+  maskers: Partial<Record<Origin, (text: string) => string>>;
+}
+
+/** Global, because the executable and the program that it loads are separate bundles. */
+const shared = globalThis as { hearsaySecrets?: Known };
+
+function known(): Known {
+  if (shared.hearsaySecrets === undefined) {
+    shared.hearsaySecrets = { secrets: new Map(), seen: new Set(), maskers: {} };
+    addSecrets(globalThis.process?.env ?? {});
+  }
+  return shared.hearsaySecrets;
+}
+
+const MASKED = /\[masked(?::[\w-]+)?\]/;
+
+export const isMasked = (value: unknown): value is string => typeof value === 'string' && MASKED.test(value);
+
+/** Learns the secrets among named values. `setting` is the key of the setting that they are values of. */
+export function addSecrets(values: object, setting?: string): void {
+  const all = known();
+  for (const [key, value] of Object.entries(values)) {
+    if (typeof value !== 'string' || isMasked(value)) continue;
+    if (all.seen.size === all.seen.add(`${setting} ${key} ${value}`).size) continue;
+    for (const [given, text] of secretsIn(key, value)) {
+      const name = given.replace(/^-+|[^\w-]/g, '');
+      const secret = all.secrets.get(text) ?? { name, isOrdinary: isOrdinary(text), settings: new Set() };
+      if (setting !== undefined) secret.settings.add(setting);
+      all.secrets.set(text, secret);
+      all.maskers = {};
+    }
+  }
+}
+
+/** Learns the secrets in a command's arguments: `--token=VALUE`, `--token VALUE` and URLs. */
+export function addSecretArguments(args: readonly unknown[]): void {
+  for (const [index, arg] of args.entries()) {
+    const flag = String(args[index - 1]);
+    addSecrets({ [/^-[\w.-]+$/.test(flag) && !String(arg).startsWith('-') ? flag : 'argument']: arg });
+  }
+}
+
+/** Results cannot be read without such text as a member's name, so a secret that occurs in it counts as ordinary. */
+export function keepReadable(text: string): void {
+  const all = known();
+  for (const [value, secret] of all.secrets) {
+    if (secret.isOrdinary || !text.includes(value)) continue;
+    secret.isOrdinary = true;
+    all.maskers = {};
+  }
+}
+
+/** Masking twice changes nothing. JSON, XML and HTML stay well-formed. */
+export function mask(text: string, origin: Origin = 'own'): string {
+  const { secrets, maskers } = known();
+  maskers[origin] ??= createMasker(secrets, origin);
+  return maskers[origin](text.includes('://') ? text.replace(URL_PASSWORD, '$1[masked]') : text);
+}
+
+/** Masks another program's text before it cuts it, since half a secret would not be recognized. */
+export const quoteOutput = (text: string, maxLength?: number): string => mask(text, 'quoted').slice(0, maxLength);
+
+export const maskSetting = (key: string, value: unknown): string => mask(`${key}=${value}`).replace(/^[^=]*=/, '');
+
+/** Of a secret that another program has cut short, this many characters are recognized. */
+const PREFIX_LENGTH = 12;
+
+function createMasker(secrets: Known['secrets'], origin: Origin): (text: string) => string {
+  const longestFirst = [...secrets].sort(([a], [b]) => b.length - a.length);
+  const rules = longestFirst.flatMap(([value, secret]) => patternsOf(value, secret, origin).map(ruleFor(secret)));
+  for (const [value, secret] of origin === 'quoted' ? longestFirst : []) {
+    const prefix = value.slice(0, PREFIX_LENGTH);
+    if (value !== prefix && !isOrdinary(prefix) && /^\w[\w+/-]+$/.test(prefix))
+      rules.push(ruleFor(secret)(`${anyEscaping(prefix)}[\\w+/=-]*`));
+  }
+  return (text) => rules.reduce((masked, rule) => rule(masked), text);
+}
+
+/** One search for each pattern is several times as fast as one for all of them. */
+const ruleFor =
+  ({ name }: Secret) =>
+  (source: string): ((text: string) => string) => {
+    const pattern = new RegExp(String.raw`${source}(?<!\[masked(?::[\w-]*)?)`, 'g');
+    return (text) => text.replace(pattern, `[masked:${name}]`);
+  };
+
+function patternsOf(value: string, secret: Secret, origin: Origin): string[] {
+  const source = anyEscaping(value);
+  const encoded = origin === 'quoted' && value.length >= 8 ? inBase64(value).map(anyEscaping) : [];
+  if (!secret.isOrdinary) return [source, ...encoded];
+  const after = (before: string): string => String.raw`${source}(?![a-zA-Z\d])(?<=${before}${source})`;
+  if (origin === 'quoted') return [after(String.raw`(?:^|[^a-zA-Z\d]|\\[nrt]|\s-\w|\x1b\[[\d;]*m)`), ...encoded];
+  const separator = String.raw`(?:\\*": ?\\*"|=|: )`;
+  return [...secret.settings].map((key) => after(`${anyEscaping(key)}${separator}`));
+}
+
+/** Matches a text as it is, and as JSON, HTML, Markdown, a URL, a shell or wrapping would write it. */
+function anyEscaping(text: string): string {
+  return text.replace(/\\+|\s+|[^a-zA-Z\d]/gu, (found, at: number) => {
+    if (found.startsWith('\\')) return String.raw`(?:\\|%5[Cc])+`;
+    if (found.trim() === '') return String.raw`(?:[\s+]|%20|\\t)+`;
+    const units = found.split('').map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    const percent = [...new TextEncoder().encode(found)].map((byte) => `%${byte.toString(16)}`).join('');
+    // A backslash before the first character may belong to an escape that precedes it.
+    const escaped = `${at === 0 ? '' : String.raw`\\{0,3}`}${units.join('')}`;
+    const forms = [escaped, `\\${units.join('\\')}`, percent, percent.toUpperCase()];
+    const form = `(?:${forms.join('|')}|&#?\\w+;)`;
+    return found === "'" ? `${form}{1,3}` : form;
+  });
+}
+
+/** Returns the characters that depend only on the value, for each of its three alignments within an encoded text. */
+function inBase64(value: string): string[] {
+  const bytes = String.fromCharCode(...new TextEncoder().encode(value));
+  return [0, 1, 2].map((skip) => btoa(bytes.slice(skip)).slice(0, Math.floor(((bytes.length - skip) * 4) / 3)));
+}
