@@ -16,9 +16,8 @@ export function addSecretSetting(key: string, setting: Setting<unknown> | undefi
   else addSecrets({ [`default-${key}`]: setting.default, [key]: value }, key);
 }
 
-/** Call before a plan is stored. It may come from another thread, and an adapter may have loaded a `.env` file. */
+/** Call before a plan is run or stored, since it may come from another thread. */
 export function addSecretsOf({ seed, members, channels, faults }: Plan, declarations: Declarations): void {
-  addSecrets(globalThis.process?.env ?? {});
   for (const channel of channels) {
     for (const [key, value] of settingsIn(channel)) addSecretSetting(key, settingOf(declarations, channel, key), value);
   }

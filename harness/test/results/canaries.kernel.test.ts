@@ -68,7 +68,7 @@ test.concurrent('test and capacity leak nothing, and capacity resumes', SLOW, as
   const { hearsay, write, leaks, set, settings } = canaryProject(context);
   const named = Object.fromEntries(Object.entries(settings).map(([key, value]) => [`beat.${key}`, value]));
   write('hearsay.yaml', JSON.stringify({ system: SYSTEM[1], set: named, runs: 2, scenarios: { a: { kill: 'one' } } }));
-  const capacity = ['capacity', ...SYSTEM, ...set, '--members', '3', '--runs', '1', '--out', 'runs/capacity'];
+  const capacity = ['capacity', ...SYSTEM, ...set, ...'--members 3 --runs 1 --time 5s --out runs/capacity'.split(' ')];
   for (const args of [['test'], capacity, capacity]) {
     const { code, output } = await hearsay(args);
     context.expect(NO_VIOLATION, output).toContain(code);
