@@ -33,6 +33,7 @@ test('a secret of any characters is masked in every escaping, and JSON stays val
       escapeText(secret),
       encodeURIComponent(secret),
       secret.replaceAll("'", `'\\''`),
+      escapeText(secret.replaceAll("'", `'\\''`)),
     ]) {
       expect(mask(text), secret).not.toMatch(/Qq1|Ww2/);
       expect(mask(mask(text))).toBe(mask(text));

@@ -121,10 +121,9 @@ function anyEscaping(text: string): string {
     if (found.trim() === '') return String.raw`(?:[\s+]|%20|\\t)+`;
     const units = found.split('').map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
     const percent = [...new TextEncoder().encode(found)].map((byte) => `%${byte.toString(16)}`).join('');
+    const forms = [units.join(''), `\\${units.join('\\')}`, percent, percent.toUpperCase(), '&#?\\w+;'];
     // A backslash before the first character may belong to an escape that precedes it.
-    const escaped = `${at === 0 ? '' : String.raw`\\{0,3}`}${units.join('')}`;
-    const forms = [escaped, `\\${units.join('\\')}`, percent, percent.toUpperCase()];
-    const form = `(?:${forms.join('|')}|&#?\\w+;)`;
+    const form = `(?:${at === 0 ? '' : '\\\\{0,3}'}(?:${forms.join('|')}))`;
     return found === "'" ? `${form}{1,3}` : form;
   });
 }
