@@ -45,6 +45,8 @@ const PER_MESSAGE: readonly BySize[] = [
   [1, (n) => 1 / n],
   [0.5, (n) => (n - 1) / n ** 2],
   [0.3, (n) => (n - 0.4) / n ** 2],
+  // The same with more replicas than the smallest clusters have members.
+  ...[4, 5, 6, 7, 8].map((replicas): BySize => [0.1, (n) => (Math.min(n, replicas) - 1) / n]),
   // Every member handles it, and its origin has more to do.
   [0.3, (n) => 1 + 2 / n],
   [0.3, (n) => 1 + 8 / n],

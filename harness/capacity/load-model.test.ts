@@ -42,6 +42,8 @@ async function measure(
 test.each<[string, Truth, tolerance: number]>([
   ['a relay', relay, 0.1],
   ['a store with three replicas', (n, r, s) => 2000 + (3 * r * (s + 300)) / n, 0.1],
+  ['a store with five replicas', (n, r, s) => 2000 + ((Math.min(n, 5) - 0.8) * r * (s + 300)) / n, 0.1],
+  ['a store with eight replicas', (n, r, s) => 2000 + ((Math.min(n, 8) - 1) * r * (s + 300)) / n, 0.2],
   ['flooding', (n, r, s) => 500 + r * (n - 2) * (s + 60), 0.2],
   ['a mesh of degree 6', (n, r, s) => 300 * Math.log(n) + r * (Math.min(n - 1, 6) - 0.8) * (s + 200), 0.25],
   ['gossip of log n rounds', (n, r, s) => 40 * n + r * Math.log(n + 1) * (s + 20), 0.15],
