@@ -1,5 +1,5 @@
 import { appendFileSync, copyFileSync, readFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { isSameBuild } from '../../model/recorded/build.ts';
 import { loadProtocols } from '../load-custom-protocols.ts';
 import { planRuns } from '../options/plan-from-options.ts';
@@ -107,6 +107,18 @@ describe('in a git repository', () => {
     const next = await buildOf(options);
     expect(new Set([clean.digest, dirty.digest, next.digest]).size).toBe(3);
     expect(isSameBuild(clean, next)).toBe(true);
+  });
+
+  test("a project without a commit does not get the revision of its interpreter's version manager", async () => {
+    const root = enterProject({});
+    commit(`${root}/manager`, { 'shims/interpreter': '#!/bin/sh\n' });
+    writeFiles(`${root}/app`, { 'adapter.mjs': adapterOf('interpreter', 'node.py'), 'node.py': '' });
+    vi.stubEnv('PATH', `${root}/manager/shims:${process.env.PATH}`);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    process.chdir('app');
+    const { parts, revision } = await buildOf({ system: './adapter.mjs' });
+    expect(parts.map(({ name }) => name)).toContain('interpreter');
+    expect(revision).toBeUndefined();
   });
 
   test('a change to one binary leaves the digest of another', async () => {

@@ -1,8 +1,10 @@
-import { dirname } from 'node:path';
+import { realpathSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { findProgram } from '../../../clusters/requirements.ts';
 import type { Revision } from '../../../model/recorded/build.ts';
 import { isDirectory } from '../../execution/files.ts';
 import { commitOf, type Repository, repositoryOf, tryGit } from '../../revisions/git.ts';
-import { treesAround } from '../../revisions/trees.ts';
+import { isInside, treesAround } from '../../revisions/trees.ts';
 import { sha256 } from './digest.ts';
 
 /**
@@ -11,7 +13,15 @@ import { sha256 } from './digest.ts';
  */
 export async function revisionAt(path: string): Promise<Revision | undefined> {
   if (path.includes('/node_modules/')) return undefined;
-  return revisionOf(await repositoryOf(isDirectory(path) ? path : dirname(path)));
+  const repository = await repositoryOf(isDirectory(path) ? path : dirname(path));
+  return repository && isInstalledIn(repository, path) ? undefined : revisionOf(repository);
+}
+
+/** pyenv, nvm and Homebrew install programs in their own repositories, and put them on the PATH. */
+function isInstalledIn({ cwd }: Repository, path: string): boolean {
+  if (isInside(process.cwd(), cwd) || treesAround(cwd) !== undefined) return false;
+  const found = findProgram(process.env, basename(path));
+  return found !== undefined && [found, realpathSync(found)].includes(path);
 }
 
 export async function revisionOf(repository: Repository | undefined): Promise<Revision | undefined> {
