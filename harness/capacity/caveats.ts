@@ -1,4 +1,5 @@
 /** What changes how far a reader can rely on capacity's answer, and what to run for a value that it lacks. */
+
 import { addTo } from '../../impl/primitives/entries.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
@@ -9,6 +10,7 @@ import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
 import { CPU, MAX_PEAK_REACH, MEAN, MEMORY, NEVER_COMPLETED } from './estimates.ts';
 import { isSameLoad, pointText, rateText } from './load.ts';
+import { isCoarse } from './rate-search.ts';
 import { capacityCommand } from './request.ts';
 import { heaviest, type Study } from './study.ts';
 import { aspectOf, limitsOf, validationRows, verdictOn } from './validation.ts';
@@ -130,12 +132,17 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     const [worst] = rows.map(({ error }) => error).sort((a, b) => Math.abs(b) - Math.abs(a));
     return worst === undefined ? [] : `${name} ${formatChange(worst)}`;
   });
+  const polled = headlines.find(
+    ({ figure }) => largest && figure.endsWith('.p50') && isCoarse(readMetric(largest, figure)),
+  );
   const warnings = [
     ...(request.system?.caveats ?? []),
     headlines[0]?.figure !== MEAN.sent && 'no packets were counted; install nftables, and check with hearsay doctor',
     !isSameLoad(load, reference) &&
       valueFor(MEAN.sent) > 0 &&
       `this machine ran only ${rateText(reference.ratePerSecond ?? 0)}; the estimates assume that the service carries the rest`,
+    polled &&
+      `dissemination times are upper bounds, because members are polled${polled.figure.startsWith('broadcast') ? '; for exact ones, add onDelivery() to the adapter' : ''}`,
     busiest.length > 0 && `the load is uneven: the busiest member needs ${listed(busiest)}`,
     growth * DOUBLING_SECONDS > valueFor(MEMORY) &&
       `memory was still growing by ${exact(MEMORY_GROWTH, growth)}; raise --time to see where it ends`,

@@ -59,3 +59,14 @@ test('passes no rate on an SLO that is always missed, or not measured', async ()
     limit: { by: 'unknown' },
   });
 });
+
+test('takes an SLO that the measurement cannot decide for no limit of the service', async () => {
+  const between = (low: number, high: number): Partial<Trial> => ({
+    metrics: { cpu_cores: high },
+    metricBounds: { cpu_cores: [low, high] },
+  });
+  const coarse = await search(() => between(0.01, 1.1), 0);
+  expect(coarse).toMatchObject({ highestRatePerSecond: null, limit: { by: 'unknown' }, trials: { length: 1 } });
+  const close = await search((rate, limit) => between((0.6 * rate) / limit, rate / limit), 100);
+  expect(close).toMatchObject({ isLowerBound: true, limit: { by: 'unknown' } });
+});

@@ -1,7 +1,7 @@
 /** `capacity --find rate`: the highest rate that meets the SLOs without a growing backlog. */
 import { formatReading } from '../facts/metrics/format-metric.ts';
 import type { Plan } from '../model/plan.ts';
-import { readMetric } from '../model/results/measurements.ts';
+import { type Reading, readMetric } from '../model/results/measurements.ts';
 import type { PropertyResult, SloEvaluation, SloInput } from '../model/verdict.ts';
 import { prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
@@ -52,6 +52,10 @@ export interface RateAnswer extends Omit<Point, 'ratePerSecond'> {
   readonly trials: readonly Tried[];
 }
 
+/** Most of such a time may be the wait for the next poll. */
+export const isCoarse = (reading: Reading | undefined): boolean =>
+  reading !== undefined && Number.isFinite(reading.high) && reading.low < reading.high / 2;
+
 const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service';
 
 function limitOf(trial: Trial, { slos }: SloEvaluation): RateLimit | undefined {
@@ -77,11 +81,13 @@ function limitOf(trial: Trial, { slos }: SloEvaluation): RateLimit | undefined {
   }
   const unmet = slos.find(({ status }) => status === 'missed') ?? slos.find(({ met }) => !met);
   if (unmet !== undefined) {
-    const { metric, threshold, reason } = unmet;
+    const { metric, threshold, reason, status } = unmet;
     const reading = readMetric(trial, metric);
     if (reading === undefined) return { by: 'unknown', reason: `${metric} is unknown: ${reason}` };
     if (stall !== undefined && reason?.startsWith(stall)) return host;
-    return blame({ by: 'slo', reason: `${metric} was ${formatReading(metric, reading)}, and its SLO is ${threshold}` });
+    const found = `${metric} was ${formatReading(metric, reading)}`;
+    if (status === 'missed') return blame({ by: 'slo', reason: `${found}, and its SLO is ${threshold}` });
+    return blame({ by: 'unknown', reason: `${found}, which does not decide its SLO of ${threshold}` });
   }
   const open = properties.find(({ verdict }) => verdict === 'unknown');
   return open && blame({ by: 'unknown', reason: `${open.name} is unknown: ${open.reason}` });
@@ -110,6 +116,9 @@ export async function findRate(
       const evaluation = prepareSlos(steady, trial.plan)(trial);
       notDue = evaluation.slosLeftOut.map(({ metric }) => metric);
       limit = limitOf(trial, evaluation);
+      // A lower rate does not make polling more exact.
+      const isTooCoarse = evaluation.slos.some(({ met, metric }) => !met && isCoarse(readMetric(trial, metric)));
+      if (limit?.by === 'unknown' && isTooCoarse && trials.length === 0) hasResults = false;
     }
     trials.push({ ratePerSecond, limit });
     failed = limit === undefined ? failed : { ...limit, ratePerSecond };
