@@ -15,8 +15,8 @@ import {
   renameSync,
   symlinkSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { UserError } from '../model/errors.ts';
 import { attempt } from '../util/attempt.ts';
 import { quoteOutput } from '../util/mask.ts';
 import { adoptDirectory, createDirectory, createNewDirectory, removeDirectory } from './directories.ts';
@@ -30,12 +30,10 @@ const KEPT = { runs: 10, bytes: 1e9 };
 
 /** /tmp is often in memory, where a database would fill the RAM and `fsync` would take no time. */
 function diskTemporaryDirectory(): string {
-  try {
-    accessSync('/var/tmp', constants.W_OK);
-    return process.env.TMPDIR || '/var/tmp';
-  } catch {
-    return tmpdir();
-  }
+  const isWritable = (path = ''): unknown => attempt(() => accessSync(path, constants.W_OK) ?? true);
+  const found = [process.env.TMPDIR, '/var/tmp', '/tmp'].find(isWritable);
+  if (found !== undefined) return found;
+  throw new UserError('members need a temporary directory', process.env.TMPDIR, 'set TMPDIR to a writable directory');
 }
 
 export class MemberFiles {
@@ -67,7 +65,8 @@ export class MemberFiles {
   remove(): void {
     clearInterval(this.#timer);
     this.#copyLogs(true);
-    this.#scratch.remove();
+    // This must not cost the run its verdict. The watchdog tries again when hearsay exits.
+    attempt(() => this.#scratch.remove());
   }
 
   /** Moves the members' data out of the way of `remove`. Returns a note on where it is, if there is any. */

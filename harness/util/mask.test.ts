@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { escapeText } from '../../reports/html.ts';
 import { excerpt } from '../model/errors.ts';
-import { addSecretArguments, addSecrets, mask, quoteOutput } from './mask.ts';
+import { addSecretArguments, addSecrets, keepReadable, mask, quoteOutput } from './mask.ts';
 import { split } from './rng.ts';
 
 const forget = (): void => void Reflect.deleteProperty(globalThis, 'hearsaySecrets');
@@ -53,6 +53,12 @@ test('an ordinary word is masked only in a quote, and as a whole word', () => {
   addSecrets({ PASSWORD: 'valid', TOKEN: 'ok' });
   expect(mask('{"verdict":"valid"}')).toBe('{"verdict":"valid"}');
   expect(quoteOutput('ok, invalid login valid')).toBe('ok, invalid login [masked:PASSWORD]');
+});
+
+test("a member's name stays, even if it is later passed as a key", () => {
+  keepReadable('["Member-1"]');
+  addSecretArguments(['--key', 'Member-1']);
+  expect(mask('{"member":"Member-1"}')).toBe('{"member":"Member-1"}');
 });
 
 test('finds the secrets within documents, lists, options and arguments', () => {

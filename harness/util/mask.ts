@@ -18,6 +18,8 @@ interface Secret {
 interface Known {
   readonly secrets: Map<string, Secret>;
   readonly seen: Set<string>;
+  /** The latest text of `keepReadable`, for the secrets that are learnt during a run. */
+  readable?: string;
   maskers: Partial<Record<Origin, (text: string) => string>>;
 }
 
@@ -45,6 +47,7 @@ export function addSecrets(values: object, setting?: string): void {
     for (const [given, text] of secretsIn(key, value)) {
       const name = given.replace(/^-+|[^\w-]/g, '');
       const secret = all.secrets.get(text) ?? { name, isOrdinary: isOrdinary(text), settings: new Set() };
+      if (all.readable?.includes(text)) secret.isOrdinary = true;
       if (setting !== undefined) secret.settings.add(setting);
       all.secrets.set(text, secret);
       all.maskers = {};
@@ -63,6 +66,7 @@ export function addSecretArguments(args: readonly unknown[]): void {
 /** Results cannot be read without such text as a member's name, so a secret that occurs in it counts as ordinary. */
 export function keepReadable(text: string): void {
   const all = known();
+  all.readable = text;
   for (const [value, secret] of all.secrets) {
     if (secret.isOrdinary || !text.includes(value)) continue;
     secret.isOrdinary = true;

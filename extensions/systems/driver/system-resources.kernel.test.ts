@@ -88,7 +88,7 @@ describe.skipIf(skipLoudly(TITLE, reason))(TITLE, { timeout: 240_000 }, () => {
     const pid = /^(\d+):M /m.exec(readFileSync(join(controller.run, 'members', 'n1.log'), 'utf8'))?.[1];
     const cgroup = join(control.root, groupOf(control, readFileSync(`/proc/${pid}/cgroup`, 'utf8')));
     expect([existsSync(cgroup), cgroup]).toEqual([true, expect.stringMatching(/hearsay-.*-n1$/)]);
-    expect(readFileSync('/proc/mounts', 'utf8')).not.toContain(controller.run);
+    expect(readFileSync('/proc/mounts', 'utf8')).not.toMatch(/hearsay-\d+-\w+\/state/);
     await controller.signalGroup('SIGKILL');
     await controller.end();
     await until(() => !existsSync(cgroup), 'the cgroup is gone');

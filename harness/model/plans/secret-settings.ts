@@ -46,6 +46,9 @@ export function withUnmaskedDefaults(plan: Plan, declarations: Declarations): Pl
 /** Throws a UserError, since members would otherwise run with the mask as their password. */
 export function rejectMaskedSettings({ channels }: Plan): void {
   for (const channel of channels) {
+    const line = [channel, channel.upgrade].flatMap((version) => version?.config?.lines ?? []).find(isMasked);
+    if (line !== undefined)
+      throw new UserError('the plan has a masked secret', line, 'write it into a copy of the plan');
     const [key] = settingsIn(channel).find(([, value]) => isMasked(value)) ?? [];
     if (key === undefined) continue;
     const name = `${channel.protocol}.${key}`;

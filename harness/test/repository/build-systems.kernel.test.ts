@@ -59,7 +59,7 @@ for (const [name, { source, project }] of Object.entries(BUILD_SYSTEMS))
         await vi.waitUntil(() => existsSync('built'), { timeout: 240_000 });
         child.kill(signal);
         await child;
-        await vi.waitUntil(() => !readdirSync(temporary).join().includes('hearsay-'), { timeout: 60_000 });
+        await vi.waitUntil(() => !/hearsay-\d/.test(readdirSync(temporary).join()), { timeout: 60_000 });
         rmSync('built');
         await expectNewCode(`after ${signal}`);
       }

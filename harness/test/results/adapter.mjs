@@ -29,6 +29,7 @@ export default {
     close() {},
   }),
   bounds: () => ({ detectionMs: 3000, convergenceMs: 3000 }),
+  timers: [1500],
   usualMembers: 3,
   usualTimeMs: 6000,
 };
