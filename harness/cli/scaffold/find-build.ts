@@ -37,7 +37,7 @@ export const VENV_PYTHON = '.venv/bin/python';
 /** Each checkout gets an environment of its own. */
 export function pythonBuild(): string | undefined {
   if (existsSync('uv.lock')) return 'uv sync --locked --inexact';
-  const venv = '(test -d .venv || python3 -m venv .venv)';
+  const venv = 'test -d .venv || python3 -m venv .venv';
   if (existsSync('poetry.lock')) return `${venv} && poetry install`;
   // A pyproject.toml may have only the settings of tools.
   const isPackage = existsSync('setup.py') || /^\[(project|build-system)\]/m.test(textOf('pyproject.toml'));

@@ -97,6 +97,9 @@ export async function ignoredProblem(path: string): Promise<string | undefined> 
   return exitCode === 0 ? `git ignores ${name}; run: git add --force ${shellQuote(name)}` : undefined;
 }
 
+export const usesLfs = async (): Promise<boolean> =>
+  Boolean((await tryGit({ cwd: repositoryRoot() }, 'ls-files', ':(attr:filter=lfs)')).stdout);
+
 /** Returns the remote's default branch, or else the current one of a repository that has neither main nor master. */
 export async function defaultBranch(): Promise<string | undefined> {
   const git = async (...args: string[]): Promise<string> => (await tryGit({ cwd: '.' }, ...args)).stdout ?? '';

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { commit, enterProject, git } from '../../app/subjects/project.testkit.ts';
+import { commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
 import { workflowFor } from './workflow.ts';
@@ -57,6 +57,13 @@ test.each([
     Number(!isPulled),
     true,
   ]);
+});
+
+test('fetches the files of Git LFS if there are any', async () => {
+  commit(enterProject({ 'data.bin': '' }));
+  expect((await workflowOf()).text).not.toContain('lfs');
+  writeFiles('.', { '.gitattributes': '*.bin filter=lfs' });
+  expect((await workflowOf()).text).toContain('lfs: true');
 });
 
 test("follows the repository's default branch and submodules", async () => {

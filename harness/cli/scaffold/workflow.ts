@@ -15,6 +15,7 @@ import {
   ignoredProblem,
   installProblem,
   repositoryRoot,
+  usesLfs,
 } from './project.ts';
 import type { NewFile } from './write-files.ts';
 
@@ -91,6 +92,7 @@ export async function workflowFor(subject: Subject, options: Options, build: str
   const branch = await defaultBranch();
   // A filter is a pattern, and within a list it needs quotes.
   const branches = branch === undefined ? 'main, master' : JSON.stringify(branch.replace(/[+!]/g, '\\$&'));
+  const lfs = (await usesLfs()) ? '\n          lfs: true' : '';
   const submodules = existsSync(join(repositoryRoot(), '.gitmodules')) ? '\n          submodules: recursive' : '';
   const hearsay = `${installedPrefix()} test`;
   const flags = `--out "$RUNNER_TEMP/hearsay" \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}`;
@@ -108,7 +110,7 @@ export async function workflowFor(subject: Subject, options: Options, build: str
   const planned = (output: string): string => expression(`needs.plan.outputs.${output}`);
   const checkOut = `- uses: actions/checkout@v7
         with:
-          ref: ${planned('commit')}${submodules}`;
+          ref: ${planned('commit')}${submodules}${lfs}`;
   const variables = `BASE: ${planned('base')}
           ALLOW: ${planned('allow')}`;
   const text = `# Runs each scenario of hearsay.yaml in a job of its own. Make the last job, ${name}, the required check.

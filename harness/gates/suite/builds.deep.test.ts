@@ -320,7 +320,7 @@ test.each([
   await execa('sh', ['-c', `${VENV} .venv && ${install}`]);
   const outputOf = async (side: LocatedSide): Promise<string> => {
     const { args, environment: env = {} } = commandOf(side);
-    return (await execa('python', args, { env, cwd: '../tmp' })).stdout;
+    return (await execa(resolve('.venv/bin/python'), args, { env, cwd: '../tmp' })).stdout;
   };
   const suite = readSuite();
   const scenario = suite.scenarios[0] as Scenario;
