@@ -8,6 +8,8 @@ const DESCRIPTION =
   /^(file|path|dir|sock|name|user(name)?|host|addr(ess)?|type|mode|method|algorithm|format|prefix|version|ttl|timeout|args|opts|flags)$/;
 const PUBLIC_NAME = /^(pwd|hearsay key|git config key)$|\b(public|cache|project|partition|routing|sort) key$/;
 const PATH = /^(\.{1,2}|~|\/[A-Z]?[a-z_]{2,})\//;
+/** The path of a webhook ends in a token, and a key in base64 may begin like a path. */
+const RANDOM_END = /\/(?=[^/]*\d)(?=[^/]*[A-Z])[a-zA-Z\d+=]{12,}$/;
 const SWITCH = /^(true|false|none|null|enabled|disabled|optional|required|default|auto)$/i;
 
 /** Group 1 is what precedes the password, and group 2 the password. Over HTTP, a user name alone is a token. */
@@ -42,7 +44,7 @@ export function secretsIn(name: string, value: string): (readonly [name: string,
 
 /** A list, a document or a PEM file is often printed in parts. */
 function partsOf(name: string, value: string): (readonly [string, string])[] {
-  if (!isNamedLikeSecret(name) || PATH.test(value)) return [];
+  if (!isNamedLikeSecret(name) || (PATH.test(value) && !RANDOM_END.test(value))) return [];
   // With its quotes, a value would match the syntax of the files that it is masked in.
   const whole = /^[\s"'\\]*(.{0,1024}?)[\s"'\\]*$/.exec(value)?.[1] ?? '';
   const parts = (value.match(/[^\s",:\\]{1,1024}/g) ?? []).filter(
