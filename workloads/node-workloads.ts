@@ -14,9 +14,6 @@ function plannerOf(f: string, valueAt: (index: number, random: WorkloadContext['
     }));
 }
 
-/** The error of an operation that was not sent, such as a commit before any poll. */
-export const NOTHING_TO_REQUEST = 'there was nothing to ask for yet';
-
 /** Few keys, so that each gets many operations. */
 const KEYS = 5;
 

@@ -351,6 +351,8 @@ export type LineType = HistoryLine['type'];
 export const TIMEOUT_ERROR = 'no answer in time';
 /** The error of an operation that was never sent because its member was down. */
 export const MEMBER_DOWN = 'member is down';
+/** The error of an operation that was not sent, such as a commit before any poll. */
+export const NOTHING_TO_REQUEST = 'there was nothing to ask for yet';
 
 /** Receives lines in order. */
 export type HistorySink = (line: HistoryLine) => void;

@@ -2,9 +2,8 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import type { Outcome } from '../../impl/protocol.ts';
-import { NOTHING_TO_REQUEST } from '../../workloads/node-workloads.ts';
 import type { Cluster } from '../model/cluster.ts';
-import { type HistorySink, MEMBER_DOWN, TIMEOUT_ERROR } from '../model/history.ts';
+import { type HistorySink, MEMBER_DOWN, NOTHING_TO_REQUEST, TIMEOUT_ERROR } from '../model/history.ts';
 import type { Plan, PlannedOperation } from '../model/plan.ts';
 import { isApiOperation } from '../model/systems/api.ts';
 import { quoteOutput } from '../util/mask.ts';
