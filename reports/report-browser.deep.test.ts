@@ -109,7 +109,9 @@ test('the pages of a run, of several runs and of a comparison are accessible', a
         await page.goto(url);
         expect([url, width, await seriousViolations(page)]).toEqual([url, width, []]);
         expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(width);
-        const tilesEnd = await page.evaluate("document.querySelector('.tiles').getBoundingClientRect().bottom");
+        const tilesEnd = await page.evaluate(
+          "document.querySelector('.tiles, .by-run').getBoundingClientRect().bottom",
+        );
         expect(tilesEnd).toBeLessThan(800);
       }
     }
