@@ -103,12 +103,18 @@ describe.skipIf(!hasGo)('the change between two Go sources (needs go)', () => {
     ['a guard on one line', 'if a < 0 { return 0 } // guard', ['32 old guard']],
     ['a long condition', 'if a < 0 &&\nb < 0 { // guard\nreturn 0\n}', ['32 old guard']],
     ['two branches', 'if a < 0 { // yes\na++\n} else { // no\na--\n}', ['32 old yes', '32 old no']],
+    ['a guard that ends like its function', 'if a < 0 { // guard\nreturn a\n}', ['32 old guard']],
     ['a loop', 'for a > b { // loop\na--\n}', ['32 old loop']],
     ['a statement and a guard', 'a++\nif a < 0 { // guard\nreturn 0\n}', ['32 old guard', '32 min']],
     ['a literal', '_ = []int{\n1,\n}', ['32 min']],
   ])('leaves the branches to the old build after deleting %s', (_, deleted, lines) => {
     const from = edited('\treturn a', `${deleted}\n\treturn a`);
     expect(changeTo(SOURCE, { from })).toMatchObject({ lines, guards: ['min'] });
+  });
+
+  it('finds a deleted guard at the end of a block', () => {
+    const from = edited('l.count--', 'l.count--\nif n < 9 { // guard\nreturn\n}');
+    expect(changeTo(SOURCE, { from })).toMatchObject({ lines: ['16 old guard'], guards: ['negative'] });
   });
 
   it('finds a deleted guard beside an edited line', () => {

@@ -105,16 +105,33 @@ function hunksOf(old: readonly FileLine[], next: readonly FileLine[]): Hunk[] {
   const [from, to] = [old.map(({ text }) => text), next.map(({ text }) => text)];
   const parts = diffArrays(from, to, { maxEditLength: MAX_EDITS });
   if (parts === undefined) return [{ removed: old, added: next, next: undefined }];
-  const hunks: Hunk[] = [];
+  const edits: Edit[] = [];
   let [oldAt, newAt, oldFrom, newFrom] = [0, 0, 0, 0];
   for (const { added, removed, count } of [...parts, { added: false, removed: false, count: 0 }]) {
     if (!added && !removed && (oldAt > oldFrom || newAt > newFrom))
-      hunks.push({ removed: old.slice(oldFrom, oldAt), added: next.slice(newFrom, newAt), next: next[newAt] });
+      addEdit(edits, { oldFrom, oldAt, newFrom, newAt }, from);
     if (!added) oldAt += count;
     if (!removed) newAt += count;
     if (!added && !removed) [oldFrom, newFrom] = [oldAt, newAt];
   }
-  return hunks;
+  return edits.map((edit) => ({
+    removed: old.slice(edit.oldFrom, edit.oldAt),
+    added: next.slice(edit.newFrom, edit.newAt),
+    next: next[edit.newAt],
+  }));
+}
+
+type Edit = Readonly<Record<'oldFrom' | 'oldAt' | 'newFrom' | 'newAt', number>>;
+
+/** A diff splits a deletion at lines that also follow it, such as a closing brace. This joins the parts again. */
+function addEdit(edits: Edit[], edit: Edit, old: readonly string[]): void {
+  const last = edits.at(-1);
+  const between = old.slice(last?.oldAt, edit.oldFrom);
+  const oldAt = edit.oldAt - between.length;
+  if (last !== undefined && edit.newFrom === edit.newAt && between.every((text, at) => text === old[oldAt + at])) {
+    edits.pop();
+    addEdit(edits, { ...last, oldAt }, old);
+  } else edits.push(edit);
 }
 
 const skeletonOf = ({ tokens }: CodeLine): string =>
