@@ -64,6 +64,13 @@ test.skipIf(skipLoudly('canaries in containers')).concurrent('so does one in con
   await checkCrash(context, ['--cluster', 'docker', '--docker-host', engine.host]);
 });
 
+/** hearsay's image, as the nodes of the current context know it. */
+const image = process.env.HEARSAY_TEST_KUBERNETES ?? '';
+
+test.skipIf(image === '')('so does one in pods', { tags: ['host'] }, async (context) => {
+  await checkCrash(context, ['--cluster', 'kubernetes', '--image', image], { HEARSAY_IMAGE: image });
+});
+
 test.concurrent('test and capacity leak nothing, and capacity resumes', SLOW, async (context) => {
   const { hearsay, write, leaks, set, settings } = canaryProject(context);
   const named = Object.fromEntries(Object.entries(settings).map(([key, value]) => [`beat.${key}`, value]));
