@@ -17,6 +17,18 @@ test.each([
   }
 });
 
+test('secrets are found within shell commands and connection strings', () => {
+  addSecretArguments([
+    '-c',
+    'cd a && exec server --requirepass "First7 Secret" --token "$TOKEN"; b --key Second7Secret',
+  ]);
+  addSecrets({ DSN: 'root:Third7Secret@tcp(db:3306)/x', URL: 'postgres://u:Fourth/7Secret@db/x' });
+  addSecrets({ TS_AUTHKEY: 'Fifth7Secret', TLS_KEY: 'certs/server.key', REGISTRY: 'http://host:4873/npm/@scope' });
+  expect(mask('First7 Secret Second7Secret Third7Secret Fourth/7Secret Fifth7Secret')).not.toContain('Secret');
+  const harmless = '$TOKEN certs/server.key 4873/npm/';
+  expect(quoteOutput(harmless)).toBe(harmless);
+});
+
 test('a secret of any characters is masked in every escaping, and JSON stays valid', () => {
   const random = split('1', 'secrets');
   const alphabet = [...` !"#$%&'()*+,-./:;<=>?@[\\]^_\`{|}~aZ9é😀`];

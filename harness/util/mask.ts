@@ -55,11 +55,14 @@ export function addSecrets(values: object, setting?: string): void {
   }
 }
 
-/** Learns the secrets in a command's arguments: `--token=VALUE`, `--token VALUE` and URLs. */
+/** Learns the secrets in a command's arguments, or in a shell command: `--token=VALUE`, `--token VALUE` and URLs. */
 export function addSecretArguments(args: readonly unknown[]): void {
   for (const [index, arg] of args.entries()) {
     const flag = String(args[index - 1]);
     addSecrets({ [/^-[\w.-]+$/.test(flag) && !String(arg).startsWith('-') ? flag : 'argument']: arg });
+    const words = String(arg).match(/(?:"[^"]*"|'[^']*'|[^\s"';&|])+/g) ?? [];
+    // A variable has its own name.
+    if (words.length > 1) addSecretArguments(words.map((word) => (/^"?\$/.test(word) ? '' : word)));
   }
 }
 

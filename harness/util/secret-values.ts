@@ -2,18 +2,20 @@
 import { attempt } from './attempt.ts';
 
 const SECRET_WORD =
-  /(pass(word|wd|phrase)|secret|token|credential|apikey)s?$|^(keys?|keyring|(require)?pass|pwd?|pat|(master)?auth|authorization|cookie|creds|encrypt|jwt|webhook)$/;
+  /(pass(word|wd|phrase)|secret|token|credential|(api|auth|access|secret|private|encryption|master|licen[cs]e)key)s?$|^(keys?|keyring|(require|ssh|db|key|store)?pass|pwd?|pat|(master)?auth|authorization|cookie|creds|encrypt|jwt|webhook)$/;
 /** A name that ends in one of these describes a secret, and does not hold it. */
 const DESCRIPTION =
-  /^(file|path|dir|sock|name|user(name)?|host|addr(ess)?|type|mode|method|algorithm|format|prefix|version|ttl|timeout|args|opts|flags)$/;
-const PUBLIC_NAME = /^(pwd|hearsay key|git config key)$|\b(public|cache|project|partition|routing|sort) key$/;
-const PATH = /^(\.{1,2}|~|\/[A-Z]?[a-z_]{2,})\//;
+  /^(file|image|path|dir|sock|name|user(name)?|host|addr(ess)?|type|mode|method|algorithm|format|prefix|version|ttl|timeout|args|opts|flags)$/;
+const PUBLIC_NAME = /^(pwd|hearsay key|git config key)$|\b(public|cache|project|partition|routing|sort|step) key$/;
+const PATH = /^(\.{1,2}|~|\/[A-Z]?[a-z_]{2,})\/|^[\w./-]+\.(key|pem|crt|p12|jks|json|ya?ml)$/;
 /** The path of a webhook ends in a token, and a key in base64 may begin like a path. */
 const RANDOM_END = /\/(?=[^/]*\d)(?=[^/]*[A-Z])[a-zA-Z\d+=]{12,}$/;
 const SWITCH = /^(true|false|none|null|enabled|disabled|optional|required|default|auto)$/i;
 
 /** Group 1 is what precedes the password, and group 2 the password. Over HTTP, a user name alone is a token. */
 export const URL_PASSWORD = /(:\/\/(?:[^\s/:"<>\\[]{0,256}:|(?<=https?:\/\/)))([^\s/"<>\\]{1,4096})(?=@)/g;
+/** A whole value such as a Go MySQL DSN, or a URL whose password has an unescaped slash. A number there is a port. */
+const DSN_PASSWORD = /^(?:([\w+]+:\/\/)[\w.-]*:(?!\d+\/)|[\w.-]+:(?=\S+@(?:tcp|unix)\())([^\s@]+)@/g;
 const ASSIGNMENT = /(?<![\w-])([\w-]+)=(?=['"]?([^\s&;'"]+))/g;
 
 const MIN_LENGTH = 4;
@@ -32,10 +34,9 @@ export const isOrdinary = (value: string): boolean =>
 
 /** Returns the secrets in a value, each with the name that stands for it. */
 export function secretsIn(name: string, value: string): (readonly [name: string, secret: string])[] {
-  const passwords = [...value.matchAll(URL_PASSWORD)].flatMap(([, , password = '']) => [
-    attempt(() => decodeURIComponent(password)) ?? password,
-    password,
-  ]);
+  const passwords = [...value.matchAll(URL_PASSWORD), ...value.matchAll(DSN_PASSWORD)].flatMap(
+    ([, , password = '']) => [attempt(() => decodeURIComponent(password)) ?? password, password],
+  );
   const assigned = [...value.matchAll(ASSIGNMENT)].flatMap(([, key = '', text = '']) => partsOf(key, text));
   return [...partsOf(name, value), ...passwords.map((password) => [name, password] as const), ...assigned].filter(
     ([, secret]) => secret.length >= MIN_LENGTH && !SWITCH.test(secret),

@@ -1,4 +1,5 @@
 /** The subject for a user's program that speaks the Maelstrom protocol. */
+
 import { existsSync, statSync } from 'node:fs';
 import { clusterOf, clustersFor } from '../../../harness/app/cluster-registry.ts';
 import type { RecordedMessages } from '../../../harness/app/explain/value-trace.ts';
@@ -8,6 +9,7 @@ import { settingsText } from '../../../harness/app/subjects/settings-text.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import { hasProgram, isProgram } from '../../../harness/clusters/requirements.ts';
 import { UserError } from '../../../harness/model/errors.ts';
+import { addSecretArguments } from '../../../harness/util/mask.ts';
 import { isScript } from '../../sandbox/js/bundle.ts';
 import { languageOf } from '../../sandbox/languages.ts';
 import { isForSimulator } from '../../sandbox/load-program.ts';
@@ -42,6 +44,7 @@ export function nodeProgram(command: string | undefined): Subject {
   const maySimulate = command === undefined || isSimulated || isScript(command);
   const whyNot = 'the simulator runs only a Go or Rust directory, a JavaScript file or a .wasm file';
   const clusters = clustersFor('program', 'local').filter((name) => maySimulate || name !== 'sim');
+  addSecretArguments([command]);
   return {
     kind: 'program',
     only: nodes,
