@@ -2,6 +2,7 @@
 import { lstatSync, readlinkSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { removeFile } from '../../host/directories.ts';
+import { EXIT } from '../../model/verdict.ts';
 import { attempt } from '../../util/attempt.ts';
 
 const LATEST = 'latest';
@@ -43,8 +44,11 @@ export async function withoutStaleLatest(args: readonly string[], run: () => Pro
   if (target === undefined) return run();
   const writtenAt = () => attempt(() => lstatSync(link).ctimeMs);
   const before = writtenAt();
-  if (!args.some((arg) => arg.includes(`${sep}${LATEST}`))) attempt(() => removeFile(link));
+  const isInput = args.some((arg) => arg.includes(`${sep}${LATEST}`));
+  if (!isInput) attempt(() => removeFile(link));
   const code = await run();
+  // The corrected command needs its input again.
+  if (isInput && code === EXIT.usage) return code;
   // This restores the link only if nothing was published, as after --help.
   if (code === 0) attempt(() => symlinkSync(target, link, 'dir'));
   else if (writtenAt() === before) attempt(() => removeFile(link));

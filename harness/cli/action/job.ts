@@ -29,10 +29,21 @@ const OWNER = `${process.getuid?.()}:${process.getgid?.()}`;
 const sudo = (args: readonly string[], input = '') =>
   execa('sudo', args, { input, stderr: 'inherit', reject: false, ...environmentFor('command') });
 
-async function rootsFilesAtHome(): Promise<string[]> {
+/** Lists only where toolchains keep their caches: ~/go and hidden directories. Undefined if the list is incomplete. */
+async function rootsFilesAtHome(): Promise<string[] | undefined> {
   if (process.getuid?.() === 0) return [];
-  const { stdout } = await sudo(['find', '-H', homedir(), '-xdev', '-user', 'root', '-print0']);
-  return stdout.split('\0');
+  const { stdout, failed } = await sudo([
+    'find',
+    '-H',
+    homedir(),
+    '-ignore_readdir_race',
+    '-xdev',
+    '-user',
+    'root',
+    '-print0',
+  ]);
+  const isCache = (path: string): boolean => /^\/?(\.|go(\/|$))/.test(path.slice(homedir().length));
+  return failed ? undefined : stdout.split('\0').filter(isCache);
 }
 
 export class Job {
@@ -149,13 +160,13 @@ export class Job {
   async runSuite(args: readonly string[]): Promise<number> {
     const test = ['test', ...args, '--out', this.out];
     if (this.#sudo.length === 0) return this.#hearsay(test, '.');
-    const before = new Set(await rootsFilesAtHome());
+    const before = await rootsFilesAtHome().then((paths) => paths && new Set(paths));
     try {
       const variables = exportScript(environmentFor('command', this.#own.marker).env);
       return await this.#hearsay(test, '.', SUDO_WITH_VARIABLES, variables);
     } finally {
       await this.takeOwnership('.');
-      const created = (await rootsFilesAtHome()).filter((path) => !before.has(path));
+      const created = (await rootsFilesAtHome())?.filter((path) => before?.has(path) === false) ?? [];
       await sudo(['xargs', '-0r', 'chown', '-h', OWNER], created.join('\0'));
     }
   }

@@ -332,3 +332,16 @@ test.each([
   });
   expect(await outputOf(await locateSide(scenario.options))).toBe('NEW');
 });
+
+test('equal builds are not compared if git is applying commits, so that no source could be touched', async () => {
+  const build = 'build: mkdir -p bin; [ $TMPDIR/out -nt source ] || cp source $TMPDIR/out; cp $TMPDIR/out bin/app';
+  const suite = suiteOf(`system: serf\nbinary: bin/app\n${build}`);
+  project({ ...suite, source: script('OLD'), rebase: 'read line' }, { source: script('NEW') });
+  vi.stubEnv('GIT_EXEC_PATH', git('.', '--exec-path'));
+  const rebase = execa('sh', ['rebase'], { argv0: 'git', reject: false });
+  onTestFinished(() => void rebase.stdin.end());
+  await expect(oldSide()).rejects.toMatchObject({
+    message: expect.stringContaining('could not be touched'),
+    exitCode: EXIT.unknown,
+  });
+});

@@ -14,6 +14,7 @@ import { trapInterrupt } from '../../host/interrupt.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
 import { isIdentified, isSameBuild } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
+import { addSecretArguments } from '../../util/mask.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
 import {
   type BuildContext,
@@ -53,6 +54,7 @@ export async function withBuilds<T>(
   use: (builds: Builds) => Promise<T>,
 ): Promise<T> {
   const { against, log } = options;
+  addSecretArguments([suite.build]);
   await removeLeftBuilds(log);
   const repository = await repositoryOf(dirname(suite.path), suite.path);
   const head = await revisionOf(repository);
@@ -144,6 +146,11 @@ async function compareBuilds(
     });
     if (!isIdentified(build)) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
     if (!(old instanceof UserError) && isSameBuild(old.sides.get(name)?.build, build)) same.push(name);
+  }
+  if (!(old instanceof UserError) && old.untouched !== undefined && same.length > 0) {
+    const what = 'both sides gave the same build, and a changed file could not be touched to rule out a shared cache';
+    const hint = "clean the build directory, and run the test as the file's owner and outside git's hooks";
+    return compareBuilds(suite, new UserError(what, old.untouched, hint), label, options);
   }
   if (old instanceof UserError) {
     const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;

@@ -23,7 +23,7 @@ import type { Suite, SuiteInputs, SuiteResult } from './suite.ts';
 type Flags = Pick<SuiteOptions, 'runs' | 'maxRuns' | 'seed' | 'allowRegression'> & Pick<SuiteResult, 'against'>;
 
 export async function inputsOf({ path }: Suite, { against, ...flags }: Flags): Promise<SuiteInputs> {
-  const repository = await repositoryOf(dirname(path));
+  const repository = await repositoryOf(dirname(path), path);
   return {
     commit: await commitOf('HEAD', repository),
     file: sha256(readSuiteText(path).text).slice(0, 12),

@@ -88,6 +88,7 @@ test('test masks the output of its build, and leaves no earlier result under lat
   const hasLatest = (): boolean => existsSync(join(dir, 'runs/latest/junit.xml'));
   expect(await hearsay(['test'])).toEqual({ code: 0, output: expect.stringContaining('key [masked:GOSSIP_KEY]') });
   await hearsay(['test', '--help']);
+  expect((await hearsay(['nemesis', '--plan', 'runs/latest/typo.json'])).code).toBe(64);
   expect(hasLatest()).toBe(true);
   expect(await hearsay(['test'], { BROKEN: '1' })).toEqual({
     code: 1,

@@ -18,6 +18,7 @@ import { inOldTree } from '../../../app/revisions/trees.ts';
 import type { Image } from '../../../clusters/docker/image/image-ids.ts';
 import type { Environment } from '../../../host/environment.ts';
 import { UserError } from '../../../model/errors.ts';
+import { addSecretArguments } from '../../../util/mask.ts';
 import type { Scenario, Suite } from '../suite.ts';
 import { type BuiltCheckout, changedPart, isolateSide } from './isolate-side.ts';
 import type { LocatedSide } from './locate-side.ts';
@@ -37,6 +38,8 @@ export interface OldRevision {
 }
 
 export interface OldBuild {
+  /** A changed file that may look older than the old build's output. */
+  readonly untouched: string | undefined;
   /** By scenario. */
   readonly sides: ReadonlyMap<string, LocatedSide>;
   /** The tracked files in which the working tree differs. */
@@ -61,6 +64,7 @@ export async function buildRevision(
   if (missing.size > 0) log(`note: ${label} gets from the working tree what it lacks: ${[...missing].join(', ')}`);
   mkdirSync(dir, { recursive: true });
   const { build, scenarios } = readOldSuite(suite, dir, oldPath);
+  addSecretArguments([build]);
   const sources = await compareSources(repository, trees);
   const python = sources.names.some((name) => name.endsWith('.py')) ? new OldPython(sources, scratch.path) : undefined;
   const variables = (): Environment => python?.addTo(oldBuildVariables(trees)) ?? oldBuildVariables(trees);
@@ -114,7 +118,7 @@ export async function buildRevision(
         'build and install inside the repository',
       );
   };
-  return { sides, changed: sources.changed, afterNextBuild };
+  return { sides, changed: sources.changed, untouched: touched?.refused, afterNextBuild };
 }
 
 /** Kubernetes pulls its images, so they are not among them. */
