@@ -3,6 +3,7 @@
 import { addTo } from '../../impl/primitives/entries.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
 import { OVERLOADED } from '../model/recorded/overload.ts';
+import { describeExpectation } from '../model/results/expectation.ts';
 import { causesFirst, titleOf } from '../model/results/harm.ts';
 import { readMetric } from '../model/results/measurements.ts';
 import { formatChange, formatNumber, listed, plural } from '../util/format.ts';
@@ -136,6 +137,7 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
     ({ figure }) => largest && figure.endsWith('.p50') && isCoarse(readMetric(largest, figure)),
   );
   const warnings = [
+    ...(capacity.expectations ?? []).map((each) => each.checked > 0 && `known failure: ${describeExpectation(each)}`),
     ...(request.system?.caveats ?? []),
     headlines[0]?.figure !== MEAN.sent && 'no packets were counted; install nftables, and check with hearsay doctor',
     !isSameLoad(load, reference) &&

@@ -1,5 +1,4 @@
 /** What a reader must know to use capacity's tables. */
-import { describeExpectation } from '../model/results/expectation.ts';
 import { crossRegionFraction } from '../plan/regions.ts';
 import { formatDuration, formatNumber, percent, plural } from '../util/format.ts';
 import { type Estimates, MEAN } from './estimates.ts';
@@ -24,9 +23,6 @@ export function capacityNotes(request: CapacityRequest, estimates: Estimates, si
   const { capacity } = estimates;
   const isExtrapolated = sizes.some((members) => !estimates.isRun(members));
   const drafts: Draft[] = [
-    ...(capacity.expectations ?? [])
-      .filter(({ checked }) => checked > 0)
-      .map((each): Draft => ['Known failure', describeExpectation(each)]),
     [
       'Values',
       seeds.length === 1
