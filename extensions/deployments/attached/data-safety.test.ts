@@ -4,7 +4,14 @@ import type { AnySystem } from '../../../harness/model/system.ts';
 import { consul } from '../../systems/adapters/consul/consul.ts';
 import { redis } from '../../systems/adapters/redis/redis.ts';
 import { serf } from '../../systems/adapters/serf/serf.ts';
-import { checkDataLoss, checkExpectedState, isVolatile, type Storage, storageOf } from './data-safety.ts';
+import {
+  checkDataLoss,
+  checkExpectedState,
+  dataLossCaveats,
+  isVolatile,
+  type Storage,
+  storageOf,
+} from './data-safety.ts';
 import type { Mount } from './platform.ts';
 
 const ROOT: Mount = { path: '/', kind: 'the root', survives: 'nothing' };
@@ -85,6 +92,18 @@ test('refuses to kill a member that would restart empty and not rejoin by itself
   const inContainer = storageOf([ROOT], '/data');
   expect(isRefused(redis, inContainer, [fault('kill', ['a'])])).toBe(true);
   expect(isRefused(consul, inContainer, [fault('kill', ['a'])])).toBe(false);
+});
+
+test('warns of every fault that may destroy files, even if it is allowed', () => {
+  const caveats = (system: AnySystem, storage: Storage, type: string) =>
+    dataLossCaveats({ faults: [fault(type, ['b'])] } as unknown as Plan, system, forAllMembers(storage));
+  const inContainer = storageOf([ROOT], '/data');
+  expect(caveats(consul, inContainer, 'kill')).toEqual(['the files of b may be lost: /data of b is on the root']);
+  expect(caveats(consul, storageOf([hostPath('/data')], '/data'), 'replace')).toHaveLength(1);
+  expect(caveats(consul, volatile, 'replace')).toHaveLength(1);
+  expect(caveats(consul, volatile, 'kill')).toEqual([]);
+  expect(caveats(consul, inContainer, 'pause')).toEqual([]);
+  expect(caveats(serf, inContainer, 'kill')).toEqual([]);
 });
 
 test('stateless members may all be replaced, and a pause is always safe', () => {

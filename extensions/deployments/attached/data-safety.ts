@@ -7,6 +7,7 @@ import { UserError } from '../../../harness/model/errors.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { dataModelOf, type SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import { names } from '../../../harness/util/format.ts';
 import { changesAddress, flagOf, type PlannedFault, processEndOf, processOf } from '../../../nemesis/registry.ts';
 import type { Mount } from './platform.ts';
 
@@ -40,6 +41,36 @@ export const killsMembers = (fault: PlannedFault): boolean => processOf(fault)?.
 /** Returns a mount that may hold the member's data and is not guaranteed to survive the fault. */
 function mountAtRisk({ mounts }: Storage, fault: PlannedFault): Mount | undefined {
   return mounts.find(({ survives }) => (changesAddress(fault) ? survives !== 'replacement' : survives === 'nothing'));
+}
+
+interface MemberAtRisk {
+  readonly member: string;
+  readonly mount: Mount;
+  readonly directory: string | undefined;
+}
+
+const membersAtRisk = (fault: PlannedFault, storages: ReadonlyMap<string, Storage>): MemberAtRisk[] =>
+  targetsOf(fault).flatMap((member) => {
+    const storage = storages.get(member);
+    const mount = storage && mountAtRisk(storage, fault);
+    return storage && mount ? [{ member, mount, directory: storage.directory }] : [];
+  });
+
+const locationText = ({ member, mount, directory }: MemberAtRisk): string =>
+  directory === undefined
+    ? `the data directory of ${member} is unknown, and ${mount.path} is on ${mount.kind}`
+    : `${directory} of ${member} is on ${mount.kind}`;
+
+/** Names the members whose files these faults may destroy, whether or not other members have a copy. */
+export function dataLossCaveats(
+  { faults }: Pick<Plan, 'faults'>,
+  system: SystemWith<'data'>,
+  storages: ReadonlyMap<string, Storage>,
+): string[] {
+  const atRisk = faults.filter(killsMembers).flatMap((fault) => membersAtRisk(fault, storages));
+  if (atRisk[0] === undefined || dataModelOf(system).isStateless) return [];
+  const members = [...new Set(atRisk.map(({ member }) => member))];
+  return [`the files of ${names(members)} may be lost: ${locationText(atRisk[0])}`];
 }
 
 /**
@@ -82,11 +113,7 @@ export function checkDataLoss(
   const { settings } = plan.channels.find(({ protocol }) => protocol === system.name) ?? {};
   const isReplicated = settings === undefined || data.isReplicated(settings);
   const hazards = plan.faults.filter(killsMembers).flatMap((fault) => {
-    const atRisk = targetsOf(fault).flatMap((member) => {
-      const storage = storages.get(member);
-      const mount = storage && mountAtRisk(storage, fault);
-      return storage && mount ? [{ member, mount, directory: storage.directory }] : [];
-    });
+    const atRisk = membersAtRisk(fault, storages);
     const [first] = atRisk;
     // A fault that targets a role lists all candidates, even if it hits only one.
     return first === undefined ? [] : [{ ...first, fault, count: fault.howMany === 'one' ? 1 : atRisk.length }];
@@ -98,10 +125,7 @@ export function checkDataLoss(
     // Unlike a replaced member, a killed one is not told to rejoin.
     const wouldNotRejoin = !changesAddress(fault) && directory !== undefined && system.join !== undefined;
     if (count === 1 && isReplicated && !wouldNotRejoin) continue;
-    const where =
-      directory === undefined
-        ? `the data directory of ${member} is unknown, and ${mount.path} is on ${mount.kind}`
-        : `${directory} of ${member} is on ${mount.kind}`;
+    const where = locationText({ member, mount, directory });
     const when = hazards.some((hazard) => hazard.fault.after !== undefined) ? 'in succession' : 'simultaneously';
     const affected = count > 1 ? `${count} members ${when}` : isReplicated ? 'a member' : 'a member without replicas';
     const hint = `put the data directory on a persistent volume, or add ${ALLOW_DATA_LOSS_FLAG}`;

@@ -15,7 +15,6 @@ import type { Plan } from '../../../harness/model/plan.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { names, plural } from '../../../harness/util/format.ts';
 import { isPacketFault } from '../../../nemesis/linux/unsupported.ts';
-import { changesAddress, isGraceful } from '../../../nemesis/registry.ts';
 import { withImage } from '../../../reports/system-version.ts';
 import { createOpenSystem } from '../../systems/driver/open-system.ts';
 import type { AttachFlags } from '../../systems/extension-points.ts';
@@ -23,6 +22,7 @@ import { checkKills, checkPlan, checkReplacements, unsafeParts, withRecreations 
 import {
   checkDataLoss,
   checkExpectedState,
+  dataLossCaveats,
   isVolatile,
   killsMembers,
   type Storage,
@@ -171,12 +171,11 @@ export async function attachedSystem(
       version: async () => (images.length === 0 ? undefined : withImage(system.name, images.join(', '))),
       inputs: () => [unidentified('cluster', selector)],
     },
-    describe: async ({ faults }) =>
+    describe: async (plan) =>
       [
-        areVolatile() && faults.some((fault) => changesAddress(fault) || isGraceful(fault))
-          ? `${describeMembers()}; replaced members lose their files: their data is not on a persistent volume`
-          : describeMembers(),
-        ...lifecycleCaveats(members, faults),
+        describeMembers(),
+        ...dataLossCaveats(withRecreations(platform, plan, members), system, storages ?? new Map()),
+        ...lifecycleCaveats(members, plan.faults),
       ].join('; '),
     defaults: {
       nodes: members.length,
