@@ -184,7 +184,7 @@ function missingEvidenceIn({ trials, verdicts, notComparable, plansDiffer }: Com
     return `not comparable: ${notComparable.join(', ')}; another version of hearsay defined them differently: repeat that search`;
   }
   const unclear = textsOf(verdicts, 'unclear');
-  if (unclear.length > 0) return `inconclusive: ${unclear.join('; ')}`;
+  if (unclear.length > 0) return `undecided: ${unclear.join('; ')}`;
   if (trials === 0) return 'nothing to compare: no trial measured a metric on both sides';
   const isEnough = trials >= MIN_CHANGED_TRIALS;
   const missing = missingEvidence('noRegression', { before: trials, after: trials, isEnough });

@@ -64,7 +64,7 @@ function differencesOf(results: readonly ScenarioResult[], [before, after]: Buil
       comparison.skipped.some(({ isDue }) => isDue);
     if (isNotable) return { name, text: conclusion(comparison).replaceAll('\n', '; ') };
     const needed = minRuns(pairs.length * comparison.rows.length);
-    return { name, text: comparison.isConclusive ? '~' : `~ (inconclusive; needs ${needed} runs of each)` };
+    return { name, text: comparison.isConclusive ? '~' : `~ (undecided; needs ${needed} runs of each)` };
   });
 }
 

@@ -44,7 +44,7 @@ test('suggests a flag for each budget that more runs would exceed', () => {
   expect(flags).toEqual(['--max-runs 30 --for 95m', '--for 95m', '--max-runs 30']);
 });
 
-test('one run per setting is inconclusive', async () => {
+test('one run per setting is undecided', async () => {
   const { code, stdout } = await callCli('tune', ...FASTER, '--kill', 'n1', '--runs', '1', '--json');
   const { answers, runs } = JSON.parse(stdout);
   expect([code, runs, answers[0].finding]).toEqual([2, { least: 1, most: 1 }, 'unclear']);

@@ -198,7 +198,7 @@ async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo)
   const exitCode = done.ended === 'interrupted' ? EXIT.interrupted : exitCodeOf(results);
   const decided = results.filter(({ finding }) => finding !== 'unclear').length;
   const reason = `${decided} of ${plural(results.length, 'change')} decided;`;
-  stream.write(`${resultLine(exitCode, reason, decided === 0 ? 'inconclusive' : 'done')}\n`);
+  stream.write(`${resultLine(exitCode, reason, decided === 0 ? 'undecided' : 'done')}\n`);
   if (options.json === true) io.stdout.write(`${JSON.stringify(output)}\n`);
   return exitCode;
 }

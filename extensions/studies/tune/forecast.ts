@@ -40,7 +40,7 @@ export function forecast(plan: Plan, configurations: number, concurrency: number
 export const formatMinutes = (ms: number): string =>
   ms < 60_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 
-/** Suggests the flags needed to resolve inconclusive results. */
+/** Suggests the flags needed to resolve undecided results. */
 export function moreRunsHint(rounds: TuneRounds, budget: TuneBudget, results: readonly TuneResult[]): string[] {
   const { tookMs, measured } = rounds;
   const needed = runsToDecide(results);
@@ -49,5 +49,5 @@ export function moreRunsHint(rounds: TuneRounds, budget: TuneBudget, results: re
   const perRunMs = (tookMs * CONDITIONS.length * measured.length) / counted;
   const fewer = results.length === 1 ? '' : ', or fewer settings with --try';
   const flags = flagsFor(needed, needed * perRunMs, budget);
-  return [`inconclusive results need about ${needed} runs of each setting: ${flags}${fewer}`];
+  return [`undecided results need about ${needed} runs of each setting: ${flags}${fewer}`];
 }

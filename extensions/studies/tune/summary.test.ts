@@ -101,7 +101,7 @@ describe('the result for a changed setting', () => {
     `);
   });
 
-  it('is inconclusive with too few runs', () => {
+  it('is undecided with too few runs', () => {
     const few = (of: ConfigurationRuns): ConfigurationRuns => ({
       ...of,
       faults: of.faults.slice(0, 2),
@@ -110,18 +110,18 @@ describe('the result for a changed setting', () => {
     const { finding, text } = evaluate(few(measured(SHORT, 8800)), few(CURRENT));
     expect(finding).toBe('unclear');
     expect(text).toMatchInlineSnapshot(`
-      "node timeout 5 s instead of 15 s: inconclusive
+      "node timeout 5 s instead of 15 s: undecided
         median           current  [min, max]       new  [min, max]  change
         ? write outage    19.5 s  [19, 20 s]    7.95 s  [7.9, 8 s]       ~
-            inconclusive: needs 5 runs
+            undecided: needs 5 runs
         ? bandwidth     5.2 kB/s              8.8 kB/s                   ~
-            inconclusive: needs 5 runs
+            undecided: needs 5 runs
         fewer than 3 usable runs with the faults
         fewer than 3 usable runs with 5% loss
         no false positives in 2 runs with 5% loss
         --set redis.nodeTimeoutMs=5000 (redis.conf)
 
-      inconclusive: node timeout 5 s
+      undecided: node timeout 5 s
       "
     `);
     // The estimate uses the observed difference, which needs few runs; a tenth of it would need many.
@@ -142,16 +142,16 @@ describe('the result for a changed setting', () => {
     expect(finding).toBe('unclear');
     expect(text).toMatchInlineSnapshot(
       `
-      "node timeout 5 s instead of 15 s: inconclusive
+      "node timeout 5 s instead of 15 s: undecided
         median           current        [min, max]     new  [min, max]   change
         ? write outage    20.3 s        [19, 22 s]  7.95 s  [7.9, 8 s]        ~
-            inconclusive: needs 5 runs
+            undecided: needs 5 runs
         ✓ bandwidth     5.2 kB/s  [5.2, 5.21 kB/s]  2 kB/s              -61.5 %
         fewer than 3 usable runs with the faults
         no false positives in 6 runs with 5% loss
         --set redis.nodeTimeoutMs=5000 (redis.conf)
 
-      inconclusive: node timeout 5 s
+      undecided: node timeout 5 s
       "
     `,
     );

@@ -39,7 +39,7 @@ const METRICS_BY_CONDITION: Readonly<Record<Condition, readonly string[]>> = {
   loss: COST_METRICS,
 };
 
-/** With fewer runs than this, either with the requested faults or with loss only, the result is inconclusive. */
+/** With fewer runs than this, either with the requested faults or with loss only, the result is undecided. */
 const MIN_RUNS = 3;
 
 interface TuneRange {
@@ -64,7 +64,7 @@ interface FrequencyChange {
 
 /**
  * `gains`: a client or membership metric improved. `saves`: less traffic, and nothing regressed. `trades`: some metrics
- * improved and others regressed. `unclear`: inconclusive.
+ * improved and others regressed. `unclear`: undecided.
  */
 type TuneFinding = 'gains' | 'saves' | 'trades' | 'worse' | 'same' | 'unclear';
 
@@ -177,12 +177,12 @@ const FINDING_LABELS: Readonly<Record<TuneFinding, string>> = {
   saves: 'less bandwidth',
   trades: 'trade-off',
   worse: 'regression',
-  unclear: 'inconclusive',
+  unclear: 'undecided',
   same: 'no significant change',
 };
 
 /**
- * Estimates the runs per setting needed for a conclusion about each inconclusive change. Undefined if there is no
+ * Estimates the runs per setting needed for a conclusion about each undecided change. Undefined if there is no
  * estimate.
  */
 export function runsToDecide(results: readonly TuneResult[]): number | undefined {
@@ -247,7 +247,7 @@ function tableRow(row: TuneRow): TableRow {
   };
   const isSignificant = change === 'better' || change === 'worse';
   const amount = isSignificant ? amountText(row, row.after - row.before) : '~';
-  const details = change === 'unclear' ? [`inconclusive: needs ${runsNeededText(row.runsNeeded)}`] : [];
+  const details = change === 'unclear' ? [`undecided: needs ${runsNeededText(row.runsNeeded)}`] : [];
   return {
     status: CHANGE_MARKS[change],
     title: metric.doc,
