@@ -19,8 +19,8 @@ export async function checkNoRevision(
   for (const { options } of scenarios) if (await namesPart(against, options)) return;
   if (repository === undefined) {
     const { stderr = '' } = await tryGit({ cwd: dirname(path) }, 'rev-parse');
-    const remedy = /git config .*safe\.directory.*/.exec(stderr)?.[0];
-    if (remedy) throw new UserError('the repository belongs to another user', path, `if you trust it, run ${remedy}`);
+    const command = /git config .*safe\.directory.*/.exec(stderr)?.[0];
+    if (command) throw new UserError('the repository belongs to another user', path, `if you trust it, run ${command}`);
     const hint = 'give --against an old binary, image or NAME=VALUE';
     throw new UserError(`git finds no repository for ${path}`, against, hint);
   }
