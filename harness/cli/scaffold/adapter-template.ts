@@ -77,6 +77,7 @@ export default {
       },
       // Optional: if the service replicates keys, adapt this and add 'register' to \`workloads\`. Values are strings.
       // If it has no deletes, return { type: 'fail', error: 'unsupported' } for them.
+      // If it delivers messages instead, take \`operate\` and \`onDelivery\` from the guide, and add 'broadcast'.
       async operate(f, { key, value }) {
         const method = { read: 'GET', write: 'PUT', delete: 'DELETE' }[f];
         const response = await request(\`/kv/\${encodeURIComponent(key)}\`, { method, body: f === 'write' ? value : undefined });
