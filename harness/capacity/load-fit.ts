@@ -36,8 +36,11 @@ const IDLE: readonly BySize[] = [
   [0.1, (n) => n * (n - 1)],
 ];
 
-/** What one message costs the mean member. */
-const PER_MESSAGE: readonly BySize[] = [
+/**
+ * What one message costs the mean member. A limit on replicas or peers is considered only if the `largest` measured
+ * cluster exceeds it. Otherwise it would fit as well as no limit, and lower the estimate without evidence.
+ */
+const perMessage = (largest: number): BySize[] => [
   // Every member handles it once, or every member but its origin.
   [1, () => 1],
   [1, (n) => (n - 1) / n],
@@ -46,7 +49,9 @@ const PER_MESSAGE: readonly BySize[] = [
   [0.5, (n) => (n - 1) / n ** 2],
   [0.3, (n) => (n - 0.4) / n ** 2],
   // The same with more replicas than the smallest clusters have members.
-  ...[4, 5, 6, 7, 8].map((replicas): BySize => [0.1, (n) => (Math.min(n, replicas) - 1) / n]),
+  ...[4, 5, 6, 7, 8]
+    .filter((replicas) => replicas < largest)
+    .map((replicas): BySize => [0.1, (n) => (Math.min(n, replicas) - 1) / n]),
   // Every member handles it, and its origin has more to do.
   [0.3, (n) => 1 + 2 / n],
   [0.3, (n) => 1 + 8 / n],
@@ -54,7 +59,9 @@ const PER_MESSAGE: readonly BySize[] = [
   [0.5, Math.log],
   [0.5, (n) => n - 1],
   [0.3, (n) => (n - 1) ** 2 / n],
-  ...[3, 5, 8].map((degree): BySize => [0.3, (n) => Math.min(n - 1, degree) - 1 + 1 / n]),
+  ...[3, 5, 8]
+    .filter((degree) => degree < largest - 1)
+    .map((degree): BySize => [0.3, (n) => Math.min(n - 1, degree) - 1 + 1 / n]),
   [0.3, (n) => (n - 1) / (n + 5)],
 ];
 
@@ -62,11 +69,11 @@ const PER_MESSAGE: readonly BySize[] = [
 const RATE_POWERS = { bandwidth: [1, 0.85], cpu: [1, 0.8, 0.6], memory: [1, 0.5] } as const;
 
 /** An idle part, a part for each message, and a part for each byte. */
-const costShapes = (kind: keyof typeof RATE_POWERS): Shape[] =>
+const costShapes = (kind: keyof typeof RATE_POWERS, costs: readonly BySize[]): Shape[] =>
   RATE_POWERS[kind].flatMap((power) =>
     IDLE.flatMap(([idlePrior, idle]) =>
-      PER_MESSAGE.flatMap(([messagePrior, message]) =>
-        PER_MESSAGE.map(([bytePrior, byte]) => ({
+      costs.flatMap(([messagePrior, message]) =>
+        costs.map(([bytePrior, byte]) => ({
           prior: idlePrior * bytePrior * (message === byte ? 1 : 0.1 * messagePrior),
           terms: (n: number, rate: number, bytes: number) => [
             ...[1, idle(n), message(n) * rate ** power],
@@ -148,7 +155,8 @@ export function fitLoad(kind: FitKind, samples: readonly Sample[]): Fit {
   const max = Math.max(...samples.map(({ value }) => value));
   if (max === 0) return () => ({ value: 0, error: 0 });
   const positive = samples.map((sample) => ({ ...sample, value: sample.value || max / 100 }));
-  const fits = (kind === 'latency' ? latencyShapes() : costShapes(kind))
+  const largest = Math.max(...samples.map(({ members }) => members));
+  const fits = (kind === 'latency' ? latencyShapes() : costShapes(kind, perMessage(largest)))
     .map((shape) => fitShape(shape, positive, MIN_SCATTER[kind]))
     .sort((a, b) => b.weight - a.weight)
     .slice(0, MAX_SHAPES);

@@ -58,6 +58,15 @@ test.each<[string, Truth, tolerance: number]>([
   expect([low < actual, actual < high, high < 2.5 * low]).toEqual([true, true, true]);
 });
 
+test.each([[[3, 4, 5, 6]], [[3, 4, 6, 8]]])(
+  'assumes no limit on replicas that the sizes %j cannot show',
+  async (sizes) => {
+    const { estimates } = await measure(relay, undefined, sizes);
+    const { value = 0 } = estimates.valueAt(24, MEAN.sent) ?? {};
+    expect(Math.abs(value / relay(24, ASKED.ratePerSecond, ASKED.messageBytes) - 1)).toBeLessThan(0.05);
+  },
+);
+
 test.each<[string, Truth, string]>([
   ['a step at the largest size', (n, r, s) => relay(n, r, s) * (n > 10 ? 2 : 1), 'misses 12 members'],
   ['a cost that is quadratic in the rate', (n, r, s) => relay(n, r * r, s), 'misses'],
