@@ -31,6 +31,9 @@ export function addReading(readings: Readings, member: string, id: string, readi
   ).push(reading);
 }
 
+/** Readings are interpolated, which is accurate only if the bursts are much shorter than ROUNDING_MS. */
+const STEADY_CPU = 'setInterval(() => { for (const end = performance.now() + 3; performance.now() < end; ); }, 20);';
+
 /** The relay, with one flaw in each member. It brings its program and some data, so any image with Node can run it. */
 const RELAY = `import { randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -38,11 +41,12 @@ import relay from ${JSON.stringify(join(ROOT, 'harness/test/load/adapter.mjs'))}
 export default {
   ...relay,
   command(member) {
-    const flaw = { n1: 'memory', n2: 'descriptors', n3: 'cpu' }[member.name];
+    const flaw = { n1: 'memory', n2: 'descriptors', n3: member.settings.flaw }[member.name];
     const { args, environment } = relay.command({ ...member, settings: { ...member.settings, flaw } });
+    const program = readFileSync(args[0], 'utf8') + (member.name === 'n3' ? '${STEADY_CPU}' : '');
     return {
       args: ['relay.mjs'],
-      files: { 'relay.mjs': readFileSync(args[0], 'utf8'), data: randomBytes(${STORED_BYTES / 2}).toString('hex') },
+      files: { 'relay.mjs': program, data: randomBytes(${STORED_BYTES / 2}).toString('hex') },
       environment: { ...environment, LOG: process.env.RUN + '/members/' + member.name + '.log' },
     };
   },
