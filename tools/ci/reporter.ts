@@ -4,7 +4,7 @@
  */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Reporter, TestModule, Vitest } from 'vitest/node';
+import type { Reporter, TestCase, TestModule, Vitest } from 'vitest/node';
 import { outcomeOf, type TestOutcome } from './outcomes.ts';
 
 const SLOWEST_FILES = 15;
@@ -32,6 +32,13 @@ export default class CiReporter implements Reporter {
 
   onInit({ config }: Vitest): void {
     this.#runsSlowTests = !config.tagsFilter?.includes('!slow');
+  }
+
+  /** The default reporter says why a test failed only when the suite ends, which can be most of an hour later. */
+  onTestCaseResult(test: TestCase): void {
+    const result = test.result();
+    if (result.state !== 'failed') return;
+    for (const { stack, message } of result.errors) console.log(`FAILED ${test.fullName}\n${stack ?? message}`);
   }
 
   onTestRunEnd(files: readonly TestModule[], unhandled: readonly { readonly message: string }[]): void {
