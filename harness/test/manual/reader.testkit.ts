@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest';
 export const guidePage = (name: string): string => readFileSync(`docs/guide/${name}.md`, 'utf8');
 
 /** Creates a git repository in which hearsay is installed, until the test ends. */
-export async function readerProject() {
+export async function readerProject(variables: Readonly<Record<string, string>> = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'hearsay-docs-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   mkdirSync(join(cwd, 'node_modules'));
@@ -22,6 +22,7 @@ export async function readerProject() {
     CLI: resolve('dist/cli.js'),
     NO_COLOR: '1',
     GIT_CONFIG_GLOBAL: '/dev/null',
+    ...variables,
   };
   const shell = execa({ shell: true, cwd, env, extendEnv: false, all: true, reject: false });
   const run = (command: string) => shell(command.replace('npx --no hearsay', 'node "$CLI"'));
