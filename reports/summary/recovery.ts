@@ -1,5 +1,6 @@
 /** How long the cluster took to recover, each time with the words that define it. */
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
+import { RESPONSE_TIMEOUT_NS } from '../../harness/facts/streaks.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import { formatNumber, plural } from '../../harness/util/format.ts';
 import { latencyLabel, metricOf } from './latency.ts';
@@ -53,6 +54,6 @@ function outageTime({ name, text, high }: Value): Highlight {
   return {
     title: specOfName(name)?.title ?? name,
     value: text,
-    detail: `in which a running member kept failing requests${open}`,
+    detail: `in which a running member failed requests, or took over ${RESPONSE_TIMEOUT_NS / 1e6} ms${open}`,
   };
 }
