@@ -50,6 +50,13 @@ export default {
       environment: { ...environment, LOG: process.env.RUN + '/members/' + member.name + '.log' },
     };
   },
+  // Every fifth request fails with the wall-clock time, which relates that clock to the history's.
+  connect(member) {
+    const client = relay.connect(member);
+    let requests = 0;
+    const operate = async (...args) => (++requests % 5 ? client.operate(...args) : { type: 'fail', error: 'at ' + Date.now() });
+    return { ...client, operate };
+  },
 };`;
 
 /** A protocol whose members have all of the relay's flaws. */
@@ -85,6 +92,9 @@ export async function expectUsage(subject: 'system' | 'protocol', flags: string[
   expect([0, 1, 2], controller.stderr).toContain(code);
 
   const lines = readHistoryLines(run);
+  const zerosMs = lines.flatMap((line) =>
+    line.type === 'fail' && line.error?.startsWith('at ') ? Number(line.error.slice(3)) - line.time / 1e6 : [],
+  );
   for (const member of MEMBERS) {
     const timesMs = (event: string) =>
       lines.flatMap((line) =>
@@ -96,8 +106,8 @@ export async function expectUsage(subject: 'system' | 'protocol', flags: string[
     expect(all.at(-1)?.time).toBeGreaterThan((endMs - 3000) * 1e6);
     const boots = [...(proc.get(member)?.values() ?? [])];
     expect(boots).toHaveLength(2);
-    // The kill is on both clocks.
-    const zeroMs = (boots[0]?.at(-1)?.atMs ?? 0) + 100 - crashMs;
+    // The kill of a local process is on both clocks too, but a busy engine reports it late.
+    const zeroMs = subject === 'system' ? Math.max(...zerosMs) : (boots[0]?.at(-1)?.atMs ?? 0) + 100 - crashMs;
     for (const [index, fromProc] of boots.entries()) {
       const what = `${member}, boot ${index + 1}`;
       const ofBoot = all.filter(({ boot }) => boot === index + 1);
