@@ -161,7 +161,7 @@ export function caveatsOf(study: Study, headlines: readonly Headline[], members:
       'costs are per member, in the steady state; intervals are in brackets',
     model &&
       request.ratePerSecond !== undefined &&
-      `a rate counts the operations of the whole cluster${request.workloads?.includes('register') ? ', of which about half are writes' : ''}`,
+      `a rate counts the operations of the whole cluster${request.workloads?.includes('register') ? ', of which about two thirds write or delete' : ''}`,
     hasLatency &&
       estimates.runBasis === 'measured' &&
       request.system?.cluster !== 'kubernetes' &&

@@ -54,6 +54,6 @@ function outageTime({ name, text, high }: Value): Highlight {
   return {
     title: specOfName(name)?.title ?? name,
     value: text,
-    detail: `in which a running member failed requests, or took over ${RESPONSE_TIMEOUT_NS / 1e6} ms${open}`,
+    detail: `in which requests failed or took over ${RESPONSE_TIMEOUT_NS / 1e6} ms${open}`,
   };
 }
