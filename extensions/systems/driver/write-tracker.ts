@@ -106,7 +106,8 @@ export class WriteTracker {
     if (sources.length === 0) return 'older';
     // A key is also empty at a member that has neither the delete nor the write before it.
     if (value === null && (last?.value ?? null) === null) return 'maybe-newer';
-    if (sources.includes(write)) return 'same';
-    return sources.some(({ invokedAt }) => invokedAt > write.endedAt) ? 'newer' : 'maybe-newer';
+    // All deletes have the same value, so a later one must not be taken for this one.
+    if (sources.some(({ invokedAt }) => invokedAt > write.endedAt)) return 'newer';
+    return sources.includes(write) ? 'same' : 'maybe-newer';
   }
 }
