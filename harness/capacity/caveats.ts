@@ -64,23 +64,24 @@ export function remedyOf(
     const kept = (request.flags ?? []).filter(
       (flag, at, all) => flag !== '--exact' && !own.includes(flag) && !own.includes(all[at - 1] ?? ''),
     );
-    const flags = [...kept, ...more, ...(out === undefined ? [] : ['--out', out])];
+    // A search answers another question, so its report must not replace this one.
+    const flags = [...kept, ...more, ...(out === undefined || more.includes('--find') ? [] : ['--out', out])];
     const minutes = Math.ceil(sizes.reduce((sum, size) => sum + request.seeds.length * runMsAt(size), 0) / 60_000);
     const command = capacityCommand({ ...request, asked: [members], ...change, flags }, protocols);
     return { text: `the command below ${what}, in about ${formatNumber(minutes)} min`, command };
   };
   const { backlog } = model?.saturatedAt({ ...load, members }) ?? {};
-  if (backlog?.limit === 'service') {
-    const change = { asked: [largestRun], ratePerSecond: undefined, loads: undefined };
+  // A larger cluster may carry what the measured ones did not, as a sharded store does.
+  if (backlog?.limit === 'service' && members <= largestRun) {
+    const change = { ratePerSecond: undefined, loads: undefined };
     return study.rate
       ? undefined
-      : remedy('finds the highest rate', change, ['--find', 'rate'], Array(6).fill(largestRun));
+      : remedy('finds the highest rate', change, ['--find', 'rate'], Array(6).fill(members));
   }
   const isHostFull =
     failed.length > 0 ||
-    backlog !== undefined ||
     reasons.some((reason) => reason.startsWith(OVERLOADED)) ||
-    !isSameLoad(load, model?.sampled.reference ?? load);
+    (backlog ? backlog.limit !== 'service' : !isSameLoad(load, model?.sampled.reference ?? load));
   const where = isHostFull ? ' on a larger machine or with --cluster kubernetes' : '';
   const max = maxMembersOn(request.system?.cluster ?? 'sim');
   if (members <= Math.min(max, EXACT_REACH * largestRun))

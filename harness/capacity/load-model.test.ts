@@ -2,12 +2,14 @@
 import { expect, test } from 'vitest';
 import { BACKLOG } from '../facts/saturation.testkit.ts';
 import { split } from '../util/rng.ts';
-import { metric, run } from './capacity.testkit.ts';
+import { metric, run, studyOf } from './capacity.testkit.ts';
+import { remedyOf } from './caveats.ts';
 import { sample } from './design.ts';
 import { CPU, Estimates, MEAN } from './estimates.ts';
 import { isSameLoad } from './load.ts';
 import { LoadModel, withUsableMetrics } from './load-model.ts';
 import { isLevel, type MeasuredRun } from './measured-run.ts';
+import type { CapacityRequest } from './request.ts';
 import { aggregateCapacity } from './rows.ts';
 import type { RunSpec } from './system-plan.ts';
 
@@ -91,6 +93,20 @@ test('gives no value for a rate that the service does not carry', async () => {
   for (const members of [3, 12, 24])
     expect(estimates.at(members, P99)).toHaveProperty('declined', expect.stringContaining('carried 75/s'));
   expect(estimates.under({ ...ASKED, ratePerSecond: 40 }).at(24, CPU)).toHaveProperty('value');
+});
+
+test('after a backlog, proposes runs of the size that was asked for, and keeps the report', async () => {
+  const backlog = { ...BACKLOG, limit: 'service', carriedPerSecond: 75 } as const;
+  const { estimates } = await measure(relay, ({ ratePerSecond = 0 }) => (ratePerSecond > 75 ? { backlog } : {}));
+  const request: CapacityRequest = {
+    ...{ ...ASKED, seeds: ['s-1'], members: [3, 6, 9, 12], asked: [], protocols: ['rumor'], overrides: [] },
+    ...{ profile: 'default', loss: 0, timeMs: undefined, workloads: undefined },
+  };
+  const commandAt = (members: number) =>
+    remedyOf({ ...studyOf(request, estimates), out: 'sizing' }, ['a backlog grew'], members)?.command;
+  expect(commandAt(24)).toContain('--exact --out sizing --members 24');
+  expect(commandAt(12)).toContain('--find rate --members 12');
+  expect(commandAt(5)).toContain('--find rate --members 5');
 });
 
 test('uses the sizes that start, and gives up early if the smallest does not', async () => {
