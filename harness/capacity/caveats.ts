@@ -51,7 +51,7 @@ export function failuresOf({ runs, failed = [] }: Study): string[] {
 }
 
 /** Returns the command that gives the declined values, if more runs can. */
-export function remedyOf(
+export function nextStepOf(
   study: Study,
   reasons: readonly string[],
   members: number,
@@ -59,7 +59,12 @@ export function remedyOf(
   const { request, out, protocols, runMsAt, failed = [], byLoad } = study;
   const { largestRun, runBasis, model, load } = heaviest(study);
   if (reasons.every((reason) => reason === NEVER_COMPLETED)) return undefined;
-  const remedy = (what: string, change: Partial<typeof request>, more: readonly string[], sizes: readonly number[]) => {
+  const propose = (
+    what: string,
+    change: Partial<typeof request>,
+    more: readonly string[],
+    sizes: readonly number[],
+  ) => {
     const own = ['--fit', '--find', '--slo'];
     const kept = (request.flags ?? []).filter(
       (flag, at, all) => flag !== '--exact' && !own.includes(flag) && !own.includes(all[at - 1] ?? ''),
@@ -76,7 +81,7 @@ export function remedyOf(
     const change = { ratePerSecond: undefined, loads: undefined };
     return study.rate
       ? undefined
-      : remedy('finds the highest rate', change, ['--find', 'rate'], Array(6).fill(members));
+      : propose('finds the highest rate', change, ['--find', 'rate'], Array(6).fill(members));
   }
   const isHostFull =
     failed.length > 0 ||
@@ -85,7 +90,7 @@ export function remedyOf(
   const where = isHostFull ? ' on a larger machine or with --cluster kubernetes' : '';
   const max = maxMembersOn(request.system?.cluster ?? 'sim');
   if (members <= Math.min(max, EXACT_REACH * largestRun))
-    return remedy(
+    return propose(
       `measures that${where}`,
       {},
       ['--exact'],
@@ -94,7 +99,7 @@ export function remedyOf(
   const added = Math.min(max, Math.ceil(members / MAX_PEAK_REACH[runBasis]), EXACT_REACH * largestRun);
   if (added <= largestRun) return { text: `no larger size can run here; use --cluster kubernetes` };
   const sizes = out === undefined ? [...request.members, added] : Array(model?.sampled.check ? 3 : 1).fill(added);
-  return remedy(
+  return propose(
     `fits up to ${added} members${where}`,
     {},
     ['--fit', [...new Set([...request.members, added])].join()],

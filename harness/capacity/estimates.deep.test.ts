@@ -304,8 +304,8 @@ describe('the results', () => {
     const payload = (n: number) => ({ bytes_per_member_second: n, 'rumor.sync/bytes_per_member_second': n });
     const estimates = estimatesOf((n) => run(n, { ...metricsOf(cubic(n)), ...payload(n) }));
     expect(estimates.at(100, 'bytes_per_member_second')).toHaveProperty('declined');
-    const { remedy, caveats } = summarizeCapacity(studyOf(request, estimates));
-    expect(remedy).toContain('--exact --members 100');
+    const { nextCommand, caveats } = summarizeCapacity(studyOf(request, estimates));
+    expect(nextCommand).toContain('--exact --members 100');
     // Three runs, at a second for each member.
     expect(caveats.map(({ text }) => text).join()).toContain('about 5 min');
   });

@@ -29,7 +29,7 @@ const CAPACITY_STYLE = `${STYLE}
 export function capacityPage(study: Study, summary: CapacitySummary, draw: ChartRenderer): string {
   const { request, protocols } = study;
   const registry = new ChartRegistry(draw);
-  const { setup, validity, answer, conclusions, caveats, remedy, tables, notes, result, members, basis } = summary;
+  const { setup, validity, answer, conclusions, caveats, nextCommand, tables, notes, result, members, basis } = summary;
   const remarks = [
     ...conclusions.map((text) => html`<li><b>${sentence(text)}</b></li>`),
     ...caveats.map(
@@ -46,7 +46,7 @@ export function capacityPage(study: Study, summary: CapacitySummary, draw: Chart
 <h1 class="result"><span class="word">${word.toUpperCase()}</span> Capacity at ${pointText({ ...heaviest(study).load, members })}</h1>
 <p class="setting">${setup} · ${validity}${word !== basis && ` · ${basis}`}</p></div>
 <section id="answer" class="overview" aria-label="The answer"><div class="${answer.labels ? 'stacked' : 'plan'}">${tableOf(answer)}
-<div><ul>${remarks}</ul>${remedy && html`<pre class="repeat"><code>${remedy}</code></pre>`}</div></div>
+<div><ul>${remarks}</ul>${nextCommand && html`<pre class="repeat"><code>${nextCommand}</code></pre>`}</div></div>
 <div class="cards" id="growth">${answerCharts(study, summary, registry)}</div></section>
 <div class="plan">${tables.map(tableOf)}</div>
 <div class="plan"><div id="method"><h2>Method</h2><table class="pairs"><tbody>${methods}</tbody></table></div>

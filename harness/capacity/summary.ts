@@ -7,7 +7,7 @@ import { expectedPhrase } from '../model/results/expectation.ts';
 import { configPhrase } from '../model/systems/omitted-keys.ts';
 import { formatNumber, listed, plural } from '../util/format.ts';
 import { answerTable, headlinesOf, mainHeadlines } from './answer.ts';
-import { caveatsOf, declinedOf, failuresOf, remedyOf } from './caveats.ts';
+import { caveatsOf, declinedOf, failuresOf, nextStepOf } from './caveats.ts';
 import { type CapacityTable, type Caveat, cellOf, DECLINED } from './cells.ts';
 import { type Estimates, MEAN } from './estimates.ts';
 import type { SloAnswer } from './largest-cluster.ts';
@@ -32,7 +32,7 @@ export interface CapacitySummary {
   readonly conclusions: readonly string[];
   readonly caveats: readonly Caveat[];
   /** The command that gives what was declined. */
-  readonly remedy: string | undefined;
+  readonly nextCommand: string | undefined;
   /** The details, under the heaviest load. */
   readonly tables: readonly CapacityTable[];
   readonly notes: readonly Note[];
@@ -110,7 +110,7 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
   const headlines = table.labels === undefined ? all : mainHeadlines(all);
   const byReason = declinedOf(study, headlines, members);
   const declined = [...byReason.values()].flat();
-  const remedy = remedyOf(study, [...byReason.keys()], members);
+  const nextStep = nextStepOf(study, [...byReason.keys()], members);
   // Without a mean there is no answer.
   const status = answer?.status ?? rateStatus(study) ?? (estimates.valueAt(members, MEAN.sent) ? 'met' : 'unknown');
   const unknown = counts.unknown + failed.length > 0 || status === 'unknown';
@@ -143,7 +143,7 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
     ...[...byReason].map(
       ([reason, names]) => `${names.length === headlines.length ? 'all' : listed(names)} ${DECLINED}: ${reason}`,
     ),
-    ...(remedy ? [remedy.text] : []),
+    ...(nextStep ? [nextStep.text] : []),
   ];
   const isFitted = request.system !== undefined || answer !== undefined || sizes.some((size) => !estimates.isRun(size));
   return {
@@ -157,7 +157,7 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
       ...headroomTexts(study, members),
     ],
     caveats: [...gaps.map((text) => ({ text, isWarning: true })), ...caveatsOf(study, headlines, members)],
-    remedy: remedy?.command,
+    nextCommand: nextStep?.command,
     tables: [
       ...(answer ? [sloTable(request, estimates, answer)] : []),
       ...sizeTables(request, estimates, sizes),

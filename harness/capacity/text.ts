@@ -38,13 +38,13 @@ function detailsOf({ tables, notes }: CapacitySummary) {
 }
 
 export function capacityText(summary: CapacitySummary, report: string, terminal: Terminal): string {
-  const { setup, validity, answer, conclusions, caveats, remedy, result } = summary;
+  const { setup, validity, answer, conclusions, caveats, nextCommand, result } = summary;
   const painted = (prefix: string, { text, isWarning }: Caveat): string[] =>
     wrap(prefix, text, terminal, prefix.length + 2).map((line) => terminal.paint(isWarning ? 'yellow' : 'gray', line));
   const table = flatten(answer);
   const head = wrap('', `${setup} · ${validity}`, terminal, 2);
   const steps = [
-    ...(remedy ? [{ label: 'next', text: remedy } as const] : []),
+    ...(nextCommand ? [{ label: 'next', text: nextCommand } as const] : []),
     { label: 'report', text: report } as const,
   ];
   const end = closingLines(steps, result, terminal);
