@@ -204,7 +204,8 @@ dockerd --bridge=none --iptables=false --ip6tables=false --shutdown-timeout=2 --
   </dev/null 2>&1 &
 engine=$!
 exec 3<&0
-{ cat <&3 >/dev/null; kill $engine 2>/dev/null; } &
+# The waiter stays until it is killed. Otherwise another process could get its pid while the engine shuts down.
+{ cat <&3 >/dev/null; kill $engine 2>/dev/null; exec sleep 3600; } &
 waiter=$!
 wait $engine
 kill $waiter 2>/dev/null
