@@ -66,7 +66,8 @@ export function detectBypass(shells: ReadonlyMap<string, NamespaceShell>, ...add
         // A TCP payload that its sender also receives may be a keepalive that all clients use.
         if (payload.endsWith(' 6') && received.has(payload)) continue;
         const receiver = members.find((other) => other.name !== name && other.received.has(payload));
-        if (receiver !== undefined) return `traffic between ${name} and ${receiver.name} goes through ${via}`;
+        if (receiver !== undefined)
+          return `traffic between ${[name, receiver.name].sort().join(' and ')} goes through ${via}`;
       }
     const isDone = waitedS++ >= (members.every(({ hasHeard }) => hasHeard) ? MIN_WAIT_S : MAX_WAIT_S);
     return isDone ? undefined : delay(1000).then(find);
