@@ -6,13 +6,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whySystemCannotRun } from '../../../harness/clusters/netns/requirements.testkit.ts';
+import { OVERLOADED } from '../../../harness/model/recorded/overload.ts';
 import { readMetric } from '../../../harness/model/results/measurements.ts';
+import type { RunVerdict } from '../../../harness/model/verdict.ts';
 import { readKnownFailure } from '../known-failures/known-failures.ts';
 import { SystemTestRunner } from './system-runs.testkit.ts';
 
 const isX64 = process.arch === 'x64';
 if (!isX64) console.error('SKIPPED: a real Redis Cluster: needs x86-64, to turn its clocks');
 const skipReason = isX64 ? await whySystemCannotRun('redis-server', 'apt-get install redis-server') : 'x86-64';
+
+const whyUnknown = ({ properties }: RunVerdict): string =>
+  properties.flatMap(({ name, verdict, reason }) => (verdict === 'unknown' ? `${name}: ${reason}` : [])).join('\n');
 
 describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { timeout: 240_000 }, () => {
   let runs: SystemTestRunner;
@@ -28,10 +33,13 @@ describe.skipIf(skipReason !== undefined)('six real Redis Cluster members', { ti
     ['do not detect its crash after all wall clocks went back by an hour', ['--clock-skew', '-1h'], 'invalid'],
   ] as const)('%s', async (_, clocks, expected) => {
     const flags = ['--system', 'redis', '--profile', 'quick', '--time', '25s', '--kill', 'n1', ...clocks];
-    const { verdictOf, verdict } = await runs.run(...flags);
+    const first = await runs.run(...flags);
+    // A stall of the host could explain a late detection, so such a run shows nothing either way.
+    const isSpoilt = first.verdictOf('detection') === 'unknown' && whyUnknown(first.verdict).includes(OVERLOADED);
+    const { verdictOf, verdict } = isSpoilt ? await runs.run(...flags) : first;
     expect(verdictOf('fault-effect')).toBe('valid');
     expect(verdictOf('phantom-values')).toBe('valid');
-    expect([verdictOf('detection'), verdictOf('failover')]).toEqual([expected, expected]);
+    expect([verdictOf('detection'), verdictOf('failover')], whyUnknown(verdict)).toEqual([expected, expected]);
     if (expected !== 'valid') return;
     // The probes agree with how long the members' own views left the slots without a master.
     const unservedMs = verdict.serving?.unserved?.forMs ?? Number.NaN;
