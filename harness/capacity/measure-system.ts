@@ -148,13 +148,14 @@ async function measure(
   const searched = { ...largest, members: Math.min(largest.members, given.asked.at(-1) ?? Infinity) };
   const rate =
     options.find &&
-    (await findRate(searched, slos ?? [], async (ratePerSecond, isConfirmation) => {
-      const spec: RunSpec = { ...searched, ratePerSecond, kind: isConfirmation ? 'confirmation' : 'steady' };
+    (await findRate(searched, slos ?? [], async (trial) => {
+      const spec: RunSpec = { ...searched, ...trial };
       const [run] = await runs.run([spec], 1);
       if (runs.measured.size === 0) throw nothingMeasured(runs);
       return run === undefined ? 'the cluster did not start' : { ...run, plan: runs.planOf(spec).plan };
     }));
-  const rateRuns = [...runs.measured.values()].map(withUsableMetrics);
+  // A repeat directly follows the run that it replaces.
+  const rateRuns = [...runs.measured.values()].filter((_, i, all) => !all[i + 1]?.spec.isRepeat).map(withUsableMetrics);
   const request = atFoundRate(given, rate);
   const crashAt = (members: number, awaitsTimers = false) =>
     runs.planOf({ ...largest, members, kind: 'crash', awaitsTimers });

@@ -7,7 +7,7 @@ import { Estimates } from './estimates.ts';
 import { figureOf } from './largest-cluster.ts';
 import { loadOf } from './load.ts';
 import { type CapacityOptions, requestOf, slosOf } from './options.ts';
-import { findRate } from './rate-search.ts';
+import { findRate, type TrialSpec } from './rate-search.ts';
 import { atFoundRate, type CapacityRequest, hasProfiles, loadsOf } from './request.ts';
 import { type CapacityContext, type CapacityResults, OUT_HINT } from './results.ts';
 import { type SimulationOptions, simulateCapacity, simulatedPlan, simulateTrial } from './simulated-runs.ts';
@@ -58,8 +58,8 @@ export async function measureCapacity(
   log(`seed ${seed}\n`);
   const members = Math.min(Math.max(...given.members), given.asked.at(-1) ?? Infinity);
   const simulation = { log: (text: string) => progress?.(text.trimEnd()), signal, wanted: slos?.map(figureOf) ?? [] };
-  const trialAt = (ratePerSecond: number, isLong: boolean) =>
-    simulateTrial({ ...given, ratePerSecond }, members, isLong, protocols, simulation);
+  const trialAt = ({ ratePerSecond, kind }: TrialSpec) =>
+    simulateTrial({ ...given, ratePerSecond }, members, kind === 'confirmation', protocols, simulation);
   const rate =
     options.find &&
     (await findRate({ ...loadOf(given), members }, slos ?? [], trialAt, Math.ceil(MAX_SIMULATED_WORK / members)));

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { BACKLOG } from '../facts/saturation.testkit.ts';
 import type { Plan } from '../model/plan.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
@@ -7,11 +7,15 @@ import { findRate, type Trial } from './rate-search.ts';
 type Service = (rate: number, limit: number) => Partial<Trial>;
 
 const search = (service: Service, limit: number, slo = 'cpu_cores: "< 1 cores"') =>
-  findRate({ members: 3 }, parseSloFile(slo, 'slo.yaml', { workloads: [], channels: [] }), async (ratePerSecond) => {
-    const plan = { workloads: [{ name: 'broadcast', ratePerSecond }], channels: [], faults: [] } as unknown as Plan;
-    const trial = service(ratePerSecond, limit);
-    return { plan, ...trial, metrics: { cpu_cores: 0, ...trial.metrics } };
-  });
+  findRate(
+    { members: 3 },
+    parseSloFile(slo, 'slo.yaml', { workloads: [], channels: [] }),
+    async ({ ratePerSecond }) => {
+      const plan = { workloads: [{ name: 'broadcast', ratePerSecond }], channels: [], faults: [] } as unknown as Plan;
+      const trial = service(ratePerSecond, limit);
+      return { plan, ...trial, metrics: { cpu_cores: 0, ...trial.metrics } };
+    },
+  );
 
 const backlogOf = (carriedPerSecond: number, limit: 'service' | 'hearsay' = 'service') => ({
   backlog: { ...BACKLOG, limit, carriedPerSecond },
@@ -50,6 +54,25 @@ test.each<[string, Service]>([
   ['hearsay', () => ({})],
 ])('gives only a lower bound if %s gave way', async (by, service) => {
   expect(await search(service, 300)).toMatchObject({ isLowerBound: true, limit: { by } });
+});
+
+test('finds the same limit whichever run a stall of the host spoils', async () => {
+  const service: Service = (rate, limit) => (rate > limit ? backlogOf(limit) : {});
+  const undisturbed = await search(service, 63);
+  expect(undisturbed.trials.length).toBeGreaterThan(3);
+  for (const spoiled of undisturbed.trials.keys()) {
+    let runs = 0;
+    const stalled: Service = (rate, limit) =>
+      runs++ === spoiled ? { metrics: { cpu_cores: 2 }, isOverloaded: true } : service(rate, limit);
+    expect(await search(stalled, 63)).toEqual(undisturbed);
+  }
+});
+
+test('repeats only one run if the load itself overloads the host', async () => {
+  const service = vi.fn<Service>((rate, limit) => ({ metrics: { cpu_cores: rate / limit }, isOverloaded: true }));
+  const { trials } = await search(service, 200);
+  expect(trials.filter(({ limit }) => limit?.by === 'host').length).toBeGreaterThan(1);
+  expect(service).toHaveBeenCalledTimes(trials.length + 1);
 });
 
 test('passes no rate on an SLO that is always missed, or not measured', async () => {

@@ -7,6 +7,7 @@ import { prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
 import { type Point, rateText, roundTo } from './load.ts';
+import type { RunSpec } from './system-plan.ts';
 
 const FIRST_RATE = 20;
 const [MIN_RATE, MAX_RATE] = [0.5, 20_000];
@@ -31,6 +32,8 @@ export interface RateLimit {
   readonly reason: string;
   readonly carriedPerSecond?: number | undefined;
 }
+
+export type TrialSpec = Pick<RunSpec, 'kind' | 'isRepeat'> & { readonly ratePerSecond: number };
 
 interface Tried {
   readonly ratePerSecond: number;
@@ -93,11 +96,11 @@ function limitOf(trial: Trial, { slos }: SloEvaluation): RateLimit | undefined {
   return open && blame({ by: 'unknown', reason: `${open.name} is unknown: ${open.reason}` });
 }
 
-/** `run` resolves to why it gave no result, if so. A confirmation is twice as long. */
+/** `run` resolves to why it gave no result, if so. */
 export async function findRate(
   { members, messageBytes, ratePerSecond: first = FIRST_RATE }: Point,
   slos: readonly Slo[],
-  run: (ratePerSecond: number, isConfirmation: boolean) => Promise<Trial | string>,
+  run: (spec: TrialSpec) => Promise<Trial | string>,
   maxRate = MAX_RATE,
 ): Promise<RateAnswer> {
   // The steady state is what `load/` selects in other runs.
@@ -108,8 +111,9 @@ export async function findRate(
   let notDue: string[] = [];
   let failed: RateAnswer['limit'] | undefined;
   let hasResults = true;
-  const passes = async (ratePerSecond: number, isConfirmation = false): Promise<boolean> => {
-    const trial = await run(ratePerSecond, isConfirmation);
+  const passes = async (spec: TrialSpec): Promise<boolean> => {
+    const { ratePerSecond, isRepeat } = spec;
+    const trial = await run(spec);
     let limit: RateLimit | undefined = { by: 'unknown', reason: String(trial) };
     if (typeof trial === 'string') hasResults = false;
     else {
@@ -120,18 +124,21 @@ export async function findRate(
       const isTooCoarse = evaluation.slos.some(({ met, metric }) => !met && isCoarse(readMetric(trial, metric)));
       if (limit?.by === 'unknown' && isTooCoarse && trials.length === 0) hasResults = false;
     }
+    // Other work can stall the host at any rate, so the host is the limit only once it has failed twice in a row.
+    if (limit?.by === 'host' && failed?.by !== 'host' && !isRepeat) return passes({ ...spec, isRepeat: true });
     trials.push({ ratePerSecond, limit });
     failed = limit === undefined ? failed : { ...limit, ratePerSecond };
     return limit === undefined;
   };
   let low = 0;
   for (let rate: number | undefined = first; rate !== undefined && hasResults; rate = nextRate(low, failed, maxRate))
-    if (await passes(rate)) low = rate;
+    if (await passes({ ratePerSecond: rate, kind: 'steady' })) low = rate;
   let highest = low;
   if (low > 0 && failed !== undefined) {
     // Throughput may collapse under overload, so what was carried then lowers the answer only so far.
     highest = roundTo(3, MARGIN * Math.min(low, Math.max(failed.carriedPerSecond ?? low, 0.9 * low)));
-    for (let step = MARGIN; highest >= MIN_RATE && hasResults && !(await passes(highest, true)); step *= step)
+    const isConfirmed = () => passes({ ratePerSecond: highest, kind: 'confirmation' });
+    for (let step = MARGIN; highest >= MIN_RATE && hasResults && !(await isConfirmed()); step *= step)
       highest = roundTo(3, step * highest);
   }
   const limit = failed ?? { by: 'hearsay', reason: 'the search ends', ratePerSecond: low };

@@ -46,6 +46,8 @@ export interface RunSpec extends Point {
   readonly kind: 'crash' | 'steady' | 'confirmation';
   /** The warm-up lasts until every timer has fired. */
   readonly awaitsTimers?: boolean | undefined;
+  /** Takes the place of a run of the same plan, during which the host was overloaded. */
+  readonly isRepeat?: boolean | undefined;
 }
 
 export interface SystemPhases {

@@ -95,7 +95,7 @@ export class SystemRuns {
   }
 
   #directoryOf(
-    { members, ratePerSecond: rate, messageBytes: bytes, kind, awaitsTimers }: RunSpec,
+    { members, ratePerSecond: rate, messageBytes: bytes, kind, awaitsTimers, isRepeat }: RunSpec,
     run: number,
   ): string {
     const { setup, out } = this.#execution;
@@ -104,6 +104,7 @@ export class SystemRuns {
       bytes && `${bytes}-bytes`,
       kind !== 'crash' && kind,
       awaitsTimers && 'warm',
+      isRepeat && 'repeat',
     ];
     return join(out, `${members}-members`, setup.version1 ? '' : parts.filter(Boolean).join('-'), `run-${run}`);
   }
