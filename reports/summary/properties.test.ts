@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { badge } from '../sections/properties.ts';
-import { propertyCounts, propertyRows } from './properties.ts';
+import { propertyCounts, propertyGroups, propertyRows } from './properties.ts';
 
 it.each<[Partial<PropertyResult>, boolean]>([
   [{}, false],
@@ -24,4 +24,17 @@ it.each<[Partial<PropertyResult>, boolean]>([
   expect(propertyRows(run)).toMatchObject([{ status: isPartial ? 'allowed' : 'valid', isNotable: isPartial }]);
   expect(JSON.stringify(badge(property)).includes('✓')).toBe(!isPartial);
   expect(propertyCounts(run)).toMatchObject({ valid: 1, allowed: 0 });
+});
+
+it.each([
+  ['the adapter does not claim this', 'lost-writes (the adapter does not claim this)'],
+  ['a majority of the members may lose their state at once', 'lost-writes'],
+])('an unchecked property shows why it is not guaranteed only if that is short: %s', (beyondClaims, shown) => {
+  const property = { name: 'lost-writes', reason: 'no write was lost', judged: 9, violations: 0, beyondClaims };
+  const rows = propertyRows({
+    verdict: 'valid',
+    metrics: {},
+    properties: [{ ...property, verdict: 'not-applicable' }],
+  });
+  expect(propertyGroups(rows)).toEqual([{ status: 'unchecked', label: 'not checked', names: [shown] }]);
 });
