@@ -11,6 +11,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BALLAST, readDiskUsage } from '../../../nemesis/linux/disk-usage.ts';
 import { clockShifterOf } from '../../../nemesis/linux/process-clock.ts';
 import { usageMethods } from '../usage/agent-usage.ts';
+import { lastAliveMethods } from './last-alive.ts';
 import { serve } from './rpc.ts';
 
 const CONNECT_TIMEOUT_MS = 250;
@@ -50,6 +51,7 @@ const shiftFirstClock = clockShifterOf(1);
 
 const methods = {
   ...usageMethods(),
+  ...lastAliveMethods,
 
   /** Concatenates the named files in /proc/net, skipping missing ones. */
   readNetworkCounters: ({ files }: { readonly files: readonly string[] }): string =>
