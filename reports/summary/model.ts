@@ -66,8 +66,8 @@ export interface PropertyRow {
   readonly protocol: string | undefined;
   readonly status: PropertyStatus;
   readonly reason: string;
-  /** Why the property is not guaranteed in this run, if it is not. */
-  readonly beyondClaims?: string | undefined;
+  /** The subject does not guarantee the property, even without faults. */
+  readonly isUnclaimed?: boolean;
   readonly witness?: Witness | undefined;
   /** The reader must see the reason, not just the status. */
   readonly isNotable: boolean;

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { NOT_GUARANTEED } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
 import { badge } from '../sections/properties.ts';
 import { propertyCounts, propertyGroups, propertyRows } from './properties.ts';
@@ -27,9 +28,9 @@ it.each<[Partial<PropertyResult>, boolean]>([
 });
 
 it.each([
-  ['the adapter does not claim this', 'lost-writes (the adapter does not claim this)'],
+  [`${NOT_GUARANTEED} (the adapter does not claim this)`, 'lost-writes (not guaranteed)'],
   ['a majority of the members may lose their state at once', 'lost-writes'],
-])('an unchecked property shows why it is not guaranteed only if that is short: %s', (beyondClaims, shown) => {
+])('tells a property that is never guaranteed from one outside its fault model: %s', (beyondClaims, shown) => {
   const property = { name: 'lost-writes', reason: 'no write was lost', judged: 9, violations: 0, beyondClaims };
   const rows = propertyRows({
     verdict: 'valid',

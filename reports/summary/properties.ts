@@ -2,6 +2,7 @@
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import {
   excusedViolations,
+  isExempt,
   isUnchecked,
   propertiesHeld,
   whyPartlyChecked,
@@ -24,11 +25,12 @@ export function propertyRows(run: Pick<RunVerdict, 'verdict' | 'properties' | 'm
   // A note gives the reason for this one.
   const isNoted = (name: string): boolean => name === 'detection' && whyDetectionUnchecked(run) !== undefined;
   return run.properties.map((property) => {
-    const { name, channel, witness, beyondClaims, isOpen = false } = property;
+    const { name, channel, witness, isOpen = false } = property;
     const status = whyPartlyChecked(property) === undefined ? propertyStatus(property) : 'allowed';
     const isGap = (isUntested || isOpen) && !isNoted(name);
     const isNotable = status === 'unchecked' ? isGap : status !== 'valid';
-    return { name, protocol: channel, status, reason: reasonOf(property), beyondClaims, witness, isNotable };
+    const isUnclaimed = property.beyondClaims !== undefined && !isExempt(property);
+    return { name, protocol: channel, status, reason: reasonOf(property), witness, isNotable, isUnclaimed };
   });
 }
 
@@ -79,7 +81,7 @@ export function createExplainer(): (name: string) => string {
 }
 
 /** Longer reasons for not checking a property are left to the full list. */
-const MAX_INLINE_REASON = 32;
+const MAX_INLINE_REASON = 30;
 
 /**
  * Groups the names of properties by status, worst first, and then by protocol. Those of no protocol belong to the
@@ -89,12 +91,12 @@ export function propertyGroups(properties: readonly PropertyRow[]) {
   return STATUSES.flatMap((status) => {
     const byLabel = new Map<string, string[]>();
     const rows = properties.filter((property) => property.status === status);
-    for (const { name, reason, beyondClaims, protocol = 'run' } of rows.toSorted(
+    for (const { name, reason, isUnclaimed, protocol = 'run' } of rows.toSorted(
       (a, b) => Number(!a.protocol) - Number(!b.protocol),
     )) {
-      const why = [reason, beyondClaims].find((text) => text && text.length <= MAX_INLINE_REASON);
+      const why = isUnclaimed ? 'not guaranteed' : reason;
       if (status !== 'unchecked') addTo(byLabel, protocol === MAELSTROM_PROTOCOL ? 'program' : protocol, name);
-      else addTo(byLabel, 'not checked', why === undefined ? name : `${name} (${why})`);
+      else addTo(byLabel, 'not checked', why && why.length <= MAX_INLINE_REASON ? `${name} (${why})` : name);
     }
     return [...byLabel].map(([label, names]) => ({ status, label, names: [...new Set(names)] }));
   });
