@@ -68,6 +68,7 @@ function addOutcome(
   addResult(result.exitCode, caveats, add);
   for (const [verdict, count] of Object.entries(runs?.verdicts ?? {}))
     add('runs', 'Runs by verdict.', { verdict }, count);
+  if (runs?.discardedRuns) add('discarded_runs', 'Runs that were discarded and repeated.', {}, runs.discardedRuns);
   if (runs !== undefined) addSlos(runs.slos, add);
   if (notCompared !== undefined) add('comparison_skipped', '1 if a comparison was asked for and not made.', {}, 1);
   for (const { name, status } of changes)

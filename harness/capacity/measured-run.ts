@@ -1,6 +1,8 @@
 /** Measures a stored run of a real system from its history, so that it follows today's definitions of the metrics. */
+
 import { join } from 'node:path';
 import type { TrafficLine } from '../model/history.ts';
+import { lackedCpu } from '../model/recorded/overload.ts';
 import { combineVerdicts } from '../model/verdict.ts';
 import { createAnalyzer } from '../run/analyzer.ts';
 import { readHistory } from '../run/store/history-file.ts';
@@ -66,6 +68,8 @@ export function measureStored(
     ...stored,
     ...{ seed, phases, metrics, plan: { members, channels, workloads } },
     verdict: combineVerdicts(run.properties),
+    // Each member of a deployment has its own host, so waiting for each other distorts the answer too.
+    isOverloaded: lackedCpu(run) || undefined,
     backlog: run.backlog && run.backlog.fromMs < untilMs ? run.backlog : undefined,
     isSteady: isLevel(bytesBySecond, dataWorkloads(options.workload).length > 0 ? MIN_ERRORS : 0),
   };

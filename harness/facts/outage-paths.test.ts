@@ -273,7 +273,7 @@ describe('a stall of the host', () => {
   it.each<[string, Parameters<typeof stall>, number, number, Outage]>([
     ['explains a wait as long as itself', [900, 6000, 5000], 1000, 6170, upTo(5170)],
     ['explains failures in its aftermath', [1000, 2000, 600], 2500, 3250, upTo(750)],
-    ['is left out of a far longer outage', [2000, 3000, 600], 1000, 9000, outage(8000, 5000, 8000, 9000)],
+    ['is left out of a far longer outage', [2000, 3000, 600], 1000, 9000, outage(8000, 6000, 8000, 9000)],
     ['explains nothing after its aftermath', [1000, 2000, 600], 3001, 3301, outage(300, 300, 300, 3301)],
     ['that is short explains what it leaves 250 ms of', [1000, 2000, 300], 1100, 1650, upTo(550)],
     ['that is short only takes its time away', [1000, 2000, 300], 1100, 1651, outage(551, 251, 551, 1651)],

@@ -113,8 +113,8 @@ function findSaturated(context: CheckContext, stages: Stages, all: Ops, interval
     const from = plannedAt(countUntil(start));
     const sendDelay = quantile(stages.send, ops.slice(ops.length >> 1), 0.5);
     const isOwn = stage === 'send' || sendDelay >= OWN_DELAY_FRACTION * (growth.last - growth.first);
-    // The host is the limit if the time that it took from a process would have sufficed for the excess.
-    const isHost = context.timeline.stalls.lost(from, until) >= growth.excess * (until - from);
+    // The host is the limit if the time that a process waited for a CPU would have sufficed for the excess.
+    const isHost = context.timeline.host.allStalls.lost(from, until) >= growth.excess * (until - from);
     const found: Found = {
       limit: isHost ? 'host' : isOwn ? 'hearsay' : 'service',
       stage,

@@ -220,6 +220,17 @@ export interface LatenessLine {
   readonly member?: string | undefined;
   /** How far the host's wall clock jumped in the interval. Negative means back. Undefined if it did not. */
   readonly wallStepMs?: number | undefined;
+  /** Undefined outside Linux, if the members run on another host, and in older histories. */
+  readonly cpu?: HostCpu | undefined;
+}
+
+/** The use of the controller's host in an interval. */
+export interface HostCpu {
+  readonly cores: number;
+  /** The CPU time of all processes and of the kernel, and the time that a hypervisor took. */
+  readonly busyMs: number;
+  /** How long the controller waited for a CPU. */
+  readonly queuedMs: number;
 }
 
 /** A host's monotonic clock compared with the controller's, ms. */

@@ -1,7 +1,7 @@
 /** The results of checkers and SLOs, and the verdict of a run. */
 
 import type { Data } from '../../impl/protocol.ts';
-import type { CpuWait } from './recorded/overload.ts';
+import type { Contention, CpuWait } from './recorded/overload.ts';
 import type { Expectation } from './results/expectation.ts';
 import type { Bounds, Measurements } from './results/measurements.ts';
 
@@ -328,9 +328,11 @@ export interface RunVerdict extends Measurements {
   readonly historyHash: string;
   /** Names, without a full stop, a stall that made a violated property `unknown`. Undefined if none did. */
   readonly overrun?: string | undefined;
-  /** The host was overloaded on average, or a stall changed a result, so the run is worth repeating. */
+  /** Something other than the members overloaded the host, or a stall changed a result. */
   readonly isOverloaded?: true | undefined;
-  /** Undefined in the simulator, and in older verdicts. */
+  /** Set if the members themselves overloaded the host. */
+  readonly contention?: Contention | undefined;
+  /** Without what the members caused. Undefined in the simulator, and in older verdicts. */
   readonly cpuWait?: CpuWait | undefined;
   /** Names the run's longest stall, without a full stop. Undefined if there was none. */
   readonly stall?: string | undefined;

@@ -24,7 +24,7 @@ import { propertiesTestedBy } from '../model/claims/tested-properties.ts';
 import { configuredOf, defencesOf, propertiesLost } from '../model/claims/tolerance.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
-import type { CpuWait } from '../model/recorded/overload.ts';
+import type { Contention, CpuWait } from '../model/recorded/overload.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Measurements } from '../model/results/measurements.ts';
 import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';
@@ -72,6 +72,7 @@ export interface Analysis extends Measurements {
   readonly backlog?: Backlog | undefined;
   readonly overrun?: string | undefined;
   readonly isOverloaded?: true;
+  readonly contention?: Contention | undefined;
   readonly cpuWait?: CpuWait | undefined;
   readonly stall?: string | undefined;
   readonly stalledMs?: number | undefined;
@@ -160,7 +161,9 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
       });
       const metricsFailure =
         metricsError === undefined ? [] : [crashed('metrics', `computing metrics: ${metricsError}`)];
-      const { overload, cpuWait, stalls } = timeline;
+      const { stalls } = timeline;
+      const { overload, contention, cpuWait } = timeline.host.load();
+      const isSaturated = overload !== undefined || backlog?.limit === 'host';
       const extraGuarantees = new Map(channels.map((channel) => [channel.name, explicitGuarantees(channel)]));
       const tested = new Set(planWithoutOps.faults.flatMap(propertiesTestedBy));
       const assumed = dependencies.discountAssumptions?.(context, dependencies.protocols, results) ?? {
@@ -196,7 +199,8 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(configReadBack && { configReadBack }),
         ...(systemVersion === undefined ? {} : { product: systemVersion }),
         ...(overrun === undefined ? {} : { overrun }),
-        ...(((overload ?? overrun) !== undefined || backlog?.limit === 'host') && { isOverloaded: true as const }),
+        ...(((isSaturated && contention === undefined) || overrun !== undefined) && { isOverloaded: true as const }),
+        ...((isSaturated || overrun !== undefined) && contention && { contention }),
         ...(backlog && { backlog }),
         ...(cpuWait === undefined ? {} : { cpuWait }),
         ...(stalls.isEmpty ? {} : { stall: stalls.text }),

@@ -27,7 +27,7 @@ export class RunState {
   readonly record: HistorySink;
   readonly quiescence: QuiescenceDetector;
   readonly activeFaults = new Map<string, PlannedFault>();
-  /** Those reported so far. The history's facts learn of them too late for a deadline. */
+  /** Those reported so far, whoever caused them. The history's facts learn of them too late for a deadline. */
   readonly stalls = new Stalls();
   readonly members: MemberLives;
   readonly foreign: ForeignClusters;

@@ -246,6 +246,8 @@ export interface Finding {
 export interface RunsSummary extends CommonSummary {
   readonly runs: readonly RunRow[];
   readonly verdicts: Readonly<Record<'valid' | 'invalid' | 'unknown', number>>;
+  /** How many runs were discarded and repeated, on both sides of a comparison. `runs` does not include them. */
+  readonly discardedRuns: number;
   /** How many runs the latency and bandwidth rows rest on. */
   readonly pooledRuns: number;
   /**

@@ -17,6 +17,7 @@ import { isPartitionFault, type PlannedFault, processOf } from '../../nemesis/re
 import { servingText, wasAlwaysServing } from './availability.ts';
 import { clientsText, downMembersText, probesText, requestsText, type Workloads } from './clients.ts';
 import { partlyCheckedText, whyDetectionUnchecked } from './guarantees.ts';
+import { contentionText } from './host.ts';
 import { ratesText } from './load.ts';
 import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
 import type { Note, Value } from './model.ts';
@@ -53,7 +54,11 @@ export function notesOf(
     ...notes('membership', ...assistanceTexts(run)),
     ...notes('evidence', whyUnchecked && `failure detection was not checked: ${whyUnchecked}`, partlyCheckedText(run)),
     ...notes('evidence', ...properties.map(excusedDetectionsText)),
-    ...notes('host', disturbance && `${disturbance}, so times may be longer than the cluster needs`),
+    ...notes(
+      'host',
+      contentionText([run]),
+      disturbance && `${disturbance}, so times may be longer than the cluster needs`,
+    ),
     ...notes('setup', ...(run.caveats ?? [])),
     ...notes('load', !isBrief && ratesText(run, faults.length > 0)),
   ];

@@ -10,6 +10,7 @@ import { byHarm, harmOfViolation, titleOf } from '../../harness/model/results/ha
 import type { Bounds, Measurements } from '../../harness/model/results/measurements.ts';
 import { configPhrase } from '../../harness/model/systems/omitted-keys.ts';
 import { EXIT } from '../../harness/model/verdict.ts';
+import { discardedLines } from '../../harness/slo/discarded-runs.ts';
 import { exitCodeOfRuns } from '../../harness/slo/outcome.ts';
 import { type RunTotals, sloKey } from '../../harness/slo/run-totals.ts';
 import { anomalyLines, type Summary, uncountedLines } from '../../harness/slo/summary.ts';
@@ -18,6 +19,7 @@ import { bandwidthRows } from './bandwidth.ts';
 import { describeBuild } from './build.ts';
 import { downMembersText } from './clients.ts';
 import { findingsOfRuns, reasonsOf } from './findings.ts';
+import { contentionText, discardedPhrase, discardFindings } from './host.ts';
 import { latencyRows } from './latency.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, Note, Result, RunsSummary, SloRow } from './model.ts';
@@ -40,6 +42,8 @@ export interface RunsContext {
         brief(detail: Detail): string;
         readonly isSkipped?: true;
         readonly isUndecided?: boolean;
+        /** How many runs of the baseline were discarded. */
+        readonly discardedBefore?: number | undefined;
         /** Its regressions. */
         readonly findings?: readonly Finding[];
       }
@@ -65,7 +69,11 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
   }));
   const backlogs = summary.runs.flatMap(({ backlog }) => backlog ?? []);
   const saturated = backlogFindings(backlogs[0], ` in ${backlogs.length} of ${plural(runs.length, 'run')}`);
-  const findings = findingsOfRuns(summary.runs, runs, slos, [...saturated, ...(context.comparison?.findings ?? [])]);
+  const findings = findingsOfRuns(summary.runs, runs, slos, [
+    ...saturated,
+    ...discardFindings(summary),
+    ...(context.comparison?.findings ?? []),
+  ]);
   const peaks = totals && withHighestPeaks(totals);
   return {
     setup: {
@@ -76,6 +84,7 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     },
     runs,
     verdicts,
+    discardedRuns: countDiscarded(summary, context),
     pooledRuns: totals?.runs ?? 0,
     properties: totals?.properties,
     latency,
@@ -89,6 +98,9 @@ export function summarizeRuns(summary: Summary, context: RunsContext = {}): Runs
     result: resultOfRuns(summary, verdicts, slos, context),
   };
 }
+
+const countDiscarded = ({ discarded = [] }: Summary, { comparison }: RunsContext): number =>
+  discarded.length + (comparison?.discardedBefore ?? 0);
 
 /** Splits `7 members, 20 s, sim; partition; loss 10 %` into its parts. */
 function conditionsOf({ ran }: Summary): string[] {
@@ -131,7 +143,7 @@ function withSloValues(worst: Measurements, totals: RunTotals, slos: readonly Sl
 export const withHighestPeaks = (totals: RunTotals): Measurements => atWorst(totals, (key) => /(^|\/)peak_/.test(key));
 
 function notesOfRuns(
-  { runs, totals, pairing, expectations = [] }: Summary,
+  { runs, discarded, totals, pairing, expectations = [] }: Summary,
   slos: readonly SloRow[],
   findings: readonly Finding[],
 ): Note[] {
@@ -171,6 +183,8 @@ function notesOfRuns(
     ),
     ...notes(
       'host',
+      contentionText(runs),
+      ...discardedLines({ runs, discarded }),
       ...uncountedLines(runs, pairing && ' from pooled latency and bandwidth, but not from the comparison'),
     ),
     ...notes('setup', ...new Set(runs.flatMap(({ caveats = [] }) => caveats))),
@@ -216,6 +230,7 @@ function resultOfRuns(
   const unchecked = Math.max(0, ...runs.map((run) => run.unchecked ?? 0));
   const expected = expectedPhrase(summary.expectations);
   const config = configPhrase(runs.flatMap(({ caveats = [] }) => caveats));
+  const discarded = discardedPhrase(countDiscarded(summary, { comparison }));
   const result = fitResult(wordOf(exitCode), exitCode, (detail) => {
     const gaps = [
       ...expected,
@@ -228,6 +243,7 @@ function resultOfRuns(
       ...counted('invalid', detail),
       ...counted('unknown', detail),
       ...unlisted,
+      ...(runsCode === EXIT.unknown ? discardFindings(summary).map(({ text }) => text) : []),
       ...(runsCode === EXIT.ok ? gaps : []),
     ];
     const compared = comparison === undefined ? [] : [detail === 'values' ? comparison.text : comparison.brief(detail)];
@@ -236,7 +252,7 @@ function resultOfRuns(
     const phrases = isCrowded ? gaps : [...ofRuns, ...sloPhrases(slos, detail)];
     const own = (runsCode === EXIT.ok && exitCode !== EXIT.ok) || phrases.length === 0 ? [] : [phrases.join(', ')];
     const isComparedShown = exitCode === EXIT.ok || comparison?.exitCode !== EXIT.ok || comparison.isSkipped;
-    return [...own, ...(isComparedShown ? compared : [])].join('; ') + config;
+    return [...own, ...(isComparedShown ? compared : []), ...discarded].join('; ') + config;
   });
   return withWarning(
     result,

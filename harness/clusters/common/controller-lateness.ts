@@ -2,7 +2,7 @@
  * Measures how long the controller could not run, by how late its timers fire, and steps of the host's wall clock.
  * Members report their own delay.
  */
-import type { LatenessLine } from '../../model/history.ts';
+import type { HostCpu, LatenessLine } from '../../model/history.ts';
 import type { RunClock } from './run-clock.ts';
 import { StallMonitor } from './stall-monitor.ts';
 
@@ -14,11 +14,17 @@ export class ControllerLateness {
   readonly #clock: Pick<RunClock, 'now' | 'at'>;
   readonly #report: (line: LatenessLine) => void;
   readonly #stalls: StallMonitor;
+  readonly #readCpu: (() => HostCpu | undefined) | undefined;
   #since: number;
   #wallOffsetMs: number;
 
   /** Reports periodically until the clock is closed. */
-  constructor(clock: Pick<RunClock, 'now' | 'at'>, report: (line: LatenessLine) => void) {
+  constructor(
+    clock: Pick<RunClock, 'now' | 'at'>,
+    report: (line: LatenessLine) => void,
+    readCpu?: () => HostCpu | undefined,
+  ) {
+    this.#readCpu = readCpu;
     this.#clock = clock;
     this.#report = report;
     this.#stalls = new StallMonitor({ now: () => clock.now() });
@@ -41,7 +47,8 @@ export class ControllerLateness {
     const wallStepMs = Math.round(offsetMs - this.#wallOffsetMs);
     [this.#since, this.#wallOffsetMs] = [time, offsetMs];
     const step = Math.abs(wallStepMs) >= MIN_STEP_MS && { wallStepMs };
-    this.#report({ type: 'lateness', time, since, lateMs: this.#stalls.take(), ...step });
+    const cpu = this.#readCpu?.();
+    this.#report({ type: 'lateness', time, since, lateMs: this.#stalls.take(), ...step, ...(cpu && { cpu }) });
   }
 
   close(): void {

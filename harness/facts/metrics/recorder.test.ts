@@ -64,14 +64,14 @@ describe('without stalls', () => {
 
   /** Each takes from 3 s to 5 s. The long stall leaves 200 ms before it, and 300 ms after its aftermath. */
   describe.each<[string, () => StalledHistory, number]>([
-    ['detection_ms', crashed, 300],
-    ['first_detection_ms', crashed, 300],
-    ['partition_detection_ms', () => partitioned(3000, 5000).mark(5000, 'dead'), 300],
-    ['merge_ms', () => partitioned(1500, 3000).mark(2000, 'dead').mark(5000, 'alive'), 300],
-    ['return_ms', () => restarted().mark(5000, 'alive', 2), 300],
-    ['refutation_ms', () => new StalledHistory().mark(3000, 'suspect').mark(5000, 'alive'), 300],
-    ['p/convergence_ms', () => new StalledHistory([], 3000).write(2900, 5000), 300],
-    ['operation_ms', () => new StalledHistory().read(3000, 5000, 'ok'), 300],
+    ['detection_ms', crashed, 500],
+    ['first_detection_ms', crashed, 500],
+    ['partition_detection_ms', () => partitioned(3000, 5000).mark(5000, 'dead'), 500],
+    ['merge_ms', () => partitioned(1500, 3000).mark(2000, 'dead').mark(5000, 'alive'), 500],
+    ['return_ms', () => restarted().mark(5000, 'alive', 2), 500],
+    ['refutation_ms', () => new StalledHistory().mark(3000, 'suspect').mark(5000, 'alive'), 500],
+    ['p/convergence_ms', () => new StalledHistory([], 3000).write(2900, 5000), 500],
+    ['operation_ms', () => new StalledHistory().read(3000, 5000, 'ok'), 500],
     ['write_all_ms', () => new StalledHistory().write(3000, 5000), 200],
     ['delivery_ms', broadcast, 200],
     ['broadcast_all_ms', broadcast, 200],

@@ -24,7 +24,7 @@ describe('overload detection', () => {
         addSecond(test, 'n1', endMs, lateMs);
         test.add({ type: 'lateness', time: endMs * MS, since: (endMs - 1000) * MS, lateMs: controllerMs });
       }
-      overloads.push(fold(test).overload);
+      overloads.push(fold(test).host.load().overload);
     }
     expect(overloads).toEqual([undefined, expect.stringContaining('30 %'), expect.stringContaining('30 %')]);
     expect(overloads).toMatchInlineSnapshot(`
@@ -42,7 +42,7 @@ describe('overload detection', () => {
       const test = history([cpu]).member('n1', 2000, 'pause').member('n1', 4000, 'resume');
       test.fault(2000, 'c', 'cpu', 'start').fault(4000, 'c', 'cpu', 'end');
       addSecond(test, member, endMs, 900);
-      return fold(test).overload;
+      return fold(test).host.load().overload;
     };
     expect(overloadIfLate('n1', 4500)).toBeUndefined();
     expect(overloadIfLate('n2', 4500)).toBeUndefined();
@@ -59,13 +59,13 @@ describe('CPU waits', () => {
     const timeline = fold(
       history().add({ type: 'traffic', member: 'n1', life: 1, since: 2e9, time: 3e9, ...idle, [field]: 600 }),
     );
-    expect(timeline.cpuWait).toEqual({ fraction: 0.6, maxMs: 600 });
+    expect(timeline.host.load().cpuWait).toEqual({ fraction: 0.6, maxMs: 600 });
     expect([timeline.stalls.long, timeline.stalls.lost(0, 9e9)]).toEqual([[[2e9, 3e9]], 600 * MS]);
   });
 
   it('do not include an unplanned stop, which is a stall all the same', () => {
     const timeline = fold(history().add({ type: 'lateness', member: 'n1', since: 2e9, time: 3e9, lateMs: 1000 }));
-    expect([timeline.cpuWait, timeline.stalls.long]).toEqual([undefined, [[2e9, 3e9]]]);
+    expect([timeline.host.load().cpuWait, timeline.stalls.long]).toEqual([undefined, [[2e9, 3e9]]]);
   });
 
   it('are no stall if they are reported late, and reach back into a pause', () => {

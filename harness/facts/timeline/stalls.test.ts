@@ -61,9 +61,9 @@ it.each<[string, Stall[], usable: number, shortened: number, ofOneShot: number]>
   ['two of one member', [stall(6000, 7000, 200), SHORT], 7500, 7500, 7500],
   ['one of each of two members', [SHORT, stall(6000, 7000, 200, 'n2')], 7700, 7700, 7700],
   ['two reports of one stop', [SHORT, { ...stall(3200, 3600, 400), isStop: true }], 7600, 7600, 7600],
-  ['a long stall', [LONG], 6000, 5000, 1000],
+  ['a long stall', [LONG], 6500, 6000, 1000],
   ['a step of the wall clock', [STEP], 6000, 5000, 1000],
-  ['a long stall and then a short one', [LONG, stall(6000, 7000, 200)], 5800, 4800, 1000],
+  ['a long stall and then a short one', [LONG, stall(6000, 7000, 200)], 6300, 5800, 1000],
   ['a short stall and then a long one', [SHORT, stall(8000, 9000, 900)], 5700, 5700, 5700],
   ['a long stall within another', [stall(3000, 6000, 3000), stall(4000, 5000, 900, 'n2')], 4000, 1000, 1000],
   ['the aftermath of a long stall', [stall(0, 1500, 1500)], 8000, 7000, 0],
@@ -73,6 +73,25 @@ it.each<[string, Stall[], usable: number, shortened: number, ofOneShot: number]>
   const left = [stalls.usable(from, until), stalls.shorten(from, until), stalls.shorten(from, until, true)];
   expect(left.map((ns) => ns / MS)).toEqual(expected);
   expect(stalls.postponement(from, until)).toBe((8000 - expected[0]) * MS);
+});
+
+it.each([
+  [600, false],
+  [1000, true],
+])(
+  'stalls of %i ms every 3 s explain views that differ for 73 s against a bound of 12 s: %s',
+  (lostMs, isExplained) => {
+    const stalls = stallsOf(
+      ...Array.from({ length: 24 }, (_, index) => stall(3000 * index, 3000 * index + 1000, lostMs)),
+    );
+    expect(stalls.explainDelay(0, 73_000 * MS, 12_000) !== undefined).toBe(isExplained);
+  },
+);
+
+it('a stop is lone unless something that was not stopped stalled with it', () => {
+  const stop: Stall = { ...LONG, isStop: true };
+  const all = [[LONG], [stop, LONG], [stop, { ...LONG, who: 'the controller' }]];
+  expect(all.map((some) => stallsOf(...some).hasLoneStop)).toEqual([false, true, false]);
 });
 
 it('a wait is postponed by a minute at most, and not before it begins', () => {
@@ -85,8 +104,8 @@ describe('a stall explains', () => {
     ['that it does not overlap', stall(0, 1000, 900), 9000, false],
     ['by as much as it took', SHORT, 7700, true],
     ['by more than it took', SHORT, 7699, false],
-    ['if no stretch around it was longer than the bound', LONG, 6000, true],
-    ['if one was', LONG, 5999, false],
+    ['by its length and the recovery from it', LONG, 6500, true],
+    ['by more than that', LONG, 6499, false],
   ])('a delay from 2 s to 10 s, or not, %s', (_, one, boundMs, isExplained) => {
     expect(stallsOf(one).explainDelay(2000 * MS, 10_000 * MS, boundMs) !== undefined).toBe(isExplained);
   });

@@ -3,7 +3,7 @@
  * process from running, or stepped its wall clock. Times are in ns, unless their names say otherwise.
  *
  * A short stall only takes time away. A long one is like a pause fault: members may mark each other dead, and requests
- * may time out, so a time bound starts over when it ends. Gossip spreads the effect, so it does not matter who stalled.
+ * may time out, so it also costs the time to recover. Gossip spreads the effect, so it does not matter who stalled.
  */
 import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
@@ -16,7 +16,7 @@ export type { Stall };
 
 const MS = 1e6;
 /** A process that loses this much in one line of the history, which is about a second, has stalled. */
-const MIN_STALL_MS = 100;
+export const MIN_STALL_MS = 100;
 /** One of a program's many threads often waits harmlessly: 13% of the time for five Cassandra members on two cores. */
 const MIN_THREAD_STALL_MS = 250;
 const LONG_STALL_MS = 500;
@@ -24,13 +24,15 @@ const LONG_STALL_MS = 500;
 const TIMEOUT_FRACTION = 0.25;
 /** Backlogs and suspicions outlast a long stall by up to its own length, and any stall by this much. */
 const MIN_AFTERMATH_MS = 1000;
+/** Recovering from a long stall takes up to this many times its length. */
+const RECOVERY_FACTOR = 2;
 /** How much longer a run waits because of stalls. */
 const MAX_POSTPONEMENT_MS = 60_000;
 
 const CONTROLLER = 'the controller';
 const DRIVER = 'the driver';
 
-/** Returns the stalls that a line reports. With `hasDriver`, a member's `lateMs` is that of its driver. */
+/** Returns the stalls that a line reports, whoever caused them. With `hasDriver`, `lateMs` is that of the driver. */
 export function stallsIn(line: TrafficLine | LatenessLine, hasDriver = false): Stall[] {
   const { since, time: until } = line;
   // A wait is reported when it ends, so a long one began before the line did.
@@ -69,6 +71,12 @@ export class Stalls {
     if (stall.lostMs > 0) entryOf(this.#bySource, `${stall.who} ${stall.isStop}`, () => new StallIndex()).add(stall);
   }
 
+  flatMap(replace: (stall: Stall) => readonly Stall[]): Stalls {
+    const stalls = new Stalls();
+    for (const stall of this.#all.all.flatMap(replace)) stalls.add(stall);
+    return stalls;
+  }
+
   get isEmpty(): boolean {
     return this.#all.all.length === 0;
   }
@@ -76,6 +84,13 @@ export class Stalls {
   /** When there were long stalls. */
   get long(): Intervals {
     return mergeIntervals(this.#long.all.map(({ from, until }) => [from, until]));
+  }
+
+  /** Whether a signal stopped a member for long, while the rest of the host kept running. */
+  get hasLoneStop(): boolean {
+    const stops = this.#long.all.filter(({ isStop }) => isStop);
+    const stopped = new Set(stops.map(({ who }) => who));
+    return stops.some(({ from, until }) => this.#long.during(from, until).every(({ who }) => stopped.has(who)));
   }
 
   get longestMs(): number {
@@ -87,9 +102,9 @@ export class Stalls {
     return describe(this.#all.all);
   }
 
-  /** Returns the longest stretch of an interval without a long stall, less the time lost in short ones. */
+  /** Returns how much of an interval the subject had, after its stalls and the recovery from them. */
   usable(from: number, until: number): number {
-    return this.#longestStretch(from, until, () => 0);
+    return this.#progress(from, until, () => 0);
   }
 
   /** Returns how much longer a wait that began at `from` has to go on, to make up for the stalls until `now`. */
@@ -102,7 +117,7 @@ export class Stalls {
    * time has no room for the aftermath. What is sent only once (`isOneShot`) may also be lost in a long stall.
    */
   shorten(from: number, until: number, isOneShot = false): number {
-    if (!isOneShot) return this.#longestStretch(from, until, aftermathOf);
+    if (!isOneShot) return this.#progress(from, until, aftermathOf);
     if (this.#long.during(from, from, aftermathOf).length > 0) return 0;
     return this.#lessLost(from, Math.min(until, this.#long.firstAfter(from)?.from ?? until));
   }
@@ -139,13 +154,24 @@ export class Stalls {
     return this.explainEvent(time, time, 0);
   }
 
-  #longestStretch(from: number, until: number, aftermath: Aftermath): number {
-    let [start, longest] = [from, 0];
-    for (const one of this.#long.during(from, until, aftermath)) {
-      if (one.from > start) longest = Math.max(longest, this.#lessLost(start, one.from));
-      start = Math.max(start, one.until + aftermath(one));
+  /**
+   * Returns the furthest that a clock gets in the interval, if each long stall halts it and then sets it back by what
+   * remains of the recovery. At worst it starts over.
+   */
+  #progress(from: number, until: number, aftermath: Aftermath): number {
+    const halts = mergeIntervals(
+      this.#long.during(from, until, aftermath).map((one) => [one.from, one.until + aftermath(one)]),
+    );
+    let [start, elapsed, furthest] = [from, 0, 0];
+    for (const [haltFrom, haltUntil] of halts) {
+      if (haltFrom > start) elapsed += this.#lessLost(start, haltFrom);
+      furthest = Math.max(furthest, elapsed);
+      const steppedMs = this.#long.during(haltFrom, haltUntil).reduce((sum, one) => sum + Math.abs(one.stepMs ?? 0), 0);
+      const cost = (1 + RECOVERY_FACTOR) * (this.lost(haltFrom, haltUntil) + steppedMs * MS);
+      elapsed = Math.max(0, elapsed - Math.max(0, cost - (haltUntil - haltFrom)));
+      start = haltUntil;
     }
-    return Math.max(longest, this.#lessLost(start, until));
+    return Math.max(furthest, elapsed + this.#lessLost(start, until));
   }
 
   #lessLost(from: number, until: number): number {

@@ -17,6 +17,7 @@ import {
 } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { DEFINITIONS, isComparable, isEstimatedTraffic } from '../../slo/definitions.ts';
+import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
@@ -30,6 +31,11 @@ export interface ComparedRuns extends RunComparison {
   readonly missing: string | undefined;
   /** The runs per side that an undecided paired gate goes on to. */
   readonly nextLook?: number | undefined;
+  readonly oneSided?: OneSidedDiscards | undefined;
+  /** How many runs of the baseline were discarded. */
+  readonly discardedBefore?: number | undefined;
+  /** The members overloaded the host in most runs of both sides. */
+  readonly isTooLarge?: boolean;
 }
 
 /** Counts of failures are tested as a family of their own, at this fraction of the metrics' significance level. */
@@ -37,7 +43,7 @@ const ANOMALY_LEVEL = 0.5;
 /** So are resources, which therefore cost the other metrics no power, and never make the runs too few. */
 const RESOURCE_LEVEL = 0.5;
 
-type ComparedSummary = Pick<Summary, 'runs' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
+type ComparedSummary = Pick<Summary, 'runs' | 'discarded' | 'definitions' | 'pairing' | 'subject' | 'sampling'>;
 
 /**
  * Compares two sets of runs. Relative changes below `change` are ignored. The significance level is shared by
@@ -97,7 +103,10 @@ export function compareRuns(
   const causes = resources.rows.filter((row) => row.change === 'worse');
   const costs = resources.rows.filter((row) => row.change !== 'worse');
   const inOrderOfHarm = [...data, ...newViolations(before.runs, after.runs), ...others, ...causes, ...rows, ...costs];
-  const comparison = { rows: inOrderOfHarm, skipped: all, isConclusive };
+  const oneSided = look && oneSidedDiscards(before, after);
+  const isTooLarge = [before, after].every(({ runs }) => 2 * runs.filter((run) => run.contention).length > runs.length);
+  const discardedBefore = before.discarded?.length;
+  const comparison = { rows: inOrderOfHarm, skipped: all, isConclusive, oneSided, discardedBefore, isTooLarge };
   if (look !== undefined && !hasRegression(comparison)) {
     const isUndecided = tooFew !== undefined || comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
     const nextLook = a.length < look.runs ? look.runs : isUndecided ? look.next : undefined;
@@ -107,6 +116,7 @@ export function compareRuns(
     }
   }
   const doubts = [
+    ...(oneSided?.isBlocking ? [`${oneSided.text}, so it may cause the stalls itself`] : []),
     ...(tooFew === undefined ? farWorseLines(comparison.rows) : [`${tooFew}: repeat both sides with --runs 10`]),
     ...skippedLines(
       all.filter(({ isDue }) => isDue),
@@ -172,11 +182,15 @@ const MAX_RUNS_SHOWN = 100;
 export const runsNeededText = (runs = Number.POSITIVE_INFINITY): string =>
   `${runs > MAX_RUNS_SHOWN ? `over ${MAX_RUNS_SHOWN}` : runs} runs`;
 
-/**
- * Returns a line for the baseline and for the new runs, if they include discarded ones: `before, 2 runs excluded: the
- * machine was overloaded`.
- */
+/** Returns lines such as `before, 2 runs excluded: the machine was overloaded`. */
 export function discardedRunLines(before: Summary, after: Summary): string[] {
+  const repeated = Object.entries({ before, after }).flatMap(([side, summary]) =>
+    discardedLines(summary).map((line) => `${side}, ${line}`),
+  );
+  return [...repeated, ...overloadedRunLines(before, after)];
+}
+
+function overloadedRunLines(before: Summary, after: Summary): string[] {
   const { before: a, after: b, look } = selectRuns(before, after);
   if (look !== undefined) {
     const pairs = a.filter((run, pair) => run.isOverloaded || b[pair]?.isOverloaded).length;

@@ -15,6 +15,7 @@ import { verdictExpecting } from '../../slo/expectations.ts';
 import { SUMMARY_FILE, type Summary } from '../../slo/summary.ts';
 import type { Arm } from '../runner/arm.ts';
 import { type Experiment, runExperiment } from '../runner/experiment.ts';
+import { resumeAttempts } from '../runner/kept-attempts.ts';
 import type { StopReason } from '../runner/schedule.ts';
 import { appendEvents, beginEvents, eventLines, runDirectoriesIn } from './output-files.ts';
 import { RunSeries } from './run-series.ts';
@@ -70,7 +71,7 @@ export interface SeriesRun {
 }
 
 export interface SeriesExperiment
-  extends Omit<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'onRound' | 'onError'> {
+  extends Omit<Experiment<SeriesArm, SeriesRun>, 'measure' | 'isConclusive' | 'onRound' | 'onDiscard' | 'onError'> {
   onRun(verdict: RunVerdict, run: number, arm: SeriesArm): void;
 }
 
@@ -78,13 +79,18 @@ export interface SeriesExperiment
 const MAX_PAIRED_CPU_WAIT = 0.5;
 
 /**
- * Whether a run on an overloaded host is kept. An expected failure does not decide a run. Both runs of a pair meet the
- * same load, so such a run counts if its verdict and its SLOs are decided.
+ * Whether a run that lacked a CPU is kept. A failure that no stall explains always is, and so is a run whose own
+ * members took the CPU. An expected failure does not decide a run.
  */
-function standsUnderLoad(run: RunVerdict, { expect, pairing }: SeriesArm): boolean {
-  const { verdict, slos, cpuWait } = verdictExpecting(run, expect);
-  if (verdict !== 'valid' || pairing === undefined) return verdict === 'invalid';
-  return slos.every((slo) => sloStatus(slo) !== 'unknown') && (cpuWait?.fraction ?? 1) <= MAX_PAIRED_CPU_WAIT;
+function standsUnderLoad(run: RunVerdict, { expect, pairing, target }: SeriesArm): boolean {
+  const { verdict, slos, isOverloaded, cpuWait } = verdictExpecting(run, expect);
+  const statuses = slos.map(sloStatus);
+  if (!isOverloaded || verdict === 'invalid' || statuses.includes('missed')) return true;
+  if (verdict !== 'valid' || statuses.includes('unknown')) return false;
+  // Both runs of a pair meet the same load.
+  if (pairing !== undefined) return (cpuWait?.fraction ?? 1) <= MAX_PAIRED_CPU_WAIT;
+  // Repeating only the runs that met an SLO would lower their fraction.
+  return target.slo?.slos.some(({ threshold }) => threshold.runs !== undefined) === true;
 }
 
 /** Those of an earlier call may describe another build. */
@@ -92,8 +98,10 @@ const RESULT_FILES = [SUMMARY_FILE, FILES.report, FILES.markdown, FILES.junit, F
 
 export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Promise<StopReason> {
   try {
-    for (const { dir } of experiment.arms) {
+    for (const arm of experiment.arms) {
+      const { dir, series } = arm;
       makeDirectories(dir);
+      series.discarded.push(...resumeAttempts(arm, dir));
       for (const file of RESULT_FILES) removeFile(join(dir, file));
       beginEvents(join(dir, MARKERS.events));
     }
@@ -109,6 +117,7 @@ export async function runSeries({ onRun, ...experiment }: SeriesExperiment): Pro
     replacesOtherBuilds: true,
     measure: ({ verdict, context }, _, run) => ({ verdict, events: eventLines(run, verdict.seed, context) }),
     isConclusive: ({ verdict }) => experiment.arms.every((arm) => standsUnderLoad(verdict, arm)),
+    onDiscard: (discarded, { series }) => series.discarded.push(discarded),
     onRound(results, run) {
       for (const { arm, result } of results) {
         const { dir, series } = arm;

@@ -1,9 +1,11 @@
 /** The result line of `compare`: whether it passed, and if not, why. */
 
 import { harmOfMetric } from '../../../reports/summary/findings.ts';
+import { hostFinding } from '../../../reports/summary/host.ts';
 import type { Finding, Result } from '../../../reports/summary/model.ts';
 import { type Detail, fitResult, inBrackets, wordOf } from '../../../reports/summary/result.ts';
 import type { RunsContext } from '../../../reports/summary/runs.ts';
+import { TOO_LARGE, TOO_LARGE_HINT } from '../../model/recorded/overload.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { plural } from '../../util/format.ts';
@@ -47,15 +49,27 @@ export function comparisonOutcome(
   const brief = (detail: Detail): string =>
     regressions.length > 0 ? plural(regressions.length, 'regression') + inBrackets(regressions, detail) : passed;
   const [text = ''] = conclusion(comparison, MAX_NAMED_METRICS).split('\n');
-  const findings = regressionFindings(comparison, acceptsRegressions);
+  const findings = [
+    ...regressionFindings(comparison, acceptsRegressions),
+    ...hostFindings(comparison, acceptsRegressions),
+  ];
+  const { discardedBefore } = comparison;
   if (!acceptsRegressions || exitCode === EXIT.ok)
-    return { exitCode, text, brief, findings, isUndecided: undecided !== undefined };
+    return { exitCode, text, brief, findings, discardedBefore, isUndecided: undecided !== undefined };
   return {
     exitCode: exitCodeFor({}),
     text: `accepted: ${text}`,
     brief: (detail) => `accepted: ${brief(detail)}`,
     findings,
+    discardedBefore,
   };
+}
+
+function hostFindings({ oneSided, isTooLarge }: ComparedRuns, areAccepted = false): Finding[] {
+  return [
+    ...(oneSided ? [hostFinding(oneSided.isBlocking && !areAccepted ? 'unknown' : 'allowed', oneSided.text)] : []),
+    ...(isTooLarge ? [hostFinding('allowed', `${TOO_LARGE} with both builds: ${TOO_LARGE_HINT}`)] : []),
+  ];
 }
 
 /** New violations are findings of the runs already. */

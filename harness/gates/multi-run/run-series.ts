@@ -5,6 +5,7 @@ import type { Plan } from '../../model/plan.ts';
 import { type Expectation, type ExpectationResult, sumExpectationResults } from '../../model/results/expectation.ts';
 import type { Measurements } from '../../model/results/measurements.ts';
 import type { RunVerdict } from '../../model/verdict.ts';
+import type { DiscardedRun } from '../../slo/discarded-runs.ts';
 import { expectationResults, verdictExpecting } from '../../slo/expectations.ts';
 import { MultiRunEvaluator } from '../../slo/over-runs.ts';
 import { PooledMetrics } from '../../slo/pooled.ts';
@@ -21,6 +22,7 @@ export interface SeriesSetup extends Pick<SummaryInput, 'cluster' | 'version' | 
 }
 
 export class RunSeries {
+  readonly discarded: DiscardedRun[] = [];
   readonly #setup: SeriesSetup;
   readonly #runs: SummarizedRun[] = [];
   readonly #slos: MultiRunEvaluator | undefined;
@@ -68,7 +70,11 @@ export class RunSeries {
       runs: [...this.#runs],
       slos: this.#slos?.end(),
     });
-    return expect === undefined ? summary : { ...summary, expectations: this.#expectations };
+    return {
+      ...summary,
+      ...(this.discarded.length > 0 && { discarded: [...this.discarded] }),
+      ...(expect && { expectations: this.#expectations }),
+    };
   }
 
   /** The metrics of all runs together, except those on an overloaded host. */

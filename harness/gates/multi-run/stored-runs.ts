@@ -85,6 +85,7 @@ export async function recheckStoredRuns(dir: string, options: StoredRunsOptions 
     build: storedSummary(dir)?.build,
     slos: (await readSlo(slo ?? undefined, plan, log, subject))?.slos,
   });
+  series.discarded.push(...(storedSummary(dir)?.discarded ?? []));
   const add = (checked: RunVerdict): void => {
     const counted = series.add(checked);
     onRun?.(counted, series.runs.length, runs.length);

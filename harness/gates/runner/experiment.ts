@@ -10,8 +10,11 @@ import type { CheckContext } from '../../facts/checker.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError, StartError } from '../../model/errors.ts';
-import { OVERLOADED } from '../../model/recorded/overload.ts';
-import { plural } from '../../util/format.ts';
+import { lackedCpu, OVERLOADED } from '../../model/recorded/overload.ts';
+import { readMetric } from '../../model/results/measurements.ts';
+import { EXIT } from '../../model/verdict.ts';
+import type { DiscardedRun } from '../../slo/discarded-runs.ts';
+import { names, plural } from '../../util/format.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
 import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';
 import {
@@ -23,6 +26,7 @@ import {
   otherBuildError,
 } from './finished-runs.ts';
 import { Host } from './host.ts';
+import { keepAttempt, removeCiFiles } from './kept-attempts.ts';
 import { type Attempt, runSchedule, type StopReason } from './schedule.ts';
 
 export interface Experiment<A extends Arm, Result> {
@@ -56,6 +60,8 @@ export interface Experiment<A extends Arm, Result> {
   readonly observer?: RunObserver<A, NoInfer<Result>>;
   /** Receives the results of one run number, in the order of the arms. Numbers come in order, without gaps. */
   onRound?(results: readonly { readonly arm: A; readonly result: Result }[], run: number): void;
+  /** Receives each stored run that is discarded and repeated. If unset, their number is logged at the end. */
+  onDiscard?(discarded: DiscardedRun, arm: A): void;
   /** Receives a run's error, and the experiment goes on. If unset, any error ends it. */
   onError?(error: unknown, arm: A): void;
   log(line: string): void;
@@ -90,8 +96,10 @@ export async function runExperiment<A extends Arm, Result>(experiment: AnyExperi
 /** About as long as a cluster's start, its response to a fault, or its final reads. */
 const STAGGER_MS = 2500;
 
-type Outcome<Result> = ExecutedRun<Result> & Pick<Attempt, 'overload'> & { readonly isInvalid?: boolean };
-type Measured<A, Result> = Attempt & { readonly arm: A; readonly result: Result };
+/** What is recorded if the run is discarded. */
+type Evidence = Pick<Attempt, 'overload'> & Partial<Pick<DiscardedRun, 'cause' | 'cpuCores'>>;
+type Outcome<Result> = ExecutedRun<Result> & Evidence & { readonly isInvalid?: boolean };
+type Measured<A, Result> = Attempt & Evidence & { readonly arm: A; readonly result: Result };
 
 const range = (first: number, last: number): number[] =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
@@ -103,6 +111,8 @@ class Runner<A extends Arm, Result> {
   readonly #host: Host;
   /** Rendering a report would stall the clients of concurrent runs, so it waits until the end. By directory. */
   readonly #unreported = new Map<string, RunTarget>();
+  /** The directory of each discarded run, or undefined if runs are not stored. */
+  readonly #discarded: (string | undefined)[] = [];
   #isPastLastStart = false;
 
   constructor(experiment: AnyExperiment<A, Result>, host: Host, signal: AbortSignal) {
@@ -128,6 +138,7 @@ class Runner<A extends Arm, Result> {
         hasRoom: ({ target }) => target.cluster === 'sim' || this.#host.admission.hasRoom(),
         reuse: (arm, run) => reused.get(arm)?.get(run),
         run: (arm, run, signal) => this.#execute(arm, run, signal),
+        onDiscard: ({ result, error }, arm, run) => this.#discard(result, error, arm, run),
       });
       if (ended !== 'all') return this.#isPastLastStart && !this.#signal.aborted ? 'budget' : ended;
       done = runs;
@@ -137,6 +148,24 @@ class Runner<A extends Arm, Result> {
 
   async writeReports(): Promise<void> {
     for (const [directory, target] of this.#unreported) await completeStoredRun(target, directory);
+    const { onDiscard, log } = this.#experiment;
+    const kept = this.#discarded.filter((path) => path !== undefined);
+    kept.forEach(removeCiFiles);
+    const count = plural(this.#discarded.length, 'run was', 'runs were');
+    if (onDiscard === undefined && this.#discarded.length > 0)
+      log(`${count} discarded and repeated${kept.length === 0 ? '' : `; see ${names(kept, 2)}`}`);
+  }
+
+  #discard(measured: Evidence | undefined, error: unknown, arm: A, run: number): void {
+    const directory = arm.directoryOf?.(run);
+    if (directory === undefined) return void this.#discarded.push(undefined);
+    const { cause = error instanceof StartError ? 'start' : 'host', overload = OVERLOADED, cpuCores } = measured ?? {};
+    const reason = error instanceof Error ? error.message : overload;
+    const { record, path } = keepAttempt(arm, directory, { run, cause, reason, cpuCores });
+    this.#discarded.push(path);
+    this.#unreported.delete(directory);
+    if (measured !== undefined && lacksReport(path)) this.#unreported.set(path, arm.target);
+    this.#experiment.onDiscard?.(record, arm);
   }
 
   /** Measures the stored runs that may be reused. Changes no file unless all stored runs are acceptable. */
@@ -228,16 +257,29 @@ class Runner<A extends Arm, Result> {
   #measure(checked: CheckedRun, arm: A, run: number): Outcome<Result> {
     const { measure } = this.#experiment;
     if (measure === undefined) throw new InvariantError('an experiment that stores runs cannot measure them');
-    const { isOverloaded, verdict } = checked.verdict;
-    const overload = checked.context.timeline.overload ?? checked.verdict.stall;
-    return { result: measure(checked, arm, run), isOverloaded, overload, isInvalid: verdict === 'invalid' };
+    const { verdict, context } = checked;
+    const { host, stalls } = context.timeline;
+    return {
+      result: measure(checked, arm, run),
+      isInvalid: verdict.verdict === 'invalid',
+      isOverloaded: lackedCpu(verdict),
+      overload: host.load().overload ?? verdict.stall,
+      cause: stalls.hasLoneStop && verdict.exitCode !== EXIT.ok ? 'stop' : 'host',
+      cpuCores: readMetric(verdict, 'busiest_cpu_cores')?.value,
+    };
   }
 
   #classify(
-    { result, isOverloaded = false, overload, isInvalid = false }: Outcome<Result>,
+    { result, isOverloaded = false, isInvalid = false, ...evidence }: Outcome<Result>,
     arm: A,
   ): Measured<A, Result> {
     // The analyzer turns the violations that load can cause into `unknown`, so the others stand.
-    return { arm, result, isOverloaded, overload, isConclusive: this.#experiment.isConclusive?.(result) ?? isInvalid };
+    return {
+      arm,
+      result,
+      isOverloaded,
+      ...evidence,
+      isConclusive: this.#experiment.isConclusive?.(result) ?? isInvalid,
+    };
   }
 }

@@ -55,6 +55,12 @@ export interface Schedule<Arm, Result extends Attempt> {
    * a result always does.
    */
   readonly onError?: ((error: unknown, arm: Arm) => void) | undefined;
+  /** Receives an attempt's result or error, just before the run is queued again. */
+  onDiscard?(
+    attempt: { readonly result?: Result | undefined; readonly error?: unknown },
+    arm: Arm,
+    round: number,
+  ): void;
   log(line: string): void;
 }
 
@@ -218,6 +224,7 @@ class Scheduler<Arm, Result extends Attempt> {
           ? `repeating a run: ${error.message}`
           : this.#host.overloadWarning(result?.overload ?? OVERLOADED, performance.now() - startMs, concurrency);
       if (warning !== undefined) log(warning);
+      this.#schedule.onDiscard?.(outcome, task.arm, task.round);
       task.retries++;
       // The most retried run goes first, while the concurrency is lowest.
       this.#queue.splice(this.#queue.filter(({ retries }) => retries >= task.retries).length, 0, task);

@@ -2,7 +2,7 @@
  * The mean load of the host during a run. It decides how many clusters run at once, and which runs are compared. It
  * decides no property and no SLO: there, only the stalls that overlap a miss count (facts/timeline/stalls.ts).
  */
-import { percent } from '../../util/format.ts';
+import { formatNumber, percent, plural } from '../../util/format.ts';
 
 /** If members or the controller wait for a CPU for more than this fraction of the time, the host is overloaded. */
 export const MAX_CPU_WAIT = 0.1;
@@ -23,6 +23,25 @@ export interface CpuWait {
   /** The longest wait of one process in one interval of about a second. */
   readonly maxMs: number;
 }
+
+/** The members kept each other, or their own threads, waiting for a CPU. */
+export interface Contention {
+  readonly cores: number;
+  /** The mean CPU use of all members together. */
+  readonly usedCores: number;
+  /** As `CpuWait.fraction`, but whoever caused it. */
+  readonly wait: number;
+}
+
+export const describeContention = ({ cores, usedCores, wait }: Contention): string =>
+  `the members themselves overloaded the machine: they used ${formatNumber(usedCores)} of its ${plural(cores, 'core')}, and CPU wait was ${percent(wait)}`;
+
+export const TOO_LARGE = 'the cluster is too large for this machine';
+export const TOO_LARGE_HINT = 'use fewer members, a lower rate or more cores';
+
+/** Whether processes lacked a CPU, because of the members or of anything else. */
+export const lackedCpu = (run: { isOverloaded?: boolean | undefined; contention?: Contention | undefined }): boolean =>
+  run.isOverloaded === true || run.contention !== undefined;
 
 class WaitTally {
   /** Undefined until an interval is added. */

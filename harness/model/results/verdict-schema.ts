@@ -169,6 +169,7 @@ export function createVerdictSchema(z: typeof Zod) {
     historyHash: z.string(),
     overrun: z.string().optional(),
     isOverloaded: z.literal(true).optional(),
+    contention: z.object({ cores: z.number(), usedCores: z.number(), wait: z.number() }).optional(),
     cpuWait: z.object({ fraction: z.number().min(0), maxMs: z.number().min(0) }).optional(),
     stall: z.string().optional(),
     stalledMs: z.number().min(0).optional(),

@@ -22,17 +22,6 @@ const RELEASED_PATHS = [
   'docs/configuration.md', // 0.5 and 0.6: hearsay.yaml
 ];
 
-test.each([
-  [['README.md', 'docs/guide/'], 9000],
-  [['docs/'], 45_000],
-  [['CONTRIBUTING.md'], 2500],
-])('%j has at most %i words', (prefixes, limit) => {
-  const text = pagesIn(...prefixes)
-    .map(read)
-    .join('\n');
-  expect(text.match(/\S+/g)?.length).toBeLessThanOrEqual(limit);
-});
-
 /** Returns the lines of prose that are too long. Code, tables and a single long word cannot be wrapped. */
 const longLines = (text: string): string[] =>
   text

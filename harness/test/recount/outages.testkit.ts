@@ -144,13 +144,29 @@ function afterStalls(run: Run, span: Span): { readonly left: number; readonly is
   const long = stalls
     .filter(({ lateMs }) => lateMs >= 500)
     .map(({ since, time, lateMs }) => ({ from: since, until: time + Math.max(1000, lateMs) * MS }));
-  const lostIn = ({ from, until }: Span): number =>
+  const lostIn = ({ from, until }: Span, some = short): number =>
     sum(
-      short.map(({ since, time, lateMs }) =>
+      some.map(({ since, time, lateMs }) =>
         Math.max(0, Math.min(lateMs * MS, Math.min(until, time) - Math.max(from, since))),
       ),
     );
-  const left = Math.max(0, ...without(span, long).map((part) => part.until - part.from - lostIn(part)));
+  const parts = without(span, long);
+  const recoveryBefore = (index: number): number => {
+    const gap = { from: parts[index - 1]?.until ?? 0, until: parts[index]?.from ?? 0 };
+    return Math.max(
+      0,
+      3 *
+        lostIn(
+          gap,
+          stalls.filter(({ lateMs }) => lateMs >= 100),
+        ) -
+        (gap.until - gap.from),
+    );
+  };
+  const usable = (part: Span): number => part.until - part.from - lostIn(part);
+  const stretch = (first: number, last: number): number =>
+    sum(parts.slice(first, last + 1).map((part, at) => usable(part) - (at === 0 ? 0 : recoveryBefore(first + at))));
+  const left = Math.max(0, ...parts.flatMap((_, first) => parts.map((_, last) => stretch(first, last))));
   const isAffected = lostIn(span) > 0 || long.some(({ from, until }) => from <= span.until && span.from <= until);
   return { left, isExplained: isAffected && left <= RESPONSE_TIMEOUT };
 }

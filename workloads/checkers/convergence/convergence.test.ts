@@ -685,6 +685,15 @@ describe('stalls', () => {
     ['a long divergence, if they add up', 'unknown', () => long().stall(9000, 9500, 250).stall(9500, 10_000, 250)],
     ['a long divergence, if they are too short', 'invalid', () => long().stall(9500, 10_000, 400)],
     ['a long divergence, if they are elsewhere', 'invalid', () => long().stall(2000, 7000)],
+    [
+      'a divergence of many bounds, if one recurs within each',
+      'invalid',
+      () =>
+        [6400, 8000, 9600].reduce(
+          (run, ms) => run.stall(ms, ms + 700, 500),
+          formed().polls(5000, `=${'x'.repeat(11)}=`),
+        ),
+    ],
     ['one of two long divergences', 'invalid', () => formed().polls(5000, '=xxx=====xxx=').stall(9500, 10_000)],
     [
       'a divergence until the end',

@@ -102,9 +102,9 @@ it.each<readonly [string, () => Processes]>([
 });
 
 it.each([
-  [54_999, 70_000, true],
-  [55_001, 70_000, undefined],
-  [54_999, 69_999, undefined],
+  [54_999, 76_667, true],
+  [55_001, 80_000, undefined],
+  [54_999, 76_665, undefined],
 ])(
   'a stall from %i to %i ms explains a miss if it leaves no more than half the bound: %s',
   (fromMs, untilMs, isLate) => {

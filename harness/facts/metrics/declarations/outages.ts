@@ -28,8 +28,8 @@ function outage(requests: string): Pick<MetricSpec, 'sample' | 'clock' | 'resolu
         'every 2 s and when a fault begins or a member exits, and count only around a failure. If their first failure falls in a time without a success of a first ' +
         'key that failed too, they count from the start of that time (of several, the first) at the earliest. ' +
         'Probes that cause traffic between members begin 0.7 s before the first fault, or 2.2 s with declared shards; until then only failed operations count. ' +
-        'Stalls of the host reduce the lower bound to the longest part of a streak without a long stall (500 ms or more) or its aftermath (as long again, ' +
-        'and at least 1 s), less the time lost in shorter stalls. If they affect a streak and leave at most 250 ms of it, it counts only for the upper bound.',
+        'Stalls of the host reduce the lower bound to the most that they leave of any part of a streak. A short stall takes its length. A long one (500 ms or more) takes three times its length, ' +
+        'and at least the interval in which it was reported and the second after it. If they affect a streak and leave at most 250 ms of it, it counts only for the upper bound.',
       absolute: 200,
     },
     changed:

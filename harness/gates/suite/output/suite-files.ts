@@ -49,6 +49,7 @@ export function suiteJson(
   const scenarios = rows.map(({ name, word, report, series, outcome: { result, changes, caveats } }) => ({
     ...{ name, result: word, exitCode: result.exitCode, reason: result.reason, report, caveats, changes },
     verdicts: series?.model.verdicts,
+    discardedRuns: series?.model.discardedRuns || undefined,
     slos: series?.runs.summary.slos ?? [],
     expectations: series?.model.expectations ?? [],
   }));

@@ -2,6 +2,7 @@
 
 import { relative } from 'node:path';
 import { inOrder } from '../../../../reports/summary/findings.ts';
+import { discardedPhrase } from '../../../../reports/summary/host.ts';
 import type { Finding, Note, Outcome, Result } from '../../../../reports/summary/model.ts';
 import { notes } from '../../../../reports/summary/notes.ts';
 import { type Detail, fitResult, inBrackets, withWarning, wordOf } from '../../../../reports/summary/result.ts';
@@ -44,6 +45,7 @@ const countOf = (items: readonly { readonly status: string }[], ...statuses: str
 
 const COLUMNS: Readonly<Record<string, (series: SeriesSummary, outcome: Outcome) => string | number | undefined>> = {
   'valid runs': ({ model }) => `${model.verdicts.valid} of ${model.runs.length}`,
+  discarded: ({ model }) => model.discardedRuns || undefined,
   'SLOs met': ({ model: { slos } }) =>
     slos.length === 0 ? undefined : `${countOf(slos, 'met')} of ${slos.length - countOf(slos, 'not-due')}`,
   'SLOs not due': ({ model }) => countOf(model.slos, 'not-due') || undefined,
@@ -124,6 +126,7 @@ function resultOf({ exitCode, seed, notCompared, untestedChanges }: SuiteResult,
       notCompared !== undefined && (detail === 'counts' ? 'not compared' : notCompared),
       untestedChanges && sameBuildPhrase(untestedChanges, detail),
       accepted > 0 && `${plural(accepted, 'regression')} accepted`,
+      ...discardedPhrase(rows.reduce((sum, { series }) => sum + (series?.model.discardedRuns ?? 0), 0)),
       ...expectedPhrase(expectations),
       gone > 0 && detail !== 'counts' && `${plural(gone, 'expected failure')} did not occur`,
     ]

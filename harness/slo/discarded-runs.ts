@@ -1,0 +1,77 @@
+/** The runs of a series that were discarded and repeated, and whether the host accounts for them. */
+import { formatNumber, plural } from '../util/format.ts';
+import type { RunValues } from './run-values.ts';
+
+const CAUSES = ['host', 'stop', 'start'] as const;
+
+export interface DiscardedRun {
+  /** The number of the run that replaced it. */
+  readonly run: number;
+  /** Where it is kept, relative to the series. */
+  readonly directory: string;
+  /** `stop`: only members were stopped, by a signal. `start`: a member did not start. */
+  readonly cause: (typeof CAUSES)[number];
+  readonly reason: string;
+  /** Its `busiest_cpu_cores`. */
+  readonly cpuCores?: number | undefined;
+}
+
+export function isDiscardedRun(value: unknown): value is DiscardedRun {
+  const { run, directory, cause, reason, cpuCores = 0 } = Object(value);
+  const hasTexts = typeof directory === 'string' && typeof reason === 'string';
+  return hasTexts && Number.isInteger(run) && CAUSES.includes(cause) && Number.isFinite(cpuCores);
+}
+
+interface Side {
+  readonly runs: readonly (RunValues & {
+    readonly isOverloaded?: true | undefined;
+    readonly hasStall?: true | undefined;
+  })[];
+  readonly discarded?: readonly DiscardedRun[] | undefined;
+}
+
+/** A busy host gives a member less CPU time, not more. These allow for slower caches, and for catching up. */
+const [MAX_CPU_FACTOR, MAX_EXTRA_CORES] = [1.5, 0.02];
+/** If stalls hit either side alike, this many all hit the new one in one gate of eight. */
+const ONE_SIDED_RUNS = 3;
+
+/** Returns a line for each discarded run that may be the service's fault. A series with one cannot pass. */
+export function unexplainedDiscards({ runs, discarded = [] }: Side): string[] {
+  return discarded.flatMap((one) => {
+    const doubt = doubtAbout(one, runs[one.run - 1]);
+    return doubt === undefined ? [] : `${one.directory}: ${doubt}`;
+  });
+}
+
+/** The repetition had the same plan, so it is the control. */
+function doubtAbout({ cause, reason, cpuCores = 0 }: DiscardedRun, repetition?: RunValues): string | undefined {
+  if (cause === 'start') return reason;
+  if (cause === 'stop') return 'a signal stopped a process of a member, while the rest of the host kept running';
+  const usual = repetition?.figures.busiest_cpu_cores;
+  if (usual === undefined || cpuCores <= MAX_CPU_FACTOR * usual + MAX_EXTRA_CORES) return undefined;
+  return `a member used ${formatNumber(cpuCores)} cores, against ${formatNumber(usual)} when the run was repeated`;
+}
+
+/** Returns `2 runs were discarded and repeated (kept in discarded/): REASON`, or no line if none was. */
+export function discardedLines({ discarded = [] }: Side): string[] {
+  const count = plural(discarded.length, 'run was', 'runs were');
+  return discarded.slice(0, 1).map(({ reason }) => `${count} discarded and repeated (kept in discarded/): ${reason}`);
+}
+
+export interface OneSidedDiscards {
+  readonly text: string;
+  /** Whether it keeps the comparison from passing. */
+  readonly isBlocking: boolean;
+}
+
+/** Undefined unless exactly one side of a paired gate has discarded runs. */
+export function oneSidedDiscards(before: Side, after: Side): OneSidedDiscards | undefined {
+  const [old = 0, next = 0] = [before, after].map(({ discarded = [] }) => discarded.length);
+  if (old > 0 === next > 0) return undefined;
+  // The old side has no SLOs that a stall could leave unknown, so it keeps runs that the new side would repeat.
+  const hasOldStalled = before.runs.some(({ isOverloaded, hasStall }) => isOverloaded || hasStall);
+  return {
+    text: `only the ${next > 0 ? 'new' : 'old'} build had runs discarded (${old + next})`,
+    isBlocking: next >= ONE_SIDED_RUNS && !hasOldStalled,
+  };
+}

@@ -1,0 +1,30 @@
+/** What a summary says about an overloaded host, and about the runs that were discarded. */
+import {
+  type Contention,
+  describeContention,
+  TOO_LARGE,
+  TOO_LARGE_HINT,
+} from '../../harness/model/recorded/overload.ts';
+import { unexplainedDiscards } from '../../harness/slo/discarded-runs.ts';
+import type { Summary } from '../../harness/slo/summary.ts';
+import { plural } from '../../harness/util/format.ts';
+import type { Finding } from './model.ts';
+
+export function hostFinding(status: 'unknown' | 'allowed', text: string, evidence: readonly string[] = []): Finding {
+  const brief = status === 'unknown' ? ([text, text] as const) : undefined;
+  return { harm: 'evidence', status, text, brief, evidence, effects: [], runs: [] };
+}
+
+export function discardFindings(summary: Summary): Finding[] {
+  const lines = unexplainedDiscards(summary);
+  const text = `the host does not explain ${plural(lines.length, 'discarded run')}`;
+  return lines.length === 0 ? [] : [hostFinding('unknown', text, lines)];
+}
+
+export const discardedPhrase = (count: number): string[] => (count === 0 ? [] : [`${plural(count, 'run')} discarded`]);
+
+export function contentionText(runs: readonly { readonly contention?: Contention | undefined }[]): string | undefined {
+  const all = runs.flatMap(({ contention }) => contention ?? []);
+  const where = runs.length > 1 ? `in ${all.length} of ${runs.length} runs, ` : '';
+  return all[0] && `${where}${describeContention(all[0])}. If that use is normal, ${TOO_LARGE}: ${TOO_LARGE_HINT}`;
+}
