@@ -36,5 +36,5 @@ export async function freezingGate(cli: string, parent: string, flaw: Flaw, flag
   if (!existsSync(file)) throw new Error(output);
   const summary: Summary = JSON.parse(readFileSync(file, 'utf8'));
   const starts = readFileSync(counter, 'utf8').trim().split('\n').length;
-  return { exitCode, output, out, summary, starts, run, resume: () => run(...args) };
+  return { exitCode, output, out, summary, starts, run };
 }

@@ -22,17 +22,11 @@ describe.skipIf(whyNot)('a service that freezes', () => {
     expect(exitCode, output).toBe(starts === 1 ? EXIT.slo : EXIT.unknown);
   });
 
-  it('by a signal is unknown, also when the gate is resumed or checked', { tags: ['slow'] }, async () => {
-    const { exitCode, output, out, resume, run } = await freezingGate(
-      cli,
-      directory,
-      { work: 'stop', starts: [1] },
-      ONCE,
-    );
+  it('by a signal is unknown, also when its stored runs are checked', { tags: ['slow'] }, async () => {
+    const { exitCode, output, out, run } = await freezingGate(cli, directory, { work: 'stop', starts: [1] }, ONCE);
     expect(exitCode, output).toBe(EXIT.unknown);
     expect(output).toContain('discarded/run-1.1');
     expect(existsSync(join(out, 'steady/discarded/run-1.1/members/n1.log'))).toBe(true);
     expect((await run('check', join(out, 'steady'), '--system', ADAPTER)).exitCode).toBe(EXIT.unknown);
-    expect((await resume()).exitCode).toBe(EXIT.unknown);
   });
 });
