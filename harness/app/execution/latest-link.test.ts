@@ -2,6 +2,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync,
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { callCli } from '../../cli/call-cli.testkit.ts';
+import { enterProject } from '../subjects/project.testkit.ts';
 import { linkLatest, resolveLatest } from './latest-link.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'hearsay-latest-'));
@@ -49,4 +51,17 @@ test('does nothing for a directory elsewhere, or if no link can be made', () => 
   ]);
   symlinkSync('a', join(root, `latest.${process.pid}.tmp`));
   expect(linkLatest(join(root, 'a'), root)).toBeUndefined();
+});
+
+test.each([
+  ['nemesis --system serf --byzantine 9 --plan-only', true],
+  ['test --list', true],
+  ['nemesis --protocol ./missing.mjs --help', true],
+  ['nemesis --loss 10', false],
+  ['test', false],
+])('the link survives a usage error of %s: %s', async (command, survives) => {
+  enterProject({ 'runs/a/junit.xml': '' });
+  linkLatest('runs/a');
+  expect((await callCli(...command.split(' '))).code).toBe(64);
+  expect(readdirSync('runs').includes('latest')).toBe(survives);
 });

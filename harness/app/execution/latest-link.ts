@@ -7,6 +7,8 @@ import { attempt } from '../../util/attempt.ts';
 
 const LATEST = 'latest';
 
+const STORES_NO_RUN = ['--plan-only', '--list', '--validate', '--help', '-h'];
+
 const isLink = (path: string): boolean | undefined => lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink();
 
 /**
@@ -41,7 +43,7 @@ export function linkLatest(directory: string, root = 'runs'): string | undefined
 export async function withoutStaleLatest(args: readonly string[], run: () => Promise<number>): Promise<number> {
   const link = resolve('runs', LATEST);
   const target = attempt(() => readlinkSync(link));
-  if (target === undefined) return run();
+  if (target === undefined || args.some((arg) => STORES_NO_RUN.includes(arg.replace(/=.*/, '')))) return run();
   const writtenAt = () => attempt(() => lstatSync(link).ctimeMs);
   const before = writtenAt();
   const isInput = args.some((arg) => arg.includes(`${sep}${LATEST}`));
@@ -49,7 +51,7 @@ export async function withoutStaleLatest(args: readonly string[], run: () => Pro
   const code = await run();
   // The corrected command needs its input again.
   if (isInput && code === EXIT.usage) return code;
-  // This restores the link only if nothing was published, as after --help.
+  // This restores the link only if nothing was published, as with an --out elsewhere.
   if (code === 0) attempt(() => symlinkSync(target, link, 'dir'));
   else if (writtenAt() === before) attempt(() => removeFile(link));
   return code;
