@@ -92,3 +92,35 @@ test('recognizes a secret that is cut short, or part of a Basic header', () => {
   expect(quoteOutput(`${secret.slice(0, 20)}...`)).toBe('[masked:TOKEN]...');
   for (const user of ['a', 'ab', 'abc']) expect(quoteOutput(btoa(`${user}:${secret}`))).toContain('[masked:TOKEN]');
 });
+
+test.each([
+  ['DB_CREDENTIALS', 'admin\n%'],
+  ['DB_CREDENTIALS', '\ufeffadmin\r\n%\r\n'],
+  ['BASIC_AUTH', 'admin:%'],
+  ['APP_SECRETS', '{"user":"admin","password":"%"}'],
+  ['APP_SECRETS', '\ufeff{\r\n "db": { "old": ["%"] }\r\n}'],
+  ['APP_SECRETS', 'DB_HOST=db-1.local\nexport DB="%"\n'],
+  ['APP_SECRETS', "{'user': 'admin', 'db': '%'}"],
+  ['APP_CONFIG', '{"db":"{\\"password\\":\\"%\\"}"}'],
+  ['APP_CONFIG', 'db:\r\n  password: % # rotated\r\n'],
+  ['APP_CONFIG', '[db]\npassword = "%"'],
+  ['MAVEN_SETTINGS', '<server><password>%</password></server>'],
+])('a short password is found in %s=%j', (name, template) => {
+  for (const password of ['Hn3-cd8!sQ', 'letmein', '4711']) {
+    forget();
+    addSecrets({ [name]: template.replace('%', password) });
+    expect(quoteOutput(`denied: ${password}`)).toMatch(/^denied: \[masked:[\w-]+\]$/);
+  }
+});
+
+test('what stands beside a password stays readable, and a parameter stays in settings', () => {
+  addSecrets({
+    DB_SECRET: '{"host":"db-1.local","port":5432,"region":"us-east-1","tls":true,"app_user":"Hn3-cd8!sQ"}',
+    ENV_SECRET: 'DB_HOST=db-2.local\n----\n',
+    APP_CONFIG: '{"cluster":"Shop-eu1"}',
+    ...{ TOKEN_BUCKET: '10,100', TOKEN_REFRESH: '5000ms', PASSWORD_HASH: 'sha256' },
+  });
+  const harmless = 'db-1.local:5432 db-2.local us-east-1 true ---- Shop-eu1';
+  expect(quoteOutput(`${harmless} Hn3-cd8!sQ`)).toBe(`${harmless} [masked:DB_SECRET]`);
+  expect(mask('10,100 5000ms sha256')).toBe('10,100 5000ms sha256');
+});
