@@ -98,7 +98,18 @@ export async function ignoredProblem(path: string): Promise<string | undefined> 
 }
 
 export const usesLfs = async (): Promise<boolean> =>
-  Boolean((await tryGit({ cwd: repositoryRoot() }, 'ls-files', ':(attr:filter=lfs)')).stdout);
+  Boolean(
+    (
+      await tryGit(
+        { cwd: repositoryRoot() },
+        'ls-files',
+        '--cached',
+        '--others',
+        '--exclude-standard',
+        ':(attr:filter=lfs)',
+      )
+    ).stdout,
+  );
 
 /** Returns the remote's default branch, or else the current one of a repository that has neither main nor master. */
 export async function defaultBranch(): Promise<string | undefined> {

@@ -48,7 +48,7 @@ export interface Machine {
   shell(script: string, cwd: string, env: Values): Promise<{ exitCode?: number | undefined; all: string }>;
 }
 
-function evaluate(expression: string, context: object): unknown {
+export function evaluate(expression: string, context: object): unknown {
   const code = expression.replace(/\.\*\.(\w+)/g, '.map((each) => each.$1)').replace(/\.(?=[a-z])/g, '?.');
   const contains = (list: string[] | undefined, item: string): boolean => list?.includes(item) ?? false;
   return runInNewContext(code, { ...context, contains, fromJSON: JSON.parse, always: () => true }) ?? '';
@@ -150,7 +150,8 @@ export class WorkflowRun {
     if (action.startsWith('actions/upload-artifact@')) {
       if (!existsSync(path)) return String(inputs['if-no-files-found'] !== 'error');
       if (this.artifacts.has(name) && inputs.overwrite !== 'true') return 'false';
-      this.artifacts.set(name, `${path}.artifact`);
+      // Each attempt keeps its own artifact of a name, and a download may get any of them.
+      if (!this.artifacts.has(name)) this.artifacts.set(name, `${path}.artifact`);
       return `cp -rL '${path}' '${path}.artifact'; find '${path}.artifact' -name '.*' -prune -exec rm -r {} +`;
     }
     if (!action.startsWith('actions/download-artifact@')) throw new Error(`${action} is not imitated`);

@@ -38,8 +38,8 @@ const ADDED = { 'hearsay.yaml': `${SUITE}  lossy: { loss: 5% }\n` };
 const HARMFUL = { 'source.mjs': protocolWithFanout(5) };
 const SLOW = { tags: ['slow'] };
 
-const generated = async (options: Options = {}): Promise<string> =>
-  (await workflowFor((await resolveOptions({ protocol: 'swim' })).subject, options, undefined)).text;
+const generated = async (options: Options = {}, build?: string): Promise<string> =>
+  (await workflowFor((await resolveOptions({ protocol: 'swim' })).subject, options, build)).text;
 const own = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
 
 /** The change is followed by a harmless commit, so the parent of the branch's head is not its base. */
@@ -88,6 +88,12 @@ test.skipIf(!hasProgram(process.env, 'actionlint'))(
       for (const options of [{}, { cluster: 'netns' }, { cluster: 'docker', image: 'example.org/a' }] as const)
         texts.push(await generated(options));
     }
+    writeFiles('.', {
+      '.java-version': '21',
+      'build.gradle': 'jvmToolchain(11)',
+      '.gitattributes': '*.mod filter=lfs',
+    });
+    texts.push(await generated({}, 'uv sync && sbt assembly'));
     for (const input of texts)
       expect(await execa('actionlint', ['-'], { input, reject: false })).toMatchObject({ stdout: '', exitCode: 0 });
   },
@@ -123,6 +129,16 @@ test('a lost job fails the check until it is run again', async () => {
     result: 'success',
     summary: expect.stringContaining('2 scenarios passed'),
   });
+});
+
+test('a job that is run again replaces its earlier result', async () => {
+  const suite = `${SUITE}    slo: { messages_per_operation: "< 25" }\n`.replace(' {}', '');
+  const { start, push, text } = await openPullRequest({ 'hearsay.yaml': suite, 'bad.mjs': protocolWithFanout(5) });
+  const variables = { SOURCE: 'bad.mjs' };
+  const run = start(push, text, variables);
+  expect(await run.attempt()).toMatchObject({ exitCode: 3 });
+  variables.SOURCE = 'source.mjs';
+  expect(await run.attempt({ plan: 'kept' })).toMatchObject({ result: 'success' });
 });
 
 test('the results of an earlier attempt do not stand in for a job that did not run', SLOW, async () => {

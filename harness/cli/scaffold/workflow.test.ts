@@ -3,6 +3,7 @@ import { parse } from 'yaml';
 import { commit, enterProject, git, writeFiles } from '../../app/subjects/project.testkit.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { resolveOptions } from '../../library/resolve-options.ts';
+import { evaluate } from './runner.testkit.ts';
 import { workflowFor } from './workflow.ts';
 
 /** Evaluates expressions as GitHub does. Only a string literal has a value here. */
@@ -59,11 +60,20 @@ test.each([
   ]);
 });
 
-test('fetches the files of Git LFS if there are any', async () => {
+test('fetches the files of Git LFS in every job if there are any', async () => {
   commit(enterProject({ 'data.bin': '' }));
   expect((await workflowOf()).text).not.toContain('lfs');
-  writeFiles('.', { '.gitattributes': '*.bin filter=lfs' });
-  expect((await workflowOf()).text).toContain('lfs: true');
+  for (const pattern of ['*.bin', 'untracked.tgz']) {
+    writeFiles('.', { '.gitattributes': `${pattern} filter=lfs`, 'untracked.tgz': '' });
+    expect((await workflowOf()).text.match(/lfs: true/g)).toHaveLength(3);
+  }
+});
+
+test('a push and the label allow-regression cancel a running gate, and no other label does', async () => {
+  enterProject(INSTALLED);
+  const condition = parse((await workflowOf()).text).concurrency['cancel-in-progress'].slice(3, -2);
+  const cancels = (name?: string) => evaluate(condition, { github: { event: { label: name && { name } } } });
+  expect([undefined, 'allow-regression', 'docs'].map(cancels)).toEqual([true, true, false]);
 });
 
 test("follows the repository's default branch and submodules", async () => {

@@ -2,21 +2,15 @@
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { stringify } from 'yaml';
-import { installedPrefix, shellQuote } from '../../app/execution/self-command.ts';
+import { installedPrefix, portablePath, shellQuote } from '../../app/execution/self-command.ts';
 import { isAdapter } from '../../app/subjects/builtin-systems.ts';
 import type { Subject } from '../../app/subjects/subject.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
 import { SUDO_WITH_VARIABLES } from '../common/sudo.ts';
+import { commandNeeds } from './command-needs.ts';
 import { packageManager } from './package-manager.ts';
-import {
-  defaultBranch,
-  directoryWith,
-  goVersionIn,
-  ignoredProblem,
-  installProblem,
-  repositoryRoot,
-  usesLfs,
-} from './project.ts';
+import { defaultBranch, goVersionIn, ignoredProblem, installProblem, repositoryRoot, usesLfs } from './project.ts';
+import { toolSteps } from './tool-steps.ts';
 import type { NewFile } from './write-files.ts';
 
 /** The first part of such an image's name is a host. For any other name, Docker Hub may have a stranger's image. */
@@ -46,7 +40,11 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
   const problem = await installProblem();
   const gaps = problem === undefined ? [] : [`hearsay: ${problem}`];
   const run = (command: string): number => steps.push(`- run: ${scalar(command)}`);
-  const goModule = directoryWith('go.mod');
+  const adapter = isAdapter(only) && cluster !== 'sim' && (binary ?? image) === undefined ? only : undefined;
+  const aptPackage = /^apt-get install ([\w.+ -]+)$/.exec(adapter?.install ?? '')?.[1];
+  const program = adapter === undefined || aptPackage !== undefined ? '' : portablePath(adapter.program);
+  const needs = commandNeeds([build, program && shellQuote(program), options.program].join('\n'));
+  const goModule = needs.directories.find((dir) => existsSync(join(dir, 'go.mod')));
   if (goModule !== undefined) {
     // The version in go.mod is only the oldest that the module allows.
     const version = await goVersionIn(goModule);
@@ -54,7 +52,10 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
     const choice = version === undefined ? `go-version-file: ${file}` : `go-version: ${version}`;
     steps.push('- uses: actions/setup-go@v6', '  with:', `    ${choice}`, `    cache-dependency-path: ${file}`);
   }
-  const { lock, directory, setUp, install } = await packageManager();
+  const { lock, directory, setUp, install, program: manager } = await packageManager();
+  const tools = await toolSteps(needs, manager);
+  steps.push(...tools.steps);
+  gaps.push(...tools.gaps);
   const start = steps.length;
   if (setUp !== undefined) run(setUp);
   run(install);
@@ -67,11 +68,9 @@ async function setUpSteps({ only }: Subject, options: Options, build: string | u
   // The image of hearsay's containers is made of the runner's tools.
   const packages =
     cluster === 'netns' || cluster === 'docker' ? ['iproute2', 'nftables', 'iptables', 'libfaketime'] : [];
-  if (isAdapter(only) && cluster !== 'sim' && (binary ?? image) === undefined && only.program !== 'node') {
-    const name = /^apt-get install ([\w.+ -]+)$/.exec(only.install ?? '')?.[1];
-    if (name !== undefined) packages.push(name);
-    else if (build === undefined) gaps.push(`${only.program}: add a step that installs it, unless the runner has it`);
-  }
+  if (aptPackage !== undefined) packages.push(aptPackage);
+  if (build === undefined && program.startsWith('.'))
+    gaps.push(`${program}: commit it, or add build: COMMAND to hearsay.yaml`);
   if (packages.length > 0) run(`sudo apt-get update && sudo apt-get install -y ${packages.join(' ')}`);
   if (build === undefined && image !== undefined) {
     if (HAS_REGISTRY.test(image)) run(`docker pull ${shellQuote(image)}`);
@@ -93,6 +92,8 @@ export async function workflowFor(subject: Subject, options: Options, build: str
   // A filter is a pattern, and within a list it needs quotes.
   const branches = branch === undefined ? 'main, master' : JSON.stringify(branch.replace(/[+!]/g, '\\$&'));
   const lfs = (await usesLfs()) ? '\n          lfs: true' : '';
+  // Git LFS reads its pointers before the checkout, so they must have been fetched.
+  const blobs = lfs || '\n          filter: blob:none';
   const submodules = existsSync(join(repositoryRoot(), '.gitmodules')) ? '\n          submodules: recursive' : '';
   const hearsay = `${installedPrefix()} test`;
   const flags = `--out "$RUNNER_TEMP/hearsay" \${BASE:+--against "$BASE"} \${ALLOW:+--allow-regression}`;
@@ -127,7 +128,8 @@ permissions:
   contents: read
 concurrency:
   group: ${name}-${expression('github.ref')}
-  cancel-in-progress: true
+  # After any other label, a new run waits for the current one. It cannot be skipped, since that would pass the check.
+  cancel-in-progress: ${expression("!github.event.label || github.event.label.name == 'allow-regression'")}
 
 jobs:
   plan:
@@ -142,8 +144,7 @@ jobs:
       # The other jobs test the commit that is checked out here.
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0
-          filter: blob:none${submodules}
+          fetch-depth: 0${blobs}${submodules}
       ${[setUpNode, ...installSteps].join('\n      ')}
       - name: List the scenarios, and find the base
         id: plan
@@ -181,10 +182,9 @@ jobs:
       - uses: actions/upload-artifact@v7
         if: ${expression('!cancelled()')}
         with:
-          name: scenario.${planned('attempt')}.${expression('matrix.scenario')}
+          name: scenario.${planned('attempt')}.${expression('matrix.scenario')}.${expression('github.run_attempt')}
           path: ${expression('runner.temp')}/hearsay
           if-no-files-found: error
-          overwrite: true
           retention-days: 7
 
   ${name}:
@@ -206,6 +206,11 @@ jobs:
           ${variables}
         run: |
           mkdir -p "$RUNNER_TEMP/scenarios"
+          # Only the last attempt of each scenario counts.
+          shopt -s nullglob
+          for last in "$RUNNER_TEMP"/scenarios/scenario.*.*.*; do
+            for ((n = 1; n < \${last##*.}; n++)); do rm -rf "\${last%.*}.$n"; done
+          done
           code=0
           ${hearsay} --combine "$RUNNER_TEMP/scenarios" ${flags} || code=$?
           # A job that was run again and did not finish leaves the results of its earlier attempt.
