@@ -9,6 +9,7 @@ import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Profile, SettingOverride } from '../plan/plan-request.ts';
 import { betweenText, crossRegionFraction, type Region, type RegionLatencies, regionsText } from '../plan/regions.ts';
 import { percent } from '../util/format.ts';
+import { maskSetting } from '../util/mask.ts';
 import { type Load, loadOf, valuesOf } from './load.ts';
 import type { RateAnswer } from './rate-search.ts';
 import type { SystemPhases } from './system-plan.ts';
@@ -105,7 +106,7 @@ export function capacityCommand(request: CapacityRequest, loaded: ProtocolSet): 
     ['workload', workloads?.join(',')],
     ['rate', listOf('ratePerSecond', '/s')],
     ['message-size', listOf('messageBytes', 'B')],
-    ...overrides.map(({ protocol, key, text }) => ['set', `${protocol}.${key}=${text}`] as const),
+    ...overrides.map(({ protocol, key, text }) => ['set', `${protocol}.${key}=${maskSetting(key, text)}`] as const),
     ['seed', baseSeed(seeds)],
   ];
   const given = flags.flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag} ${shellQuote(value)}`]));
@@ -121,7 +122,7 @@ export function describeCapacity(request: CapacityRequest): string {
     ...(system === undefined ? [protocols.join(', '), 'sim'] : [system.build, system.cluster ?? 'real clusters']),
     ...(system?.config === undefined ? [] : [system.config]),
     ...(request.hasProfiles === false ? [] : [`${profileName(profile)} timeouts`]),
-    ...overrides.map(({ protocol, key, text }) => `${protocol}.${key}=${text}`),
+    ...overrides.map(({ protocol, key, text }) => `${protocol}.${key}=${maskSetting(key, text)}`),
     ...(regions === undefined ? [] : [`regions ${regionsText(regions)}`]),
     system === undefined ? `${load} s of load` : workloads === undefined ? 'idle' : `load: ${workloads.join(', ')}`,
     loss === 0 ? 'no packet loss' : `${percent(loss)} packet loss`,

@@ -4,6 +4,7 @@ import { loadCharts } from '../../reports/chart.ts';
 import type { Terminal } from '../../reports/terminal/layout.ts';
 import type { ProtocolSet } from '../app/protocol-registry.ts';
 import type { Slo } from '../slo/slo-file.ts';
+import { mask } from '../util/mask.ts';
 import { capacityCsv } from './csv.ts';
 import { CPU, HEADLINE_METRICS, MEAN, MEMORY, PEAK, payloadOf } from './estimates.ts';
 import { largestCluster, type SloAnswer } from './largest-cluster.ts';
@@ -74,6 +75,7 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined) {
   const tested = [...HEADLINE_METRICS, PEAK.received, payloadOf(MEAN.sent), payloadOf(PEAK.sent), CPU, MEMORY];
   return {
     ...request,
+    ...(request.flags && { flags: request.flags.map(mask) }),
     ...capacity,
     rows: byLoad.flatMap(({ rows, load }) => rows.map((row) => ({ ...row, ...load }))),
     rowsOfOtherLoads: heaviest(study).model?.rows.filter((row) => byLoad.every(({ load }) => !isSameLoad(row, load))),

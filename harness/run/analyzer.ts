@@ -38,6 +38,7 @@ import type {
   Serving,
 } from '../model/verdict.ts';
 import { listed, plural } from '../util/format.ts';
+import { mask } from '../util/mask.ts';
 
 /** The protocols and checkers that the analysis needs, injected by the caller. */
 export interface AnalyzerDependencies {
@@ -248,7 +249,7 @@ function crashed(name: string, error: string | undefined): PropertyResult {
 }
 
 function describe(error: unknown): string {
-  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+  return mask(error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 }
 
 export type TrialDependencies = Pick<AnalyzerDependencies, 'checkers'> & {

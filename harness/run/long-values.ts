@@ -2,7 +2,8 @@
 import type { HistorySink } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
 import { carriedValue } from '../model/plans/message-size.ts';
-import { describeLong, mapTexts } from '../model/plans/sized-values.ts';
+import { describeLong } from '../model/plans/sized-values.ts';
+import { mapTexts } from '../util/map-texts.ts';
 
 const MAX_RECORDED_LENGTH = 512;
 

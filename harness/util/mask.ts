@@ -1,12 +1,12 @@
 /**
- * Replaces the secrets that this thread knows with `[masked:NAME]`. Result files and the output streams all pass through
- * `mask`. A secret that is an ordinary word or number cannot be replaced there, since a password `valid` would rewrite
- * the verdict. It is masked where hearsay quotes another program, and after the name of its setting.
+ * Replaces the secrets that this thread knows with `[masked:NAME]`. Mask foreign text where it enters, and never a
+ * serialized result, whose keys, numbers or markup a secret may equal. A secret that is an ordinary word or number is
+ * masked only where hearsay quotes another program, and in its own setting.
  */
 import { isOrdinary, secretsIn, URL_PASSWORD } from './secret-values.ts';
 
-/** `own`: hearsay's text, which may contain quotes. `quoted`: nothing but another program's text. */
-type Origin = 'own' | 'quoted';
+/** `given`: data, a command or a message, whose words matter. `quoted`: nothing but another program's output. */
+type Origin = 'given' | 'quoted';
 
 interface Secret {
   readonly name: string;
@@ -77,17 +77,23 @@ export function keepReadable(text: string): void {
   }
 }
 
-/** Masking twice changes nothing. JSON, XML and HTML stay well-formed. */
-export function mask(text: string, origin: Origin = 'own'): string {
+/** Masking twice changes nothing. */
+export const mask = (text: string): string => maskAs(text, 'given');
+
+function maskAs(text: string, origin: Origin): string {
   const { secrets, maskers } = known();
   maskers[origin] ??= createMasker(secrets, origin);
   return maskers[origin](text.includes('://') ? text.replace(URL_PASSWORD, '$1[masked]') : text);
 }
 
 /** Masks another program's text before it cuts it, since half a secret would not be recognized. */
-export const quoteOutput = (text: string, maxLength?: number): string => mask(text, 'quoted').slice(0, maxLength);
+export const quoteOutput = (text: string, maxLength?: number): string => maskAs(text, 'quoted').slice(0, maxLength);
 
-export const maskSetting = (key: string, value: unknown): string => mask(`${key}=${value}`).replace(/^[^=]*=/, '');
+export function maskSetting(key: string, value: unknown): string {
+  if (typeof value !== 'string') return String(value);
+  const ofSetting = [...known().secrets].filter(([, { settings }]) => settings.has(key));
+  return createMasker(new Map(ofSetting), 'quoted')(mask(value));
+}
 
 /** Of a secret that another program has cut short, this many characters are recognized. */
 const PREFIX_LENGTH = 12;
@@ -100,7 +106,12 @@ function createMasker(secrets: Known['secrets'], origin: Origin): (text: string)
     if (value !== prefix && !isOrdinary(prefix) && /^\w[\w+/-]+$/.test(prefix))
       rules.push(ruleFor(secret)(`${anyEscaping(prefix)}[\\w+/=-]*`));
   }
-  return (text) => rules.reduce((masked, rule) => rule(masked), text);
+  const apply = (text: string): string => rules.reduce((masked, rule) => rule(masked), text);
+  if (origin === 'quoted' || rules.length === 0) return apply;
+  // A history has millions of short texts. No escaping changes letters and digits, so one search rules most of them out.
+  const longestRun = (value: string) => value.split(/[^a-zA-Z\d]/).sort((a, b) => b.length - a.length)[0];
+  const anchors = new RegExp([...secrets.keys()].map(longestRun).join('|'));
+  return (text) => (anchors.test(text) ? apply(text) : text);
 }
 
 /** One search for each pattern is several times as fast as one for all of them. */

@@ -27,6 +27,7 @@ import { EXIT } from '../../../harness/model/verdict.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { toAdapterMember } from '../../../harness/subjects/adapter/adapter-member.ts';
+import { mask } from '../../../harness/util/mask.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import type { WatchCommand } from '../../systems/driver/driver.ts';
 import { onReport } from '../../systems/driver/driver-lines.ts';
@@ -85,7 +86,7 @@ export function addWatchCommand(program: Command, streams: CliIo, finish: Finish
         throw new UserError('watch needs the views of members', options.system, "add view() to the adapter's client");
       const access = readCredentials(io.environment, system);
       // Printed first, because the first watch on an engine builds an image, which may take a minute.
-      if (attached !== undefined) io.stdout.write(`${attached.describeMembers()}\n`);
+      if (attached !== undefined) io.stdout.write(`${mask(attached.describeMembers())}\n`);
       const watched = await (attached?.watch() ?? watchFromHost(options.system, members ?? []));
       const reported = await (attached?.readSettings(watched) ?? querySettings(system, watched, access));
       const result = await watchCluster({ system, access, watched, reported, set, forMs }, io);
@@ -156,8 +157,8 @@ async function watchCluster(
   const events: WatchResult['events'][number][] = [];
   const log = (update: string | undefined): void => {
     if (update === undefined) return;
-    events.push({ at: new Date().toISOString(), text: update });
-    io.stdout.write(`${new Date().toLocaleTimeString('sv')} ${update}\n`);
+    events.push({ at: new Date().toISOString(), text: mask(update) });
+    io.stdout.write(`${new Date().toLocaleTimeString('sv')} ${mask(update)}\n`);
   };
   watched.onReplaced = (member, address) => log(`${member} was replaced: its address is now ${address}`);
   onReport(driver, (reading: MemberPollResult) => {
@@ -202,7 +203,8 @@ async function watchCluster(
     io.stdout.write(paragraphs(`unavailable: no member responded; ${problem}`));
     return { summary: problem, events, caveats: [], exitCode: EXIT.unavailable };
   }
-  const { text, exitCode } = agreement.end(endMs, boundMs);
+  const { text: views, exitCode } = agreement.end(endMs, boundMs);
+  const text = mask(views);
   const outageText = roles.end();
   if (outageText !== undefined) io.stdout.write(paragraphs(outageText));
   const reason = RESULT_TEXTS[exitCode] ?? 'not enough evidence of agreement';

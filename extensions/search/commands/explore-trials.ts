@@ -5,6 +5,7 @@ import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { declaredCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import type { CliIo } from '../../../harness/cli/common/io.ts';
 import { trapInterrupt } from '../../../harness/host/interrupt.ts';
+import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
 import { DEFINITIONS } from '../../../harness/slo/definitions.ts';
@@ -138,12 +139,12 @@ function storeExploration(file: ExploreFile, outDir: OutputDirectory | undefined
     const plans = file.tally.groups.map((group, index) => {
       const name = `${failureName(group, index)}.plan.json`;
       paths.set(group, join(outDir.path, name));
-      return [name, `${JSON.stringify(group.plan, null, 1)}\n`];
+      return [name, `${JSON.stringify(group.plan, withMaskedSettings, 1)}\n`];
     });
     writeOutputFiles(outDir, {
       ...Object.fromEntries(plans),
       ...codeCoverageFiles(file.tally.code),
-      [EXPLORE_FILE]: `${JSON.stringify(file)}\n`,
+      [EXPLORE_FILE]: `${JSON.stringify(file, withMaskedSettings)}\n`,
     });
   }
   return paths;
@@ -151,5 +152,5 @@ function storeExploration(file: ExploreFile, outDir: OutputDirectory | undefined
 
 function print(file: ExploreFile, summary: string, json: boolean, io: CliIo): void {
   (json ? io.stderr : io.stdout).write(summary);
-  if (json) io.stdout.write(`${JSON.stringify(file)}\n`);
+  if (json) io.stdout.write(`${JSON.stringify(file, withMaskedSettings)}\n`);
 }

@@ -28,6 +28,7 @@ import { removeFile } from '../../../harness/host/directories.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { HistoryLine } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
 import type { PropertyResult, RunVerdict } from '../../../harness/model/verdict.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
@@ -128,7 +129,7 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
       const savePlan = (smaller: Plan): string => {
         outDir ??= createRunDirectory(options.out, plan.seed, new Date());
         const path = join(outDir.path, FILES.plan);
-        writeAtomically(path, `${JSON.stringify(smaller, null, 1)}\n`);
+        writeAtomically(path, `${JSON.stringify(smaller, withMaskedSettings, 1)}\n`);
         return path;
       };
       try {

@@ -5,6 +5,7 @@ import type { ProtocolSet } from '../../../harness/app/protocol-registry.ts';
 import { isProgramProtocol } from '../../../harness/clusters/sim/program-environment.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import { UserError } from '../../../harness/model/errors.ts';
+import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { bundleCustomProtocols } from '../../deployments/kubernetes/custom-protocol-files.ts';
 import { KubectlError } from '../../deployments/kubernetes/kubectl.ts';
 import type { Pod } from '../../deployments/kubernetes/pods.ts';
@@ -46,7 +47,7 @@ export async function jobManifest(search: ShardedSearch, image: string, protocol
     image,
     imagePullPolicy: 'IfNotPresent',
     workingDir: MOUNT_PATH,
-    command: ['node', PROGRAM, JSON.stringify(search)],
+    command: ['node', PROGRAM, JSON.stringify(search, withMaskedSettings)],
     env: Object.entries(environment).map(([variable, value]) => ({ name: variable, value })),
     resources: { requests: { cpu: '1' } },
     securityContext,

@@ -8,7 +8,7 @@ import type { Subject } from '../../../harness/app/subjects/subject.ts';
 import type { DataFields } from '../../../harness/facts/data-fields.ts';
 import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import { type Plan, type PlannedOperation, planText } from '../../../harness/model/plan.ts';
+import type { Plan, PlannedOperation } from '../../../harness/model/plan.ts';
 import { type Stratum, shiftOf } from '../../../harness/plan/fault-shift.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { parsePlan } from '../../../harness/plan/read-plan.ts';
@@ -67,7 +67,11 @@ export async function planOf(cell: BenchmarkCell, subject: Subject, stratum: Str
   // A round of polls is complete only if each member's view is read before the next round.
   const closing = { ...plan.closing, pollEveryMs: 2 * SLOW_VIEW_EVERY_MS };
   const polled = isBandwidthOnly ? { viewEveryMs: SLOW_VIEW_EVERY_MS, closing } : {};
-  return parsePlan(planText({ ...plan, ...probed, ...polled, operations }), scenario.name, subject.registry.catalog);
+  return parsePlan(
+    JSON.stringify({ ...plan, ...probed, ...polled, operations }),
+    scenario.name,
+    subject.registry.catalog,
+  );
 }
 
 /** Returns undefined for the system's default workloads. */

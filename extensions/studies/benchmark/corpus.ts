@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { readText } from '../../../harness/app/execution/files.ts';
 import { programPath } from '../../../harness/host/program-path.ts';
 import { UserError, unknownName } from '../../../harness/model/errors.ts';
+import { maskSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { writeAtomically } from '../../../harness/run/store/store.ts';
 import type { BenchmarkScenario, Contender, NamedDefinition } from './definitions.ts';
 import {
@@ -58,7 +59,13 @@ async function readAll<T extends NamedDefinition>(
   return Promise.all(resolvePaths(kind, wanted).map(readOne));
 }
 
-const textOf = ({ name: _, file: __, ...content }: NamedDefinition): string => `${JSON.stringify(content, null, 2)}\n`;
+function withoutSecrets(key: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || !['settings', 'tuned', 'curve'].includes(key)) return value;
+  return Array.isArray(value) ? value.map(maskSettings) : maskSettings(value);
+}
+
+const textOf = ({ name: _, file: __, ...content }: NamedDefinition): string =>
+  `${JSON.stringify(content, withoutSecrets, 2)}\n`;
 
 /** Matches by name, because `01-death.json` and `death.json` share a run directory. */
 const copyOf = (out: string, kind: DefinitionKind, file: string): string | undefined =>

@@ -1,4 +1,6 @@
 /** A scenario's results as a table with notes, which the terminal, Markdown and the page lay out. */
+
+import { maskSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { isSameBuild } from '../../../harness/model/recorded/build.ts';
 import { rankOf } from '../../../harness/slo/run-values.ts';
 import { listed, plural } from '../../../harness/util/format.ts';
@@ -88,7 +90,7 @@ function exampleOf({ runs }: BenchmarkRow, { name, value, values }: Estimate): s
 }
 
 export const settingsText = (settings: object = {}): string =>
-  Object.entries(settings)
+  Object.entries(maskSettings(settings))
     .map(([key, value]) => `${key} ${value}`)
     .join(', ');
 
@@ -100,7 +102,7 @@ function rowTitle(cell: BenchmarkCell): string {
   const roles = new Set(scenario.faults.flatMap(({ role = '' }) => systemRoleOf(contender, role) ?? []));
   const title = scenario.curve === true ? titleOf(cell) : [titleOf(cell), ...roles].join(' ');
   if (column === 'default') return title;
-  const [firstSetting = []] = Object.entries(settingsOf(contender, column));
+  const [firstSetting = []] = Object.entries(maskSettings(settingsOf(contender, column)));
   return `${title}, ${column === 'tuned' ? column : firstSetting.join(' ')}`;
 }
 

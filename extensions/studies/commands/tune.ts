@@ -20,8 +20,10 @@ import { addCommand, type CommandHelp, EXIT_HELP } from '../../../harness/cli/co
 import type { CliIo, Finish } from '../../../harness/cli/common/io.ts';
 import { runFlag } from '../../../harness/cli/common/run-flags.ts';
 import { concurrencyOf } from '../../../harness/gates/runner/arm.ts';
+import { digestOf } from '../../../harness/model/canonical-json.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { withMaskedSettings } from '../../../harness/model/plans/masked-settings.ts';
 import { exitCodeFor } from '../../../harness/model/results/exit-code.ts';
 import { EXIT } from '../../../harness/model/verdict.ts';
 import { HEARSAY_VERSION } from '../../../harness/model/version.ts';
@@ -31,6 +33,7 @@ import { withProbes } from '../../../harness/plan/probes.ts';
 import { writeAtomically } from '../../../harness/run/store/store.ts';
 import { countedRuns, describeConditions, uncountedLines } from '../../../harness/slo/summary.ts';
 import { plural } from '../../../harness/util/format.ts';
+import { maskSetting } from '../../../harness/util/mask.ts';
 import { NEMESES } from '../../../nemesis/registry.ts';
 import { forecast, formatMinutes, MAX_RUNS, moreRunsHint } from '../tune/forecast.ts';
 import {
@@ -189,7 +192,7 @@ async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo)
         if (runs.length > 0) writeSummary(join(outDir.path, `${name}-${condition}`), planOf(condition, 1), parts);
       }
     }
-    writeAtomically(join(outDir.path, 'tune.json'), `${JSON.stringify(output, null, 1)}\n`);
+    writeAtomically(join(outDir.path, 'tune.json'), `${JSON.stringify(output, withMaskedSettings, 1)}\n`);
   }
   const stream = options.json === true ? io.stderr : io.stdout;
   stream.write(`\n${formatTuneResults(results)}\n${paragraphs(...footerLines(done, runs, budget, results))}`);
@@ -199,7 +202,7 @@ async function tune(options: TuneCommandOptions, loaded: ProtocolSet, io: CliIo)
   const decided = results.filter(({ finding }) => finding !== 'unclear').length;
   const reason = `${decided} of ${plural(results.length, 'change')} decided;`;
   stream.write(`${resultLine(exitCode, reason, decided === 0 ? 'undecided' : 'done')}\n`);
-  if (options.json === true) io.stdout.write(`${JSON.stringify(output)}\n`);
+  if (options.json === true) io.stdout.write(`${JSON.stringify(output, withMaskedSettings)}\n`);
   return exitCode;
 }
 
@@ -280,7 +283,8 @@ function withoutConflicts(candidates: readonly Candidate[], plan: (candidate: Ca
 function fileNameOf(candidate: Candidate | undefined): string {
   if (candidate === undefined) return 'now';
   const { protocol, key, text } = candidate.override;
-  return `${protocol}-${key}-${text}`.replace(/[^A-Za-z0-9.-]/g, '-');
+  const value = maskSetting(key, text) === text ? text : `masked-${digestOf(text).slice(0, 6)}`;
+  return `${protocol}-${key}-${value}`.replace(/[^A-Za-z0-9.-]/g, '-');
 }
 
 function footerLines(

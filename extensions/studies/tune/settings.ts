@@ -3,9 +3,11 @@
 import { declarationOf } from '../../../harness/model/claims/declarations.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { addSecretSetting } from '../../../harness/model/plans/secret-settings.ts';
 import { parseSetting, settingAccepts } from '../../../harness/plan/check-settings.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { formatDuration, formatNumber } from '../../../harness/util/format.ts';
+import { maskSetting } from '../../../harness/util/mask.ts';
 import type { AnyDeclaration, Setting } from '../../../impl/protocol.ts';
 
 /** A change to one setting. */
@@ -83,10 +85,12 @@ function candidateOf(
   current: unknown,
   value: unknown,
 ): Candidate {
+  addSecretSetting(key, spec, value);
+  const shown = (each: unknown) => valueText(spec, typeof each === 'string' ? maskSetting(key, each) : each);
   return {
     override: { protocol, key, text: String(value) },
-    title: `${labelOf(key)} ${valueText(spec, value)}`,
-    now: valueText(spec, current),
+    title: `${labelOf(key)} ${shown(value)}`,
+    now: shown(current),
     source: spec.source,
   };
 }

@@ -15,6 +15,7 @@ import {
 import { sampleOf } from '../../../harness/slo/run-values.ts';
 import { countedRuns, type SummarizedRun } from '../../../harness/slo/summary.ts';
 import { plural } from '../../../harness/util/format.ts';
+import { maskSetting } from '../../../harness/util/mask.ts';
 import type { TableRow } from '../../../reports/table.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';
 import { CONDITIONS, type Condition, type ConfigurationRuns } from './rounds.ts';
@@ -223,7 +224,7 @@ function resultLines(result: TuneResult): string[] {
     falsePositiveText(falsePositives),
     ...(hasIncreased(violations) ? [`violations in ${frequencyText(violations)}`] : []),
     ...(missing.length > 0 ? [`never completed in most runs: ${missing.join(', ')}`] : []),
-    `--set ${override.protocol}.${override.key}=${override.text} (${source})`,
+    `--set ${override.protocol}.${override.key}=${maskSetting(override.key, override.text)} (${source})`,
   ];
   const heads = ['current', '[min, max]', 'new', '[min, max]', 'change'];
   return [

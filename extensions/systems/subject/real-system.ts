@@ -26,6 +26,7 @@ import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/cha
 import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { type Installation, installationOf } from '../../../harness/model/systems/system-capabilities.ts';
+import { mask } from '../../../harness/util/mask.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
 import { nativeConfigOf } from '../config/native-config.ts';
@@ -227,7 +228,7 @@ async function imageVersion(system: Installation, { image, host, idOf }: ImageLo
 function versionIn(text: string, name: string): string | undefined {
   const [firstLine = ''] = text.split('\n');
   const printable = firstLine.replace(/\p{Cc}/gu, '');
-  const version = printable.trim().slice(0, MAX_VERSION_LENGTH);
+  const version = mask(printable).trim().slice(0, MAX_VERSION_LENGTH);
   if (version === '') return undefined;
   return version.toLowerCase().includes(name) ? version : `${name} ${version}`;
 }

@@ -14,6 +14,7 @@ import { programPath } from '../../host/program-path.ts';
 import { UserError } from '../../model/errors.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { FILES } from '../../run/store/store.ts';
+import { mask } from '../../util/mask.ts';
 import type { CliIo } from '../common/io.ts';
 import { baselineCommit } from './baseline.ts';
 import { cacheKey, checkName, type Environment, requiredVariable, splitArgs } from './inputs.ts';
@@ -43,7 +44,7 @@ export async function prepareStep({ environment }: CliIo): Promise<undefined> {
 }
 
 export async function runStep({ environment, stdout }: CliIo): Promise<number | undefined> {
-  const log = (line: string): void => void stdout.write(`${line}\n`);
+  const log = (line: string): void => void stdout.write(`${mask(line)}\n`);
   const job = new Job(environment, trapInterrupt().signal);
   try {
     await removeLeftBuilds(log);

@@ -8,6 +8,7 @@ import { DECLARATIONS } from '../../app/declaration-points.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
+import { maskSettings } from '../../model/plans/masked-settings.ts';
 import { VIOLATION_FORMS } from '../../model/results/violation-forms.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
@@ -47,8 +48,7 @@ function describeDeclaration(protocol: AnyDeclaration) {
     })),
     settings: Object.entries(protocol.settings).map(([name, setting]) => ({
       name,
-      default: setting.default,
-      quick: setting.quick ?? setting.default,
+      ...maskSettings({ default: setting.default, quick: setting.quick ?? setting.default }),
       unit: setting.unit,
       accepts: describeSetting(setting),
       doc: setting.doc,

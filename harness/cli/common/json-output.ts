@@ -1,4 +1,6 @@
 /** `--json` for a command whose steps print as they go. */
+
+import { withMaskedSettings } from '../../model/plans/masked-settings.ts';
 import { HEARSAY_VERSION } from '../../model/version.ts';
 import type { CliIo } from './io.ts';
 
@@ -18,4 +20,5 @@ export function jsonOutput(io: CliIo, json: boolean | undefined): JsonOutput {
 }
 
 /** Formats a result for `--json`, with the version that produced it. */
-export const jsonLine = (result: object): string => `${JSON.stringify({ ...result, hearsay: HEARSAY_VERSION })}\n`;
+export const jsonLine = (result: object): string =>
+  `${JSON.stringify({ ...result, hearsay: HEARSAY_VERSION }, withMaskedSettings)}\n`;

@@ -1,5 +1,6 @@
 import type { AttachedCluster } from '../../app/subjects/subject.ts';
 import { EXIT } from '../../model/verdict.ts';
+import { mask } from '../../util/mask.ts';
 import { type CliIo, type FormatFlags, textStreamOf } from './io.ts';
 import { reportError } from './report-error.ts';
 
@@ -20,6 +21,6 @@ export async function withRestoration(
   const isOverruled = code === EXIT.ok && !restoration.isRestored;
   const output = textStreamOf(io, flags);
   if (isOverruled) output.write(`exit code ${EXIT.unavailable} instead: the cluster is not restored\n`);
-  output.write(`${restoration.text}\n`);
+  output.write(`${mask(restoration.text)}\n`);
   return isOverruled ? EXIT.unavailable : code;
 }

@@ -26,6 +26,7 @@ import { UserError } from '../../model/errors.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { expectationLabel } from '../../model/results/expectation.ts';
 import { FILES } from '../../run/store/store.ts';
+import { mask } from '../../util/mask.ts';
 import type { CliIo } from '../common/io.ts';
 import { suiteProgress } from '../common/suite-progress.ts';
 import { chooseInitSubject } from './init-subject.ts';
@@ -63,7 +64,7 @@ export async function initProject(request: InitRequest, io: CliIo): Promise<numb
     io,
   );
   if (scaffold !== undefined) {
-    const check = `${build === undefined ? '' : `(${build}) && `}${checkCommand(given)}`;
+    const check = `${build === undefined ? '' : `(${mask(build)}) && `}${checkCommand(given)}`;
     io.stdout.write(
       `${paragraphs(...scaffold.steps)}check: ${check}\nthen, to write ${SUITE_FILE} and a workflow: ${request.command}\n`,
     );

@@ -9,6 +9,8 @@ import type {
   Tolerance,
   Words,
 } from '../../../impl/protocol.ts';
+import { mapTexts } from '../../util/map-texts.ts';
+import { mask } from '../../util/mask.ts';
 import { UserError } from '../errors.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
 import { newSideOf } from '../plans/upgrade.ts';
@@ -118,7 +120,8 @@ export function checkedChannels(
     }
     const { role, words } = protocol;
     const guarantees = guaranteesOf(channel, protocol);
-    const { converges, claims, tolerates } = guarantees;
+    const { converges, tolerates } = guarantees;
+    const claims = guarantees.claims.map(withMaskedReason);
     const boundsUnder = (subset: Conditions): Bounds => guarantees.bounds(channel.settings, subset);
     const bounds = boundsUnder(conditions);
     const next = newSideOf(channel, protocol);
@@ -146,8 +149,9 @@ export function checkedChannels(
         claims.some(({ property }) => BROADCAST_PROPERTIES.includes(property)),
       restartMs: protocol.restartMs,
       retentionMs,
-      assistance: protocol.assistance?.(channel.settings, conditions),
-      caveat: [protocol.caveat ?? [], dataCaveats(plan, channel, protocol)].flat().join('; ') || undefined,
+      assistance: mapTexts(protocol.assistance?.(channel.settings, conditions), mask),
+      caveat:
+        [mapTexts(protocol.caveat, mask) ?? [], dataCaveats(plan, channel, protocol)].flat().join('; ') || undefined,
     };
     if (claims.length > 0) return { ...common, claims: [...claims, ...implied], tolerates, bounds, boundsUnder };
     const defaultBounds = { convergenceMs: DEFAULT_BOUND_MS, deliveryMs: DEFAULT_BOUND_MS };
@@ -156,6 +160,10 @@ export function checkedChannels(
     return { ...common, claims: [...DEFAULT_CLAIMS, ...coverage, ...implied], bounds: { ...defaultBounds, ...bounds } };
   });
 }
+
+/** A custom claim may quote the settings that it is given. */
+const withMaskedReason = (claim: Claim<unknown>): Claim<unknown> =>
+  claim.beyond === undefined ? claim : { ...claim, beyond: (...given) => mapTexts(claim.beyond?.(...given), mask) };
 
 const isDefault = (claim: FallbackClaim): boolean => claim.isDefault === true;
 

@@ -4,6 +4,7 @@
  * and the size. Its characters have 6 bits each: entropy coding saves a quarter, and LZ4 or Snappy nothing.
  */
 import { type Data, SIZED_PREFIX } from '../../../impl/protocol.ts';
+import { mapTexts } from '../../util/map-texts.ts';
 import { hash128 } from '../../util/rng.ts';
 import { digestOf } from '../canonical-json.ts';
 import { carriedValue, MIN_MESSAGE_BYTES } from './message-size.ts';
@@ -14,14 +15,6 @@ const MAX_HEAD = 72;
 /** Stands for a long text in a history. */
 export const describeLong = (text: string): string =>
   `${text.slice(0, 12)}... (${text.length} bytes, ${digestOf(text)})`;
-
-/** Returns a copy of the data with each text changed. `field` is the key that it stands under. */
-export function mapTexts<T>(data: T, change: (text: string, field?: string) => string, field?: string): T {
-  if (typeof data === 'string') return change(data, field) as T;
-  if (typeof data !== 'object' || data === null) return data;
-  if (Array.isArray(data)) return data.map((item) => mapTexts(item, change)) as T;
-  return Object.fromEntries(Object.entries(data).map(([key, item]) => [change(key), mapTexts(item, change, key)])) as T;
-}
 
 /** Cuts values out of an error that quotes them. */
 export const shortenError = (text: string): string => text.replace(/[\w-]{48,}/g, '...');

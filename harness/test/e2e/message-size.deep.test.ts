@@ -6,8 +6,8 @@ import { protocols } from '../../../impl/registry.ts';
 import type { HistoryLine } from '../../model/history.ts';
 import type { Plan } from '../../model/plan.ts';
 import { carriedValue, SIZED_WORKLOADS } from '../../model/plans/message-size.ts';
-import { mapTexts } from '../../model/plans/sized-values.ts';
 import type { PlanRequest } from '../../plan/plan-request.ts';
+import { mapTexts } from '../../util/map-texts.ts';
 import { type FaultFlags, failuresOf, planOf, propertyOf, runOnSim } from './scenario.testkit.ts';
 
 const planWith = (name: string, options: Partial<PlanRequest> = {}, faults: FaultFlags = {}): Plan =>

@@ -8,6 +8,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/preload.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
 import { truncate } from '../../../harness/util/format.ts';
+import { mask } from '../../../harness/util/mask.ts';
 import type {
   Claim,
   Exemption,
@@ -29,7 +30,7 @@ export function observedExemptions(context: CheckContext, channel: CheckedChanne
   const found = claim.exemptions(channel.plan.settings, conditions, evidenceOf(context, channel));
   const roster = new Set(context.plan.members.map(({ name }) => name));
   const wrong = Array.isArray(found) ? found.filter((one) => !isExemption(one, roster)) : [found];
-  if (wrong.length === 0) return found;
+  if (wrong.length === 0) return found.map((one) => ({ ...one, why: mask(one.why) }));
   throw new Error(
     `the claim ${claim.property} returned a malformed exemption (given: ${truncate(`${JSON.stringify(wrong[0])}`)}); ` +
       'return a list of { why, fromMs, untilMs?, members?, writes? }, with members of the plan',

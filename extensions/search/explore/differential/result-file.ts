@@ -5,6 +5,7 @@ import { formatCommand } from '../../../../harness/app/execution/artifacts.ts';
 import { shellQuote } from '../../../../harness/app/execution/self-command.ts';
 import { builtinProtocols } from '../../../../harness/app/protocol-registry.ts';
 import { planText } from '../../../../harness/model/plan.ts';
+import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
 import { buildFlags } from '../../../../harness/subjects/protocol-sources.ts';
 import { DEFAULT_MIN_CHANGE } from '../../differential/differential-search.ts';
 import type { Example, Finding, Sides } from '../../differential/pair.ts';
@@ -101,7 +102,7 @@ export function reportJson(report: DifferentialReport): string {
     })),
   ]);
   const tally = { ...report.tally, groups: undefined };
-  return `${JSON.stringify({ format: 'hearsay-differential', version: 1, ...report, ...Object.fromEntries(findings), tally })}\n`;
+  return `${JSON.stringify({ format: 'hearsay-differential', version: 1, ...report, ...Object.fromEntries(findings), tally }, withMaskedSettings)}\n`;
 }
 
 /** Returns the texts by file name. */

@@ -10,6 +10,7 @@ import { createRunDirectory } from '../../../../harness/app/execution/run-direct
 import { removeEmptyDirectories, removeFile } from '../../../../harness/host/directories.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
 import { planText } from '../../../../harness/model/plan.ts';
+import { withMaskedSettings } from '../../../../harness/model/plans/masked-settings.ts';
 import { HEARSAY_VERSION } from '../../../../harness/model/version.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../../harness/run/store/store.ts';
@@ -96,7 +97,7 @@ export function openSearchDirectory(out: string | undefined, seed: string, subje
         ...subject,
         record,
       };
-      writeAtomically(join(path, SEARCH_FILE), `${JSON.stringify(content)}\n`);
+      writeAtomically(join(path, SEARCH_FILE), `${JSON.stringify(content, withMaskedSettings)}\n`);
     },
     abandon: () => created?.discard(),
   };

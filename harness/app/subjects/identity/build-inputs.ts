@@ -13,6 +13,7 @@ import type { BuildPart } from '../../../model/recorded/build.ts';
 import type { GoSource, MemberCommand } from '../../../model/system.ts';
 import { sampleMember } from '../../../model/systems/sample-member.ts';
 import type { Installation, SystemWith } from '../../../model/systems/system-capabilities.ts';
+import { mask } from '../../../util/mask.ts';
 import { isProgramSource } from '../../declaration-points.ts';
 import { customProtocolsIn, type ProtocolSet } from '../../protocol-registry.ts';
 import { builtinSystems } from '../builtin-systems.ts';
@@ -29,7 +30,7 @@ const atPath = (kind: BuildPart['kind'], path: string): BuildInput => ({ type: '
 
 export const unidentified = (kind: BuildPart['kind'], name: string): BuildInput => ({
   type: 'given',
-  part: { kind, name },
+  part: { kind, name: mask(name) },
 });
 
 /** Each Kubernetes node resolves a tag by itself, so only `NAME@sha256:DIGEST` identifies an image. */
