@@ -8,7 +8,6 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { FILES, MARKERS, writeAtomically } from '../../run/store/store.ts';
 import type { Summary } from '../../slo/summary.ts';
 import { csvLine } from '../../util/csv.ts';
-import { mask } from '../../util/mask.ts';
 import { type RunsPage, runsPage } from './page.ts';
 
 const NS_PER_MS = 1e6;
@@ -23,7 +22,7 @@ export function beginEvents(path: string): void {
 export function appendEvents(path: string, lines: string, commit?: () => void): void {
   const { size } = statSync(path);
   try {
-    appendFileSync(path, mask(lines));
+    appendFileSync(path, lines);
     commit?.();
   } catch (error) {
     truncateSync(path, size);

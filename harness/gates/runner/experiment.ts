@@ -15,6 +15,7 @@ import { readMetric } from '../../model/results/measurements.ts';
 import { EXIT } from '../../model/verdict.ts';
 import type { DiscardedRun } from '../../slo/discarded-runs.ts';
 import { names, plural } from '../../util/format.ts';
+import { mask } from '../../util/mask.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from './arm.ts';
 import type { ExecutedRun, Executor, RunObserver, RunRecords } from './capabilities.ts';
 import {
@@ -229,7 +230,7 @@ class Runner<A extends Arm, Result> {
       }
       return measured;
     } catch (error) {
-      if (error instanceof Error && asDiskFull(error) === undefined) observer?.discarded?.(error.message, arm);
+      if (error instanceof Error && asDiskFull(error) === undefined) observer?.discarded?.(mask(error.message), arm);
       throw error;
     } finally {
       watcher?.end();

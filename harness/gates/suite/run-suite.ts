@@ -9,6 +9,7 @@ import { InterruptedError, StartError, UserError } from '../../model/errors.ts';
 import { exitCodeOfSuite } from '../../model/results/exit-code.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { UNKNOWN_RUNS } from '../../slo/slo-file.ts';
+import { mask } from '../../util/mask.ts';
 import { Host } from '../runner/host.ts';
 import { inDirectoryOf, resumedSeed } from '../runner/resumable-directory.ts';
 import type { Builds } from './builds.ts';
@@ -112,7 +113,7 @@ async function runAll(planned: readonly PlannedScenario[], out: string, options:
         return { name, error: 'interrupted before it had a result', exitCode: EXIT.interrupted };
       const exitCode = error instanceof StartError ? EXIT.unavailable : (error as Partial<UserError>).exitCode;
       if (exitCode === undefined || asDiskFull(error) !== undefined) failure.abort(error);
-      return { name, error: (error as Error).message, exitCode: exitCode ?? EXIT.internal };
+      return { name, error: mask(`${(error as Error).message}`), exitCode: exitCode ?? EXIT.internal };
     }
   };
   try {
