@@ -17,8 +17,7 @@ const STEPS: Readonly<Record<string, (io: CliIo, args: readonly string[]) => Pro
   identify: printBuild,
 };
 
-const exit = guardOutput();
-const io = { stdout: process.stdout, stderr: process.stderr, environment: process.env };
+const { io, exit } = guardOutput();
 await installExtensions(EXTENSIONS);
 await preloadSubjects();
 const [name = '', ...args] = process.argv.slice(2);

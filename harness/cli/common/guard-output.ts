@@ -7,6 +7,7 @@ import { asDiskFull } from '../../model/disk-full.ts';
 import { EXIT } from '../../model/verdict.ts';
 import { mask } from '../../util/mask.ts';
 import { createCiCommandEscaper } from './escape-ci-commands.ts';
+import type { CliIo } from './io.ts';
 
 type Stream = typeof process.stdout | typeof process.stderr;
 type Written = (error?: Error | null) => void;
@@ -20,10 +21,10 @@ export function writeUnescaped(stream: Stream, text: string, written?: Written):
 }
 
 /**
- * Replaces the stream's `write`, which `console`, worker threads and users' modules call too. Returns a getter for the
+ * Replaces the stream's `write`, which `console`, worker threads and users' modules call too. `lostBy` returns the
  * error that lost output. The run continues after one, because its directory holds the results.
  */
-function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
+function guardStream(stream: Stream) {
   const escapeCommands = createCiCommandEscaper();
   const decoder = new StringDecoder();
   const isFile = fstatSync(stream.fd).isFile();
@@ -33,7 +34,13 @@ function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
   });
   stream.write = (chunk: string | Uint8Array, second?: BufferEncoding | Written, third?: Written): boolean => {
     const [encoding, written] = typeof second === 'function' ? [undefined, second] : [second, third];
-    const text = escapeCommands(mask(decoder.write(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)));
+    return writeUnmasked(
+      mask(decoder.write(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)),
+      written,
+    );
+  };
+  const writeUnmasked = (given: string, written?: Written): boolean => {
+    const text = escapeCommands(given);
     if (!isFile) return writeUnescaped(stream, text, written);
     // Node's stream for a file ignores a short write, so output that fills the disk would be truncated without an
     // error.
@@ -45,7 +52,7 @@ function guardStream(stream: Stream): () => NodeJS.ErrnoException | undefined {
     if (written !== undefined) process.nextTick(written);
     return true;
   };
-  return () => (!isFile && NO_READER.includes(failure?.code ?? '') ? undefined : failure);
+  return { writeUnmasked, lostBy: () => (!isFile && NO_READER.includes(failure?.code ?? '') ? undefined : failure) };
 }
 
 /**
@@ -60,10 +67,11 @@ function closeLostTerminalsAtExit(): void {
 }
 
 /**
- * Call once, before any output. Returns the function that flushes stdout and exits, as handles may have been left open.
+ * Call once, before any output. `exit` flushes stdout and exits, as handles may have been left open. `io.stdout` masks
+ * nothing, because it carries results, whose foreign text was masked as it entered.
  */
-export function guardOutput(): (code: number | undefined) => void {
-  const stdoutFailure = guardStream(process.stdout);
+export function guardOutput(): { readonly io: CliIo; exit(code: number | undefined): void } {
+  const { writeUnmasked, lostBy } = guardStream(process.stdout);
   guardStream(process.stderr);
   closeLostTerminalsAtExit();
   // Node would print the error, which may come from a user's module, directly to the descriptor.
@@ -73,11 +81,21 @@ export function guardOutput(): (code: number | undefined) => void {
     process.exit(EXIT.internal);
   });
   const exit = (code: number | undefined): void => {
-    const failure = stdoutFailure();
+    const failure = lostBy();
     if (failure === undefined || code === EXIT.diskFull) process.exit(code);
     process.stderr.write(`hearsay: cannot write to stdout (${failure.code}); free disk space, or redirect it\n`);
     process.exit(asDiskFull(failure)?.exitCode ?? EXIT.internal);
   };
-  // A stream emits its error only after the write callbacks.
-  return (code) => void process.stdout.write('', () => setImmediate(exit, code));
+  const stdout = {
+    isTTY: process.stdout.isTTY,
+    get columns() {
+      return process.stdout.columns;
+    },
+    write: writeUnmasked,
+  };
+  return {
+    io: { stdout, stderr: process.stderr, environment: process.env },
+    // A stream emits its error only after the write callbacks.
+    exit: (code) => void process.stdout.write('', () => setImmediate(exit, code)),
+  };
 }

@@ -3,7 +3,6 @@ import { closeSync, fsync, fsyncSync, openSync, writeSync } from 'node:fs';
 import { asDiskFull } from '../../model/disk-full.ts';
 import { InvariantError } from '../../model/errors.ts';
 import type { HistoryLine } from '../../model/history.ts';
-import { mask } from '../../util/mask.ts';
 import { HistoryHash } from './history-hash.ts';
 
 const WRITE_CHUNK_CHARACTERS = 1 << 18;
@@ -47,7 +46,7 @@ export class HistoryWriter {
   #write(isHashed = true): void {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#pending.length === 0) return;
-    const bytes = Buffer.from(mask(`${this.#pending.join('\n')}\n`));
+    const bytes = Buffer.from(`${this.#pending.join('\n')}\n`);
     this.#pending = [];
     this.#size = 0;
     // Hash the whole chunk: hashing line by line takes as long as serializing.

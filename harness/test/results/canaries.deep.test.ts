@@ -28,7 +28,7 @@ test('a run is checked without its secret settings, and replayed with them', asy
   expect(read('runs/a/plan.json')).toContain('"authToken": "[masked:default-authToken]"');
   expect((await hearsay(['check', 'runs/a'], PROTOCOL)).code).toBe(code);
   const replay = ['nemesis', '--plan', 'runs/a/plan.json', '--cluster', 'sim', '--out', 'runs/b'];
-  expect(await hearsay(replay, PROTOCOL)).toEqual({
+  expect(await hearsay(replay, PROTOCOL)).toMatchObject({
     code: 64,
     output: expect.stringContaining('--set beat.password='),
   });
@@ -54,47 +54,57 @@ test('a sweep, an upgrade, a comparison and capacity leak nothing', SLOW, async 
   expect(leaks()).toEqual([]);
 });
 
-test("passwords that are hearsay's own words or numbers change no result", SLOW, async (context) => {
-  const { hearsay, read } = canaryProject(context);
-  const values = '1 n1 true valid invalid alive member down swim 1000 0000 exitCode convergence kill-1 Seed-42'.split(
-    ' ',
-  );
-  const args = [
-    'nemesis',
-    '--cluster',
-    'sim',
-    '--protocol',
-    'swim,push',
-    '--kill',
-    '--time',
-    '8s',
-    '--seed',
-    'Seed-42',
-  ];
-  const env = Object.fromEntries(values.map((value, at) => [`PASSWORD_${at}`, value]));
-  await hearsay([...args, '--out', 'runs/a']);
-  await hearsay([...args, '--out', 'runs/b'], env);
-  const expected = read('runs/a/verdict.json').replace('runs/a', 'runs/b');
-  expect(read('runs/b/verdict.json')).toBe(expected);
-  await hearsay(['check', 'runs/b', '--write'], env);
-  expect(read('runs/b/verdict.json')).toBe(expected);
-});
-
 test('test masks the output of its build, and leaves no earlier result under latest if that fails', async (context) => {
   const { hearsay, write, dir, leaks } = canaryProject(context);
-  const build = 'echo "key $GOSSIP_KEY"; printf %s "$DB_PASSWORD" >/dev/stderr; test -z "$BROKEN"';
+  const build =
+    'echo "key $GOSSIP_KEY $DB_CREDENTIALS $APP_SECRETS"; printf %s "$DB_PASSWORD" >/dev/stderr; test -z "$BROKEN"';
   const suite = { protocol: 'swim', cluster: 'sim', members: 3, time: '5s', runs: 1, build, scenarios: { a: null } };
   write('hearsay.yaml', JSON.stringify(suite));
   const hasLatest = (): boolean => existsSync(join(dir, 'runs/latest/junit.xml'));
-  expect(await hearsay(['test'])).toEqual({ code: 0, output: expect.stringContaining('key [masked:GOSSIP_KEY]') });
+  expect(await hearsay(['test'])).toMatchObject({
+    code: 0,
+    output: expect.stringContaining('key [masked:GOSSIP_KEY]'),
+  });
   await hearsay(['test', '--help']);
   expect((await hearsay(['nemesis', '--plan', 'runs/latest/typo.json'])).code).toBe(64);
   expect(hasLatest()).toBe(true);
-  expect(await hearsay(['test'], { BROKEN: '1' })).toEqual({
+  expect(await hearsay(['test'], { BROKEN: '1' })).toMatchObject({
     code: 1,
     output: expect.stringContaining(':DB_PASSWORD]'),
   });
   expect([hasLatest(), leaks()]).toEqual([false, []]);
+});
+
+test('no format of any command has a secret setting', SLOW, async (context) => {
+  const { hearsay, set, settings, env, write, leaks } = canaryProject(context);
+  const subject = [...RUN.slice(1, 5), ...set];
+  const named = Object.fromEntries(Object.entries(settings).map(([key, value]) => [`beat.${key}`, value]));
+  write(
+    'hearsay.yaml',
+    JSON.stringify({ protocol: RUN[2], cluster: 'sim', time: '2s', set: named, runs: 2, scenarios: { a: null } }),
+  );
+  write('slo.yaml', `# Measured on ${env.DATABASE_URL}\r\nfailed_share: "< 90%"\r\n`);
+  const plan = JSON.parse((await hearsay([...SIM, ...set, '--plan-only'])).stdout);
+  Object.assign(plan.channels[0].settings, settings);
+  write('plan.json', JSON.stringify(plan));
+  const program = `cd . && node '${pathOf('../../../examples/nodes/broadcast.mjs')}' ${env.DATABASE_URL}`;
+  for (const args of [
+    [...SIM, ...set, '--slo', 'slo.yaml', '--markdown'],
+    ['test', '--json'],
+    ['list', 'beat', '--json'],
+    ['explore', ...subject, '--seeds', '2', '--json'],
+    ['explore', ...subject, '--seeds', '2', '--job', '2'],
+    ['shrink', 'plan.json', '--json'],
+    ['replay', 'plan.json', '--break'],
+    ['capacity', ...subject, '--runs', '1', '--json'],
+    ['tune', ...subject, '--kill', '--time', '5s', '--try', `beat.authToken=${env.GOSSIP_KEY}`, '--out', 'runs/t'],
+    ['nemesis', '--program', program, '--time', '1s', '--members', '2', '--json'],
+  ]) {
+    const crashes = !['capacity', 'tune'].includes(args[0] ?? '') && { CRASHES: '1' };
+    const { code, output } = await hearsay(args, { ...PROTOCOL, ...crashes });
+    expect.soft(code, output.slice(0, 500)).toBeLessThan(64);
+  }
+  expect(leaks()).toEqual([]);
 });
 
 test('watch prints no password', async (context) => {

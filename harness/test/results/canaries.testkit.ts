@@ -25,6 +25,7 @@ export function canaryProject({ task, onTestFinished }: Pick<TestContext, 'task'
   const settings = { authToken: token(), password: word(), store: url() };
   const env = {
     ...{ GOSSIP_KEY: token(), DB_PASSWORD: word(), DATABASE_URL: url(), HEARSAY_PASSWORD: token() },
+    ...{ DB_CREDENTIALS: `admin\r\n${word()}!7`, APP_SECRETS: JSON.stringify({ user: 'admin', password: word() }) },
     ...{ LICENCE_FILE: join(dir, 'licence'), TMPDIR: join(dir, 'tmp') },
   };
   mkdirSync(env.TMPDIR);
@@ -43,9 +44,13 @@ export function canaryProject({ task, onTestFinished }: Pick<TestContext, 'task'
     write: (path: string, text: string) => writeFileSync(join(dir, path), text),
     async hearsay(args: readonly string[], added: Record<string, string> = {}) {
       const options = { cwd: dir, env: { ...env, ...added }, all: true, reject: false } as const;
-      const { exitCode, all } = await execa(process.execPath, [pathOf('../../../dist/cli.js'), ...args], options);
+      const { exitCode, all, stdout } = await execa(
+        process.execPath,
+        [pathOf('../../../dist/cli.js'), ...args],
+        options,
+      );
       printed += all;
-      return { code: exitCode, output: all };
+      return { code: exitCode, output: all, stdout };
     },
     /** Returns each place in the output and under runs/ that has a canary. Throws if there is a socket. */
     leaks(): string[] {

@@ -1,4 +1,5 @@
-// A broadcast protocol that logs its secrets, and puts them into the error of every third operation.
+// A broadcast protocol that logs its secrets, and puts them into the error of every third operation, its view and
+// a claim.
 import toy from '../compat/f8a873a/own/toy-protocol.mjs';
 import adapter from './adapter.mjs';
 
@@ -10,6 +11,8 @@ export default {
   name: 'beat',
   settings: { ...toy.settings, ...adapter.settings },
   checkSettings: ({ authToken }) => (authToken.includes('7') ? undefined : 'the token is malformed'),
+  claims: [toy.claims[0], { ...toy.claims[1], beyond: ({ authToken, store }) => `${store} needs ${authToken}` }],
+  view: () => ({ [process.env.DATABASE_URL]: [process.env.GOSSIP_KEY] }),
   handle(state, event, ctx) {
     if (event.type !== 'operation' || event.id % 3 > 0) return toy.handle(state, event, ctx);
     console.log(`denied: ${secretsOf(ctx.settings)}`);
