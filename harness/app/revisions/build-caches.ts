@@ -10,7 +10,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { removeFile } from '../../host/directories.ts';
 import { UNDO_FILE } from '../../host/scratch.ts';
-import { writeUnmasked } from '../../run/store/store.ts';
+import { writeAtomically } from '../../run/store/store.ts';
 import { tryGit } from './git.ts';
 import { type Sources, statsOf } from './sources.ts';
 
@@ -21,7 +21,7 @@ const STEP_MS = 0.002;
 
 /** Call it before the revision is built, and `touchSources` afterwards. If hearsay is killed, the watchdog does that. */
 export async function separateCaches(sources: Sources, commit: string, scratch: string): Promise<void> {
-  writeUnmasked(join(scratch, UNDO_FILE), JSON.stringify(sources));
+  writeAtomically(join(scratch, UNDO_FILE), JSON.stringify(sources));
   // File times do not help in BuildKit, whose cached COPY layers keep their earlier ones.
   for (const name of sources.names.filter((each) => /(docker|container)file/i.test(each))) {
     const path = join(sources.trees.old, name);

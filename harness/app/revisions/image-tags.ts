@@ -5,7 +5,7 @@ import { connectEngine, engineHost } from '../../clusters/docker/engine/engine.t
 import { inspectImage } from '../../clusters/docker/image/image.ts';
 import { type Image, imageIdOf } from '../../clusters/docker/image/image-ids.ts';
 import { Scratch, UNDO_FILE } from '../../host/scratch.ts';
-import { writeUnmasked } from '../../run/store/store.ts';
+import { writeAtomically } from '../../run/store/store.ts';
 import type { Cleanup } from './cleanup.ts';
 
 /** What has to be undone. It is stored before the engine is changed, so that another process can undo it. */
@@ -39,7 +39,7 @@ export async function preserveTag(image: Image, cleanup: Cleanup): Promise<void>
 async function keep(id: string | undefined, given: Omit<TagRecord, 'kept'>, cleanup: Cleanup): Promise<string> {
   const record = { ...given, kept: `${REPOSITORY}:${randomBytes(4).toString('hex')}` };
   const scratch = new Scratch();
-  writeUnmasked(join(scratch.path, UNDO_FILE), JSON.stringify(record));
+  writeAtomically(join(scratch.path, UNDO_FILE), JSON.stringify(record));
   cleanup.add({
     name: record.moved ? `the tag ${record.moved.name} from the other revision's image` : `the image ${record.kept}`,
     // The watchdog must not try again when hearsay exits: by then the working tree's build may have moved the tag.
