@@ -108,7 +108,7 @@ function createMasker(secrets: Known['secrets'], origin: Origin): (text: string)
   }
   const apply = (text: string): string => rules.reduce((masked, rule) => rule(masked), text);
   if (origin === 'quoted' || rules.length === 0) return apply;
-  // A history has millions of short texts. No escaping changes letters and digits, so one search rules most of them out.
+  // A history has millions of short texts. No escaping changes letters and digits, so one search rules out most.
   const longestRun = (value: string) => value.split(/[^a-zA-Z\d]/).sort((a, b) => b.length - a.length)[0];
   const anchors = new RegExp([...secrets.keys()].map(longestRun).join('|'));
   return (text) => (anchors.test(text) ? apply(text) : text);
