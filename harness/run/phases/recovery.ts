@@ -59,6 +59,7 @@ export class Recovery {
     if (!(yield* this.#readViews())) return 'not-converged';
     const clock = this.#clock();
     const { sinceHealMs, deadlineFromMs, limits } = clock;
+    run.quiescence.endRound(sinceHealMs);
     const hasConverged = this.#isQuiescent(sinceHealMs);
     const mustReread = finalReads?.isIncomplete === true && this.#silentSinceMs().length === 0;
     if ((hasConverged && !mustReread) || isPastDeadline(clock)) return hasConverged ? 'converged' : 'not-converged';
@@ -110,6 +111,7 @@ export class Recovery {
       return !members.nonCoreMembers.has(name) && (since === undefined || !isResponseOverdue(clock, since / NS_PER_MS));
     };
     const isStarting = [...members.namesIn('starting'), ...members.restarting].some(isAwaited);
+    run.quiescence.endRound(clock.sinceHealMs);
     const isSteady = this.#isQuiescent(clock.sinceHealMs) && !isStarting && !load.hasPendingOperations;
     this.#steadyPolls = isSteady ? this.#steadyPolls + 1 : 0;
     // The time bounds begin after the last start, and for a real system after its last operation.
