@@ -260,3 +260,28 @@ export interface Exemption {
    */
   readonly writes?: { readonly sinceMs: number; readonly key?: string } | undefined;
 }
+
+/**
+ * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9
+ * per run. They are derived from settings and theory, never tuned.
+ */
+export interface Bounds {
+  /** From the heal until all correct members have equal views. */
+  readonly convergenceMs?: number;
+  /** From a crash until every correct, connected member has declared the member dead. */
+  readonly detectionMs?: number;
+  /**
+   * From when a live, reachable member is marked suspect or dead until the member that marked it sees the refutation.
+   */
+  readonly refutationMs?: number;
+  /** From the broadcast, or from the heal if later, until delivery at every correct member. */
+  readonly deliveryMs?: number;
+  /** From the crash of a shard's owner until every correct member sees a new owner. */
+  readonly failoverMs?: number;
+  /** From a crash until clients can write through every member that is up. */
+  readonly serviceMs?: number;
+  /**
+   * From the end of any other fault, or a member's return, until clients can write everywhere. Defaults to `serviceMs`.
+   */
+  readonly backInServiceMs?: number;
+}

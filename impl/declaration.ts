@@ -2,8 +2,10 @@
  * What a subject declares about itself: its settings, its claims and their conditions. Protocols, Go services and real
  * systems all have a declaration. Part of the contract in protocol.ts.
  */
-import type { Conditions, Exemption, RunEvidence } from './conditions.ts';
+
+import type { Bounds, Conditions, Exemption, RunEvidence } from './conditions.ts';
 import type { MemberStatus } from './observation.ts';
+import type { PropertyName } from './properties/catalogue.ts';
 
 /** One setting of a protocol, with its unit and the source of its default. */
 export interface Setting<T> {
@@ -56,31 +58,6 @@ export interface SettingContext {
 
 export type SettingsSpec<S> = { readonly [K in keyof S]: Setting<S[K]> };
 
-/**
- * Liveness bounds that apply once all faults are healed. Correct code exceeds any of them with probability below 1e-9
- * per run. They are derived from settings and theory, never tuned.
- */
-export interface Bounds {
-  /** From the heal until all correct members have equal views. */
-  readonly convergenceMs?: number;
-  /** From a crash until every correct, connected member has declared the member dead. */
-  readonly detectionMs?: number;
-  /**
-   * From when a live, reachable member is marked suspect or dead until the member that marked it sees the refutation.
-   */
-  readonly refutationMs?: number;
-  /** From the broadcast, or from the heal if later, until delivery at every correct member. */
-  readonly deliveryMs?: number;
-  /** From the crash of a shard's owner until every correct member sees a new owner. */
-  readonly failoverMs?: number;
-  /** From a crash until clients can write through every member that is up. */
-  readonly serviceMs?: number;
-  /**
-   * From the end of any other fault, or a member's return, until clients can write everywhere. Defaults to `serviceMs`.
-   */
-  readonly backInServiceMs?: number;
-}
-
 /** A view's entry of a member that is gone, or of an old incarnation. */
 export interface DepartedEntry {
   readonly status: MemberStatus;
@@ -96,7 +73,7 @@ export interface DepartedEntry {
 /** What a protocol guarantees about one property. */
 export interface Claim<Settings = unknown> {
   /** Name of the property, as in `hearsay list`. */
-  readonly property: string;
+  readonly property: PropertyName;
   readonly strength: 'guaranteed' | 'probable' | 'none';
   /** For probable claims: the expected violation rate per checked item (such as the residue), in [0, 1]. */
   readonly rate?: (settings: Settings, conditions: Conditions) => number;
@@ -139,7 +116,7 @@ export interface Tolerance<Settings = unknown> {
    */
   readonly byzantineMembers: (settings: Settings, n: number) => number;
   /** Claimed properties that still hold for the correct members. */
-  readonly properties: readonly string[];
+  readonly properties: readonly PropertyName[];
   /** Shown to users. */
   readonly statement: string;
 }

@@ -16,7 +16,6 @@ export const aggregate: Workload = {
     { f: 'set', doc: "a unique number, the member's new input -> nothing" },
     { f: 'read', doc: 'null -> { epoch, average, sum, count, max, min } of the last completed epoch, or null' },
   ],
-  properties: ['mass-conservation', 'estimate'],
   defaultRate: (n) => Math.min(10, n),
   plan: (context) =>
     arrivals(context).map((atMs, index): WorkloadOperation => {

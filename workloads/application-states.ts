@@ -11,7 +11,6 @@ export const applicationStates: Workload = {
   name: 'application-states',
   summary: 'per-member application states, which must propagate to all other members',
   operations: [{ f: 'set', doc: '{ key, value } -> nothing: sets a state of the member that receives the request' }],
-  properties: ['convergence'],
   defaultRate: () => 1,
   plan: (context) =>
     arrivals(context).map((atMs, i) => {

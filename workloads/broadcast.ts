@@ -6,7 +6,6 @@ export const broadcast: Workload = {
   name: 'broadcast',
   summary: 'unique values, broadcast from random members',
   operations: [{ f: 'broadcast', doc: 'a unique string -> { origin, life, sequence }' }],
-  properties: ['delivery', 'coverage'],
   defaultRate: () => 5,
   plan: (context) =>
     // A member needs peers before it can broadcast, so membership gets one second to bootstrap.

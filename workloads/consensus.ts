@@ -12,7 +12,6 @@ export const consensus: Workload = {
   name: 'consensus',
   summary: 'competing proposals for numbered instances; all members must decide the same one',
   operations: [{ f: 'propose', doc: '{ instance, value } -> { decided }: the value that every member decides' }],
-  properties: ['consensus-safety', 'consensus-termination'],
   // An undecided instance costs about n² votes per gossip round.
   defaultRate: (n) => Math.min(2, 100 / (n * n)),
   plan(context) {

@@ -43,7 +43,6 @@ export const kafka: Workload = {
     { f: 'commit', doc: "keys -> { asked }: the last offsets that this member's consumer polled" },
     { f: 'list-committed', doc: 'keys -> { offsets }' },
   ],
-  properties: ['log'],
   hasFinalRead: true,
   defaultRate: () => 40,
   plan,

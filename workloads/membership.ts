@@ -6,16 +6,6 @@ export const membership: Workload = {
   name: 'membership',
   summary: 'reads of membership views while members join, crash and are suspected',
   operations: [{ f: 'members', doc: 'null -> { alive, suspect }' }],
-  properties: [
-    'convergence',
-    'detection',
-    'ghosts',
-    'accuracy',
-    'refutation',
-    'reinstatement',
-    'membership-legality',
-    'cluster-isolation',
-  ],
   defaultRate: () => 1,
   plan: (context) =>
     arrivals(context).map((atMs) => ({ atMs, member: sampleMember(context, atMs), f: 'members', value: null })),

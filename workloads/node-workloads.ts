@@ -40,14 +40,11 @@ function planLinKv(context: WorkloadContext): WorkloadOperation[] {
   return [...operations, ...operations.slice(-1).map((last) => ({ ...last, ...onMissingKey }))];
 }
 
-const READ_PROPERTIES = ['convergence', 'lost-writes', 'phantom-values'];
-
 export const nodeWorkloads: readonly Workload[] = [
   {
     name: 'g-set',
     summary: 'numbers added to a grow-only set',
     operations: [{ f: 'add', doc: 'a unique number -> { origin, life, sequence }' }],
-    properties: READ_PROPERTIES,
     defaultRate: () => 10,
     plan: plannerOf('add', (index) => index),
   },
@@ -55,7 +52,6 @@ export const nodeWorkloads: readonly Workload[] = [
     name: 'g-counter',
     summary: 'numbers from 1 to 5 added to a grow-only counter',
     operations: [{ f: 'add', doc: 'a number' }],
-    properties: READ_PROPERTIES,
     defaultRate: () => 10,
     plan: plannerOf('add', (_, random) => 1 + random.int(5)),
   },
@@ -63,7 +59,6 @@ export const nodeWorkloads: readonly Workload[] = [
     name: 'pn-counter',
     summary: 'numbers from -5 to 5 added to a counter',
     operations: [{ f: 'add', doc: 'a number' }],
-    properties: READ_PROPERTIES,
     defaultRate: () => 10,
     plan: plannerOf('add', (_, random) => random.int(11) - 5),
   },
@@ -71,7 +66,6 @@ export const nodeWorkloads: readonly Workload[] = [
     name: 'echo',
     summary: 'strings that a member must echo',
     operations: [{ f: 'echo', doc: 'a string -> { echo }' }],
-    properties: ['answers'],
     defaultRate: () => 10,
     plan: plannerOf('echo', (index) => `please echo ${index}`),
   },
@@ -79,7 +73,6 @@ export const nodeWorkloads: readonly Workload[] = [
     name: 'unique-ids',
     summary: 'requests for globally unique ids',
     operations: [{ f: 'generate', doc: 'null -> { id }' }],
-    properties: ['answers'],
     defaultRate: () => 100,
     plan: plannerOf('generate', () => null),
   },
@@ -91,7 +84,6 @@ export const nodeWorkloads: readonly Workload[] = [
       { f: 'read', doc: '{ key } -> { value }; value null where the key does not exist' },
       { f: 'cas', doc: '{ key, from, to }: writes `to` if the key contains `from`' },
     ],
-    properties: ['linearizability'],
     defaultRate: () => 20,
     plan: planLinKv,
   },

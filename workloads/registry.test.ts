@@ -1,19 +1,18 @@
 import { describe, expect, it } from 'vitest';
 import { operationLabel } from '../harness/model/workload.ts';
-import { checkers, workloads } from './registry.ts';
-
-const properties = checkers.flatMap((checker) => checker.properties.map(({ name }) => name));
+import { definitionOf, PROPERTY_NAMES } from '../impl/properties/catalogue.ts';
+import { checkedProperties, workloads } from './registry.ts';
 
 describe('registry', () => {
   it('assigns each property to exactly one checker', () => {
-    expect(new Set(properties).size).toBe(properties.length);
+    expect(checkedProperties.toSorted()).toEqual(PROPERTY_NAMES.toSorted());
   });
 
-  it('has a checker for every property that a workload names', () => {
-    for (const workload of workloads.values()) {
-      expect(workload.properties.length).toBeGreaterThan(0);
-      for (const name of workload.properties) expect(properties).toContain(name);
-    }
+  it('has every workload that a property names, and a property for every workload', () => {
+    const definitions = PROPERTY_NAMES.map(definitionOf);
+    expect(new Set(definitions.flatMap((one) => one.workloads ?? []))).toEqual(new Set(workloads.keys()));
+    for (const name of definitions.flatMap((one) => one.adapterNeeds ?? []))
+      expect(['clients', ...workloads.keys()]).toContain(name);
   });
 
   it('has a client-facing description of every operation', () => {

@@ -10,7 +10,6 @@ export const reliableBroadcast: Workload = {
   summary:
     'broadcasts that every correct member must deliver, including identical payloads from the same and from different origins',
   operations: [{ f: 'broadcast', doc: 'a string, sometimes repeated -> { origin, life, sequence }' }],
-  properties: ['broadcast-safety'],
   // A broadcast costs about 2n² messages, so 25/n² per second keeps the traffic independent of n.
   defaultRate: (n) => Math.min(2, 25 / (n * n)),
   plan(context) {

@@ -5,6 +5,7 @@
 
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import { guaranteed } from '../../impl/primitives/common-claims.ts';
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Claim, Conditions, Declaration, IgnoredSettings, SettingsSpec } from '../../impl/protocol.ts';
 import { NODE_BYZANTINE_BEHAVIOURS } from './byzantine.ts';
 
@@ -96,7 +97,7 @@ function ignoredSettings(chosen: NodeSettings, workloads: readonly string[]): Ig
 const WORKLOADS = "Maelstrom's documentation: workloads";
 
 /** Returns an unconditional requirement of a workload. */
-const required = (property: string, statement: string) => guaranteed(property, { statement, source: WORKLOADS });
+const required = (property: PropertyName, statement: string) => guaranteed(property, { statement, source: WORKLOADS });
 
 const claims: readonly Claim<NodeSettings>[] = [
   required('convergence', 'After the heal, reads return the same result on all nodes.'),

@@ -1,6 +1,7 @@
 /** The checkers that apply to the playground's protocols. The whole registry would make its page much larger. */
 
 import type { NamedChecker } from '../../harness/facts/checker.ts';
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import { createFinalAvailabilityChecker } from '../../workloads/checkers/availability/final-availability.ts';
 import { createJoinBeforeServingChecker } from '../../workloads/checkers/availability/join-before-serving.ts';
 import { createNoResponseChecker } from '../../workloads/checkers/availability/no-response.ts';
@@ -17,7 +18,7 @@ import { createReinstatementChecker } from '../../workloads/checkers/membership/
 import { createSurvivalChecker } from '../../workloads/checkers/membership/survival.ts';
 import { createNoCrashChecker } from '../../workloads/checkers/processes/no-crash.ts';
 
-export const PLAYGROUND_CHECKERS: readonly NamedChecker[] = [
+export const PLAYGROUND_CHECKERS: readonly (NamedChecker & { readonly name: PropertyName })[] = [
   { name: 'convergence', create: createConvergenceChecker },
   { name: 'readiness', create: createReadinessChecker },
   { name: 'answered', create: createNoResponseChecker },

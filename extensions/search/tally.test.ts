@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../../harness/model/plan.ts';
+import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import { protocols } from '../../impl/registry.ts';
 import { workloads } from '../../workloads/registry.ts';
 import { emptyCoverage } from './coverage.ts';
@@ -21,7 +22,13 @@ test('keeps the reasons only of trials that count as unknown', () => {
       ['unknown', 'valid'],
     ] as const
   ).entries()) {
-    const properties = verdicts.map((verdict) => ({ name: verdict, verdict, reason: 'why', judged: 0, violations: 0 }));
+    const properties = verdicts.map((verdict) => ({
+      name: uncheckedName(verdict),
+      verdict,
+      reason: 'why',
+      judged: 0,
+      violations: 0,
+    }));
     addTrial(tally, trial, { seed: 'a', faults: [] } as unknown as Plan, {
       properties,
       metrics: {},

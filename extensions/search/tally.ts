@@ -7,6 +7,7 @@ import { excusedViolations } from '../../harness/model/results/verdict-display.t
 import { addCodeCoverage, type CodeCoverage } from '../../harness/model/systems/code-coverage.ts';
 import { combineVerdicts, type PropertyResult } from '../../harness/model/verdict.ts';
 import { type TrialMetrics, trialMetricsOf } from '../../harness/slo/paired.ts';
+import { definitionOf, type PropertyName } from '../../impl/properties/catalogue.ts';
 import { addCoverage, type Coverage, emptyCoverage } from './coverage.ts';
 import { failureSignature } from './failure-signature.ts';
 import { addClaimCounts, type ClaimCounts } from './tested-claims.ts';
@@ -16,7 +17,7 @@ import { type TrialResult, violatedProperties } from './trial.ts';
 export interface Failure {
   readonly trial: number;
   readonly seed: string;
-  readonly property: string;
+  readonly property: PropertyName;
   readonly channel: string | null;
   /** The failure's signature: equal for failures that differ only in names and numbers. */
   readonly shape: string;
@@ -76,11 +77,8 @@ export interface SearchTally {
 
 const MAX_UNKNOWN_REASONS = 20;
 
-/** These are unknown if a fault had no effect, which is common in random plans. */
-export const EFFECT_PROPERTIES = ['fault-effect', 'cluster-isolation'];
-
 const isUnknownEffect = ({ name, verdict }: PropertyResult): boolean =>
-  verdict === 'unknown' && EFFECT_PROPERTIES.includes(name);
+  verdict === 'unknown' && definitionOf(name).needsFaultEffect === true;
 
 /** Returns the results that make a trial unknown. */
 export const undecidedProperties = (properties: readonly PropertyResult[]): PropertyResult[] =>

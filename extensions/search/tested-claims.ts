@@ -5,8 +5,8 @@ import { conditionsOf } from '../../harness/model/claims/conditions.ts';
 import { declarationOf } from '../../harness/model/claims/declarations.ts';
 import type { Plan } from '../../harness/model/plan.ts';
 import type { PropertyResult } from '../../harness/model/verdict.ts';
+import { definitionOf, type PropertyName } from '../../impl/properties/catalogue.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
-import { workloads } from '../../workloads/registry.ts';
 import { withKillsFor } from './generate/host-failures.ts';
 import type { TrialSpace } from './generate/trial-space.ts';
 
@@ -20,29 +20,19 @@ export interface ClaimCount {
 /** By `PROTOCOL/PROPERTY`, in the order of these keys. */
 export type ClaimCounts = Readonly<Record<string, ClaimCount>>;
 
-const keyOf = (channel: string, property: string): string => `${channel}/${property}`;
+const keyOf = (channel: string, property: PropertyName): string => `${channel}/${property}`;
 
-/** These need no claim, and only some trials test them. Their keys have no protocol. */
-const UNCLAIMED = ['api-calls', 'api-data', 'assertions', 'return-to-idle'];
-
-/** The properties that only certain faults test, with those kinds as `--faults` names them. */
-const TESTED_BY: Readonly<Record<string, readonly string[]>> = {
-  detection: ['kill', 'churn'],
-  failover: ['kill'],
-  ghosts: ['churn', 'leave', 'scale'],
-  'graceful-leave': ['churn', 'leave'],
-  readiness: ['rollout', 'scale'],
-  'cluster-isolation': ['foreign-member'],
-};
-
-function allowsFaultsFor(property: string, { program, faults = program?.faults, excludedFaults }: TrialSpace): boolean {
+function allowsFaultsFor(
+  property: PropertyName,
+  { program, faults = program?.faults, excludedFaults }: TrialSpace,
+): boolean {
   const isAllowed = (kind: string): boolean =>
     withKillsFor(faults)?.includes(kind) !== false && excludedFaults?.includes(kind) !== true;
-  return TESTED_BY[property]?.some(isAllowed) ?? true;
+  return definitionOf(property).needsFault?.some(isAllowed) ?? true;
 }
 
 /** Whether the settings or the cluster's size void a claim even without faults. */
-function isVoid(property: string, subject: AnyDeclaration, settings: unknown, plan: Plan): boolean {
+function isVoid(property: PropertyName, subject: AnyDeclaration, settings: unknown, plan: Plan): boolean {
   const conditions = conditionsOf({ ...plan, faults: [], closing: { ...plan.closing, core: undefined } }, 'sim');
   // No run waits that long for an entry to go.
   if (property === 'ghosts' && retentionOf(subject, settings, { status: 'dead' }, conditions) > MAX_RETENTION_MS)
@@ -64,8 +54,8 @@ export function claimCountsOf(
     if (subject === undefined) continue;
     const claims = subject.claims.filter(({ strength }) => strength !== 'none');
     // A program's claims are those of all its workloads, and a search runs one.
-    const ofWorkload = space.program && workloads.get(space.program.workload)?.properties;
-    const applies = (property: string): boolean => ofWorkload?.includes(property) !== false;
+    const applies = (property: PropertyName): boolean =>
+      space.program === undefined || definitionOf(property).workloads?.includes(space.program.workload) === true;
     const own = results.filter(
       (one) => one.channel === channel.name && (applies(one.name) || one.verdict !== 'not-applicable'),
     );
@@ -81,7 +71,7 @@ export function claimCountsOf(
     }
   }
   for (const { name, verdict } of results) {
-    if (UNCLAIMED.includes(name) && (verdict === 'valid' || verdict === 'invalid'))
+    if (definitionOf(name).isOccasional && (verdict === 'valid' || verdict === 'invalid'))
       counts[name] = { tested: 1, missed: 0 };
   }
   return counts;

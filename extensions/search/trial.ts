@@ -14,6 +14,7 @@ import type { AnalyzerDependencies, TrialDependencies } from '../../harness/run/
 import { runPlanSync } from '../../harness/run/run-plan.ts';
 import { withExpectedFailures } from '../../harness/slo/expected-failures.ts';
 import { rerunIfStalled } from '../../harness/subjects/watchdog/watchdog.ts';
+import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { isGuaranteedAtEnd } from '../../workloads/checkers/common/claims.ts';
 import { nodes } from '../maelstrom/declaration.ts';
@@ -114,7 +115,13 @@ export function attemptTrialOrUnknown(plan: Plan, deps: AnyTrialDependencies, op
     return attemptTrial(plan, deps, options);
   } catch (error) {
     if (!(error instanceof SetupError || ('open' in deps && error instanceof UserError))) throw error;
-    const result = { name: 'run', verdict: 'unknown', reason: error.message, judged: 0, violations: 0 } as const;
+    const result = {
+      name: uncheckedName('run'),
+      verdict: 'unknown',
+      reason: error.message,
+      judged: 0,
+      violations: 0,
+    } as const;
     return { properties: [result], metrics: {}, coverage: emptyCoverage() };
   }
 }

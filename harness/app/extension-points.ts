@@ -1,5 +1,6 @@
 /** Extension points for the kinds of subject, and for what is added to a run's results. */
 
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { EnvironmentVariables, Requirement } from '../clusters/requirements.ts';
 import type { Facts } from '../facts/facts.ts';
 import { ExtensionPoint } from '../model/extension-point.ts';
@@ -70,7 +71,7 @@ export const PLAYBACK = new ExtensionPoint<() => PlaybackRecorder>('playback');
 
 /** Resolves to lines about a known failure of the system that resembles the violation of one of these properties. */
 export const KNOWN_FAILURES = new ExtensionPoint<
-  (system: string, plan: Plan, properties: readonly string[]) => Promise<string[]>
+  (system: string, plan: Plan, properties: readonly PropertyName[]) => Promise<string[]>
 >('known failures');
 
 /** The parsers of the options that only `explore` has, for its section of hearsay.yaml. */

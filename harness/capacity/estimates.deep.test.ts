@@ -314,7 +314,9 @@ describe('the results', () => {
     ['invalid', 1],
     ['unknown', 2],
   ] as const)('name the property and the run that is %s', (verdict, exitCode) => {
-    const properties = [{ name: 'convergence', verdict, reason: 'n1 and n2 differ', judged: 1, violations: 1 }];
+    const properties = [
+      { name: 'convergence' as const, verdict, reason: 'n1 and n2 differ', judged: 1, violations: 1 },
+    ];
     const failed = { verdict, properties, directory: 'out/12-members/run-1' };
     const estimates = estimatesOf((n) => run(n, metricsOf(linear(n)), n === 12 ? failed : {}));
     const { conclusions, result } = summarizeCapacity(studyOf(request, estimates));

@@ -1,5 +1,6 @@
 /** The results of checkers and SLOs, and the verdict of a run. */
 
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { Data } from '../../impl/protocol.ts';
 import type { Contention, CpuWait } from './recorded/overload.ts';
 import type { Expectation } from './results/expectation.ts';
@@ -32,8 +33,7 @@ export interface FormResult {
 }
 
 export interface PropertyResult {
-  /** `convergence`, `refutation`, `broadcast-safety`, ... */
-  readonly name: string;
+  readonly name: PropertyName;
   /** The protocol, if the property is checked per protocol. */
   readonly channel?: string | undefined;
   readonly verdict: Verdict;
@@ -379,7 +379,7 @@ export const EXIT = {
 } as const;
 
 /** Whether any property is violated or, if `name` is given, that property. */
-export function hasViolation(properties: readonly PropertyResult[], name?: string): boolean {
+export function hasViolation(properties: readonly PropertyResult[], name?: PropertyName): boolean {
   return properties.some((each) => each.verdict === 'invalid' && (name === undefined || each.name === name));
 }
 

@@ -22,8 +22,6 @@ export interface Workload {
   readonly summary: string;
   /** The workload's `f` values, with the shape of their arguments and results, for `hearsay list` and the docs. */
   readonly operations: readonly { readonly f: string; readonly doc: string }[];
-  /** The properties that are checked for this workload. */
-  readonly properties: readonly string[];
   /** Its final read needs client requests, because members have no view to poll. */
   readonly hasFinalRead?: true;
   /** Returns the operations per second across all `n` members, unless `--rate` is given. */

@@ -3,6 +3,7 @@
  * short.
  */
 
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import type { AnyDeclaration } from '../../impl/protocol.ts';
 import { hitsColdStart, isFounding } from '../../nemesis/discovery.ts';
 import { drainMs, isGraceful, isPermanent, type PlannedFault } from '../../nemesis/registry.ts';
@@ -46,7 +47,7 @@ function contextOf(plan: Plan, protocols: readonly AnyDeclaration[], cluster: st
 function isClaimedUnder(
   { plan, conditions }: PlanContext,
   channel: CheckedChannel,
-  property: string,
+  property: PropertyName,
   fault: PlannedFault,
 ): boolean {
   const claim = channel.claims.find((one) => one.property === property && one.strength !== 'none');

@@ -23,7 +23,7 @@ const plan: Plan = {
   network: { latencyMs: 1, jitterMs: 0 },
 };
 
-const fine = { name: 'fine', verdict: 'valid', reason: 'all is well', judged: 1, violations: 0 } as const;
+const fine = { name: 'assertions', verdict: 'valid', reason: 'all is well', judged: 1, violations: 0 } as const;
 const crash = (): never => {
   throw new TypeError('an unexpected error');
 };
@@ -32,7 +32,7 @@ function analyze(failing: 'nothing' | 'the facts' | 'the metrics' | 'a checker')
   const deps = {
     protocols: new Map(),
     checkers: [
-      { name: 'fine', create: () => ({ lineKinds: ['phase'], line: () => undefined, end: () => [fine] }) },
+      { name: 'assertions', create: () => ({ lineKinds: ['phase'], line: () => undefined, end: () => [fine] }) },
       ...(failing === 'a checker'
         ? [{ name: 'shaky', create: () => ({ lineKinds: ['phase'], line: crash, end: () => [fine] }) }]
         : []),
@@ -64,7 +64,7 @@ test('verdicts are unchanged if nothing throws', () => {
 });
 
 test.each([
-  ['the facts', ['fine', 'metrics'], {}],
+  ['the facts', ['assertions', 'metrics'], {}],
   ['the metrics', ['metrics'], {}],
   ['a checker', ['shaky'], MEASURED],
 ] as const)('an exception in %s gives the verdict unknown', (failing, names, metrics) => {
@@ -208,7 +208,7 @@ describe('a checker', () => {
 
 test.each<[Partial<PropertyResult>, true | undefined]>([
   [{}, true],
-  [{ name: 'untested' }, undefined],
+  [{ name: 'assertions' }, undefined],
   [{ judged: 0 }, undefined],
   [{ violations: 2 }, undefined],
   [{ beyondClaims: undefined }, undefined],
@@ -226,7 +226,7 @@ test.each<[Partial<PropertyResult>, true | undefined]>([
 
 test('a protocol with default claims is listed, and its own guarantees are marked', () => {
   const protocols = declared({ claims: [{ ...claim('convergence'), isDefault: true }, claim('linearizability')] });
-  const results = ['convergence', 'linearizability'].map((name) => ({ ...fine, name, channel: 'c' }));
+  const results = (['convergence', 'linearizability'] as const).map((name) => ({ ...fine, name, channel: 'c' }));
   const { unpromised, properties } = analysisOf({ protocols, checkers: returning(...results) });
   expect([unpromised, properties.map(({ isPromised }) => isPromised)]).toEqual([['c'], [undefined, true]]);
 });

@@ -1,6 +1,7 @@
 /** Computes property results and metrics from history lines, for a live run or a stored history. */
 
 import { addTo } from '../../impl/primitives/entries.ts';
+import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { AnyProtocol } from '../../impl/protocol.ts';
 import { MAX_DATAGRAM_BYTES } from '../../impl/wire/frame.ts';
 import { byzantineOn } from '../../nemesis/registry.ts';
@@ -244,8 +245,15 @@ function finish(entry: GuardedChecker): readonly PropertyResult[] {
   return [crashed(entry.name, entry.error)];
 }
 
+/** The result has the name of the checker, which may report several properties. */
 function crashed(name: string, error: string | undefined): PropertyResult {
-  return { name, verdict: 'unknown', reason: `the checker crashed: ${error}`, judged: 0, violations: 0 };
+  return {
+    name: uncheckedName(name),
+    verdict: 'unknown',
+    reason: `the checker crashed: ${error}`,
+    judged: 0,
+    violations: 0,
+  };
 }
 
 function describe(error: unknown): string {

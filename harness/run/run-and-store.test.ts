@@ -34,7 +34,14 @@ const RESULTS = [
 ];
 const NO_SLOS: SloEvaluation = { slos: [], slosLeftOut: [] };
 const MISSED: SloEvaluation = { slos: [{ metric: 'm', threshold: '< 1', measured: 2, met: false }], slosLeftOut: [] };
-const valid = { name: 'p', channel: 'c', verdict: 'valid', reason: 'holds', judged: 1, violations: 0 } as const;
+const valid = {
+  name: 'assertions',
+  channel: 'c',
+  verdict: 'valid',
+  reason: 'holds',
+  judged: 1,
+  violations: 0,
+} as const;
 const counters = { format: COUNTERS_FORMAT, version: COUNTERS_VERSION, members: [] } as const;
 const plan = smallPlan({ operations: [operation(0, 100, 'n1')], closing: { pollEveryMs: 500 } });
 const deps: AnalyzerDependencies = {

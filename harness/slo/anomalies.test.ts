@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { type PropertyName, uncheckedName } from '../../impl/properties/catalogue.ts';
 import { type CountTest, testAmounts, testCounts } from './amounts.ts';
 import { decideCounts, newViolations, testAnomalies } from './anomalies.ts';
 import type { SummarizedRun } from './summary.ts';
@@ -51,11 +52,11 @@ describe('decideCounts, at a level of 0.01 and a margin of 20%', () => {
   });
 });
 
-const violating = (name: string): Fields => ({ verdict: 'invalid', broken: [{ name, reason: '' }] });
+const violating = (name: PropertyName): Fields => ({ verdict: 'invalid', broken: [{ name, reason: '' }] });
 
 it.each<[Fields, boolean]>([
   [{}, true],
-  [violating('other'), true],
+  [violating('assertions'), true],
   [violating('detection'), false],
   [{ verdict: 'invalid' }, false],
 ])('one violation after a baseline with %j is new: %s', (baseline, isNew) => {
@@ -127,7 +128,10 @@ it('an expected failure names its property, and counts in runs that are not vali
 });
 
 it('each new violation of a run is a regression', () => {
-  const after = runs(1, { verdict: 'invalid', broken: ['a', 'b'].map((name) => ({ name, reason: '' })) });
+  const after = runs(1, {
+    verdict: 'invalid',
+    broken: ['a', 'b'].map(uncheckedName).map((name) => ({ name, reason: '' })),
+  });
   expect(newViolations(runs(1), after)).toMatchObject(
     ['a', 'b'].map((name) => ({ figure: { doc: `${name} violated` }, after: 1, p: 1 })),
   );

@@ -2,7 +2,7 @@
  * Regressions that no time or rate shows: a new violation, more failures of any kind, and a property that is checked
  * less often.
  */
-import { VIOLATION_TEXTS } from '../model/results/verdict-display.ts';
+import { definitionOf, PROPERTY_NAMES, type PropertyName, uncheckedName } from '../../impl/properties/catalogue.ts';
 import { type CountTest, hasAmounts, isDataRow, testCounts } from './amounts.ts';
 import { ALPHA, type ComparedRow, estimateOf, FAR_MARGINS, possibleHarmOf } from './compare.ts';
 import type { SelectedRuns } from './compared-runs.ts';
@@ -16,7 +16,7 @@ type Runs = readonly SummarizedRun[];
 interface Finding {
   readonly name: 'violation' | 'anomaly' | 'unchecked';
   readonly doc: string;
-  readonly property?: string | undefined;
+  readonly property?: PropertyName | undefined;
   occursIn(run: SummarizedRun): boolean | undefined;
 }
 
@@ -50,7 +50,7 @@ export function newViolations(before: Runs, after: Runs): ComparedRow[] {
   });
 }
 
-const PROPERTY_OF_ANOMALY = new Map(Object.entries(VIOLATION_TEXTS).map(([property, text]) => [text, property]));
+const PROPERTY_OF_ANOMALY = new Map(PROPERTY_NAMES.map((name) => [definitionOf(name).violated, name]));
 
 /** The anomalies that are excused violations are left out if those are counted. */
 function anomaliesIn(runs: Runs, areExcusedCounted: boolean): Finding[] {
@@ -62,17 +62,19 @@ function anomaliesIn(runs: Runs, areExcusedCounted: boolean): Finding[] {
       occursIn: ({ harm = [] }) => harm.includes(doc),
     }),
   );
-  const isCounted = ({ property = '' }: Finding) => runs.some(({ excusedBy = {} }) => property in excusedBy);
+  const isCounted = ({ property }: Finding) =>
+    property !== undefined && runs.some(({ excusedBy = {} }) => property in excusedBy);
   return areExcusedCounted ? all.filter((anomaly) => !isCounted(anomaly)) : all;
 }
 
 function excusedViolations(selected: SelectedRuns): CountTest[] {
-  return [...new Set(selected.after.flatMap(({ excusedBy = {} }) => Object.keys(excusedBy)))].map((property) =>
-    testCounts(
-      { name: 'excused', doc: `excused violations of ${property}`, least: 0, property },
-      ({ excusedBy }) => [excusedBy?.[property] ?? 0],
-      selected,
-    ),
+  return [...new Set(selected.after.flatMap(({ excusedBy = {} }) => Object.keys(excusedBy).map(uncheckedName)))].map(
+    (property) =>
+      testCounts(
+        { name: 'excused', doc: `excused violations of ${property}`, least: 0, property },
+        ({ excusedBy }) => [excusedBy?.[property] ?? 0],
+        selected,
+      ),
   );
 }
 
@@ -89,7 +91,12 @@ export const EXCUSED: Finding = {
 function expectedFailures(selected: SelectedRuns): CountTest[] {
   return [...new Set(selected.after.flatMap(({ expected = {} }) => Object.keys(expected)))].map((label) =>
     testCounts(
-      { name: 'expected', doc: `expected failures of ${label}`, least: 0, property: label.replace(/^.*\/| .*/g, '') },
+      {
+        name: 'expected',
+        doc: `expected failures of ${label}`,
+        least: 0,
+        property: uncheckedName(label.replace(/^.*\/| .*/g, '')),
+      },
       ({ expected, verdict }) =>
         expected?.[label] === undefined && verdict !== 'valid' ? undefined : [expected?.[label] ?? 0],
       selected,

@@ -43,7 +43,7 @@ it('a run without expectations is unchanged', () => {
 
 it('a violation is the same if it has the property, the protocol and the first form of the original', () => {
   const original = lost('a', 'b');
-  const others = [lost('c', 'a'), lost('b'), { ...original, name: 'log' }, { ...original, channel: 'b' }];
+  const others = [lost('c', 'a'), lost('b'), { ...original, name: 'log' as const }, { ...original, channel: 'b' }];
   expect(others.map((other) => isSameForm(original, other))).toEqual([true, false, false, false]);
   expect(isSameForm(lost(), lost('b'))).toBe(true);
 });

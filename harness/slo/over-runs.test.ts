@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import { summarizeRuns } from '../../reports/summary/runs.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import { BACKLOG } from '../facts/saturation.testkit.ts';
@@ -23,7 +24,7 @@ function evaluateRuns(text: string, runs: readonly Run[]) {
     const { verdict = 'valid' } = run;
     const evaluation = prepareSlos(slos, plan)(run);
     evaluator.add({ ...run, ...evaluation, verdict });
-    const why = { name: 'fault-effect', reason: 'the fault changed nothing' };
+    const why = { name: 'fault-effect' as const, reason: 'the fault changed nothing' };
     return {
       seed: 's',
       verdict,
@@ -170,7 +171,7 @@ it('unknown runs pass only within unknown_runs, never alone, and count towards n
 });
 
 it('counts every violated property of a run, not only its first', () => {
-  const reason = (name: string) => ({ name, reason: `${name} broke` });
+  const reason = (name: string) => ({ name: uncheckedName(name), reason: `${name} broke` });
   const run = (...names: string[]) => ({
     seed: 's',
     verdict: 'invalid',

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import type { PlannedFault } from '../../nemesis/registry.ts';
 import { testPlan } from '../facts/metrics/metrics.testkit.ts';
 import type { Plan } from '../model/plan.ts';
@@ -18,7 +19,7 @@ import {
 } from './summary.ts';
 
 const result = (name: string, verdict: Verdict, more: Partial<PropertyResult> = {}): PropertyResult =>
-  ({ name, verdict, channel: 'c', reason: 'why', judged: 1, violations: 0, ...more }) as const;
+  ({ name: uncheckedName(name), verdict, channel: 'c', reason: 'why', judged: 1, violations: 0, ...more }) as const;
 const summaryOf = (verdict: 'valid' | 'invalid' | 'unknown', properties: PropertyResult[], more: object = {}) =>
   summarize({ seed: 's', verdict, properties, metrics: {}, ...more });
 const run = (seed: string, more: Partial<SummarizedRun> = {}): SummarizedRun =>

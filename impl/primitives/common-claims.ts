@@ -1,9 +1,10 @@
 /** Claims shared by several protocols. */
+import type { PropertyName } from '../properties/catalogue.ts';
 import type { Claim } from '../protocol.ts';
 
 /** Returns a claim that a property always holds. */
 export function guaranteed<Settings>(
-  property: string,
+  property: PropertyName,
   details: Omit<Claim<Settings>, 'property' | 'strength'>,
 ): Claim<Settings> {
   return { property, strength: 'guaranteed', ...details };

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ClientSummary, OperationImpact } from '../../harness/model/verdict.ts';
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import { clientsText, downMembersText } from './clients.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import { outagesText } from './notes.ts';
@@ -100,7 +101,7 @@ test('explains a low share of ok operations only if members were down and the er
 });
 
 test('says why failure detection went unchecked', () => {
-  const property = (name: string, channel?: string, verdict: 'valid' | 'not-applicable' = 'valid') => ({
+  const property = (name: PropertyName, channel?: string, verdict: 'valid' | 'not-applicable' = 'valid') => ({
     name,
     verdict,
     reason: '',

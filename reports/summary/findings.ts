@@ -1,4 +1,5 @@
 /** The findings of one run or of several, in the order of harm, with each symptom under its cause. */
+
 import { AMOUNT_SPECS } from '../../harness/facts/metrics/declarations/amounts.ts';
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
@@ -16,6 +17,7 @@ import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts'
 import type { NamedReason, SummarizedRun } from '../../harness/slo/summary.ts';
 import { capitalize, plural } from '../../harness/util/format.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
+import { type PropertyName, uncheckedName } from '../../impl/properties/catalogue.ts';
 import { backlogFindings } from './load.ts';
 import type { Finding, PropertyRow, RunRow, SloRow } from './model.ts';
 import { amountsText } from './notes.ts';
@@ -139,7 +141,7 @@ function withCountsUnderCauses(
 /** Groups the runs with this verdict by property, most frequent first. */
 function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[], status: 'invalid' | 'unknown') {
   const groups = new Map<
-    string,
+    PropertyName,
     { readonly row: RunRow; readonly found: NamedReason; readonly all: NamedReason[] }[]
   >();
   for (const [index, row] of rows.entries()) {
@@ -173,7 +175,7 @@ function propertyFindings(runs: readonly SummarizedRun[], rows: readonly RunRow[
 
 /** Older summaries have only the first violation, or none. */
 export const reasonsOf = (run: SummarizedRun | undefined): NamedReason[] => [
-  ...(run?.broken ?? [run?.why ?? { name: 'a property', reason: '' }]),
+  ...(run?.broken ?? [run?.why ?? { name: uncheckedName('a property'), reason: '' }]),
 ];
 
 /** Lost data is a finding even if no claim rules it out, or the loss is expected. */

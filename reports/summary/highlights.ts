@@ -1,16 +1,18 @@
 /** The few values that a page shows first. */
+
 import { specOfName } from '../../harness/facts/metrics/format-metric.ts';
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { RunVerdict } from '../../harness/model/verdict.ts';
 import { plural } from '../../harness/util/format.ts';
+import { propertiesWhere } from '../../impl/properties/catalogue.ts';
 import { metricOf } from './latency.ts';
 import type { Highlight, LatencyRow, PropertyRow, RunSummary } from './model.ts';
 import { worstFirst } from './properties.ts';
 import { isRecovery, longestTime } from './recovery.ts';
 import { readValue } from './values.ts';
 
-const MAIN_PROPERTIES = ['convergence', 'refutation', 'broadcast-safety'];
+const MAIN_PROPERTIES = propertiesWhere(({ isMain }) => isMain);
 const WORDS = {
   valid: 'passed',
   invalid: 'violated',

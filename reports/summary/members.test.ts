@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { MembershipAnomalies, PropertyResult, UndetectedCrash } from '../../harness/model/verdict.ts';
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 import { runDisplay, whyDetectionUnchecked } from './guarantees.ts';
 import { memberAnomalyTexts, undetectedCrashText } from './members.ts';
 
@@ -9,7 +10,7 @@ const SEEN: MembershipAnomalies = {
   stopped: 3,
   of: 3,
 };
-const valid = (name: string, channel?: string): PropertyResult => ({
+const valid = (name: PropertyName, channel?: string): PropertyResult => ({
   name,
   channel,
   verdict: 'valid',

@@ -2,10 +2,12 @@
  * What a run, or several, amount to, independent of any format. The terminal, the pages, Markdown, JSON and JUnit only
  * lay this out, so they show the same counts and values. Texts are lower case and have no full stop.
  */
+
 import type { ExpectationResult } from '../../harness/model/results/expectation.ts';
 import type { Harm } from '../../harness/model/results/harm.ts';
 import type { Reading } from '../../harness/model/results/measurements.ts';
 import type { SloStatus, Verdict, Witness } from '../../harness/model/verdict.ts';
+import type { PropertyName } from '../../impl/properties/catalogue.ts';
 
 /** A value of a metric. `text` never shows a censored or bounded value as exact. */
 export interface Value extends Reading {
@@ -232,7 +234,7 @@ export interface Finding {
   /** For a result line: without counts, and with as many as tell the size of the harm. */
   readonly brief?: readonly [short: string, long: string] | undefined;
   /** The property that it is about. For an SLO or a regression on a count of failures, the one that judges those. */
-  readonly property?: string | undefined;
+  readonly property?: PropertyName | undefined;
   /** Lines that show it. Those of a log begin with `| `. */
   readonly evidence: readonly string[];
   /** The findings that follow from it, one line each. */

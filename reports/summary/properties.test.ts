@@ -31,7 +31,13 @@ it.each([
   [`${NOT_GUARANTEED} (the adapter does not claim this)`, 'lost-writes (not guaranteed)'],
   ['a majority of the members may lose their state at once', 'lost-writes'],
 ])('tells a property that is never guaranteed from one outside its fault model: %s', (beyondClaims, shown) => {
-  const property = { name: 'lost-writes', reason: 'no write was lost', judged: 9, violations: 0, beyondClaims };
+  const property = {
+    name: 'lost-writes' as const,
+    reason: 'no write was lost',
+    judged: 9,
+    violations: 0,
+    beyondClaims,
+  };
   const rows = propertyRows({
     verdict: 'valid',
     metrics: {},

@@ -1,4 +1,5 @@
 /** The properties of a run, and their counts. */
+
 import { MAELSTROM_PROTOCOL } from '../../harness/model/claims/declarations.ts';
 import {
   excusedViolations,
@@ -9,6 +10,7 @@ import {
 } from '../../harness/model/results/verdict-display.ts';
 import type { PropertyResult, RunVerdict } from '../../harness/model/verdict.ts';
 import { addTo } from '../../impl/primitives/entries.ts';
+import { definitionOf, isPropertyName, type PropertyName, propertiesWhere } from '../../impl/properties/catalogue.ts';
 import { whyDetectionUnchecked } from './guarantees.ts';
 import type { PropertyCounts, PropertyRow, PropertyStatus } from './model.ts';
 import { outOfModelOf } from './out-of-scope.ts';
@@ -23,7 +25,7 @@ export function propertyRows(run: Pick<RunVerdict, 'verdict' | 'properties' | 'm
   // If no property of the subject was checked, the reasons for that explain the verdict.
   const isUntested = run.verdict === 'unknown' && run.properties.every(({ verdict }) => verdict !== 'unknown');
   // A note gives the reason for this one.
-  const isNoted = (name: string): boolean => name === 'detection' && whyDetectionUnchecked(run) !== undefined;
+  const isNoted = (name: PropertyName): boolean => name === 'detection' && whyDetectionUnchecked(run) !== undefined;
   return run.properties.map((property) => {
     const { name, channel, witness, isOpen = false } = property;
     const status = whyPartlyChecked(property) === undefined ? propertyStatus(property) : 'allowed';
@@ -61,23 +63,10 @@ export function worstFirst(properties: readonly PropertyRow[]): PropertyRow[] {
   return properties.toSorted((a, b) => STATUSES.indexOf(a.status) - STATUSES.indexOf(b.status));
 }
 
-/** What it means that a property holds, where its name does not say so. */
-const MEANINGS = new Map([
-  ['convergence', 'members agreed'],
-  ['refutation', 'false suspicions were handled correctly'],
-  ['delivery', 'messages were intact'],
-  ['coverage', 'broadcasts reached enough members'],
-  ['broadcast-safety', 'correct members delivered the same messages'],
-  ['mass-conservation', 'sums were preserved'],
-  ['estimate', 'aggregates were accurate'],
-  ['return-to-idle', 'traffic subsided'],
-  ['fault-effect', 'faults took effect'],
-]);
-
 /** Returns a function that adds its meaning to the name of a property, the first time that it sees the name. */
 export function createExplainer(): (name: string) => string {
-  const left = new Map(MEANINGS);
-  return (name) => (left.delete(name) ? `${name} (${MEANINGS.get(name)})` : name);
+  const left = new Set(propertiesWhere(({ held }) => held));
+  return (name) => (isPropertyName(name) && left.delete(name) ? `${name} (${definitionOf(name).held})` : name);
 }
 
 /** Longer reasons for not checking a property are left to the full list. */

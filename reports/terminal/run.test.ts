@@ -4,6 +4,7 @@ import { BACKLOG } from '../../harness/facts/saturation.testkit.ts';
 import type { PlanWithoutOps } from '../../harness/model/plan.ts';
 import type { Measurements } from '../../harness/model/results/measurements.ts';
 import type { PropertyResult, RunVerdict, SloResult } from '../../harness/model/verdict.ts';
+import { uncheckedName } from '../../impl/properties/catalogue.ts';
 import { junit } from '../junit.ts';
 import { type RunContext, summarizeRun } from '../summary/run.ts';
 import type { Terminal } from './layout.ts';
@@ -17,7 +18,7 @@ const PLAN = {
 } as unknown as PlanWithoutOps;
 
 const held = (name: string, channel?: string): PropertyResult => ({
-  name,
+  name: uncheckedName(name),
   channel,
   verdict: 'valid',
   reason: 'so it was',

@@ -104,7 +104,14 @@ describe.skipIf(!hasGo)('Go programs in the simulator (needs go)', () => {
     { 'clock-skew': '10s', 'timer-drift': '0.5' },
   ] as const)('a correct program loses no value: %o', async (faults) => {
     const { found } = await run(EXAMPLE, faults);
-    for (const name of ['convergence', 'lost-writes', 'phantom-values', 'answered', 'no-crash', 'fault-effect']) {
+    for (const name of [
+      'convergence',
+      'lost-writes',
+      'phantom-values',
+      'answered',
+      'no-crash',
+      'fault-effect',
+    ] as const) {
       expect(found.get(name), name).toMatchObject({ verdict: 'valid' });
     }
   });

@@ -45,7 +45,8 @@ const reason = whyUnavailable();
 describe.skipIf(reason !== undefined)(`Rust programs in the simulator (${reason ?? 'all is there'})`, () => {
   it('a program that sleeps and uses a file issues unique ids across kills, deterministically', async () => {
     const [first, second] = [await run({ kill: 'one' }), await run({ kill: 'one' })];
-    for (const name of ['answers', 'no-crash']) expect(first.found.get(name), name).toMatchObject({ verdict: 'valid' });
+    for (const name of ['answers', 'no-crash'] as const)
+      expect(first.found.get(name), name).toMatchObject({ verdict: 'valid' });
     expect(JSON.stringify(first.lines)).toBe(JSON.stringify(second.lines));
   });
 

@@ -15,6 +15,7 @@ import { UserError } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { withGoBuilds } from '../../go/subject/go-builds.ts';
 import { nodes } from '../../maelstrom/declaration.ts';
 import { nodeProgram } from '../../maelstrom/subject/program.ts';
@@ -44,7 +45,7 @@ export interface ShrinkTarget extends Awaited<ReturnType<typeof readPlanOrRun>> 
   readonly options: Pick<ShrinkOptions, 'defaultSettings' | 'behavioursOf' | 'maxRegenerated'>;
   violationsBy(plan: Plan, isFull: boolean): readonly PropertyResult[];
   /** Returns the commands to run next on the stored plan, by label. `cluster` is where it is known to fail. */
-  commands(plan: Plan, path: string, property: string, cluster: string): Readonly<Record<string, string>>;
+  commands(plan: Plan, path: string, property: PropertyName, cluster: string): Readonly<Record<string, string>>;
 }
 
 /** Reads the plan at `path`, and runs it once. Rejects with a UserError if the simulator cannot. */

@@ -38,6 +38,7 @@ import { isSameForm, withExpectedFailures } from '../../../harness/slo/expected-
 import { createMemberLog } from '../../../harness/subjects/member-log.ts';
 import { rerunIfStalledAsync } from '../../../harness/subjects/watchdog/watchdog.ts';
 import { formatDuration, plural } from '../../../harness/util/format.ts';
+import { definitionOf, type PropertyName, uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { describePlan, type SpaceTimeInput } from '../../../reports/space-time/diagram.ts';
 import { shrink } from '../shrink/shrink.ts';
 import { expectationsBeside, type ShrinkTargetFlags, shrinkTarget } from './shrink-target.ts';
@@ -98,8 +99,12 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
       const { plan, property: fileProperty, bug, violations, subject } = target;
       const realSubject = options.confirmOn === undefined ? subject : await target.realSubject();
       const found = [...new Set(violations.map(({ name }) => name))];
+      const named = options.property ?? fileProperty;
+      // A lost or wrong write is more informative than a failure to converge.
       const property =
-        options.property ?? fileProperty ?? found.find((name) => PREFERRED_PROPERTIES.includes(name)) ?? found[0];
+        named !== undefined
+          ? uncheckedName(named)
+          : (found.find((name) => definitionOf(name).checks === 'writes') ?? found[0]);
       if (property === undefined || !found.includes(property)) {
         const also = found.length === 0 ? '' : `; it violates ${found.join(', ')}`;
         throw new UserError(
@@ -201,14 +206,11 @@ export function addShrinkCommand(program: Command, io: CliIo, finish: Finish, lo
     });
 }
 
-/** Properties preferred as the shrink target, because they are more informative than a failure to converge. */
-const PREFERRED_PROPERTIES: readonly string[] = ['lost-writes', 'phantom-values'];
-
 /** Runs of each candidate on a real cluster. */
 const CONFIRM_RUNS = 5;
 
 interface ShrinkConfirmation {
-  readonly property: string;
+  readonly property: PropertyName;
   readonly cluster: ClusterName | 'auto';
   readonly subject: Subject;
   /** Deadline on the `performance.now()` clock. */

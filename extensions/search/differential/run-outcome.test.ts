@@ -20,7 +20,7 @@ it('tells panics apart by their function, and not by member, index, closure or l
     logs.write(member, `example.org/a/list.${frame}(0x${index}, {0x1, 0x2})\n\t/list.go:${index}\nmain.main()\n`);
     failures.line({ type: 'member', event: 'crash', member, life: 1, time: 0, reason: 'unexpected: exit code 2' });
   }
-  const assertions = { ...INVALID, name: 'assertions', details: { causes: ['a', 'b'] } };
+  const assertions = { ...INVALID, name: 'assertions' as const, details: { causes: ['a', 'b'] } };
   expect([...failures.end([assertions, { ...INVALID, name: 'no-crash' }]).keys()]).toEqual([
     'no-crash: panic: index out of range [#] in list.(*List).probe',
     'no-crash: panic: index out of range [#] in list.decode',

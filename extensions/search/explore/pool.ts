@@ -6,6 +6,7 @@ import { rethrowFromWorker } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ScopedExpectation } from '../../../harness/model/results/expectation.ts';
 import type { ProtocolSources } from '../../../harness/subjects/protocol-sources.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { BatchTask } from '../batch.ts';
 import type { SearchedSystem } from '../generate/trial-space.ts';
 import type { ShrinkResult } from '../shrink/shrink.ts';
@@ -29,7 +30,7 @@ export function openSearchPool(threads: number, sources: ProtocolSources = { fil
 export interface ShrinkTask {
   readonly plan: Plan;
   /** The property that must stay violated. */
-  readonly property: string;
+  readonly property: PropertyName;
   readonly expect?: readonly ScopedExpectation[] | undefined;
   readonly timeoutMs: number;
 }

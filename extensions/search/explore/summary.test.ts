@@ -3,6 +3,7 @@ import { builtinProtocols } from '../../../harness/app/protocol-registry.ts';
 import { timeLeft } from '../../../harness/app/text/terminal-text.ts';
 import { heartbeatRing } from '../../../harness/test/e2e/heartbeat-ring.testkit.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { exploreFile } from '../explore-file.ts';
 import { emptyTally, type FailureGroup, type SearchTally } from '../tally.ts';
@@ -10,7 +11,7 @@ import { searchSummary } from './summary.ts';
 
 const plan = planOf('summary', {}, { protocols: ['swim'] });
 
-function group(property: string, summary: string): FailureGroup {
+function group(property: PropertyName, summary: string): FailureGroup {
   return { trial: 1, seed: 'x-1', property, channel: 'swim', shape: summary, summary, count: 2, plan };
 }
 

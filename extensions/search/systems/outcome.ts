@@ -3,8 +3,8 @@
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
 import { hasViolation, type PropertyResult, type RunVerdict } from '../../../harness/model/verdict.ts';
+import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import { DEPLOYMENT_FLAGS } from '../generate/deployment.ts';
-import { EFFECT_PROPERTIES } from '../tally.ts';
 
 export type SystemRun = Pick<RunVerdict, 'properties' | 'isOverloaded'> & {
   /** The run's directory; null if it was not kept. */
@@ -28,7 +28,7 @@ export interface ViolationOccurrence {
 const MAX_OCCURRENCE_MS = 6000;
 
 /** Extracts the occurrence of `property`, which the run must have violated. */
-export function occurrenceIn(run: SystemRun, property: string): ViolationOccurrence {
+export function occurrenceIn(run: SystemRun, property: PropertyName): ViolationOccurrence {
   const result = violatedIn(run).find(({ name }) => name === property);
   const times = (result?.witness?.lines ?? []).flatMap((line) => {
     const time = typeof line === 'object' && line !== null && 'time' in line ? line.time : undefined;
@@ -61,13 +61,13 @@ export function violatedIn({ properties }: Pick<SystemRun, 'properties'>): reado
  * Classifies a run as violated (`broken`), passed (`held`), unknown or discarded (`void`), considering only `property`
  * if given.
  */
-export function outcomeOf(run: SystemRun | 'not started', property?: string): SystemRunOutcome {
+export function outcomeOf(run: SystemRun | 'not started', property?: PropertyName): SystemRunOutcome {
   if (run === 'not started') return 'void';
   if (hasViolation(run.properties, property)) return 'broken';
   if (run.isOverloaded === true) return 'void';
   // Ignore faults without an effect: a short fault may affect no packet, and the other faults were still tested.
   const isUnknown = run.properties.some(
-    ({ name, verdict }) => verdict === 'unknown' && !EFFECT_PROPERTIES.includes(name) && (property ?? name) === name,
+    ({ name, verdict }) => verdict === 'unknown' && !definitionOf(name).needsFaultEffect && (property ?? name) === name,
   );
   return isUnknown ? 'unknown' : 'held';
 }

@@ -2,6 +2,7 @@
 
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { ExpectationResult } from '../../../harness/model/results/expectation.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { type Coverage, emptyCoverage } from '../coverage.ts';
 import type { ViolationOccurrence } from './outcome.ts';
 import type { Rate } from './rates.ts';
@@ -20,7 +21,7 @@ export interface ResultAtDefaults {
 
 /** One distinct kind of failure. */
 export interface SearchFinding {
-  readonly property: string;
+  readonly property: PropertyName;
   /** Sequence number of the randomly generated plan that showed the failure. */
   readonly drawn: number;
   /** The smallest plan that still violates the property. */

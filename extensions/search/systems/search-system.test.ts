@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { split } from '../../../harness/util/rng.ts';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import type { SystemRun } from './outcome.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
 import { emptyRecord, type SearchRecord } from './search-record.ts';
@@ -43,7 +44,7 @@ function fakeEnv(
       const properties = failures.map(({ property, needs, rate }): PropertyResult => {
         const isViolated = !isOverloaded && needs.every((type) => has.includes(type)) && random.next() < rate;
         return {
-          name: property,
+          name: uncheckedName(property),
           verdict: isViolated ? 'invalid' : isOverloaded ? 'unknown' : 'valid',
           reason: property,
           judged: 1,

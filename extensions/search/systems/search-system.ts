@@ -6,9 +6,10 @@
 
 import type { Plan } from '../../../harness/model/plan.ts';
 import { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { addCoverage, coverageOf } from '../coverage.ts';
 import { withKillsFor } from '../generate/host-failures.ts';
-import { addExpectations, EFFECT_PROPERTIES } from '../tally.ts';
+import { addExpectations } from '../tally.ts';
 import { tookEffect } from '../trial.ts';
 import { isOverload, kindsOf, occurrenceIn, outcomeOf, type SystemRun, violatedIn } from './outcome.ts';
 import type { SystemSearchEnv } from './search-environment.ts';
@@ -91,7 +92,9 @@ function recordRun(env: SystemSearchEnv, record: SearchRecord, number: number, p
     addCoverage(record.coverage, { ...coverageOf(effective), kinds, sometimes: {} });
   }
   if (outcome === 'unknown' && record.unclear.length < MAX_UNKNOWN_REASONS) {
-    const why = run.properties.find(({ name, verdict }) => verdict === 'unknown' && !EFFECT_PROPERTIES.includes(name));
+    const why = run.properties.find(
+      ({ name, verdict }) => verdict === 'unknown' && !definitionOf(name).needsFaultEffect,
+    );
     record.unclear.push(`plan ${number}: ${why?.name}: ${why?.reason}`);
   }
   const violated = violatedIn(run).map(({ name }) => name);

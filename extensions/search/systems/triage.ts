@@ -7,6 +7,7 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { donorsOf, freesAddresses } from '../../../harness/model/plans/foreign-members.ts';
 import type { AdaptiveLimiter } from '../../../harness/run/adaptive-limiter.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { addedBy, type PlannedFault } from '../../../nemesis/registry.ts';
 import { withFaults, withMembers } from '../shrink/smaller-plan.ts';
 import { deploymentOf, isOverload, occurrenceIn, outcomeOf, type SystemRun } from './outcome.ts';
@@ -152,7 +153,7 @@ interface RerunResult {
 
 interface RerunRequest {
   readonly plan: Plan;
-  readonly property: string;
+  readonly property: PropertyName;
   readonly runs: number;
   /** Stop after this many violations. */
   readonly needed: number;

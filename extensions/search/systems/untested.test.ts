@@ -9,7 +9,8 @@ const write = { atMs: 0, member: 'n1', workload: 'register', channel: 'c', f: 'w
 function verdictOf(result: Partial<PropertyResult>, errors: readonly string[] = []): string {
   const untested = new UntestedProperties({ operations: [0, 1].map((id) => ({ id, ...write })) });
   for (const [op, error] of errors.entries()) untested.line({ type: 'fail', op, error } as HistoryLine);
-  return untested.discount({ name: '', verdict: 'unknown', reason: '', judged: 0, violations: 0, ...result }).verdict;
+  return untested.discount({ name: 'assertions', verdict: 'unknown', reason: '', judged: 0, violations: 0, ...result })
+    .verdict;
 }
 
 it('discounts missing reads only if no write reached a member', () => {
@@ -20,7 +21,7 @@ it('discounts missing reads only if no write reached a member', () => {
 });
 
 it('discounts detection only if it has a bound and no crash was checked', () => {
-  const bounded = { name: 'detection', details: { boundMs: 1000 } };
+  const bounded = { name: 'detection' as const, details: { boundMs: 1000 } };
   expect(verdictOf(bounded)).toBe('not-applicable');
   expect(verdictOf({ ...bounded, judged: 1 })).toBe('unknown');
   expect(verdictOf({ name: 'detection' })).toBe('unknown');

@@ -3,11 +3,11 @@
  * detected, or every write goes to a member that is down. A single run is then unknown, since its user planned that
  * test. In a search, other trials make it, and the search is unknown if none does.
  */
+
 import { type HistoryLine, MEMBER_DOWN } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
-
-const WRITE_PROPERTIES = ['lost-writes', 'phantom-values'];
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 
 export class UntestedProperties {
   readonly #writes: ReadonlySet<number>;
@@ -28,7 +28,7 @@ export class UntestedProperties {
     const isUntested =
       name === 'detection'
         ? details?.boundMs !== undefined
-        : WRITE_PROPERTIES.includes(name) && this.#undelivered === this.#writes.size;
+        : definitionOf(name).checks === 'writes' && this.#undelivered === this.#writes.size;
     return isUntested ? { ...result, verdict: 'not-applicable' } : result;
   }
 }

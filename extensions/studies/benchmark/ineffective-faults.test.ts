@@ -15,6 +15,12 @@ it.each([
   ['a partition that let messages pass', [PARTITION, { ...PARTITION, hit: 0 }], 'no effect'],
   ['no counts', [], 'no effect'],
 ])('checks the fault effects of a run with %s', (_, effects, reason) => {
-  const property = { name: 'fault-effect', reason: 'no effect', judged: 2, violations: 0, details: { effects } };
+  const property = {
+    name: 'fault-effect' as const,
+    reason: 'no effect',
+    judged: 2,
+    violations: 0,
+    details: { effects },
+  };
   expect(ineffectiveFaultReason([{ ...property, verdict: 'unknown' }])).toBe(reason);
 });

@@ -12,6 +12,7 @@ import { EXIT, type PropertyResult } from '../../../harness/model/verdict.ts';
 import { prepareSlos } from '../../../harness/slo/evaluate.ts';
 import { parseSloFile } from '../../../harness/slo/slo-file.ts';
 import { plural } from '../../../harness/util/format.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { outOfModelOf } from '../../../reports/summary/out-of-scope.ts';
 import { joinSections, table } from '../../../reports/terminal/layout.ts';
 import type { KnownFailure } from '../../systems/known-failures/known-failures.ts';
@@ -79,7 +80,7 @@ function outcomeOf(kind: ReproductionRunKind, result: PropertyResult | undefined
 const runsOf = ({ plan }: ReproductionCounts): number => plan.broken + plan.held + plan.unknown;
 
 /** Formats as `detection violated in 2 of 5 runs, unknown in 1`. */
-function violationRateText(property: string, counts: Record<ReproductionOutcome, number>): string {
+function violationRateText(property: PropertyName, counts: Record<ReproductionOutcome, number>): string {
   const { broken: violated, held: passed, unknown } = counts;
   const runs = plural(violated + passed + unknown, 'run');
   return `${property} violated in ${violated} of ${runs}${unknown === 0 ? '' : `, unknown in ${unknown}`}`;

@@ -30,6 +30,7 @@ import { FILES } from '../../../harness/run/store/store.ts';
 import { AdapterSupport, type Support } from '../../../harness/subjects/adapter/adapter-support.ts';
 import { plural } from '../../../harness/util/format.ts';
 import { addTo } from '../../../impl/primitives/entries.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { controlRuns } from '../controls/control-plans.ts';
 import { type AdapterCheck, runControls } from '../controls/run-controls.ts';
 
@@ -181,7 +182,7 @@ function cleanupRow({ kind }: SystemSubject, envMarker: string): AdapterCheck {
 }
 
 /** Returns a result row for the worst verdict of the property `name`. */
-function resultRow(check: string, properties: readonly PropertyResult[], name: string): Row {
+function resultRow(check: string, properties: readonly PropertyResult[], name: PropertyName): Row {
   const order = ['invalid', 'unknown', 'not-applicable', 'valid'];
   const [worst] = properties
     .filter((property) => property.name === name)

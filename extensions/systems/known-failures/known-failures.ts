@@ -1,4 +1,5 @@
 /** Known failures of third-party systems, one file each in corpus/systems/ (see corpus/README.md). */
+
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readText } from '../../../harness/app/execution/files.ts';
@@ -7,6 +8,7 @@ import { programPath } from '../../../harness/host/program-path.ts';
 import { unknownName } from '../../../harness/model/errors.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { parsePlan } from '../../../harness/plan/read-plan.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 
 /** How a user of the system can avoid a failure. */
 export interface Workaround {
@@ -31,7 +33,7 @@ export interface KnownFailure {
   /** The upstream status (defect, documented behaviour or open issue), with the URL of the report or documentation. */
   readonly upstream: string;
   /** What the plan violates and the control satisfies: a property, or a threshold such as `return_ms.max < 20s`. */
-  readonly property: string;
+  readonly property: PropertyName;
   readonly plan: Plan;
   readonly control: Plan;
   /** How the control differs from the plan. */

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { callCli } from '../../../harness/cli/call-cli.testkit.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { knownFailuresOf, similarKnownFailure } from './match-known-failure.ts';
 
 const SYSTEMS = ['alertmanager', 'redis', 'serf'];
@@ -31,5 +32,5 @@ it.each([
   const [system = '', ...flags] = command.split(' ');
   const { stdout } = await callCli('nemesis', '--system', system, ...flags, '--seed', '1', '--plan-only');
   const plan = JSON.parse(stdout) as Plan;
-  expect(similarKnownFailure({ property, plan }, known.get(system) ?? [])?.name).toBe(name);
+  expect(similarKnownFailure({ property: uncheckedName(property), plan }, known.get(system) ?? [])?.name).toBe(name);
 });

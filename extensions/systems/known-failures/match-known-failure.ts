@@ -4,12 +4,13 @@ import { formatCommand } from '../../../harness/app/execution/artifacts.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { isFounding } from '../../../nemesis/discovery.ts';
 import { isCrash, type PlannedFault, processEndOf } from '../../../nemesis/registry.ts';
 import { type KnownFailure, knownFailureNames, readKnownFailure } from './known-failures.ts';
 
 interface Violation {
-  readonly property: string;
+  readonly property: PropertyName;
   readonly plan: Plan;
 }
 
@@ -92,7 +93,11 @@ function faultExtentOf({ faults, members }: Plan): string {
 }
 
 /** Returns the lines for the first of the violated properties that has a match. */
-export async function knownFailureLines(system: string, plan: Plan, properties: readonly string[]): Promise<string[]> {
+export async function knownFailureLines(
+  system: string,
+  plan: Plan,
+  properties: readonly PropertyName[],
+): Promise<string[]> {
   const known = await knownFailuresOf(system);
   return (
     properties.map((property) => similarFailureLines({ property, plan }, known)).find(({ length }) => length > 0) ?? []

@@ -8,7 +8,6 @@ import { prepareSlos } from '../../../harness/slo/evaluate.ts';
 import { parseSloFile } from '../../../harness/slo/slo-file.ts';
 import { AdapterSupport } from '../../../harness/subjects/adapter/adapter-support.ts';
 import { completeAdapter } from '../../../harness/subjects/adapter/custom-adapter.ts';
-import { checkers } from '../../../workloads/registry.ts';
 import { systems } from '../registry.ts';
 import { managedSystem } from '../subject/real-system.ts';
 
@@ -68,16 +67,7 @@ it.each([...systems])('supports all claims and workloads of %s, and broadcasts o
   expect(planOf(system).operations.map(({ f }) => f)).not.toContain('broadcast');
 });
 
-it('knows every property, except those that need the reports of a protocol', () => {
+it('supports no claim that needs the reports of a protocol', () => {
   const support = new AdapterSupport(adapter(['view'], ['membership']));
-  const all = checkers.flatMap(({ properties }) => properties.map(({ name }) => name));
-  expect(all.filter((name) => support.claim(name) === undefined)).toEqual([
-    'version-order',
-    'membership-legality',
-    'mass-conservation',
-    'estimate',
-    'consensus-safety',
-    'consensus-termination',
-    'api-data',
-  ]);
+  expect([support.claim('version-order'), support.claim('ghosts')?.name]).toEqual([undefined, 'ghosts']);
 });

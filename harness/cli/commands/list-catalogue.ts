@@ -1,15 +1,15 @@
 import { FLOOD_PER_SECOND, flood } from '../../../impl/primitives/byzantine.ts';
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { type AnyDeclaration, settingsOf } from '../../../impl/protocol.ts';
 import { SUITE } from '../../../impl/suite.ts';
 import { CLI_NEMESES } from '../../../nemesis/registry.ts';
-import { checkers } from '../../../workloads/registry.ts';
+import { checkedProperties } from '../../../workloads/registry.ts';
 import { scenarios } from '../../../workloads/scenarios/registry.ts';
 import { DECLARATIONS } from '../../app/declaration-points.ts';
 import type { ProtocolSet } from '../../app/protocol-registry.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import { unknownName } from '../../model/errors.ts';
 import { maskSettings } from '../../model/plans/masked-settings.ts';
-import { VIOLATION_FORMS } from '../../model/results/violation-forms.ts';
 import { describeSetting } from '../../plan/check-settings.ts';
 import { defaultWindowOf } from '../../plan/fault-windows.ts';
 
@@ -61,27 +61,25 @@ export function describeCatalogue({ catalog }: ProtocolSet, adapters: readonly A
   const protocols = catalog.protocols.map(describeDeclaration);
   const builtin = DECLARATIONS.loaded.flat().filter(({ name }) => adapters.every((adapter) => adapter.name !== name));
   const systemEntries = [...builtin, ...adapters].map(describeDeclaration);
-  const workloads = catalog.workloads.map(({ name, summary, operations, properties }) => ({
+  const workloads = catalog.workloads.map(({ name, summary, operations }) => ({
     name,
     summary,
     operations,
-    properties,
+    properties: checkedProperties.filter((property) => definitionOf(property).workloads?.includes(name)),
   }));
   const faults = CLI_NEMESES.map((nemesis) => {
     const { type, flag, doc, family, heal } = nemesis;
     return { type, flag, doc, family, heal, defaultWindow: defaultWindowOf(nemesis) };
   });
-  const properties = checkers
-    .flatMap((checker) => checker.properties)
-    .map(({ name, doc }) => ({
-      name,
-      doc,
-      forms: Object.entries(VIOLATION_FORMS[name] ?? {}).map(([form, meaning]) => ({ name: form, doc: meaning })),
-      workloads: workloads.filter((workload) => workload.properties.includes(name)).map((workload) => workload.name),
-      claimedBy: [...protocols, ...systemEntries]
-        .filter(({ claims }) => claims.some((claim) => claim.property === name && claim.strength !== 'none'))
-        .map((protocol) => protocol.name),
-    }));
+  const properties = checkedProperties.map((name) => ({
+    name,
+    doc: definitionOf(name).doc,
+    forms: Object.entries(definitionOf(name).forms).map(([form, meaning]) => ({ name: form, doc: meaning })),
+    workloads: workloads.filter((workload) => workload.properties.includes(name)).map((workload) => workload.name),
+    claimedBy: [...protocols, ...systemEntries]
+      .filter(({ claims }) => claims.some((claim) => claim.property === name && claim.strength !== 'none'))
+      .map((protocol) => protocol.name),
+  }));
   const presets = [...scenarios.values()].map(({ name, summary, nodes, timeMs, protocols }) => ({
     name,
     summary,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { DEFINITIONS } from '../../slo/definitions.ts';
 import { compareRuns, exitCodeOf, hasRegression, runsOfNextLook } from './comparison.ts';
 import { type Pair, pairedGate, sidesOf } from './paired-gate.testkit.ts';
@@ -102,7 +103,7 @@ describe('two stored directories', () => {
 });
 
 it('one new violation is a regression, even if the other runs are unknown', () => {
-  const violating = (name: string) => ({ verdict: 'invalid', broken: [{ name, reason: '' }] });
+  const violating = (name: PropertyName) => ({ verdict: 'invalid', broken: [{ name, reason: '' }] });
   expect(storedCode((i) => [{}, i === 0 ? violating('ghosts') : { verdict: 'unknown' }])).toBe(3);
   expect(storedCode(() => [violating('accuracy'), violating('ghosts')])).toBe(3);
   expect(storedCode((i) => [i === 0 ? violating('ghosts') : {}, i === 1 ? violating('ghosts') : {}])).toBe(0);

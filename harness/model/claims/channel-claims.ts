@@ -1,5 +1,6 @@
 /** Resolves the claims and time bounds of each protocol in a plan. */
 
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import type {
   AnyDeclaration,
   Bounds,
@@ -15,7 +16,6 @@ import { UserError } from '../errors.ts';
 import type { Plan, PlannedChannel } from '../plan.ts';
 import { newSideOf } from '../plans/upgrade.ts';
 import { dataCaveats } from '../systems/system-data.ts';
-import { BROADCAST_PROPERTIES } from './broadcast-claims.ts';
 import { declarationOf, isProgram, isSystem } from './declarations.ts';
 import { guaranteesOf } from './weaker-claims.ts';
 
@@ -83,12 +83,14 @@ const DEFAULT_BOUND_MS = 60_000;
 export const DEFAULT_CLAIM_SOURCE = "hearsay's default";
 /** `isDefault`: hearsay supplied the claim, because the protocol or system makes none. */
 export type FallbackClaim = Claim<unknown> & { readonly isDefault?: boolean };
-export const DEFAULT_CLAIMS: readonly FallbackClaim[] = [
-  ['convergence', 'views converge within 60 s of the heal; membership views are also accurate'],
-  ['phantom-values', 'every value that is read or stored was written'],
-  ['delivery', 'every broadcast that is delivered was sent, and is delivered once'],
-  ['broadcast-safety', 'correct members deliver the same broadcasts, within 60 s'],
-].map(([property = '', statement = '']) => ({
+export const DEFAULT_CLAIMS: readonly FallbackClaim[] = (
+  [
+    ['convergence', 'views converge within 60 s of the heal; membership views are also accurate'],
+    ['phantom-values', 'every value that is read or stored was written'],
+    ['delivery', 'every broadcast that is delivered was sent, and is delivered once'],
+    ['broadcast-safety', 'correct members deliver the same broadcasts, within 60 s'],
+  ] as const
+).map(([property, statement]) => ({
   property,
   strength: 'guaranteed',
   statement,
@@ -146,7 +148,7 @@ export function checkedChannels(
       hasAdapterDeliveries:
         'connect' in protocol &&
         conditions.load.has('broadcast') &&
-        claims.some(({ property }) => BROADCAST_PROPERTIES.includes(property)),
+        claims.some(({ property }) => definitionOf(property).checks === 'deliveries'),
       restartMs: protocol.restartMs,
       retentionMs,
       assistance: mapTexts(protocol.assistance?.(channel.settings, conditions), mask),

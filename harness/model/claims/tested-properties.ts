@@ -2,20 +2,20 @@
  * The properties that a fault is meant to test, by its effect. A run that leaves one of them unchecked says so in its
  * result.
  */
+import { type PropertyName, propertiesWhere } from '../../../impl/properties/catalogue.ts';
+import type { FaultClass } from '../../../impl/properties/definition.ts';
 import { effectOf, isMaintenance, type PlannedFault } from '../../../nemesis/registry.ts';
 
-/** Every fault tests that the cluster recovers from it, and that data stays intact. */
-const ALWAYS = [
-  ...['convergence', 'refutation', 'reinstatement', 'final-availability'],
-  ...['lost-writes', 'phantom-values', 'delivery', 'broadcast-safety', 'mass-conservation', 'consensus-safety'],
-];
+function classesOf(fault: PlannedFault): readonly FaultClass[] {
+  const { process, wallErrorMs, isByzantine } = effectOf(fault);
+  if (isByzantine) return ['byzantine'];
+  if (wallErrorMs !== undefined) return ['any', 'clock'];
+  if (process === 'leave') return ['any', 'leave'];
+  return process === 'kill' ? ['any', isMaintenance(fault) ? 'deployment' : 'crash'] : ['any'];
+}
 
 /** A mild fault also tests `accuracy`. What is mild depends on the subject's bounds, so that checker decides it. */
-export function propertiesTestedBy(fault: PlannedFault): readonly string[] {
-  const { process, wallErrorMs, isByzantine } = effectOf(fault);
-  if (isByzantine) return ['convergence', 'refutation', 'broadcast-safety', 'phantom-values', 'delivery'];
-  if (wallErrorMs !== undefined) return [...ALWAYS, 'version-order', 'stale-reads'];
-  if (process === 'leave') return [...ALWAYS, 'graceful-leave'];
-  if (process !== 'kill') return ALWAYS;
-  return [...ALWAYS, 'service', ...(isMaintenance(fault) ? ['readiness'] : ['detection', 'failover'])];
+export function propertiesTestedBy(fault: PlannedFault): readonly PropertyName[] {
+  const classes = classesOf(fault);
+  return propertiesWhere(({ testedBy }) => testedBy?.some((one) => classes.includes(one)));
 }

@@ -1,4 +1,5 @@
 /** Evaluates a protocol's `tolerates`, for the planner and the checkers. */
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { AnyDeclaration, Tolerance } from '../../../impl/protocol.ts';
 import type { CheckedChannel } from './channel-claims.ts';
 
@@ -19,7 +20,7 @@ export function configuredOf(channel: CheckedChannel, n: number): ConfiguredProt
 export function toleratedMembers(
   { protocol, settings, n }: ConfiguredProtocol,
   behaviour: string,
-  property: string,
+  property: PropertyName,
 ): number {
   const counts = (protocol.tolerates ?? [])
     .filter(({ behaviours }) => behaviours === 'all' || behaviours.includes(behaviour))
@@ -28,12 +29,12 @@ export function toleratedMembers(
   return Math.max(0, ...counts);
 }
 
-export function claimedProperties({ protocol }: ConfiguredProtocol): string[] {
+export function claimedProperties({ protocol }: ConfiguredProtocol): PropertyName[] {
   return protocol.claims.filter(({ strength }) => strength !== 'none').map(({ property }) => property);
 }
 
 /** Returns the claimed properties that need not hold if `count` members have this behaviour. */
-export function propertiesLost(configured: ConfiguredProtocol, behaviour: string, count: number): string[] {
+export function propertiesLost(configured: ConfiguredProtocol, behaviour: string, count: number): PropertyName[] {
   return claimedProperties(configured).filter((property) => toleratedMembers(configured, behaviour, property) < count);
 }
 

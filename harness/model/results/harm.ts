@@ -1,4 +1,5 @@
 /** Ranks findings by harm, and relates symptoms to their causes. Every format lists them in this order. */
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import { formatNumber, formatTimestamp, listed } from '../../util/format.ts';
 import type { ProcessLine } from '../history.ts';
 import type { PropertyResult, Witness } from '../verdict.ts';
@@ -11,44 +12,24 @@ export type Harm = (typeof HARMS)[number];
 export const byHarm = (a: { readonly harm: Harm }, b: { readonly harm: Harm }): number =>
   HARMS.indexOf(a.harm) - HARMS.indexOf(b.harm);
 
-/**
- * Their violations count as harm even if no claim rules them out. Gossip is expected to have stale reads and missed
- * deliveries.
- */
-const LOSS: readonly string[] = ['lost-writes', 'log', 'mass-conservation', 'phantom-values'];
-const DATA: readonly string[] = [
-  ...LOSS,
-  ...['stale-reads', 'version-order', 'linearizability', 'isolation', 'answers', 'api-data', 'estimate'],
-  ...['delivery', 'coverage', 'broadcast-safety', 'consensus-safety'],
-];
-
 type Named = Pick<PropertyResult, 'name'> & Partial<Pick<PropertyResult, 'details'>>;
 
 export const harmOfViolation = ({ name, details }: Named): Harm =>
-  DATA.includes(name) || details?.isData === true ? 'data' : 'recovery';
+  definitionOf(name).harm !== undefined || details?.isData === true ? 'data' : 'recovery';
 
 export function harmOf(result: PropertyResult): Harm {
   const { name, verdict, violations, expected = [], isOpen } = result;
   if (verdict === 'invalid') return harmOfViolation(result);
   if (verdict === 'unknown' || isOpen) return 'evidence';
-  return LOSS.includes(name) && violations + expected.length > 0 ? 'data' : 'note';
+  const { harm = 'anomaly' } = definitionOf(name);
+  return harm !== 'anomaly' && violations + expected.length > 0 ? 'data' : 'note';
 }
 
 /** Describes a violation in plain words. */
 export const titleOf = ({ name, details }: Named): string =>
   details?.isData === true ? 'data did not converge in time' : describeViolation(name);
 
-export const isMemberFailure = ({ name }: Named): boolean => name === 'responsiveness' || name === 'no-crash';
-
-/** What a member that is down or hung does to the whole cluster. */
-const CLUSTER_SYMPTOMS = ['final-availability', 'service', 'answered', 'consensus-termination'];
-/** These follow from it if they name that member. Lost data is always a finding of its own. */
-const MEMBER_SYMPTOMS = [
-  ...['convergence', 'readiness', 'detection', 'accuracy', 'refutation', 'reinstatement', 'ghosts'],
-  ...['graceful-leave', 'failover', 'needless-failover', 'survival', 'coverage', 'return-to-idle'],
-];
-/** What views that stay apart do. */
-const SPLIT_SYMPTOMS = ['readiness', 'refutation', 'reinstatement', 'final-availability', 'service'];
+export const isMemberFailure = ({ name }: Named): boolean => definitionOf(name).checks === 'processes';
 
 /** Returns the violation from which a violation or a lack of evidence follows, if any. That has no cause itself. */
 export function explainingViolation(
@@ -64,15 +45,16 @@ export function explainingViolation(
       cause.name === 'lost-writes' && cause.channel === result.channel && hasForm(cause, 'unreplicated');
     return name === 'convergence' ? violated.find(isUnreplicated) : undefined;
   }
+  const { followsFrom = [] } = definitionOf(name);
   const words = new Set(`${reason} ${witness?.summary}`.split(/[^\w-]+/));
   const failure = violated.find(
     (cause) =>
       isMemberFailure(cause) &&
       (verdict === 'unknown' ||
-        CLUSTER_SYMPTOMS.includes(name) ||
-        (MEMBER_SYMPTOMS.includes(name) && membersOf(cause).some((member) => words.has(member)))),
+        followsFrom.includes('any-failed-member') ||
+        (followsFrom.includes('named-failed-member') && membersOf(cause).some((member) => words.has(member)))),
   );
-  if (failure !== undefined || !SPLIT_SYMPTOMS.includes(name)) return failure;
+  if (failure !== undefined || !followsFrom.includes('split')) return failure;
   const split = violated.find(
     (cause) =>
       cause.name === 'convergence' &&

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { ClientSummary, PropertyResult } from '../verdict.ts';
 import { describeViolation, unclaimedAnomalies, verdictDisplay } from './verdict-display.ts';
 
-const outOfModelViolation = (name: string): PropertyResult => ({
+const outOfModelViolation = (name: PropertyName): PropertyResult => ({
   name,
   channel: 'redis',
   verdict: 'not-applicable',

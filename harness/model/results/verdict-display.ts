@@ -1,4 +1,5 @@
 /** The headline label and colour of a run, shared by the terminal, the report and the multi-run page. */
+import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import { plural } from '../../util/format.ts';
 import { EXIT, type PropertyResult, type RunVerdict, type Serving } from '../verdict.ts';
 
@@ -13,55 +14,7 @@ const MAX_ERROR_RATE = 0.01;
 /** An outage longer than this is an anomaly, even if no client requested the data. */
 const NOTABLE_OUTAGE_MS = 1000;
 
-/** Describes a violation of each property. */
-export const VIOLATION_TEXTS: Readonly<Record<string, string>> = {
-  'lost-writes': 'acknowledged writes were lost',
-  'stale-reads': 'reads missed acknowledged writes',
-  'phantom-values': 'reads returned values that no client wrote',
-  'version-order': 'key versions went backwards or were reused',
-  linearizability: 'operations were not linearizable',
-  log: 'logs lost or reordered messages',
-  isolation: 'transactions were not isolated',
-  availability: 'transactions failed on running members',
-  convergence: 'views did not converge in time',
-  readiness: 'members did not become or stay ready',
-  detection: 'a crash was not detected in time',
-  ghosts: 'departed members stayed in views',
-  accuracy: 'running members were marked dead',
-  refutation: 'members violated the suspicion or incarnation rules',
-  reinstatement: 'running members stayed marked dead',
-  failover: 'failover did not complete in time',
-  'membership-legality': 'members made illegal status transitions',
-  'cluster-isolation': 'two clusters merged',
-  'needless-failover': 'healthy members were failed over',
-  service: 'writes did not recover in time',
-  'final-availability': 'the cluster did not serve clients after the heal',
-  'join-before-serving': 'members served clients before they had joined',
-  'api-calls': 'API calls failed or hung',
-  'api-data': 'data of API calls was lost or altered',
-  assertions: 'assertions failed',
-  'graceful-leave': 'members that left were marked dead',
-  survival: 'healthy members were shut down',
-  coverage: 'broadcasts did not reach enough members',
-  delivery: 'broadcasts were duplicated or altered',
-  'broadcast-safety': 'reliable broadcasts were lost, duplicated or altered',
-  'mass-conservation': 'exchanges did not conserve mass',
-  estimate: 'aggregate estimates were out of tolerance',
-  'consensus-safety': 'consensus safety was violated',
-  'consensus-termination': 'decisions were late or missing',
-  answers: 'responses to clients were wrong',
-  answered: 'members stopped responding to clients',
-  preload: 'the shared state was not filled',
-  'fault-effect': 'a fault had no effect',
-  'return-to-idle': 'members did not return to idle',
-  'no-crash': 'a member crashed',
-  responsiveness: 'a member ran but did not respond',
-};
-
-const DATA_LOSS: readonly string[] = ['lost-writes', 'log', 'mass-conservation'];
-
-/** Properties whose reason already counts the data that did not reach all members. */
-const LOSS_PROPERTIES: readonly string[] = ['lost-writes', 'coverage', 'broadcast-safety'];
+const isDataLoss = ({ name }: PropertyResult): boolean => definitionOf(name).harm === 'lost-data';
 
 /**
  * Counts the acknowledged items that were lost together with all members that stored them. Checkers use one of two
@@ -117,12 +70,12 @@ export function unclaimedAnomalies(
     verdict !== 'invalid' && ((beyondClaims !== undefined && violations > 0) || lostWithReplicas(details) > 0);
   const violated = properties
     .filter(isNotGuaranteed)
-    .sort((a, b) => Number(DATA_LOSS.includes(b.name)) - Number(DATA_LOSS.includes(a.name)))
+    .sort((a, b) => Number(isDataLoss(b)) - Number(isDataLoss(a)))
     .map(({ name }) => describeViolation(name));
   const { operations = 0, failed = 0 } = clients ?? {};
   const isLossReported = properties.some(
     ({ name, violations, details }) =>
-      LOSS_PROPERTIES.includes(name) && (violations > 0 || lostWithReplicas(details) > 0),
+      definitionOf(name).countsUndelivered && (violations > 0 || lostWithReplicas(details) > 0),
   );
   const anomalies = [...new Set(violated)];
   if ((metrics?.broadcasts_missing || metrics?.missed_while_down) && !isLossReported)
@@ -151,8 +104,8 @@ function describeUnavailable({ refused }: Serving): string {
 }
 
 /** Describes a violation of this property in a short sentence. */
-export function describeViolation(property: string): string {
-  return VIOLATION_TEXTS[property] ?? `${property} was violated`;
+export function describeViolation(property: PropertyName): string {
+  return definitionOf(property).violated;
 }
 
 /**

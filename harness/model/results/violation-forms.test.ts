@@ -1,21 +1,15 @@
 import { expect, it } from 'vitest';
-import { checkers } from '../../../workloads/registry.ts';
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
+import { checkedProperties } from '../../../workloads/registry.ts';
 import { code, expectGenerated, list } from '../../test/manual/generated.testkit.ts';
-import { parseExpectations, VIOLATION_FORMS } from './violation-forms.ts';
-
-it('has forms for every property that can be violated', () => {
-  const properties = checkers.flatMap((checker) => checker.properties.map(({ name }) => name));
-  expect([...Object.keys(VIOLATION_FORMS), 'preload', 'fault-effect']).toEqual(properties);
-});
+import { parseExpectations } from './violation-forms.ts';
 
 it('the manual lists every property and form', async () => {
-  const formsOf = new Map(Object.entries(VIOLATION_FORMS));
-  const items = checkers
-    .flatMap((checker) => checker.properties)
-    .map(({ name, doc }) => {
-      const forms = Object.entries(formsOf.get(name) ?? {}).map(([form, meaning]) => `${code(form)}: ${meaning}`);
-      return `${list([`**${code(name)}**: ${doc}`])}\n${list(forms, '  ')}`.trim();
-    });
+  const items = checkedProperties.map((name) => {
+    const { doc, forms: meanings } = definitionOf(name);
+    const forms = Object.entries(meanings).map(([form, meaning]) => `${code(form)}: ${meaning}`);
+    return `${list([`**${code(name)}**: ${doc}`])}\n${list(forms, '  ')}`.trim();
+  });
   await expectGenerated('docs/reference/properties.md', { properties: items.join('\n') });
 });
 

@@ -2,7 +2,9 @@
  * Which workloads, properties and metrics can be evaluated through an adapter, and the one thing to add for each of the
  * others.
  */
+
 import { addTo } from '../../../impl/primitives/entries.ts';
+import { definitionOf, type PropertyName, propertiesWhere } from '../../../impl/properties/catalogue.ts';
 import { METRICS } from '../../facts/metrics/catalogue.ts';
 import type { MetricSpec } from '../../facts/metrics/declaration.ts';
 import { ADAPTATION_METRICS } from '../../facts/metrics/declarations/adaptation.ts';
@@ -12,14 +14,14 @@ import { DISSEMINATION_METRICS } from '../../facts/metrics/declarations/dissemin
 import { MEMBERSHIP_METRICS } from '../../facts/metrics/declarations/membership.ts';
 import { OUTAGES_METRICS } from '../../facts/metrics/declarations/outages.ts';
 import { VIEW_SIZE_METRICS } from '../../facts/metrics/declarations/view-size.ts';
-import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
+import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
 import type { FallbackClaim } from '../../model/claims/channel-claims.ts';
 import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { listed } from '../../util/format.ts';
 import { type ClientMethod, clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 
-export interface Support {
-  readonly name: string;
+export interface Support<Name = string> {
+  readonly name: Name;
   /** The next thing to add to the adapter, such as `operate() in the client`. Undefined if nothing is missing. */
   readonly missing: string | undefined;
 }
@@ -42,26 +44,11 @@ const DATA = ['register', 'g-set'];
 const KEYS = ['register', 'lin-kv'];
 const CLIENT_WORKLOADS = [...WORKLOAD_NEEDS.keys()].filter((name) => name !== 'membership');
 
-/** The properties that are suggested for every system, each with the workloads of which it needs one. */
-const COMMON_PROPERTIES = new Map<string, readonly string[]>([
-  ...each(['convergence', 'detection', 'accuracy', 'refutation', 'reinstatement', 'graceful-leave', 'ghosts'], VIEWS),
-  ...each(['lost-writes', 'phantom-values'], DATA),
-  ['stale-reads', ['register']],
-  ['linearizability', KEYS],
-  ...each(BROADCAST_PROPERTIES, BROADCAST_WORKLOADS),
-]);
-
-const PROPERTIES = new Map<string, readonly string[]>([
-  ...COMMON_PROPERTIES,
-  ...each(['failover', 'needless-failover', 'survival', 'cluster-isolation'], VIEWS),
-  ...each(['readiness', 'final-availability', 'join-before-serving'], VIEWS),
-  ...each(['no-crash', 'responsiveness', 'return-to-idle', 'fault-effect', 'preload', 'answered'], []),
-  ...each(['api-calls', 'assertions'], []),
-  ...each(['isolation', 'availability'], ['txn-rw-register']),
-  ['service', CLIENT_WORKLOADS],
-  ['log', ['kafka']],
-  ['answers', ['echo', 'unique-ids']],
-]);
+/** Returns the workloads of which a property needs one. */
+function needsOf(property: PropertyName): readonly string[] | undefined {
+  const { adapterNeeds } = definitionOf(property);
+  return adapterNeeds === 'clients' ? CLIENT_WORKLOADS : adapterNeeds;
+}
 
 const VIEW_METRICS = [...MEMBERSHIP_METRICS, ...VIEW_SIZE_METRICS, ...CONVERGENCE_METRICS];
 /** They need a protocol's own reports, or its traffic from the start. */
@@ -71,7 +58,7 @@ const PROTOCOL_METRICS = [...ADAPTATION_METRICS.map(({ name }) => name), 'formin
 function workloadsOf(spec: MetricSpec): readonly string[] {
   const amount = AMOUNT_SPECS.get(spec.name);
   if (amount?.operations?.includes('add')) return spec.name === 'unreadable_keys' ? ['register'] : DATA;
-  if (amount !== undefined) return PROPERTIES.get(amount.property) ?? [];
+  if (amount !== undefined) return needsOf(amount.property) ?? [];
   if (VIEW_METRICS.includes(spec)) return VIEWS;
   if (DISSEMINATION_METRICS.includes(spec)) return spec.operations?.includes('broadcast') ? BROADCAST_WORKLOADS : DATA;
   if (OUTAGES_METRICS.includes(spec)) return spec.operations === 'any' ? CLIENT_WORKLOADS : KEYS;
@@ -98,8 +85,8 @@ export class AdapterSupport {
   }
 
   /** Whether a claim of the property could be checked. `workloads` are those that it is checked on. */
-  claim(name: string): (Support & { readonly workloads: readonly string[] }) | undefined {
-    const workloads = PROPERTIES.get(name);
+  claim(name: PropertyName): (Support<PropertyName> & { readonly workloads: readonly string[] }) | undefined {
+    const workloads = needsOf(name);
     return workloads && { name, workloads, missing: this.#missingFor(workloads) };
   }
 
@@ -109,11 +96,11 @@ export class AdapterSupport {
   }
 
   /** The common properties and the adapter's other claims. A property is checked only if it is claimed. */
-  get properties(): Support[] {
+  get properties(): Support<PropertyName>[] {
     const { claims, retentionMs } = this.#system;
     const claimed = claims.filter(({ strength }) => strength !== 'none').map(({ property }) => property);
     if (retentionMs !== undefined) claimed.push('ghosts');
-    return [...new Set([...COMMON_PROPERTIES.keys(), ...claimed])]
+    return [...new Set([...propertiesWhere(({ isSuggested }) => isSuggested), ...claimed])]
       .flatMap((name) => this.claim(name) ?? [])
       .map(({ name, missing }) => {
         const declaration = name === 'ghosts' ? 'retentionMs' : 'an entry in claims';
@@ -122,7 +109,7 @@ export class AdapterSupport {
   }
 
   /** The properties that the adapter itself claims, and that no run can check. */
-  get uncheckedClaims(): string[] {
+  get uncheckedClaims(): PropertyName[] {
     return this.#system.claims
       .filter(({ strength, isDefault }: FallbackClaim) => strength !== 'none' && isDefault !== true)
       .map(({ property }) => property)

@@ -1,23 +1,25 @@
 /** The defaults of a custom adapter that reports deliveries. */
-import { BROADCAST_PROPERTIES, BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
+import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
 import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../../model/claims/channel-claims.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
 
 const DELIVERY_MS = 10_000;
 
-const CLAIMS = Object.entries({
-  delivery: 'every delivered value was published, and no process delivers it twice',
-  coverage: 'without faults, every broadcast reaches all other members',
-}).map(
-  ([property, statement]): FallbackClaim => ({
-    property,
-    strength: 'guaranteed',
-    statement,
-    source: `${DEFAULT_CLAIM_SOURCE}: the adapter reports deliveries`,
-    isDefault: true,
-  }),
-);
+const DEFAULT = {
+  strength: 'guaranteed',
+  source: `${DEFAULT_CLAIM_SOURCE}: the adapter reports deliveries`,
+  isDefault: true,
+} as const;
+const CLAIMS: readonly FallbackClaim[] = [
+  {
+    property: 'delivery',
+    ...DEFAULT,
+    statement: 'every delivered value was published, and no process delivers it twice',
+  },
+  { property: 'coverage', ...DEFAULT, statement: 'without faults, every broadcast reaches all other members' },
+];
 
 /** Adds the claims and the bound that the adapter leaves out. Without `view`, the system's role is dissemination. */
 export function withBroadcastDefaults(system: AnySystem): AnySystem {
@@ -28,10 +30,10 @@ export function withBroadcastDefaults(system: AnySystem): AnySystem {
   const declared =
     system.claims.length > 0
       ? system.claims
-      : DEFAULT_CLAIMS.filter(({ property }) => !BROADCAST_PROPERTIES.includes(property));
+      : DEFAULT_CLAIMS.filter(({ property }) => definitionOf(property).checks !== 'deliveries');
   const kept = declared.filter(
     ({ property, isDefault }: FallbackClaim) =>
-      hasView || !(isDefault && ['convergence', 'detection'].includes(property)),
+      hasView || !(isDefault && (property === 'convergence' || property === 'detection')),
   );
   const overrides: Partial<AnySystem> = {
     claims: [...kept, ...CLAIMS.filter(({ property }) => kept.every((claim) => claim.property !== property))],

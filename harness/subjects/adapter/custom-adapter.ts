@@ -1,5 +1,6 @@
 /** Validates the default export of a custom adapter module, and fills in defaults for missing optional fields. */
 
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Claim, Conditions } from '../../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/claims/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
@@ -39,7 +40,7 @@ function whyMajorityMayLoseState(_: unknown, { n, livesLost }: Conditions): stri
  * fault model.
  */
 function defaultClaims(adapter: Partial<Adapter<unknown>>) {
-  const claim = (property: string, statement: string, beyond?: Claim<unknown>['beyond']): FallbackClaim => ({
+  const claim = (property: PropertyName, statement: string, beyond?: Claim<unknown>['beyond']): FallbackClaim => ({
     property,
     strength: 'guaranteed',
     statement,

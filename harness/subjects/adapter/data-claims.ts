@@ -1,4 +1,5 @@
 /** What hearsay expects of every store, unless its adapter opts out. */
+import { isPropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE } from '../../model/claims/channel-claims.ts';
@@ -26,7 +27,8 @@ export function checkSkippedDataChecks(adapter: Partial<SystemWith<'data' | 'set
   if (adapter.skipDataChecks === undefined) return;
   const skipped = dataModelOf(adapter).skippedChecks(settingsOf(adapter.settings ?? {}, 'default'));
   const isValid = ([check, why]: [string, unknown]): boolean =>
-    ['convergence', 'phantom-values'].includes(check) &&
+    isPropertyName(check) &&
+    (check === 'convergence' || check === 'phantom-values') &&
     (why === undefined || (typeof why === 'string' && why.trim() !== ''));
   if (typeof skipped === 'object' && Object.entries(skipped).every(isValid)) return;
   throw new UserError(

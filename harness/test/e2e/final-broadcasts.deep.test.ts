@@ -50,7 +50,11 @@ function bestEffort(
   };
 }
 
-const coverage = { property: 'coverage', statement: 'Without faults, broadcasts arrive.', source: 'this test' };
+const coverage = {
+  property: 'coverage' as const,
+  statement: 'Without faults, broadcasts arrive.',
+  source: 'this test',
+};
 const CLAIMS: Record<string, AnyProtocol['claims']> = {
   'no claims': [],
   'a guarantee': [{ ...coverage, strength: 'guaranteed' }],

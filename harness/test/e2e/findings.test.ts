@@ -2,7 +2,9 @@
  * Every format lists the findings of a run, a series and a suite in one order of harm, with each symptom under its
  * cause.
  */
+
 import { describe, expect, test } from 'vitest';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { junit, outcomeJunit, suiteJunit } from '../../../reports/junit.ts';
 import { runMarkdown } from '../../../reports/markdown/summary.ts';
 import { stubRenderer } from '../../../reports/stub-renderer.testkit.ts';
@@ -42,7 +44,15 @@ function violated(
   rest: Partial<PropertyResult> = {},
 ): PropertyResult {
   const witness = { summary, lines: [] };
-  return { ...HOLDS, name, verdict: 'invalid', reason: `why ${name}`, violations: 1, witness, ...rest };
+  return {
+    ...HOLDS,
+    name: uncheckedName(name),
+    verdict: 'invalid',
+    reason: `why ${name}`,
+    violations: 1,
+    witness,
+    ...rest,
+  };
 }
 
 function hung(error = 'refused', log = 'waiting for the lock'): PropertyResult {

@@ -1,5 +1,7 @@
 /** Expecting the failures of one seeded bug must not hide another bug of the same property. */
+
 import { expect, it } from 'vitest';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { planFromOptions } from '../../app/options/plan-from-options.ts';
 import { protocolSubject } from '../../app/subjects/protocols.ts';
 import { hasViolation } from '../../model/verdict.ts';
@@ -31,7 +33,10 @@ it.each<[string, string, string, FaultFlags]>([
   expect(expected.map((each) => each.property)).toContain(property);
   for (let seed = 1; seed <= seedCount(2); seed++) {
     const fails = async (bugs: string): Promise<boolean> =>
-      hasViolation(applyExpectations(await runWith(bugs, flags, `${seed}`), expected).properties, property);
+      hasViolation(
+        applyExpectations(await runWith(bugs, flags, `${seed}`), expected).properties,
+        uncheckedName(property),
+      );
     const results = [await fails(known), await fails(other), await fails(`${known}+${other}`)];
     expect(results, `seed ${seed}`).toEqual([false, true, true]);
   }

@@ -1,9 +1,10 @@
 /** A checker that never fails proves nothing, so each property needs a seeded bug that it catches end to end. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { checkers } from '../../../workloads/registry.ts';
+import { PROPERTY_NAMES } from '../../../impl/properties/catalogue.ts';
 import { DEFECTS } from '../e2e/defects.testkit.ts';
 import type { SeededBug } from './seeded-bug.testkit.ts';
 
@@ -43,8 +44,6 @@ it('every property has a seeded bug', async () => {
     const { BUGS }: { BUGS: readonly SeededBug[] } = await import(join(ROOT, list));
     for (const name of BUGS.flatMap(({ violates }) => violates)) covered.add(name);
   }
-  const uncovered = checkers
-    .flatMap(({ properties }) => properties.map(({ name }) => name))
-    .filter((name) => !covered.has(name));
+  const uncovered = PROPERTY_NAMES.filter((name) => !covered.has(name));
   expect(uncovered, 'properties without a bug; see seeded-bug.testkit.ts').toEqual([]);
 });

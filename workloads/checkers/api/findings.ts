@@ -1,9 +1,10 @@
 /** What one of the API's checkers has counted. */
+
 import type { ApiLine } from '../../../harness/facts/api-log.ts';
 import { Violations } from '../../../harness/facts/violations.ts';
-import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names } from '../../../harness/util/format.ts';
+import type { Form, PropertyName } from '../../../impl/properties/catalogue.ts';
 
 export class ApiFindings {
   /** The cases that held. */
@@ -21,7 +22,7 @@ export class ApiFindings {
   }
 
   /** `held` describes the cases that passed. */
-  result(name: string, held: string, details: PropertyResult['details'] = {}): PropertyResult {
+  result(name: PropertyName, held: string, details: PropertyResult['details'] = {}): PropertyResult {
     const { count: violations, witness, forms } = this.#violations;
     const counts = { name, judged: this.passed + violations, violations };
     if (violations === 0)

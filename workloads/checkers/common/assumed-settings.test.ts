@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { claim } from '../../../harness/facts/history.testkit.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import type { AnyDeclaration, Claim } from '../../../impl/protocol.ts';
 import { discountAssumptions } from './assumed-settings.ts';
 import { Scenario } from './scenario.testkit.ts';
@@ -15,7 +17,7 @@ const SYSTEM = {
 const claims = [claim('service', { beyond: (settings) => (timeoutOf(settings) > 1500 ? 'too slow' : undefined) })];
 
 /** The timeout is assumed to be 1 s, but may be `otherMs`. */
-function discount(name: string, otherMs: number, verdict: PropertyResult['verdict'] = 'invalid') {
+function discount(name: PropertyName, otherMs: number, verdict: PropertyResult['verdict'] = 'invalid') {
   const context = new Scenario({ channels: [{ name: 'p', role: 'membership', claims, settings: { timeoutMs: 1000 } }] })
     .finish()
     .replay();
@@ -41,7 +43,7 @@ it.each([
   ['service', 2000, 'unknown'],
   ['service', 1200, 'invalid'],
 ])('a violation of %s, if the timeout may be %i ms instead of 1 s, is %s', (name, otherMs, verdict) => {
-  const { properties, caveats } = discount(name, otherMs);
+  const { properties, caveats } = discount(uncheckedName(name), otherMs);
   expect(properties).toMatchObject([{ verdict }]);
   expect(caveats).toHaveLength(verdict === 'unknown' ? 1 : 0);
 });
@@ -56,7 +58,7 @@ it('keeps other verdicts, with a caveat if anything was checked', () => {
 
 /** Whether a result rests on the timeout, which is assumed to be 1 s but may be 2 s. */
 function restsOnTimeout(result: Partial<PropertyResult>, declared: object, extra: Partial<Claim> = {}): boolean {
-  const { name = 'x' } = result;
+  const { name = 'assertions' } = result;
   const channel = { name: 'p', role: 'membership', claims: [claim(name, extra)], settings: { timeoutMs: 1000 } };
   const context = new Scenario({ channels: [channel] }).finish().replay();
   const attached = { directives: {}, unread: { timeoutMs: { reason: 'denied', values: [2000] } } };
@@ -93,7 +95,7 @@ it.each<readonly [Partial<PropertyResult>, string, boolean]>([
 
 it('only ghosts rest on a setting that determines the retention time', () => {
   const declared = { bounds: () => ({}), retentionMs: timeoutOf };
-  expect(['ghosts', 'detection'].map((name) => restsOnTimeout({ name }, declared))).toEqual([true, false]);
+  expect((['ghosts', 'detection'] as const).map((name) => restsOnTimeout({ name }, declared))).toEqual([true, false]);
 });
 
 it('a result rests on a setting that raises its rate or adds an exemption, but not on one that rewords it', () => {

@@ -15,31 +15,9 @@ import {
 } from '../../../harness/model/claims/unread-settings.ts';
 import type { PlannedChannel } from '../../../harness/model/plan.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import type { AnyDeclaration, Bounds } from '../../../impl/protocol.ts';
 import { claimOf } from './claims.ts';
-
-/**
- * The bounds that each property's checker reads. A late violation of any other property rests on `convergenceMs`, which
- * ends the run.
- */
-const BOUNDS: Readonly<Record<string, readonly (keyof Bounds)[]>> = {
-  accuracy: ['refutationMs', 'detectionMs'],
-  convergence: ['convergenceMs'],
-  coverage: ['deliveryMs'],
-  detection: ['detectionMs'],
-  failover: ['failoverMs'],
-  'final-availability': ['serviceMs', 'backInServiceMs', 'convergenceMs'],
-  ghosts: ['convergenceMs', 'detectionMs'],
-  'graceful-leave': ['detectionMs'],
-  'needless-failover': ['failoverMs'],
-  readiness: ['convergenceMs'],
-  refutation: ['refutationMs', 'convergenceMs'],
-  reinstatement: ['refutationMs', 'convergenceMs'],
-  service: ['serviceMs', 'backInServiceMs'],
-  survival: ['refutationMs', 'detectionMs'],
-};
-/** Shorter timeouts than the assumed ones would explain these false positives too. */
-const FALSE_POSITIVES = ['accuracy', 'graceful-leave', 'needless-failover', 'survival'];
 
 /**
  * Turns the violations that rest on unread settings into `unknown`. The caveat names the settings on which any result
@@ -88,11 +66,11 @@ function relaxes({ context, channel, system }: Assumed, other: PlannedChannel, r
   };
   const [assumed, possible] = [guaranteeOf(channel.plan), guaranteeOf(other)];
   const isRelaxed = (limit: number, index: number): boolean =>
-    FALSE_POSITIVES.includes(result.name) ? limit !== assumed.limits[index] : limit > (assumed.limits[index] ?? 0);
+    definitionOf(result.name).isFalsePositive ? limit !== assumed.limits[index] : limit > (assumed.limits[index] ?? 0);
   return possible.limits.some(isRelaxed) || possible.exemptions.some((scope) => !assumed.exemptions.includes(scope));
 }
 
 function boundsOf({ name, channel, isLate }: PropertyResult): readonly (keyof Bounds)[] {
-  if (isLate !== true || channel === undefined) return BOUNDS[name] ?? [];
-  return BOUNDS[name] ?? [name === 'broadcast-safety' ? 'deliveryMs' : 'convergenceMs'];
+  const { bounds, lateBound = 'convergenceMs' } = definitionOf(name);
+  return bounds ?? (isLate && channel !== undefined ? [lateBound] : []);
 }

@@ -52,7 +52,7 @@ describe('the factor by which faults widen a bound of 1 s', () => {
       bounds: { [bound]: 1000 },
       ...extra,
     };
-    return wideningOf(faultFreeConditions(3, { linkLatencyMs: 2 }), channel, 'x', bound)(effects);
+    return wideningOf(faultFreeConditions(3, { linkLatencyMs: 2 }), channel, 'assertions', bound)(effects);
   }
 
   it.each<readonly [keyof Bounds, FaultEffect[], number]>([
@@ -78,9 +78,9 @@ describe('the factor by which faults widen a bound of 1 s', () => {
   });
 
   it.each([
-    ['x', 12, 1.1],
-    ['x', 11, Infinity],
-    ['x', 1, 1.1],
+    ['assertions', 12, 1.1],
+    ['assertions', 11, Infinity],
+    ['assertions', 1, 1.1],
     ['other', 11, 1.1],
   ])('with a claim of %s for latencies up to %i ms, and a rise from 2 to 12 ms, is %d', (property, maxMs, expected) => {
     const beyond: Claim['beyond'] = (_, { linkLatencyMs }) => (linkLatencyMs > maxMs ? 'too slow' : undefined);

@@ -8,6 +8,7 @@ import type { Stalls } from '../../../harness/facts/timeline/stalls.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { attemptsNeeded, combinedDelayMs, combinedLossRate } from '../../../impl/primitives/effects.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Bounds, Conditions, FaultEffect } from '../../../impl/protocol.ts';
 import type { Exemptions } from './exemptions.ts';
 import { type Impairment, type Intervals, mergeIntervals } from './fault-free-intervals.ts';
@@ -26,7 +27,7 @@ export type Widening = (effects: readonly FaultEffect[]) => number;
 export function wideningOf(
   conditions: Conditions,
   channel: CheckedChannel,
-  property: string,
+  property: PropertyName,
   bound: keyof Bounds,
 ): Widening {
   const boundMs = channel.bounds[bound] ?? 0;

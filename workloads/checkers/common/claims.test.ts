@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { claim, type TestChannel, type TestOptions } from '../../../harness/facts/history.testkit.ts';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import { plannedEffects } from '../../../impl/protocol.testkit.ts';
 import type { Claim, Exemption } from '../../../impl/protocol.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
@@ -39,7 +40,7 @@ it.each<[findings: Partial<Findings>, exempt: string[], verdict: string, isOpen?
   [{ violations: 1, located: located('n2') }, ['n1'], 'invalid'],
 ])('concludes from findings (case %#)', (findings, members, verdict, isOpen) => {
   const exemptions = new Exemptions([{ why: 'documented', members, fromMs: 0 }]);
-  const claimed = { property: 'x', channel: 'p', strength: 'guaranteed', rate: 0, exemptions } as const;
+  const claimed = { property: 'assertions', channel: 'p', strength: 'guaranteed', rate: 0, exemptions } as const;
   const result = conclude(claimed, { ...NOTHING_CHECKED, isLate: true, ...findings });
   expect([result.verdict, result.isOpen, result.isLate]).toEqual([verdict, isOpen, verdict === 'invalid' || undefined]);
 });
@@ -107,7 +108,9 @@ it.each([
     .add({ type: 'process', time: 3e9, member: 'n2', life: 2, event: 'start' })
     .finish()
     .replay();
-  const exemptions = context.channels.flatMap((channel) => claimOf(context, channel, property)?.exemptions.list ?? []);
+  const exemptions = context.channels.flatMap(
+    (channel) => claimOf(context, channel, uncheckedName(property))?.exemptions.list ?? [],
+  );
   expect(exemptions.flatMap(({ members = [] }) => members)).toEqual(expected);
 });
 
@@ -125,7 +128,7 @@ describe('claimOf', () => {
   /** Resolves the claim of the last protocol. */
   function resolve(run: Scenario, property: string) {
     const context = run.finish().replay();
-    return context.channels.map((channel) => claimOf(context, channel, property)).at(-1);
+    return context.channels.map((channel) => claimOf(context, channel, uncheckedName(property))).at(-1);
   }
   const reasonsOf = (run: Scenario, property: string) => resolve(run, property)?.exemptions.list.map(({ why }) => why);
 
@@ -201,7 +204,7 @@ describe('claimOf', () => {
       .replay();
     const guaranteed = context.channels.flatMap((channel) =>
       ['detection', 'convergence', 'service', 'other'].filter((property) =>
-        isGuaranteedAtEnd(context, channel, property),
+        isGuaranteedAtEnd(context, channel, uncheckedName(property)),
       ),
     );
     expect(guaranteed).toEqual(['detection']);
@@ -210,7 +213,13 @@ describe('claimOf', () => {
 
 describe('conclusions', () => {
   const claimedWith = (...list: Exemption[]) =>
-    ({ property: 'x', channel: 'p', strength: 'guaranteed', rate: 0, exemptions: new Exemptions(list) }) as const;
+    ({
+      property: 'assertions',
+      channel: 'p',
+      strength: 'guaranteed',
+      rate: 0,
+      exemptions: new Exemptions(list),
+    }) as const;
   const findings = (checked: number, violations: number): Findings => ({
     checked,
     violations,
@@ -223,7 +232,7 @@ describe('conclusions', () => {
 
   it('keep the evidence of a violation', () => {
     const evidence = { witness, forms: [{ form: 'lost', count: 2, witness }], missing: 'cut short', details: { a: 3 } };
-    const common = { name: 'x', channel: 'p', judged: 5 };
+    const common = { name: 'assertions', channel: 'p', judged: 5 };
     expect(conclude(claimedWith(), { ...findings(5, 2), ...evidence, located: located('n1') })).toStrictEqual({
       ...common,
       ...evidence,

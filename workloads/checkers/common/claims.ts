@@ -14,6 +14,7 @@ import {
 } from '../../../harness/model/results/verdict-display.ts';
 import type { FormResult, PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import { formatDuration, names } from '../../../harness/util/format.ts';
+import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Claim, Data, Exemption } from '../../../impl/protocol.ts';
 import { addedBy, byzantineBehaviourOf, drainMs, isPermanent } from '../../../nemesis/registry.ts';
 import { failedJoinExemptions, strandedExemptions, topologyExemptions } from './disconnected-members.ts';
@@ -24,7 +25,7 @@ import { observedExemptions } from './run-evidence.ts';
 import { usesMembership, whyToleranceExceeded } from './tolerance.ts';
 
 export interface ResolvedClaim {
-  readonly property: string;
+  readonly property: PropertyName;
   readonly channel: string;
   readonly strength: 'guaranteed' | 'probable';
   /** Expected violation rate of a probabilistic claim, in [0, 1]; 0 for a guaranteed claim. */
@@ -33,7 +34,7 @@ export interface ResolvedClaim {
 }
 
 /** Returns the claim by which a protocol guarantees a property, if it has one. */
-export function declaredClaim({ claims }: CheckedChannel, property: string): Claim | undefined {
+export function declaredClaim({ claims }: CheckedChannel, property: PropertyName): Claim | undefined {
   const claim = claims.find((candidate) => candidate.property === property);
   return claim?.strength === 'none' ? undefined : claim;
 }
@@ -42,7 +43,11 @@ export function declaredClaim({ claims }: CheckedChannel, property: string): Cla
  * Returns a protocol's claim about a property, evaluated after the last line of the history. Undefined if it makes no
  * such claim.
  */
-export function claimOf(context: CheckContext, channel: CheckedChannel, property: string): ResolvedClaim | undefined {
+export function claimOf(
+  context: CheckContext,
+  channel: CheckedChannel,
+  property: PropertyName,
+): ResolvedClaim | undefined {
   const claim = declaredClaim(channel, property);
   if (claim === undefined || claim.strength === 'none') return undefined;
   const rate = claim.strength === 'probable' ? (claim.rate?.(channel.plan.settings, context.conditions) ?? 0) : 0;
@@ -56,29 +61,21 @@ export function exemptionsOf(context: CheckContext, channel: CheckedChannel, cla
   return planned.some(isWholeRun) ? planned : [...exemptionsByEvidence(context, channel, claim), ...planned];
 }
 
-const ABOUT_VIEWS = ['convergence', 'detection', 'accuracy', 'refutation', 'reinstatement', 'ghosts'];
-
 /**
  * Peers may list a process that does not respond to hearsay as alive or as dead, and its own view is unknown. It
  * violates `responsiveness` instead. One that never responded is not up, so only its entries need an exemption.
  */
-function silenceExemptions({ timeline }: CheckContext, property: string): Exemption[] {
+function silenceExemptions({ timeline }: CheckContext, property: PropertyName): Exemption[] {
   return [...timeline.silences]
-    .filter(([, { wasUp }]) => (wasUp ? ABOUT_VIEWS.includes(property) : property === 'ghosts'))
+    .filter(([, { wasUp }]) => (wasUp ? definitionOf(property).checks === 'views' : property === 'ghosts'))
     .map(([member, { since }]) => ({ why: `${member} did not respond`, members: [member], fromMs: since / 1e6 }));
 }
 
 /** Whether the property is guaranteed at the end of the run, as far as the plan tells. */
-export function isGuaranteedAtEnd(context: CheckContext, channel: CheckedChannel, property: string): boolean {
+export function isGuaranteedAtEnd(context: CheckContext, channel: CheckedChannel, property: PropertyName): boolean {
   const claim = declaredClaim(channel, property);
   return claim !== undefined && new Exemptions(plannedExemptions(context, channel, claim)).endFor([]) < Infinity;
 }
-
-/**
- * Properties that require members to find each other. Detection does not: a member must still detect the crash of any
- * peer it knew.
- */
-const NEEDS_CONNECTIVITY = ['convergence', 'refutation', 'reinstatement', 'lost-writes', 'coverage', 'estimate'];
 
 /** Returns the exemptions that follow from the plan's faults and settings. */
 function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
@@ -87,7 +84,7 @@ function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim
   const unpromised = whyNotGuaranteed(context, channel, claim);
   if (unpromised !== undefined) return [wholeRun(`${NOT_GUARANTEED} (${unpromised})`)];
   const own = exemptIntervals(context, channel, claim);
-  if (!NEEDS_CONNECTIVITY.includes(claim.property)) return own;
+  if (!definitionOf(claim.property).needsConnectivity) return own;
   return [...inherited(context, channel, exemptIntervals), ...topologyExemptions(context, channel), ...own];
 }
 
@@ -95,7 +92,7 @@ function plannedExemptions(context: CheckContext, channel: CheckedChannel, claim
 function exemptionsByEvidence(context: CheckContext, channel: CheckedChannel, claim: Claim): readonly Exemption[] {
   const own = observedExemptions(context, channel, claim);
   if (claim.property === 'final-availability') return [...failedJoinExemptions(context), ...own];
-  if (!NEEDS_CONNECTIVITY.includes(claim.property)) return own;
+  if (!definitionOf(claim.property).needsConnectivity) return own;
   const membership = channel.role === 'membership' ? channel : membershipOf(context, channel);
   return [
     ...failedJoinExemptions(context),

@@ -2,6 +2,7 @@
  * Finds the intervals in which a run is outside a claim's fault model. Only those intervals are exempt: the claim is
  * still checked before and after them, and time bounds restart when they end.
  */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { RoleChanges } from '../../../harness/facts/role-changes.ts';
 import type { Timeline } from '../../../harness/facts/timeline.ts';
@@ -10,6 +11,7 @@ import { conditionsWithin } from '../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { PlanWithoutOps } from '../../../harness/model/plan.ts';
 import { observedEffect } from '../../../harness/model/recorded/effects.ts';
+import { definitionOf } from '../../../impl/properties/catalogue.ts';
 import type { Absence, Claim, Conditions, Exemption } from '../../../impl/protocol.ts';
 import { drainMs, endsProcesses, isPermanent, losesState, type PlannedFault } from '../../../nemesis/registry.ts';
 import { timingMarginMs } from './fault-free-intervals.ts';
@@ -22,14 +24,6 @@ export interface ActiveWindow {
   readonly from: number;
   readonly until: number;
 }
-
-/**
- * Properties that hold again once the run is back inside the fault model. For all others, the members' state may stay
- * damaged.
- */
-const RECOVERING = ['detection', 'accuracy', 'failover', 'service', 'linearizability', 'log'];
-/** These recover too where keys have no versions, because only later writes are then checked. */
-const RECOVERING_UNVERSIONED = ['lost-writes', 'stale-reads'];
 
 /** Returns the conditions without the effects of limits that the run never reached. */
 export function withObservedEffects(conditions: Conditions, { facts }: CheckContext): Conditions {
@@ -60,9 +54,8 @@ export function exemptIntervals(context: CheckContext, channel: CheckedChannel, 
   const whyOutside = (under: Conditions) => claim.beyond?.(channel.plan.settings, withObservedEffects(under, context));
   const why = whyOutside(context.conditions);
   if (why === undefined) return [];
-  const recovers =
-    RECOVERING.includes(claim.property) ||
-    (channel.role === 'membership' && RECOVERING_UNVERSIONED.includes(claim.property));
+  const when = definitionOf(claim.property).recovers;
+  const recovers = when === 'always' || (channel.role === 'membership' && when === 'without-versions');
   const roleChanges = context.facts.roleChanges.get(channel.name);
   const { plan, conditions } = context;
   const windows = activeWindows(context);

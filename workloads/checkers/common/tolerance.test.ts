@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import type { TestChannel } from '../../../harness/facts/history.testkit.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
+import { uncheckedName } from '../../../impl/properties/catalogue.ts';
 import type { PlannedFault } from '../../../nemesis/registry.ts';
 import { Scenario } from './scenario.testkit.ts';
 import { whyToleranceExceeded } from './tolerance.ts';
@@ -27,7 +28,9 @@ const attack = (behaviour: string, ...targets: string[]): PlannedFault => ({
 /** Returns the reason for each protocol. */
 function reasons(fault: PlannedFault, property = 'convergence', effects?: EffectCounts, schedulingMs = 0) {
   const context = new Scenario({ channels: CHANNELS, faults: [fault], conditions: { schedulingMs } }).context();
-  return context.channels.map((channel) => whyToleranceExceeded({ ...context, facts: { effects } }, channel, property));
+  return context.channels.map((channel) =>
+    whyToleranceExceeded({ ...context, facts: { effects } }, channel, uncheckedName(property)),
+  );
 }
 
 it('tolerates up to f members with a declared behaviour', () => {
@@ -55,7 +58,7 @@ it('applies the lowest tolerance of several behaviours, and adds up their effect
   const tolerates = [1, 2].map((f) => ({
     behaviours: [`b${f}`],
     byzantineMembers: () => f,
-    properties: ['convergence'],
+    properties: ['convergence'] as const,
     statement: 'tolerated',
   }));
   const faults = [attack('b1', 'n1'), { ...attack('b2', 'n2'), id: 'c' }];

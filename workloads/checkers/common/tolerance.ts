@@ -1,16 +1,16 @@
 /** Determines whether Byzantine members exceed what a protocol tolerates, in number or behaviour. */
+
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import { configuredOf, toleratedMembers } from '../../../harness/model/claims/tolerance.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
 import type { EffectCounts } from '../../../harness/model/recorded/effects.ts';
 import { names, plural } from '../../../harness/util/format.ts';
+import { definitionOf, type PropertyName } from '../../../impl/properties/catalogue.ts';
 import { byzantineBehaviourOf } from '../../../nemesis/registry.ts';
 
 /** The kinds of protocol that get their peers from the membership protocol. */
 const MEMBERSHIP_DEPENDENT_ROLES = ['dissemination', 'map', 'aggregation'];
-/** Safety properties, which hold whichever peers a member is given. */
-const INDEPENDENT_OF_PEERS = ['phantom-values', 'version-order', 'stale-reads', 'delivery', 'mass-conservation'];
 
 /** A run, or only its plan. Until the effects are counted, every planned fault is assumed to act. */
 export interface ToleranceContext extends Pick<CheckContext, 'plan' | 'channels' | 'conditions'> {
@@ -36,10 +36,10 @@ export function usesMembership({ role }: CheckedChannel): boolean {
 export function whyToleranceExceeded(
   context: ToleranceContext,
   channel: CheckedChannel,
-  property: string,
+  property: PropertyName,
 ): string | undefined {
   const reason = whyExceededOnChannel(context, channel, property);
-  if (reason !== undefined || !usesMembership(channel) || INDEPENDENT_OF_PEERS.includes(property)) return reason;
+  if (reason !== undefined || !usesMembership(channel) || definitionOf(property).isIndependentOfPeers) return reason;
   const membership = context.channels.find(({ role }) => role === 'membership');
   const inherited = membership && whyExceededOnChannel(context, membership, 'convergence');
   return inherited && `${channel.name} samples its peers from views that need not converge: ${inherited}`;
@@ -59,7 +59,7 @@ function attacksOn({ plan, facts, conditions }: ToleranceContext, channel: strin
 function whyExceededOnChannel(
   context: ToleranceContext,
   channel: CheckedChannel,
-  property: string,
+  property: PropertyName,
 ): string | undefined {
   const attacks = attacksOn(context, channel.name).filter(({ affected }) => affected !== 0);
   const byzantineMembers = new Set(attacks.flatMap(({ targets }) => targets));

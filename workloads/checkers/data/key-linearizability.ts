@@ -3,8 +3,9 @@
  * and end. Values are unique, so a write and its reads are contiguous in any valid order, and no search over orders is
  * needed (Gibbons and Korach 1997).
  */
-import type { Form } from '../../../harness/model/results/violation-forms.ts';
+
 import { countBefore } from '../../../impl/primitives/search-sorted.ts';
+import type { Form } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { findNonAtomicCas } from './cas-chains.ts';
 import type { KeyOperation } from './key-operation.ts';

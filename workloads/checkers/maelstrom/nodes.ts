@@ -11,6 +11,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { CompletionLine, HistoryLine, ObserveLine, ViewLine } from '../../../harness/model/history.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn, endsProcesses } from '../../../nemesis/registry.ts';
 import { elementOf } from '../../node-workloads.ts';
@@ -297,7 +298,7 @@ class NodesChecker {
 
   #conclude(
     context: CheckContext,
-    property: string,
+    property: PropertyName,
     violations: Violations,
     finalViews: readonly ViewLine[],
     checked: number,

@@ -3,15 +3,17 @@
  * `invalid` whatever the subject claims, since a foreign member has no other purpose; the claim only names the missing
  * protection.
  */
+
 import type { CheckContext, Checker } from '../../../harness/facts/checker.ts';
 import type { ForeignLine } from '../../../harness/model/history.ts';
 import { startsForeignMember } from '../../../harness/model/plans/foreign-members.ts';
 import { missingEvidence } from '../../../harness/model/results/evidence.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, names, plural } from '../../../harness/util/format.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import { whyIncomplete } from '../common/claims.ts';
 
-const NAME = 'cluster-isolation';
+const NAME: PropertyName = 'cluster-isolation';
 
 export function createClusterIsolationChecker(context: CheckContext): Checker {
   const lines: Record<ForeignLine['event'], Map<string, ForeignLine>> = {

@@ -13,6 +13,7 @@ import type { CheckedChannel } from '../../../harness/model/claims/channel-claim
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
 import { entryOf } from '../../../impl/primitives/entries.ts';
+import type { PropertyName } from '../../../impl/properties/catalogue.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { byzantineOn } from '../../../nemesis/registry.ts';
 import { type BoundClock, type ClockOf, clocksOf, wideningOf } from '../common/bound-clock.ts';
@@ -69,7 +70,7 @@ export class CorrectionChecker {
   /** Number of status observations reported. */
   statuses = 0;
   readonly exemptions: Exemptions;
-  readonly #property: string;
+  readonly #property: PropertyName;
   readonly #formatEntry: (entry: ViewEntry) => string;
   /** The earliest report of each incarnation by another member. Checked after the whole history has been read. */
   readonly #firstReports: { observer: string; subject: string; entry: ViewEntry }[] = [];
@@ -295,7 +296,7 @@ export class CorrectionChecker {
 /** Checks the property for each membership protocol that claims it. */
 export function correctionResults(
   context: CheckContext,
-  property: string,
+  property: PropertyName,
   formatEntry: (entry: ViewEntry) => string,
   find: (checker: CorrectionChecker) => Findings,
 ): readonly PropertyResult[] {

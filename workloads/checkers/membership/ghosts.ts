@@ -10,7 +10,6 @@ import { upAtEnd } from '../../../harness/facts/timeline/uptimes.ts';
 import { groupByForm } from '../../../harness/facts/violations.ts';
 import { type CheckedChannel, MAX_RETENTION_MS } from '../../../harness/model/claims/channel-claims.ts';
 import { targetsOf } from '../../../harness/model/fault.ts';
-import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import type { PropertyResult, Witness } from '../../../harness/model/verdict.ts';
 import {
   formatDuration,
@@ -20,6 +19,7 @@ import {
   plural,
   truncate,
 } from '../../../harness/util/format.ts';
+import type { Form } from '../../../impl/properties/catalogue.ts';
 import { isPermanent, nemesisOf } from '../../../nemesis/registry.ts';
 import {
   claimOf,

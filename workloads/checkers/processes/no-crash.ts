@@ -10,9 +10,9 @@ import { targetsOf } from '../../../harness/model/fault.ts';
 import type { HistoryLine, MemberLine } from '../../../harness/model/history.ts';
 import { versionSetBy } from '../../../harness/model/plans/upgrade.ts';
 import { describeExitReason, foregroundHint, parseExitReason } from '../../../harness/model/recorded/exit-reason.ts';
-import type { Form } from '../../../harness/model/results/violation-forms.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatTimestamp, plural } from '../../../harness/util/format.ts';
+import type { Form } from '../../../impl/properties/catalogue.ts';
 import { endsProcesses } from '../../../nemesis/registry.ts';
 import { formByMember, lastState } from '../common/forms.ts';
 

@@ -4,6 +4,7 @@ import { conditionsOf, MAX_TOLERATED_LOSS } from '../../../../harness/model/clai
 import type { Plan } from '../../../../harness/model/plan.ts';
 import { makePlan } from '../../../../harness/plan/make-plan.ts';
 import type { SettingOverride } from '../../../../harness/plan/plan-request.ts';
+import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import type { AnyDeclaration, Setting } from '../../../../impl/protocol.ts';
 import { isService } from '../finish-plan.ts';
 import { cheapSizes, type Strategy, type Target } from '../target.ts';
@@ -13,10 +14,10 @@ import { quietRequest, sequenceStrategy, stepAfter } from './sequence.ts';
 const WEIGHT = 0.03;
 const MAX_LOSS_MS = 300_000;
 
-const claimant = ({ subjects }: Target, claimed: string): AnyDeclaration | undefined =>
+const claimant = ({ subjects }: Target, claimed: PropertyName): AnyDeclaration | undefined =>
   subjects.find(({ claims }) => claims.some(({ property }) => property === claimed));
 
-const weightIfClaimed = (target: Target, property: string): number =>
+const weightIfClaimed = (target: Target, property: PropertyName): number =>
   target.isSimulated && claimant(target, property) !== undefined ? WEIGHT : 0;
 
 const settingsIn = ({ channels }: Plan, { name }: AnyDeclaration) =>

@@ -5,6 +5,7 @@ import { TestHistory } from '../../../../harness/facts/history.testkit.ts';
 import { conditionsOf } from '../../../../harness/model/claims/conditions.ts';
 import { targetsOf } from '../../../../harness/model/fault.ts';
 import type { AnySystem } from '../../../../harness/model/system.ts';
+import { uncheckedName } from '../../../../impl/properties/catalogue.ts';
 import {
   type Data,
   type Exemption,
@@ -159,7 +160,7 @@ export class ScriptedRun extends TestHistory {
   exemptions(property: string): readonly Exemption[] {
     const context = this.context();
     for (const line of this.lines) context.facts.line(line);
-    const claimed = context.channels[0] && claimOf(context, context.channels[0], property);
+    const claimed = context.channels[0] && claimOf(context, context.channels[0], uncheckedName(property));
     if (claimed === undefined) throw new Error(`${this.#system.name} does not claim ${property}`);
     return claimed.exemptions.list;
   }

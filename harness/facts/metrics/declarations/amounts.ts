@@ -1,9 +1,10 @@
 /** What checkers count, whatever is claimed or excused. Claims only decide whether a count is a violation. */
+import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import { type MetricSpec, number } from '../declaration.ts';
 
 export interface AmountSpec extends Pick<MetricSpec, 'title' | 'doc' | 'sample' | 'operations'> {
   /** The property that judges these failures. */
-  readonly property: string;
+  readonly property: PropertyName;
   /** Why no checker counted them. */
   readonly notDue: string;
   /** The failures are lost or wrong data. */

@@ -2,12 +2,14 @@
  * Generates the JSON Schema of hearsay.yaml from the reader's tables and the help of the flags. It accepts whatever the
  * reader accepts. The reader also knows the syntax and the range of each value.
  */
+import { definitionOf } from '../../../../impl/properties/catalogue.ts';
+import { checkedProperties } from '../../../../workloads/registry.ts';
 import { scenarios } from '../../../../workloads/scenarios/registry.ts';
 import { CLUSTERS } from '../../../app/cluster-registry.ts';
 import { flagOf, optionKeyOf, VALUE_ALIASES } from '../../../app/options/aliases.ts';
 import { createProgram } from '../../../cli/program.testkit.ts';
 import { UserError } from '../../../model/errors.ts';
-import { VIOLATION_FORMS } from '../../../model/results/violation-forms.ts';
+import { VIOLABLE_PROPERTIES } from '../../../model/results/violation-forms.ts';
 import { anyCase, sloSchema } from '../../../slo/slo-schema.testkit.ts';
 import {
   EXTENSION_KEY,
@@ -109,18 +111,19 @@ function placeSchema(place: Place) {
 }
 
 function expectDefinitions() {
-  const names = Object.keys(VIOLATION_FORMS);
+  const names = checkedProperties.filter((name) => VIOLABLE_PROPERTIES.includes(name));
   const entry = (name: string) => ({
     anyOf: [ref('reason'), ref(`expect-${name}`), listOf({ anyOf: [ref('reason'), ref(`expect-${name}`)] })],
   });
-  const items = Object.entries(VIOLATION_FORMS).map(([name, forms]) => {
+  const items = names.map((name) => {
+    const { forms } = definitionOf(name);
     const canonical = Object.entries(forms).map(([each, description]) => ({ const: each, description }));
     const form = { anyOf: [...canonical, inAnyCase(Object.keys(forms))] };
     return [`expect-${name}`, mapping({ form, reason: ref('reason') }, { required: ['reason'] })];
   });
   const described = names.map((name) => [
     name,
-    { description: `by default: ${Object.values(VIOLATION_FORMS[name] ?? {})[0]}`, ...entry(name) },
+    { description: `by default: ${Object.values(definitionOf(name).forms)[0]}`, ...entry(name) },
   ]);
   return {
     reason: { description: 'why this failure is accepted', ...TEXT },

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { PropertyName } from '../../../../impl/properties/catalogue.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { PropertyResult, RunVerdict } from '../../../model/verdict.ts';
 import { sampled } from '../../../slo/measured.testkit.ts';
@@ -8,7 +9,7 @@ import { evaluateProposed, propose } from './propose.ts';
 const PLAN = { faults: [{ type: 'kill' }], channels: [], workloads: [], operations: [] } as unknown as Plan;
 const HOLDS = { name: 'convergence', channel: 'store', verdict: 'valid', reason: 'why', judged: 1, violations: 0 };
 
-function violated(name: string, form: string): PropertyResult {
+function violated(name: PropertyName, form: string): PropertyResult {
   const witness = { summary: `the witness of ${name}`, lines: [] };
   return { ...HOLDS, name, verdict: 'invalid', violations: 1, witness, forms: [{ form, count: 1, witness }] };
 }
