@@ -21,6 +21,8 @@ export interface NodeProcessContext extends SharedNodeContext {
   readonly router: Router;
   /** The shell command that starts a node. */
   readonly command: string;
+  /** The directory of the cgroup that counts the node's CPU time. */
+  readonly cgroup: string | undefined;
 }
 
 const TRAFFIC_EVERY_NS = 1e9;
@@ -49,7 +51,7 @@ export class NodeMember implements MemberHandle, Receiver {
     this.#shared = shared;
     this.#launch = launch;
     this.#events = events;
-    const command = { file: 'sh', args: ['-c', shared.command] };
+    const command = { file: 'sh', args: ['-c', shared.command], owns: { cgroup: shared.cgroup } };
     const ended = (exitReason: string): void => {
       this.#end();
       if (exitReason === 'SIGKILL') events.ended(exitReason);

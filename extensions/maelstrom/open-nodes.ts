@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { OpenBackend } from '../../harness/clusters/common/backend.ts';
 import { createOpenReal } from '../../harness/clusters/common/open-real.ts';
 import { localBackend } from '../../harness/clusters/local/local.ts';
+import { UsageCgroups } from '../../harness/clusters/usage/usage-cgroups.ts';
 import type { OpenCluster } from '../../harness/model/cluster.ts';
 import { StartError, UnavailableError } from '../../harness/model/errors.ts';
 import { languageOf } from '../sandbox/languages.ts';
@@ -22,7 +23,7 @@ export function createOpenNodes(
 ): OpenCluster {
   let program: string | undefined;
   const open = createOpenReal(openBackend, {
-    async createLauncher(backend, { plan, directory, results = directory }) {
+    async createLauncher(backend, { plan, directory, results = directory, guard }) {
       if (program === undefined) {
         const built = languageOf(command)?.buildNative(command);
         program = built === undefined ? command : `exec '${built}'`;
@@ -31,6 +32,7 @@ export function createOpenNodes(
       const common = createSharedContext(plan);
       const clock = new RealClock();
       const router = new Router(plan.seed, common.directory, clock);
+      const cgroups = new UsageCgroups(guard);
       return {
         faults: router,
         // Nodes need no address: all messages go through the router.
@@ -39,7 +41,7 @@ export function createOpenNodes(
           const { member } = launch;
           const prefix = backend.prefixOf?.(member) ?? [];
           const nodeCommand = prefix.length === 0 ? shellCommand : shellLine([...prefix, 'sh', '-c', shellCommand]);
-          const shared = { ...common, clock, router, command: nodeCommand };
+          const shared = { ...common, clock, router, command: nodeCommand, cgroup: cgroups.of(member) };
           const log = join('members', `${member}.log`);
           return new NodeMember(shared, launch, join(directory, log), events, join(results, log));
         },

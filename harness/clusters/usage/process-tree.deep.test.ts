@@ -1,13 +1,16 @@
 /** Reads trees of real processes whose costs are known. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { isRunning } from '../../host/process-stat.ts';
 import { signalGroup } from '../../host/signal-group.ts';
+import { GuardianClient } from '../common/guardian-client.ts';
 import { netnsSkipReason } from '../netns/requirements.testkit.ts';
 import { ProcessTree } from './process-tree.ts';
+import { joinCgroup, pidsIn, UsageCgroups } from './usage-cgroups.ts';
 
 /** Longer than a listing of /proc is shared. */
 const LISTING_MS = 150;
@@ -19,15 +22,15 @@ sub hold { vec($held, ${HELD_BYTES}, 8) = 1 }
 sub step { print "$$\\n"; sysread STDIN, my $line, 1 or exit }`;
 
 /** Runs a Perl program. `next` lets it run to its next `step`, and then reads the tree. */
-function start(program: string, prefix: readonly string[] = []) {
-  const [file = '', ...args] = [...prefix, 'perl', '-e', `${PRELUDE} step; ${program}`];
+function start(program: string, prefix: readonly string[] = [], cgroup?: string) {
+  const [file = '', ...args] = [...joinCgroup(cgroup), ...prefix, 'perl', '-e', `${PRELUDE} step; ${program}`];
   const child = spawn(file, args, { detached: true, stdio: ['pipe', 'pipe', 'inherit'] });
   const pid = child.pid ?? 0;
   onTestFinished(() => {
     child.stdin.end();
     signalGroup(pid, 'SIGKILL');
   });
-  const tree = new ProcessTree(pid, prefix.length > 0);
+  const tree = new ProcessTree(pid, { hasOwnNetwork: prefix.length > 0, cgroup });
   const steps = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   let hasStarted = false;
   const read = () => {
@@ -42,6 +45,12 @@ function start(program: string, prefix: readonly string[] = []) {
     return read();
   };
   return { child, pid, tree, read, next };
+}
+
+function createCgroup() {
+  const guard = new GuardianClient();
+  onTestFinished(() => guard.end());
+  return { guard, cgroup: new UsageCgroups(guard).of('n1') };
 }
 
 /** The kernel rounds each time down to 10 ms. */
@@ -76,6 +85,44 @@ describe.runIf(process.platform === 'linux')('a process tree', () => {
     const before = await next();
     expectMs((await next()).cpuMs - before.cpuMs, 300);
     expect(read().memoryBytes).toBeGreaterThan(HELD_BYTES);
+  });
+
+  it("does not take an orphan's CPU time from the children that are waited for", async () => {
+    const orphan = 'pipe R, W; if (!fork) { fork and exit; burn; step; exit } wait; close W; <R>';
+    const { next } = start(`${orphan}; if (!fork) { burn; exit } wait; step`);
+    const { cpuMs } = await next();
+    await next();
+    expectMs((await next()).cpuMs - cpuMs, 600);
+  });
+
+  it.for([
+    ['is waited for', '', ''],
+    ['the kernel reaps', '$SIG{CHLD} = "IGNORE"', ''],
+    ['is an orphan', '', 'fork and exit'],
+    ['is a daemon', '', 'fork and exit; setsid'],
+  ])('counts in each boot, by its cgroup, a child that is never seen and %s', async ([, parent, child], { skip }) => {
+    const cgroup = createCgroup().cgroup ?? skip('no cgroup can be created');
+    const program = `${parent}; pipe R, W; if (!fork) { ${child}; burn; exit } close W; <R>; wait; step`;
+    for (let boot = 1; boot <= 2; boot++) {
+      const { next } = start(program, [], cgroup);
+      await next();
+      expectMs((await next()).cpuMs, 320);
+    }
+  });
+
+  it('runs and is counted if it cannot join its cgroup', async () => {
+    const { next } = start('burn; step', [], '/proc/no-such-cgroup');
+    const { cpuMs } = await next();
+    expectMs((await next()).cpuMs - cpuMs, 300);
+  });
+
+  it('leaves no cgroup behind, and a process that outlives the run goes on', async ({ skip }) => {
+    const { guard, cgroup = skip('no cgroup can be created') } = createCgroup();
+    const { next, pid } = start('', [], cgroup);
+    await next();
+    expect(pidsIn(cgroup)).toEqual([pid]);
+    await guard.end();
+    expect([existsSync(cgroup), isRunning(pid)]).toEqual([false, true]);
   });
 
   it('counts the memory and descriptors of a fork from its second reading', async () => {

@@ -2,11 +2,13 @@
 import { readdirSync, readlinkSync, statSync } from 'node:fs';
 import { readStatFields, readText } from '../../host/process-stat.ts';
 import type { Usage } from '../../model/history.ts';
+import { cpuMsIn, pidsIn } from './usage-cgroups.ts';
 
 /** USER_HZ is 100 on every platform of Node. */
 const TICK_MS = 10;
 /** PF_FORKNOEXEC: the process has forked, and still runs its parent's program. */
 const FORK_FLAG = 0x40;
+const SIGCHLD_MASK = 1 << 16;
 /** Members that are read within this time share one listing of /proc. */
 const LISTING_MS = 100;
 /** After this long without a listing, a pid may belong to another process. */
@@ -17,6 +19,8 @@ interface Process {
   readonly session: number;
   readonly startTime: number;
   readonly isFork: boolean;
+  /** It ignores SIGCHLD, so the kernel discards its children as they exit, with their CPU time. */
+  readonly discardsChildren: boolean;
   readonly ownMs: number;
   /** The CPU time of the children that it has waited for. */
   readonly childrenMs: number;
@@ -26,18 +30,29 @@ interface Process {
 
 type Processes = ReadonlyMap<number, Process>;
 
+/** What holds all of the member's processes, and no others. */
+interface Enclosures {
+  readonly hasOwnNetwork?: boolean | undefined;
+  readonly cgroup?: string | undefined;
+}
+
 export class ProcessTree {
   readonly #pid: number;
   readonly #root: Process | undefined;
   readonly #hasOwnNetwork: boolean;
+  readonly #cgroup: string | undefined;
+  /** The CPU time of earlier boots in the cgroup. */
+  readonly #earlierMs: number;
   /** The processes at the last reading. They stay in the tree when their parent exits. */
   #last: Processes = new Map();
   #cpuMs = 0;
 
-  constructor(pid: number, hasOwnNetwork = false) {
+  constructor(pid: number, { hasOwnNetwork = false, cgroup }: Enclosures = {}) {
     this.#pid = pid;
     this.#root = readProcess(pid);
     this.#hasOwnNetwork = hasOwnNetwork;
+    this.#cgroup = cgroup;
+    this.#earlierMs = this.#cgroupMs();
   }
 
   /** Returns undefined once the first process exits, and where there is no /proc. */
@@ -57,7 +72,9 @@ export class ProcessTree {
     const sum = (key: keyof typeof root): number => others.reduce((total, held) => total + held[key], root[key]);
     const openFiles = sum('openFiles');
     const memoryBytes = sum('memoryBytes');
-    return { cpuMs: this.#cpuMs, memoryBytes, openFiles: Number.isNaN(openFiles) ? undefined : openFiles };
+    // A process may have left the cgroup, or failed to join it.
+    const cpuMs = Math.max(this.#cpuMs, Math.round(this.#cgroupMs() - this.#earlierMs));
+    return { cpuMs, memoryBytes, openFiles: Number.isNaN(openFiles) ? undefined : openFiles };
   }
 
   /** Of the processes at the last reading. */
@@ -72,9 +89,17 @@ export class ProcessTree {
     });
   }
 
-  /** An orphan keeps its session. A daemon starts a new one, but stays in the network namespace. */
+  #cgroupMs(): number {
+    return this.#cgroup === undefined ? 0 : cpuMsIn(this.#cgroup);
+  }
+
+  /** An orphan keeps its session. A daemon starts a new one, but stays in the cgroup and the network namespace. */
   #find(root: Process): Processes {
     const tree = new Map([[this.#pid, root], ...this.#last]);
+    for (const pid of this.#cgroup === undefined ? [] : pidsIn(this.#cgroup)) {
+      const found = tree.get(pid) ?? readProcess(pid);
+      if (found !== undefined && found.startTime >= root.startTime) tree.set(pid, found);
+    }
     const all = listAll();
     const network = this.#hasOwnNetwork ? networkOf(this.#pid) : '';
     const isIsolated = network !== '' && network !== networkOf(process.pid);
@@ -97,14 +122,20 @@ function isOurs({ parent, startTime }: Process, all: Processes): boolean {
   return parent === process.pid || (next !== undefined && next.startTime <= startTime && isOurs(next, all));
 }
 
-/** The time of a child that has exited returns in its parent's `childrenMs`, unless another process waited for it. */
+/** Whether the time of a process that has exited returns in the `childrenMs` of one that still runs. */
+function wasWaitedFor({ parent }: Process, last: Processes, now: Processes): boolean {
+  const waiter = now.get(parent) ?? last.get(parent);
+  return waiter?.discardsChildren === false && (now.has(parent) || wasWaitedFor(waiter, last, now));
+}
+
 function cpuMsBetween(last: Processes, now: Processes): number {
   let [ownMs, childrenMs] = [0, 0];
   for (const [pid, current] of now) {
     ownMs += current.ownMs - (last.get(pid)?.ownMs ?? 0);
     childrenMs += current.childrenMs - (last.get(pid)?.childrenMs ?? 0);
   }
-  for (const [pid, gone] of last) if (!now.has(pid)) childrenMs -= gone.ownMs + gone.childrenMs;
+  for (const [pid, gone] of last)
+    if (!now.has(pid) && wasWaitedFor(gone, last, now)) childrenMs -= gone.ownMs + gone.childrenMs;
   return ownMs + Math.max(0, childrenMs);
 }
 
@@ -145,6 +176,7 @@ function readProcess(pid: number): Process | undefined {
     parent: field(4),
     session: field(6),
     isFork: (field(9) & FORK_FLAG) !== 0,
+    discardsChildren: (field(33) & SIGCHLD_MASK) !== 0,
     ownMs: (field(14) + field(15)) * TICK_MS,
     childrenMs: (field(16) + field(17)) * TICK_MS,
     startTime: field(22),

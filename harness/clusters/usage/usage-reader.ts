@@ -10,6 +10,8 @@ export interface UsageSource {
   readonly pid: number;
   /** The full id of its container, if no other member runs there. */
   readonly container?: string | undefined;
+  /** The directory of a cgroup (v2) that it is about to join, and that no other member is in. */
+  readonly cgroup?: string | undefined;
   /** No other member is in its network namespace. */
   readonly hasOwnNetwork?: boolean | undefined;
   /** Its working directory as it sees it, without symbolic links. Undefined if it has none of its own. */
@@ -28,8 +30,8 @@ export type ReadUsage = (
 
 /** With `diskMayHang`, a file system that does not respond cannot block this process. */
 export function usageReader(source: UsageSource, { diskMayHang = false } = {}): ReadUsage {
-  const { pid, container, hasOwnNetwork, directory, countsVolumes } = source;
-  const tree = new ProcessTree(pid, hasOwnNetwork);
+  const { pid, container, directory, countsVolumes } = source;
+  const tree = new ProcessTree(pid, source);
   const readCgroup = container === undefined ? undefined : cgroupReader(pid, container);
   const root = `/proc/${pid}/root`;
   const volumes =
