@@ -68,9 +68,15 @@ export class UsageSeries {
 }
 
 export class UsageLog {
+  /** Whether what processes share was counted once. Older histories counted it in each of them. */
+  countsOnce = false;
+  /** The members whose CPU time is incomplete. */
+  readonly missingCpu = new Set<string>();
   readonly #series = new Map<UsageField, Map<string, UsageSeries>>();
 
   add(line: UsageLine): void {
+    this.countsOnce ||= line.processes !== undefined;
+    if (line.missesCpu) this.missingCpu.add(line.member);
     const process = `${line.life} ${line.boot} ${line.member}`;
     for (const field of USAGE_FIELDS) {
       const value = line[field];

@@ -313,9 +313,13 @@ export interface ResourcesLine extends Resources {
 export interface Usage {
   /** CPU time since the process started, in user and kernel mode, including that of children that have exited. */
   readonly cpuMs?: number | undefined;
-  /** The resident memory of all processes or, for a container, its working set. */
+  /** `cpuMs` lacks some time of children that no process of the member waited for. */
+  readonly missesCpu?: true | undefined;
+  /** Undefined in older histories, which counted shared memory and descriptors in each process. */
+  readonly processes?: number | undefined;
+  /** The resident memory of all processes, with each page counted once or, for a container, its working set. */
   readonly memoryBytes?: number | undefined;
-  /** Open file descriptors, including sockets. */
+  /** Open file descriptors, including sockets. An inherited one counts once. */
   readonly openFiles?: number | undefined;
   /** The space that the member's files take up, without the output that hearsay stores as its log. */
   readonly diskBytes?: number | undefined;

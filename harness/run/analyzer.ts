@@ -11,6 +11,7 @@ import { Facts } from '../facts/facts.ts';
 import { membershipAnomalies } from '../facts/membership-anomalies.ts';
 import { measureLoad } from '../facts/metrics/load.ts';
 import { MetricRecorder, withAmounts } from '../facts/metrics/recorder.ts';
+import { resourceCaveats } from '../facts/metrics/resources.ts';
 import { withStalledCounts } from '../facts/metrics/stalled-counts.ts';
 import { loadOf } from '../facts/saturation.ts';
 import { discountStalls } from '../facts/violations.ts';
@@ -185,6 +186,7 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...(assumed.caveats ?? []),
         ...defenceCaveats(context),
         ...datagramCaveats(context),
+        ...resourceCaveats(facts.usage),
       ];
       const configReadBack = facts.config.readBack;
       const overrun = properties.find(({ verdict, witness }) => verdict === 'unknown' && witness?.stall)?.witness

@@ -15,10 +15,15 @@ import { joinCgroup, pidsIn, UsageCgroups } from './usage-cgroups.ts';
 /** Longer than a listing of /proc is shared. */
 const LISTING_MS = 150;
 const HELD_BYTES = 50e6;
-/** Perl subroutines: use 0.3 s of CPU time, hold memory, and say that a step is done. */
+/** Perl subroutines: use 0.3 s of CPU time, hold memory, fork three workers, and say that a step is done. */
 const PRELUDE = `$| = 1; use POSIX;
 sub burn { my $end = (times)[0] + (times)[1] + 0.3; 1 while (times)[0] + (times)[1] < $end }
 sub hold { vec($held, ${HELD_BYTES}, 8) = 1 }
+sub workers {
+  pipe my $r, my $w; push @waits, $w;
+  for my $n (0 .. 2) { if (!fork) { close $r; $_[0]->($n); close $_ for @waits; sleep } }
+  close $w; <$r>; close $r
+}
 sub step { print "$$\\n"; sysread STDIN, my $line, 1 or exit }`;
 
 /** Runs a Perl program. `next` lets it run to its next `step`, and then reads the tree. */
@@ -33,8 +38,8 @@ function start(program: string, prefix: readonly string[] = [], cgroup?: string)
   const tree = new ProcessTree(pid, { hasOwnNetwork: prefix.length > 0, cgroup });
   const steps = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   let hasStarted = false;
-  const read = () => {
-    const { cpuMs, memoryBytes, openFiles } = tree.read() ?? {};
+  const read = async () => {
+    const { cpuMs, memoryBytes, openFiles } = (await tree.read()) ?? {};
     return { cpuMs: Number(cpuMs), memoryBytes: Number(memoryBytes), openFiles: Number(openFiles) };
   };
   const next = async () => {
@@ -84,7 +89,7 @@ describe.runIf(process.platform === 'linux')('a process tree', () => {
     const { next, read } = start(`if (!fork) { fork and exit; ${setup}; hold; burn; step; exit } wait; sleep`, prefix);
     const before = await next();
     expectMs((await next()).cpuMs - before.cpuMs, 300);
-    expect(read().memoryBytes).toBeGreaterThan(HELD_BYTES);
+    expect((await read()).memoryBytes).toBeGreaterThan(HELD_BYTES);
   });
 
   it("does not take an orphan's CPU time from the children that are waited for", async () => {
@@ -125,23 +130,72 @@ describe.runIf(process.platform === 'linux')('a process tree', () => {
     expect([existsSync(cgroup), isRunning(pid)]).toEqual([false, true]);
   });
 
-  it('counts the memory and descriptors of a fork from its second reading', async () => {
-    const { next, read, pid } = start('hold; step; if (!fork) { step; exit } wait');
-    await next();
+  it.for([
+    ['$SIG{CHLD} = "IGNORE"', true],
+    ['', undefined],
+  ] as const)('without a cgroup, knows whether it misses CPU time: %s', async ([setup, missesCpu]) => {
+    const { next, tree } = start(`${setup}; for (1, 2) { if (!fork) { step; exit } wait } step`);
+    for (let step = 0; step < 4; step++) await next();
+    expect(tree.readCpu()?.missesCpu).toBe(missesCpu);
+  });
+
+  const SEGMENT = `use IPC::SysV qw(shmat memwrite); $id = shmget 0, ${HELD_BYTES}, 0600;
+    @views = map { shmat $id, undef, 0 } 1, 2; shmctl $id, 0, 0;
+    sub fill { my $third = int(${HELD_BYTES} / 3); memwrite $views[0], "", $_ * $third, $third for @_ }`;
+
+  it.for([
+    ['that forks share', 'hold; workers sub {}', 1],
+    ['that forks have copied', 'hold; workers sub { $held =~ tr/\\0/x/ }', 4],
+    ['that one fork has copied', 'hold; workers sub { $_[0] or $held =~ tr/\\0/x/ }', 2],
+    ['that each fork has allocated', 'workers sub { hold }', 3],
+    ['that two families of forks share', 'workers sub { if ($_[0]) { hold; workers sub {} } }', 2],
+    ['of a segment that all forks use', `${SEGMENT} workers sub { fill 0 .. 2 }`, 1],
+    ['of a segment of which each fork uses a part', `${SEGMENT} workers sub { fill @_ }`, 1],
+    ['of a segment that one process maps twice', `${SEGMENT} fill 0 .. 2; shift @views; fill 0 .. 2`, 1],
+  ] as const)('counts the memory once %s', async ([, program, copies]) => {
+    const { next } = start(`${program}; step`);
+    const before = await next();
+    expect(Math.abs(((await next()).memoryBytes - before.memoryBytes) / HELD_BYTES - copies)).toBeLessThan(0.1);
+  });
+
+  it('notices a later copy on write, which changes no resident size', async () => {
+    const { next, read } = start('hold; workers sub {}; step; $held =~ tr/\\0/x/; step');
+    for (let step = 0; step < 3; step++) await next();
+    await expect.poll(async () => Math.round((await read()).memoryBytes / HELD_BYTES), { timeout: 10_000 }).toBe(2);
+  });
+
+  it('has the same memory beside other members that run its program', async () => {
+    const startMember = async () => {
+      const { next, pid } = start('workers sub {}; step');
+      await next();
+      await next();
+      return async () => Number((await new ProcessTree(pid).read())?.memoryBytes);
+    };
+    const read = await startMember();
+    const alone = await read();
+    await Promise.all([1, 2, 3].map(startMember));
+    expect((await read()) / alone).toBeCloseTo(1, 1);
+  });
+
+  it.for([
+    ['that forks inherit', 'open $f[$_], "/dev/zero" for 1 .. 9; socket S, 1, 1, 0; workers sub {}', 10],
+    ['that each fork has opened', 'workers sub { open $f[$_], "/dev/zero" for 1 .. 10 }', 30],
+    ['that only the forks keep', 'socket S, 1, 1, 0; workers sub {}; close S', 1],
+    ['at the two ends of a pipe', 'pipe R, W; workers sub { close R }; close W', 2],
+  ] as const)('counts the descriptors once %s', async ([, program, added]) => {
+    const { next, pid } = start(`${program}; step`);
     const { openFiles } = await next();
     expect(openFiles).toBe(readdirSync(`/proc/${pid}/fd`).length);
-    const forked = await next();
-    expect([forked.openFiles, Math.round(forked.memoryBytes / HELD_BYTES)]).toEqual([openFiles, 1]);
-    expect([read().openFiles, Math.round(read().memoryBytes / HELD_BYTES)]).toEqual([2 * openFiles, 2]);
+    expect((await next()).openFiles).toBe(openFiles + added);
   });
 
   it('is read while it is stopped, and not after its first process has exited', async () => {
     const { next, tree, pid, child } = start('');
     const { openFiles } = await next();
     signalGroup(pid, 'SIGSTOP');
-    expect(tree.read()?.openFiles).toBe(openFiles);
+    expect((await tree.read())?.openFiles).toBe(openFiles);
     signalGroup(pid, 'SIGKILL');
     await once(child, 'exit');
-    expect(tree.read()).toBeUndefined();
+    expect(await tree.read()).toBeUndefined();
   });
 });

@@ -1,24 +1,27 @@
-/** Finds a member's processes in /proc, and adds up what they use (proc_pid_stat(5), proc_pid_status(5)). */
-import { readdirSync, readlinkSync, statSync } from 'node:fs';
-import { readStatFields, readText } from '../../host/process-stat.ts';
+/** Finds a member's processes in /proc, and adds up what they use (proc_pid_stat(5)). */
+import { readdirSync, readlinkSync } from 'node:fs';
+import { readStatFields } from '../../host/process-stat.ts';
 import type { Usage } from '../../model/history.ts';
+import { type Holder, readHolder } from './holder.ts';
+import { MEMORY } from './memory.ts';
+import { OPEN_FILES } from './open-files.ts';
+import { SharedTotal } from './shared-total.ts';
 import { cpuMsIn, pidsIn } from './usage-cgroups.ts';
 
 /** USER_HZ is 100 on every platform of Node. */
 const TICK_MS = 10;
-/** PF_FORKNOEXEC: the process has forked, and still runs its parent's program. */
-const FORK_FLAG = 0x40;
 const SIGCHLD_MASK = 1 << 16;
 /** Members that are read within this time share one listing of /proc. */
 const LISTING_MS = 100;
 /** After this long without a listing, a pid may belong to another process. */
 const PID_REUSE_MS = 10_000;
+/** One such child may be a helper of the start. If samples keep meeting them, others come and go unseen. */
+const MAX_UNWAITED = 1;
 
 interface Process {
   readonly parent: number;
   readonly session: number;
   readonly startTime: number;
-  readonly isFork: boolean;
   /** It ignores SIGCHLD, so the kernel discards its children as they exit, with their CPU time. */
   readonly discardsChildren: boolean;
   readonly ownMs: number;
@@ -29,6 +32,7 @@ interface Process {
 }
 
 type Processes = ReadonlyMap<number, Process>;
+type CpuUsage = Pick<Usage, 'processes' | 'missesCpu'> & { readonly cpuMs: number };
 
 /** What holds all of the member's processes, and no others. */
 interface Enclosures {
@@ -46,6 +50,12 @@ export class ProcessTree {
   /** The processes at the last reading. They stay in the tree when their parent exits. */
   #last: Processes = new Map();
   #cpuMs = 0;
+  /** How many processes were seen to exit without leaving their CPU time to another. */
+  #unwaited = 0;
+  /** The ids at the last full reading. */
+  #holders: ReadonlySet<string> = new Set();
+  readonly #memory = new SharedTotal(MEMORY);
+  readonly #openFiles = new SharedTotal(OPEN_FILES);
 
   constructor(pid: number, { hasOwnNetwork = false, cgroup }: Enclosures = {}) {
     this.#pid = pid;
@@ -55,26 +65,35 @@ export class ProcessTree {
     this.#earlierMs = this.#cgroupMs();
   }
 
-  /** Returns undefined once the first process exits, and where there is no /proc. */
-  read(): (Usage & { readonly cpuMs: number }) | undefined {
+  /** Resolves to undefined once the first process exits, and where there is no /proc. */
+  async read({ skipsMemory = false } = {}): Promise<(Usage & CpuUsage) | undefined> {
+    if (this.readCpu() === undefined) return undefined;
+    const all = [...this.#last.keys()].flatMap((pid) => readHolder(pid) ?? []);
+    const holders = all.filter((holder) => this.#holders.has(holder.id) || !mayBeVfork(holder, all));
+    this.#holders = new Set(all.map(({ id }) => id));
+    const memoryBytes = skipsMemory ? undefined : await this.#memory.read(holders);
+    const openFiles = await this.#openFiles.read(holders);
+    // A scan takes time, in which the member goes on or exits.
+    const cpu = readHolder(this.#pid) && this.readCpu();
+    return cpu && { ...cpu, memoryBytes, openFiles: Number.isNaN(openFiles) ? undefined : openFiles };
+  }
+
+  readCpu(): CpuUsage | undefined {
     if (this.#root === undefined) return undefined;
-    const last = this.#last;
-    const now = readAgain(this.#find(this.#root));
-    // A fork repeats its parent's pages and descriptors. Most end within milliseconds, as a background save of little
-    // data does, and would double a sample by chance.
-    const others = [...now].flatMap(([pid, { isFork }]) =>
-      pid === this.#pid || (isFork && last.size > 0 && !last.has(pid)) ? [] : (readHeld(pid) ?? []),
-    );
-    const root = now.has(this.#pid) ? readHeld(this.#pid) : undefined;
-    if (root === undefined) return undefined;
-    this.#cpuMs += cpuMsBetween(last, now);
+    const [last, now] = [this.#last, readAgain(this.#find(this.#root))];
+    if (!now.has(this.#pid)) return undefined;
+    const exited = [...last].flatMap(([pid, gone]) => (now.has(pid) ? [] : gone));
+    const waitedFor = exited.filter((gone) => wasWaitedFor(gone, last, now));
+    this.#cpuMs += cpuMsBetween(last, now, waitedFor);
+    this.#unwaited += exited.length - waitedFor.length;
     this.#last = now;
-    const sum = (key: keyof typeof root): number => others.reduce((total, held) => total + held[key], root[key]);
-    const openFiles = sum('openFiles');
-    const memoryBytes = sum('memoryBytes');
-    // A process may have left the cgroup, or failed to join it.
-    const cpuMs = Math.max(this.#cpuMs, Math.round(this.#cgroupMs() - this.#earlierMs));
-    return { cpuMs, memoryBytes, openFiles: Number.isNaN(openFiles) ? undefined : openFiles };
+    const cgroupMs = this.#cgroupMs() - this.#earlierMs;
+    return {
+      // A process may have left the cgroup, or failed to join it.
+      cpuMs: Math.max(this.#cpuMs, Math.round(cgroupMs)),
+      processes: now.size,
+      ...(cgroupMs <= 0 && this.#unwaited > MAX_UNWAITED && { missesCpu: true }),
+    };
   }
 
   /** Of the processes at the last reading. */
@@ -128,14 +147,13 @@ function wasWaitedFor({ parent }: Process, last: Processes, now: Processes): boo
   return waiter?.discardsChildren === false && (now.has(parent) || wasWaitedFor(waiter, last, now));
 }
 
-function cpuMsBetween(last: Processes, now: Processes): number {
+function cpuMsBetween(last: Processes, now: Processes, waitedFor: readonly Process[]): number {
   let [ownMs, childrenMs] = [0, 0];
   for (const [pid, current] of now) {
     ownMs += current.ownMs - (last.get(pid)?.ownMs ?? 0);
     childrenMs += current.childrenMs - (last.get(pid)?.childrenMs ?? 0);
   }
-  for (const [pid, gone] of last)
-    if (!now.has(pid) && wasWaitedFor(gone, last, now)) childrenMs -= gone.ownMs + gone.childrenMs;
+  for (const gone of waitedFor) childrenMs -= gone.ownMs + gone.childrenMs;
   return ownMs + Math.max(0, childrenMs);
 }
 
@@ -175,7 +193,6 @@ function readProcess(pid: number): Process | undefined {
   return {
     parent: field(4),
     session: field(6),
-    isFork: (field(9) & FORK_FLAG) !== 0,
     discardsChildren: (field(33) & SIGCHLD_MASK) !== 0,
     ownMs: (field(14) + field(15)) * TICK_MS,
     childrenMs: (field(16) + field(17)) * TICK_MS,
@@ -183,20 +200,10 @@ function readProcess(pid: number): Process | undefined {
   };
 }
 
-/** Returns undefined if the process is exiting. It gives up its memory first, so that is read last. */
-function readHeld(pid: number) {
-  const openFiles = countOpenFiles(pid);
-  const kibibytes = /^VmRSS:\s+(\d+)/m.exec(readText(`/proc/${pid}/status`) ?? '')?.[1];
-  return kibibytes === undefined ? undefined : { openFiles, memoryBytes: 1024 * Number(kibibytes) };
-}
-
-/** Since Linux 6.2, the size of `fd` is the count. Listing `fdinfo` needs fewer permissions than listing `fd`. */
-function countOpenFiles(pid: number): number {
-  try {
-    return statSync(`/proc/${pid}/fd`).size || readdirSync(`/proc/${pid}/fdinfo`).length;
-  } catch {
-    return Number.NaN;
-  }
+/** Until it executes a program, the child of vfork(2) has its parent's address space. A fork maps fewer file pages. */
+function mayBeVfork(child: Holder, all: readonly Holder[]): boolean {
+  const mapped = ({ residentBytes, anonymousBytes }: Holder): number => residentBytes - anonymousBytes;
+  return child.isFork && all.some((other) => other.pid === child.parent && mapped(other) === mapped(child));
 }
 
 function networkOf(pid: number): string {

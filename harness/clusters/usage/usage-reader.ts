@@ -3,6 +3,7 @@ import { readProcessStat, readText } from '../../host/process-stat.ts';
 import type { Usage } from '../../model/history.ts';
 import { cgroupReader } from './container-cgroup.ts';
 import { diskReader, writableDirectories } from './disk-space.ts';
+import { readHolder } from './holder.ts';
 import { ProcessTree } from './process-tree.ts';
 
 export interface UsageSource {
@@ -22,7 +23,7 @@ export interface UsageSource {
 
 /**
  * Resolves to undefined if the member is exiting, or nothing can be measured. `agoMs` is the age of the values. With
- * `demand`, it reads only the processes, and also whether any of their threads runs or waits for a CPU.
+ * `demand`, it reads only the CPU time, and also whether any of the member's threads runs or waits for a CPU.
  */
 export type ReadUsage = (
   only?: 'demand',
@@ -42,15 +43,16 @@ export function usageReader(source: UsageSource, { diskMayHang = false } = {}): 
   /** A cgroup may be older than the member's process, as in a pod in which hearsay restarts it. */
   let earlierMs: number | undefined;
   return async (only) => {
-    if (only === 'demand') return { ...tree.read(), isRunnable: tree.isRunnable() };
-    const diskBytes = await readDisk();
-    const cgroup = readCgroup?.();
-    // Last, because it also shows that the member was not exiting while the rest was read.
-    const usage = tree.read();
-    if (readCgroup === undefined) return usage && { ...usage, diskBytes };
-    if (usage === undefined || cgroup === undefined) return undefined;
+    const diskBytes = only ? undefined : await readDisk();
+    const usage = only ? tree.readCpu() : await tree.read({ skipsMemory: readCgroup !== undefined });
+    const rest = only ? { isRunnable: tree.isRunnable() } : { diskBytes };
+    if (usage === undefined || readCgroup === undefined) return usage && { ...usage, ...rest };
+    const cgroup = readCgroup();
+    // A member that is exiting has already given up memory.
+    if (cgroup === undefined || readHolder(pid) === undefined) return undefined;
     earlierMs ??= cgroup.cpuMs - usage.cpuMs;
-    return { ...usage, cpuMs: Math.round(cgroup.cpuMs - earlierMs), memoryBytes: cgroup.memoryBytes, diskBytes };
+    const { missesCpu: _, ...counted } = usage;
+    return { ...counted, ...rest, cpuMs: Math.round(cgroup.cpuMs - earlierMs), memoryBytes: cgroup.memoryBytes };
   };
 }
 

@@ -31,6 +31,15 @@ describe('CPU', () => {
     expect([metrics.cpu_cores, metrics.busiest_cpu_cores]).toEqual([0.2, 0.4]);
   });
 
+  it('is not measured if a part of it is missing', () => {
+    const { metrics } = sampledRun(10, (second) => ({
+      cpuMs: second,
+      openFiles: 3,
+      missesCpu: second > 5 || undefined,
+    }));
+    expect([metrics.cpu_cores, metrics.busiest_cpu_cores, metrics.open_files]).toEqual([undefined, undefined, 3]);
+  });
+
   it('is the same if samples are missing or out of order', () => {
     const lines = sampledLines(10, (second, member) => (second % 3 === 2 ? undefined : steady(second, member)));
     const isUsage = ({ type }: HistoryLine): boolean => type === 'usage';

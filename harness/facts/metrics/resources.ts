@@ -3,10 +3,11 @@
  * the worst process. No two processes are compared, so the drop at a restart counts for nothing.
  */
 import { addTo } from '../../../impl/primitives/entries.ts';
+import { names } from '../../util/format.ts';
 import type { BandwidthLog } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
 import type { Timeline } from '../timeline.ts';
-import type { CpuSpan, UsagePoint, UsageSeries } from '../usage.ts';
+import type { CpuSpan, UsageLog, UsagePoint, UsageSeries } from '../usage.ts';
 import { phasesNotDue } from './bandwidth.ts';
 import {
   BUSIEST_CPU,
@@ -22,10 +23,19 @@ const SECOND = 1e9;
 
 const highest = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
 
+/** A part of the CPU time would pass for the whole. */
+const completeCpu = (usage: UsageLog): UsageSeries[] => (usage.missingCpu.size > 0 ? [] : usage.of('cpuMs'));
+
+export function resourceCaveats({ missingCpu }: UsageLog): string[] {
+  if (missingCpu.size === 0) return [];
+  const why = `child processes of ${names([...missingCpu].sort())} exit without being waited for`;
+  return [`CPU time is not measured: ${why}; give hearsay a writable cgroup v2, or use --cluster docker`];
+}
+
 export function measureResources(sink: MetricSink, context: CheckContext): void {
   const { usage, bandwidth: phases } = context.facts;
   if (phases === undefined) return;
-  const cpu = usage.of('cpuMs');
+  const cpu = completeCpu(usage);
   if (cpu.length > 0) measureCpu(sink, context, phases, cpu);
   for (const held of HELD_RESOURCES) {
     const processes = usage.of(held.field);
@@ -93,7 +103,7 @@ export function resourcesBetween(
   until: number,
 ): Record<string, number> {
   const isInside = ({ time }: { readonly time: number }): boolean => time > from && time <= until;
-  const spans = spansOf(timeline, facts.usage.of('cpuMs')).filter(isInside);
+  const spans = spansOf(timeline, completeCpu(facts.usage)).filter(isInside);
   const values = spans.length === 0 ? {} : { [CPU.name]: coresOf(spans), [BUSIEST_CPU.name]: busiestCores(spans) };
   for (const { field, level } of HELD_RESOURCES) {
     const points = facts.usage.of(field).flatMap((process) => process.points.filter(isInside));
