@@ -46,3 +46,13 @@ export function isEstimatedTraffic(name: string, { bounds }: RunValues): boolean
   const isTraffic = [...RATE_KEYS, 'messages_per_operation'].includes(specOfName(name)?.name ?? '');
   return isTraffic && bounds?.[meanKey('bytes')] !== undefined;
 }
+
+/**
+ * Whether only some of the runs measured a resource as it is measured now. The revision cannot tell, because computing
+ * the metrics again does not correct the samples in a history.
+ */
+export function mixesUsage(name: string, runs: readonly RunValues[]): boolean {
+  const resource = specOfName(name)?.resource;
+  if (resource === undefined || resource === 'diskBytes') return false;
+  return new Set(runs.filter(({ figures }) => name in figures).map((run) => run.countsSharedOnce)).size > 1;
+}

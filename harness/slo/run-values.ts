@@ -11,7 +11,7 @@ import {
 } from '../model/results/measurements.ts';
 import { median } from './rank-tests.ts';
 
-export interface RunValues {
+export interface RunValues extends Pick<Measurements, 'countsSharedOnce'> {
   /**
    * Metrics by name, with the statistic for a distribution: `detection_ms.p50`. `broken` counts the violated
    * properties. A value may be only a lower bound, so read it with `readValue`.
@@ -58,6 +58,7 @@ export function runValuesOf(run: Measurements): RunValues {
     ...(Object.keys(bounds).length > 0 && { bounds }),
     ...(Object.keys(completed).length > 0 && { completed }),
     ...(notDue.length > 0 && { notDue: Object.fromEntries(notDue) }),
+    ...(run.countsSharedOnce && { countsSharedOnce: true }),
   };
 }
 

@@ -57,7 +57,10 @@ export class MetricRecorder implements MetricSink {
 
   /** Computes all metrics after the last line. */
   end(context: CheckContext, clients?: ClientSummary): Measurements {
-    const measured = this.#measure(context, clients);
+    const measured: Measurements = {
+      ...this.#measure(context, clients),
+      ...(context.facts.usage.countsOnce && { countsSharedOnce: true }),
+    };
     const { stalls } = context.timeline;
     return stalls.isEmpty ? measured : compare(measured, new MetricRecorder(stalls).#measure(context, clients));
   }

@@ -16,7 +16,7 @@ import {
   type RunComparison,
 } from '../../slo/compare.ts';
 import { selectRuns } from '../../slo/compared-runs.ts';
-import { DEFINITIONS, isComparable, isEstimatedTraffic } from '../../slo/definitions.ts';
+import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesUsage } from '../../slo/definitions.ts';
 import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
@@ -66,7 +66,7 @@ export function compareRuns(
   const outdated = COMPARED_METRICS.filter(
     ({ name, mayLackBaseline }) =>
       has(mayLackBaseline && before.definitions !== undefined ? a : [...a, ...b], name) &&
-      (isOutdated(before, name) || isOutdated(after, name)),
+      (isOutdated(before, name) || isOutdated(after, name) || mixesUsage(name, [...a, ...b])),
   );
   const current = COMPARED_METRICS.filter((metric) => !outdated.includes(metric));
   const sampledApart = current.flatMap((figure) => {

@@ -39,6 +39,8 @@ export interface Measurements {
   readonly metricBounds?: { readonly [name: string]: Bounds } | undefined;
   /** What the values that stalls of the host may have changed could have been without them, by key and statistic. */
   readonly withoutStalls?: { readonly [name: string]: number } | undefined;
+  /** Resources were measured, and what processes share was counted once. Undefined for older histories. */
+  readonly countsSharedOnce?: true | undefined;
   /** Why the event that a metric measures did not occur, by key. Undefined in older files. */
   readonly notDue?: { readonly [key: string]: string } | undefined;
 }

@@ -181,6 +181,7 @@ export function createVerdictSchema(z: typeof Zod) {
     amounts: z.record(z.string(), z.tuple([count, count])).optional(),
     metricBounds: z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional(),
     withoutStalls: z.record(z.string(), z.number()).optional(),
+    countsSharedOnce: z.literal(true).optional(),
     notDue: z.record(z.string(), z.string()).optional(),
     clients: clients.optional(),
     serving: serving.optional(),
