@@ -205,6 +205,7 @@ export interface TrafficLine {
    * then refers to the driver.
    */
   readonly programLateMs?: number | undefined;
+  readonly blocked?: Blocking | undefined;
 }
 
 /**
@@ -307,6 +308,17 @@ export interface ResourcesLine extends Resources {
   readonly type: 'resources';
   readonly time: number;
   readonly member: string;
+}
+
+/** A custom adapter kept the driver from its other work for `ms` between two times. That is no part of `lateMs`. */
+export interface Blocking {
+  readonly since: number;
+  readonly until: number;
+  readonly ms: number;
+  /** By how much its waits delayed the driver's timers. Many short calls hardly do. */
+  readonly lagMs: number;
+  /** The function that took most of it, if known. */
+  readonly call?: string | undefined;
 }
 
 /** What a member's process tree or container uses, measured from outside. What cannot be measured is undefined. */

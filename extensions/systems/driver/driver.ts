@@ -11,12 +11,12 @@
 
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { format } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { V8_FLAGS } from '../../../harness/cli/v8-flags.ts';
 import type { ProxyCommand, SettingsReport } from '../../../harness/clusters/common/backend.ts';
 import { NO_TRAFFIC, TrafficCounter } from '../../../harness/clusters/common/member-traffic.ts';
-import { StallMonitor } from '../../../harness/clusters/common/stall-monitor.ts';
 import { HUB } from '../../../harness/clusters/netns/star-topology.ts';
 import type { Member } from '../../../harness/model/system.ts';
 import { connectRemoteAdapter } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
@@ -26,6 +26,7 @@ import { LineSplitter } from '../../../harness/util/line-splitter.ts';
 import { addSecrets } from '../../../harness/util/mask.ts';
 import { localShell } from '../../../nemesis/linux/shell.ts';
 import { loadSystem, systems } from '../registry.ts';
+import { BlockingMonitor } from './blocking-monitor.ts';
 import type { ClientCheckCommand, ClientCheckResponse } from './client-check.ts';
 import { type AdapterOutput, ReportWriter } from './driver-lines.ts';
 import { keyPrefixOf } from './member-proxy.ts';
@@ -81,7 +82,8 @@ const COUNT_EVERY_MS = 1000;
 
 for (const flag of V8_FLAGS) setFlagsFromString(flag);
 
-const writer = new ReportWriter((line) => process.stdout.write(line));
+const blocking = new BlockingMonitor();
+const writer = new ReportWriter((line) => blocking.runOwn(() => process.stdout.write(line)));
 process.on('exit', () => writer.flush());
 
 // Stdout carries JSON reports, so wrap console output.
@@ -101,7 +103,7 @@ const hasFormed = isAttached || mode === 'reused';
 const isShared = hasFormed || mode === 'reusable';
 const runId = randomUUID().slice(0, 8);
 const driver = new RunDriver({
-  system,
+  system: isRemoteAdapter || systems.has(systemArg) ? system : blocking.watch(system),
   isCustomAdapter,
   send,
   isPaced: !hasFormed,
@@ -176,19 +178,21 @@ async function countTraffic(originNs: bigint): Promise<void> {
   const counter = trafficCounter ?? {
     take: async () => ({ trafficOf: () => NO_TRAFFIC, atNs: process.hrtime.bigint() }),
   };
-  const stalls = new StallMonitor({ now: () => Number(process.hrtime.bigint()) });
+  const stalls = blocking.start(() => Number(process.hrtime.bigint() - originNs));
   let since: number | undefined;
   for (;;) {
     const counted = await counter.take(MAX_COUNTER_QUERIES);
     if (counted === undefined) return stalls.close();
     const { trafficOf, atNs } = counted;
+    // If the driver was stopped, its timers fire before it handles SIGCONT.
+    await nextTurn();
     // Nothing is reported for the first reading, so its wait counts towards the second.
-    const cpuWaitMs = isCounted && since === undefined ? 0 : stalls.take();
+    const delays = isCounted && since === undefined ? { lateMs: 0 } : stalls.take();
     const time = Number(atNs - originNs);
     for (const proxy of driver.proxies.values()) {
-      if (!isCounted) proxy.reportTraffic(trafficOf, cpuWaitMs);
+      if (!isCounted) proxy.reportTraffic(trafficOf, delays);
       // The first reading installs the counters, so nothing is known about the time before it.
-      else if (since !== undefined) proxy.reportTraffic(trafficOf, cpuWaitMs, { since, time });
+      else if (since !== undefined) proxy.reportTraffic(trafficOf, delays, { since, time });
     }
     since = time;
     await new Promise((resolve) => setTimeout(resolve, COUNT_EVERY_MS));

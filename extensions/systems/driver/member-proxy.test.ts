@@ -219,11 +219,11 @@ describe('MemberProxy', () => {
     const { reports, proxy, start } = setUp();
     const trafficOf = (address: string): MemberTraffic =>
       address === '198.18.1.1' ? { sent: { udp: [3, 300] }, received: { tcp: [1, 40] } } : { sent: {}, received: {} };
-    proxy.reportTraffic(trafficOf, 0);
+    proxy.reportTraffic(trafficOf, { lateMs: 0 });
     expect(reports).toEqual([]);
     start();
-    proxy.reportTraffic(trafficOf, 40);
-    proxy.reportTraffic(trafficOf, 0);
+    proxy.reportTraffic(trafficOf, { lateMs: 40 });
+    proxy.reportTraffic(trafficOf, { lateMs: 0 });
     const lines = reports.flatMap((report) => (report.type === 'traffic' ? [report.line] : []));
     expect(lines).toMatchObject([
       { member: 'n1', life: 0, sent: { 'serf.udp': [3, 300] }, received: { 'serf.tcp': [1, 40] }, lateMs: 40 },
@@ -235,9 +235,9 @@ describe('MemberProxy', () => {
   it('reports the traffic of a member that is still starting, over the interval in which it was counted', () => {
     const { reports, proxy, start } = setUp();
     const trafficOf = (): MemberTraffic => ({ sent: { tcp: [30, 40_000] }, received: {} });
-    proxy.reportTraffic(trafficOf, 40, { since: 5e9, time: 6e9 });
+    proxy.reportTraffic(trafficOf, { lateMs: 40 }, { since: 5e9, time: 6e9 });
     start();
-    proxy.reportTraffic(trafficOf, 40, { since: 6e9, time: 7e9 });
+    proxy.reportTraffic(trafficOf, { lateMs: 40 }, { since: 6e9, time: 7e9 });
     const lines = reports.flatMap((report) => (report.type === 'traffic' ? [report.line] : []));
     expect(lines.map(({ since, time, sent, lateMs }) => [since, time, sent['serf.tcp'], lateMs])).toEqual([
       [5e9, 6e9, [30, 40_000], undefined],

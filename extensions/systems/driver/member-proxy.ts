@@ -214,9 +214,8 @@ export class MemberProxy {
   }
 
   /**
-   * Reports traffic since the last call; `trafficOf` returns it by address. `cpuWaitMs` is how long the driver waited
-   * for a CPU in that time. It is attributed to the member, because all observations of the member pass through the
-   * driver.
+   * Reports traffic since the last call; `trafficOf` returns it by address. `delays` are what held up the driver
+   * in that time. They are attributed to the member, because all observations of the member pass through the driver.
    *
    * `counted` is the interval of the counts, if the driver takes them itself. A restarted member's traffic is then
    * reported even before the member is up, because it contacts its peers before it responds. Such lines have no CPU
@@ -224,7 +223,7 @@ export class MemberProxy {
    */
   reportTraffic(
     trafficOf: (address: string) => MemberTraffic,
-    cpuWaitMs: number,
+    delays: Pick<TrafficLine, 'lateMs' | 'blocked'>,
     counted?: Pick<TrafficLine, 'since' | 'time'>,
   ): void {
     const { since, time } = counted ?? { since: this.#countedUntil, time: this.#now() };
@@ -232,7 +231,7 @@ export class MemberProxy {
     const isUp = this.#countedUntil !== undefined;
     if (isUp) this.#countedUntil = time;
     const { member, address, life, channel, report } = this.#options;
-    const clocks = { wallAheadMs: 0, monotonicMs: (time - since) / 1e6, ...(isUp && { lateMs: cpuWaitMs }) };
+    const clocks = { wallAheadMs: 0, monotonicMs: (time - since) / 1e6, ...(isUp && delays) };
     const counts = { ...toHistoryCounts(trafficOf(address), channel), dropped: {} };
     report({ type: 'traffic', line: { type: 'traffic', time, member, life, since, ...counts, ...clocks } });
   }

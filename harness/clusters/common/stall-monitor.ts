@@ -15,24 +15,30 @@ export interface StallClocks {
   usedMs?(): number;
   /** Time spent in the run queue so far, or undefined if unknown. Defaults to that of the main thread. */
   queuedMs?(): number | undefined;
+  /** Time spent in the code under test so far, for a caller that cannot report each call with `ranSubject`. */
+  subjectMs?(): number;
 }
 
 export class StallMonitor {
   readonly #now: () => number;
   readonly #usedMs: () => number;
   readonly #queuedMs: () => number | undefined;
+  readonly #subjectMs: () => number;
   readonly #tick: NodeJS.Timeout;
   #last: number;
   #used: number;
   #queued: number | undefined;
+  #subject: number;
   #inSubjectMs = 0;
   #lateMs = 0;
 
-  constructor({ now, usedMs = processCpuMs, queuedMs = runQueueMs }: StallClocks) {
+  constructor({ now, usedMs = processCpuMs, queuedMs = runQueueMs, subjectMs = () => 0 }: StallClocks) {
     this.#now = now;
     this.#usedMs = usedMs;
     this.#queuedMs = queuedMs;
     this.#queued = queuedMs();
+    this.#subjectMs = subjectMs;
+    this.#subject = subjectMs();
     this.#last = now();
     this.#used = usedMs();
     this.#tick = setInterval(() => this.sample(), TICK_MS);
@@ -61,6 +67,9 @@ export class StallMonitor {
     const now = this.#now();
     const used = this.#usedMs();
     const queued = this.#queuedMs();
+    const subject = this.#subjectMs();
+    this.ranSubject(subject - this.#subject);
+    this.#subject = subject;
     // Without the run queue's count, blocking cannot be told from being preempted.
     const blockedMs = queued === undefined ? 0 : this.#inSubjectMs - (queued - (this.#queued ?? queued));
     const lateMs = (now - this.#last) / 1e6 - TICK_MS - Math.max(used - this.#used, blockedMs);
@@ -78,7 +87,7 @@ function processCpuMs(): number {
   return (user + system) / 1000;
 }
 
-function runQueueMs(): number | undefined {
+export function runQueueMs(): number | undefined {
   try {
     return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6;
   } catch {
