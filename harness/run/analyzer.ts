@@ -187,10 +187,12 @@ export function createAnalyzer(plan: Plan, cluster: string, dependencies: Analyz
         ...defenceCaveats(context),
         ...datagramCaveats(context),
         ...resourceCaveats(facts.usage),
+        ...stalls.blocking.caveats(stalls),
       ];
       const configReadBack = facts.config.readBack;
-      const overrun = properties.find(({ verdict, witness }) => verdict === 'unknown' && witness?.stall)?.witness
-        ?.stall;
+      const overrun = properties
+        .flatMap(({ verdict, witness }) => (verdict === 'unknown' && witness?.stall) || [])
+        .find((explanation) => !stalls.blocking.gave(explanation));
       const stalledMs = stalls.long.reduce((sum, [from, to]) => sum + Math.min(to, timeline.lastTime) - from, 0) / 1e6;
       return {
         properties,

@@ -43,6 +43,7 @@ export class HostHealth {
   line(line: TrafficLine | LatenessLine): void {
     const { member, since, time, lateMs } = line;
     if (line.type === 'traffic') {
+      this.allStalls.blocking.add(line);
       const { programLateMs } = line;
       // The simulator measures no lateness.
       if (lateMs === undefined && programLateMs === undefined) return;

@@ -9,6 +9,7 @@ import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { LatenessLine, TrafficLine } from '../../model/history.ts';
 import { OVERLOADED } from '../../model/recorded/overload.ts';
 import { formatDuration, listed, names, seconds } from '../../util/format.ts';
+import { BlockingLog } from './blocking.ts';
 import { type Intervals, mergeIntervals } from './intervals.ts';
 import { type Aftermath, type Stall, StallIndex } from './stall-index.ts';
 
@@ -57,6 +58,8 @@ const isLong = ({ lostMs, stepMs }: Stall, longMs = LONG_STALL_MS): boolean => l
 const aftermathOf = ({ lostMs }: Stall): number => Math.max(MIN_AFTERMATH_MS, lostMs) * MS;
 
 export class Stalls {
+  /** It explains only a delay, and by no more than its length. */
+  blocking = new BlockingLog();
   readonly #all = new StallIndex(aftermathOf);
   readonly #long = new StallIndex(aftermathOf);
   /** Processes mostly wait at the same moments, so their losses do not add up. Nor do two reports of one stop. */
@@ -73,6 +76,7 @@ export class Stalls {
 
   flatMap(replace: (stall: Stall) => readonly Stall[]): Stalls {
     const stalls = new Stalls();
+    stalls.blocking = this.blocking;
     for (const stall of this.#all.all.flatMap(replace)) stalls.add(stall);
     return stalls;
   }
@@ -109,7 +113,9 @@ export class Stalls {
 
   /** Returns how much longer a wait that began at `from` has to go on, to make up for the stalls until `now`. */
   postponement(from: number, now: number): number {
-    return this.isEmpty || now <= from ? 0 : Math.min(MAX_POSTPONEMENT_MS * MS, now - from - this.usable(from, now));
+    if (now <= from) return 0;
+    const stalled = this.isEmpty ? 0 : now - from - this.usable(from, now);
+    return Math.min(MAX_POSTPONEMENT_MS * MS, now - from, stalled + this.blocking.lost(from, now));
   }
 
   /**
@@ -134,7 +140,9 @@ export class Stalls {
   /** For something that was pending throughout the interval, and so missed its bound. */
   explainDelay(from: number, until: number, boundMs: number): string | undefined {
     const stalls = this.#all.during(from, until);
-    return stalls.length > 0 && this.usable(from, until) <= boundMs * MS ? describe(stalls) : undefined;
+    const excess = this.usable(from, until) - boundMs * MS;
+    if (stalls.length > 0 && excess <= 0) return describe(stalls);
+    return excess <= this.blocking.lost(from, until) ? this.blocking.explain(from, until) : undefined;
   }
 
   /** For a false positive or a timeout whose cause lies in the interval. `boundMs` is the subject's for detection. */

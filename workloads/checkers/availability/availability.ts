@@ -2,6 +2,7 @@
 
 import type { CheckContext } from '../../../harness/facts/checker.ts';
 import { clientImpact } from '../../../harness/facts/clients.ts';
+import { LONG_LAG_MS } from '../../../harness/facts/timeline/blocking.ts';
 import type { Violations } from '../../../harness/facts/violations.ts';
 import { linksOf, targetsOf } from '../../../harness/model/fault.ts';
 import { formatClientError } from '../../../harness/model/recorded/client-error.ts';
@@ -58,5 +59,9 @@ export function explainFailure(
   { timeline, plan }: Pick<CheckContext, 'timeline' | 'plan'>,
   { invoked, ended }: ClientOperation,
 ): string | undefined {
-  return timeline.stalls.explainEvent(invoked.time, ended?.time ?? invoked.time + plan.operationTimeoutMs * MS);
+  const [from, until] = [invoked.time, ended?.time ?? invoked.time + plan.operationTimeoutMs * MS];
+  // A blocked driver can make a request time out, but cannot make a member refuse it.
+  const mayBeBlocked = ended?.type !== 'fail' && until - from >= LONG_LAG_MS * MS;
+  const blocking = mayBeBlocked ? timeline.stalls.blocking.explain(from, until, LONG_LAG_MS) : undefined;
+  return timeline.stalls.explainEvent(from, until) ?? blocking;
 }
