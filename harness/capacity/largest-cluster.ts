@@ -1,5 +1,6 @@
 /** `capacity --slo`: the largest cluster in which the unfavourable end of every interval meets its SLO. */
 import { formatReading } from '../facts/metrics/format-metric.ts';
+import { lateSendingReason } from '../slo/late-sending.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { meetsThreshold } from '../slo/threshold.ts';
 import { formatNumber } from '../util/format.ts';
@@ -45,7 +46,18 @@ function whyNotEvaluated(slo: Slo, estimates: Estimates): string | undefined {
     : 'no run measured it';
 }
 
+/** An estimate rests on the runs of all sizes, and a measured value on those of its own. */
 function judge(slo: Slo, estimates: Estimates, members: number): SloAtSize {
+  const judged = judgeValue(slo, estimates, members);
+  if (judged.status !== 'met') return judged;
+  const runs = estimates.capacity.runs.filter(
+    ({ plan }) => !estimates.isRun(members) || plan.members.length === members,
+  );
+  const [detail] = runs.flatMap((run) => lateSendingReason(slo, run) ?? []);
+  return detail === undefined ? judged : { status: 'unknown', detail };
+}
+
+function judgeValue(slo: Slo, estimates: Estimates, members: number): SloAtSize {
   const estimate = estimates.at(members, figureOf(slo), slo.scope);
   if (estimate === undefined) return { status: 'unknown', detail: 'no value' };
   if ('declined' in estimate && estimate.between === undefined)

@@ -135,5 +135,7 @@ export function withTraffic<Run extends Measurements>(run: Run, phases: ByPhase<
     for (const [key, value] of Object.entries(resources))
       metrics[scopedName(phase === 'steady' ? '' : scope, key)] = value;
   }
-  return { ...run, metrics, metricBounds, withoutStalls: byPhase(run.withoutStalls) };
+  const late = run.fromPlan;
+  const fromPlan = late && { ...late, metrics: byPhase(late.metrics), metricBounds: byPhase(late.metricBounds) };
+  return { ...run, metrics, metricBounds, withoutStalls: byPhase(run.withoutStalls), fromPlan };
 }

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest';
 import { BACKLOG } from '../facts/saturation.testkit.ts';
 import type { Plan } from '../model/plan.ts';
+import { sampled } from '../slo/measured.testkit.ts';
 import { parseSloFile } from '../slo/slo-file.ts';
 import { findRate, type Trial } from './rate-search.ts';
 
@@ -11,7 +12,12 @@ const search = (service: Service, limit: number, slo = 'cpu_cores: "< 1 cores"')
     { members: 3 },
     parseSloFile(slo, 'slo.yaml', { workloads: [], channels: [] }),
     async ({ ratePerSecond }) => {
-      const plan = { workloads: [{ name: 'broadcast', ratePerSecond }], channels: [], faults: [] } as unknown as Plan;
+      const plan = {
+        workloads: [{ name: 'broadcast', ratePerSecond }],
+        channels: [],
+        faults: [],
+        operations: [{}],
+      } as unknown as Plan;
       const trial = service(ratePerSecond, limit);
       return { plan, ...trial, metrics: { cpu_cores: 0, ...trial.metrics } };
     },
@@ -54,6 +60,19 @@ test.each<[string, Service]>([
   ['hearsay', () => ({})],
 ])('gives only a lower bound if %s gave way', async (by, service) => {
   expect(await search(service, 300)).toMatchObject({ isLowerBound: true, limit: { by } });
+});
+
+test('passes no rate whose latency meets its SLO only because requests were late', async () => {
+  const service: Service = (rate) => ({
+    ...sampled('operation_ms', [1]),
+    fromPlan: { ...sampled('operation_ms', [rate]), lag: { by: 'adapter', call: 'view' } },
+  });
+  const answer = await search(service, 300, 'operation_ms.p95: "< 300ms"');
+  expect(answer).toMatchObject({
+    isLowerBound: true,
+    limit: { by: 'hearsay', reason: expect.stringContaining('view()') },
+  });
+  expect(answer.highestRatePerSecond).toBeLessThan(300);
 });
 
 test('finds the same limit whichever run a stall of the host spoils', async () => {

@@ -1,9 +1,11 @@
 /** `capacity --find rate`: the highest rate that meets the SLOs without a growing backlog. */
 import { formatReading } from '../facts/metrics/format-metric.ts';
 import type { Plan } from '../model/plan.ts';
+import { describeLag } from '../model/results/lag.ts';
 import { type Reading, readMetric } from '../model/results/measurements.ts';
 import type { PropertyResult, SloEvaluation, SloInput } from '../model/verdict.ts';
 import { prepareSlos } from '../slo/evaluate.ts';
+import { lateSendingReason } from '../slo/late-sending.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
 import { type Point, rateText, roundTo } from './load.ts';
@@ -61,10 +63,11 @@ export const isCoarse = (reading: Reading | undefined): boolean =>
 
 const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service';
 
-function limitOf(trial: Trial, { slos }: SloEvaluation): RateLimit | undefined {
-  const { backlog, properties = [], isOverloaded, stall, plan } = trial;
+function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): RateLimit | undefined {
+  const { backlog, properties = [], isOverloaded, stall, plan, fromPlan } = trial;
+  const blocked = fromPlan?.lag.by === 'adapter' ? describeLag(fromPlan.lag).cause : undefined;
   const host = { by: 'host', reason: 'this machine could not keep up' } as const;
-  if (backlog?.limit === 'hearsay') return { by: 'hearsay', reason: 'hearsay could not keep up' };
+  if (backlog?.limit === 'hearsay') return { by: 'hearsay', reason: blocked ?? 'hearsay could not keep up' };
   const blame = (limit: RateLimit): RateLimit => (isOverloaded ? host : limit);
   if (backlog !== undefined) {
     const { carriedPerSecond } = backlog;
@@ -90,6 +93,8 @@ function limitOf(trial: Trial, { slos }: SloEvaluation): RateLimit | undefined {
     if (stall !== undefined && reason?.startsWith(stall)) return host;
     const found = `${metric} was ${formatReading(metric, reading)}`;
     if (status === 'missed') return blame({ by: 'slo', reason: `${found}, and its SLO is ${threshold}` });
+    const isLate = given.some((slo) => slo.name === metric && lateSendingReason(slo, trial) !== undefined);
+    if (isLate) return blame({ by: 'hearsay', reason: `${found}, but ${reason}` });
     return blame({ by: 'unknown', reason: `${found}, which does not decide its SLO of ${threshold}` });
   }
   const open = properties.find(({ verdict }) => verdict === 'unknown');
@@ -119,7 +124,7 @@ export async function findRate(
     else {
       const evaluation = prepareSlos(steady, trial.plan)(trial);
       notDue = evaluation.slosLeftOut.map(({ metric }) => metric);
-      limit = limitOf(trial, evaluation);
+      limit = limitOf(trial, evaluation, steady);
       // A lower rate does not make polling more exact.
       const isTooCoarse = evaluation.slos.some(({ met, metric }) => !met && isCoarse(readMetric(trial, metric)));
       if (limit?.by === 'unknown' && isTooCoarse && trials.length === 0) hasResults = false;

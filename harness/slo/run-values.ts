@@ -2,6 +2,7 @@
 import { metricSpec } from '../facts/metrics/catalogue.ts';
 import { NEVER_SHARE } from '../facts/metrics/declaration.ts';
 import { Distribution } from '../facts/metrics/distribution.ts';
+import type { Lag } from '../model/results/lag.ts';
 import {
   type Bounds,
   type Measurements,
@@ -23,6 +24,8 @@ export interface RunValues extends Pick<Measurements, 'countsSharedOnce'> {
   readonly completed?: { readonly [name: string]: number } | undefined;
   /** Why the event that a metric measures did not occur, by key. Undefined in older files. */
   readonly notDue?: { readonly [key: string]: string } | undefined;
+  /** The latencies as counted from the planned sending, if requests were late. */
+  readonly fromPlan?: (RunValues & { readonly lag: Lag }) | undefined;
 }
 
 const STATISTICS = ['p50', 'p90', 'p95', 'p99', 'max', 'mean'] as const;
@@ -58,6 +61,7 @@ export function runValuesOf(run: Measurements): RunValues {
     ...(Object.keys(bounds).length > 0 && { bounds }),
     ...(Object.keys(completed).length > 0 && { completed }),
     ...(notDue.length > 0 && { notDue: Object.fromEntries(notDue) }),
+    ...(run.fromPlan && { fromPlan: { ...runValuesOf(run.fromPlan), lag: run.fromPlan.lag } }),
     ...(run.countsSharedOnce && { countsSharedOnce: true }),
   };
 }
@@ -86,6 +90,7 @@ export function areRunValues(run: Partial<RunValues> | null): boolean {
     Object.values(run.figures ?? { none: null }).every(Number.isFinite) &&
     Object.values(run.completed ?? {}).every(Number.isFinite) &&
     Object.values(run.bounds ?? {}).every(isBounds) &&
+    (run.fromPlan === undefined || (areRunValues(run.fromPlan) && typeof run.fromPlan.lag?.by === 'string')) &&
     Object.values(run.notDue ?? {}).every((reason) => typeof reason === 'string')
   );
 }

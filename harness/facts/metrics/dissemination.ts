@@ -28,7 +28,12 @@ export function measureDissemination(sink: MetricSink, context: CheckContext): v
 const toMs = (ns: number): number => ns / MS;
 
 /** Returns a function that converts a time after the operation to ms, as it counts for this sink. */
-function msAfter({ stalls }: MetricSink, { operations }: CheckContext['facts'], op: number): (ns: number) => number {
+function msAfter(
+  { stalls, sending }: MetricSink,
+  { operations }: CheckContext['facts'],
+  op: number,
+): (ns: number) => number {
+  if (sending !== undefined) return (ns) => toMs(ns + sending.delayOf(op));
   if (stalls === undefined) return toMs;
   const from = operations.invokedAt.get(op);
   return (ns) => toMs(stalls.shorten(from, from + ns, true));
@@ -39,7 +44,7 @@ function measureWrites(sink: MetricSink, { facts, channels }: CheckContext): voi
     const record = (earliest: Propagated, latest: Propagated): void => {
       const { op, reached, missed } = latest;
       if (reached + missed.length === 0) return;
-      const scopes = facts.operations.scopes(op, channel);
+      const scopes = (sink.sending ?? facts.operations).scopes(op, channel);
       const ms = msAfter(sink, facts, op);
       const recordShare = (metric: string, share: number, low = Number.NaN, high = Number.NaN): void => {
         const watched = missed[rankOf(share, reached + missed.length) - reached - 1];
@@ -59,15 +64,16 @@ function measureWrites(sink: MetricSink, { facts, channels }: CheckContext): voi
 /** The deliveries that happened were recorded as the history was read, when its stalls were not yet known. */
 function measureBroadcasts(sink: MetricSink, { facts, channels }: CheckContext): void {
   const total = { accepted: 0, missing: 0 };
-  if (sink.stalls !== undefined)
-    facts.forEachDelivery((op, channel, ns) =>
-      sink.record('delivery_ms', facts.operations.scopes(op, channel), msAfter(sink, facts, op)(ns)),
-    );
+  if (sink.stalls !== undefined || sink.sending !== undefined)
+    facts.forEachDelivery((op, channel, low, high) => {
+      const [scopes, ms] = [(sink.sending ?? facts.operations).scopes(op, channel), msAfter(sink, facts, op)];
+      sink.recordBetween('delivery_ms', scopes, ms(low), ms(sink.sending ? high : low));
+    });
   channels.forEach(({ name }, channel) => {
     const counts = { accepted: 0, missing: 0 };
     for (const broadcast of facts.broadcasts.get(name)?.propagation?.outcomes() ?? []) {
       const { op, reached, missed } = broadcast;
-      const scopes = facts.operations.scopes(op, channel);
+      const scopes = (sink.sending ?? facts.operations).scopes(op, channel);
       const ms = msAfter(sink, facts, op);
       counts.accepted++;
       if (missed.length > 0) counts.missing++;

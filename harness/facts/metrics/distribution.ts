@@ -28,9 +28,10 @@ export class Distribution {
   }
 
   /** Returns what another thread needs to pool these metrics. */
-  static exportSamples({ metrics }: Measurements): MetricSamples {
+  static exportSamples({ metrics, fromPlan }: Measurements): MetricSamples {
     const exported = new Map<Metric, SamplesData[]>();
-    for (const metric of Object.values(metrics).filter((each) => typeof each === 'object')) {
+    const all = [...Object.values(metrics), ...Object.values(fromPlan?.metrics ?? {})];
+    for (const metric of all.filter((each) => typeof each === 'object')) {
       const source = SOURCES.get(metric);
       if (source !== undefined)
         exported.set(

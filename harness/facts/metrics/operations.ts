@@ -13,7 +13,7 @@ const COMPLETIONS = ['ok', 'fail', 'info'] as const;
 
 export function measureOperations(sink: MetricSink, context: CheckContext): void {
   addOutcomeMetrics(sink, context.facts.operations.kinds);
-  addRunningMetrics(sink, context);
+  measureRunning(sink, context);
   measureDegradation(sink, context);
   if (context.facts.operations.size > 0) return;
   const outcomes = COMPLETIONS.flatMap((type) => [`operations_${type}`, `operations_${type}_share`]);
@@ -25,7 +25,10 @@ export function measureOperations(sink: MetricSink, context: CheckContext): void
  * Measures the operations on running members. Leaving out the latency of indeterminate ones would hide the slowest
  * (coordinated omission).
  */
-function addRunningMetrics(sink: MetricSink, { facts: { operations }, timeline, plan, channels }: CheckContext): void {
+export function measureRunning(
+  sink: MetricSink,
+  { facts: { operations }, timeline, plan, channels }: CheckContext,
+): void {
   const byzantine = new Set(channels.flatMap(({ name }) => [...byzantineOn(plan.faults, name)]));
   const counts = { ok: 0, failed: 0, 'no-op': 0, down: 0, byzantine: 0 };
   for (let op = 0; op < operations.size; op++) {
@@ -33,10 +36,12 @@ function addRunningMetrics(sink: MetricSink, { facts: { operations }, timeline, 
     if (outcome === OPEN) continue;
     const impact = impactOf(operations, timeline, byzantine, op);
     counts[impact]++;
-    const ms = elapsed(sink, operations.invokedAt.get(op), operations.endedAt.get(op)) / MS;
-    if (impact === 'ok') sink.record('operation_ms', operations.scopes(op, -1), ms);
+    const from = operations.invokedAt.get(op) - (sink.sending?.delayOf(op) ?? 0);
+    const scopes = (sink.sending ?? operations).scopes(op, -1);
+    const ms = elapsed(sink, from, operations.endedAt.get(op)) / MS;
+    if (impact === 'ok') sink.record('operation_ms', scopes, ms);
     else if (impact === 'failed' && outcome === INFO)
-      sink.recordBetween('operation_ms', operations.scopes(op, -1), ms, Number.POSITIVE_INFINITY);
+      sink.recordBetween('operation_ms', scopes, ms, Number.POSITIVE_INFINITY);
   }
   const running = counts.ok + counts.failed + counts['no-op'];
   if (running > 0) sink.set('running_ok_share', counts.ok / running);

@@ -20,21 +20,24 @@ import { AMOUNT_SPECS } from './declarations/amounts.ts';
 import { measureDissemination } from './dissemination.ts';
 import { Distribution } from './distribution.ts';
 import { measureMembership } from './membership.ts';
-import { measureOperations } from './operations.ts';
+import { measureOperations, measureRunning } from './operations.ts';
 import { measureOutages } from './outages.ts';
+import { PlannedSending } from './planned-sending.ts';
 import { measureResources } from './resources.ts';
-import type { MetricSink } from './sink.ts';
+import type { MetricSink, Sending } from './sink.ts';
 import { measureViewSize } from './view-size.ts';
 
 export class MetricRecorder implements MetricSink {
   readonly stalls: Stalls | undefined;
+  readonly sending: Sending | undefined;
   /** Keyed by scope list and metric, so that each sample is recorded once. They are merged per scope at the end. */
   readonly #byScopeList = new Map<readonly string[], Map<string, Distribution>>();
   readonly #metrics: Record<string, Metric | number> = {};
   readonly #bounds: Record<string, Bounds> = {};
   readonly #notDue: Record<string, string> = {};
 
-  constructor(stalls?: Stalls) {
+  constructor(stalls?: Stalls, sending?: Sending) {
+    this.sending = sending;
     this.stalls = stalls;
   }
 
@@ -59,10 +62,23 @@ export class MetricRecorder implements MetricSink {
   end(context: CheckContext, clients?: ClientSummary): Measurements {
     const measured: Measurements = {
       ...this.#measure(context, clients),
+      ...MetricRecorder.#fromPlan(context),
       ...(context.facts.usage.countsOnce && { countsSharedOnce: true }),
     };
     const { stalls } = context.timeline;
     return stalls.isEmpty ? measured : compare(measured, new MetricRecorder(stalls).#measure(context, clients));
+  }
+
+  static #fromPlan(context: CheckContext): Pick<Measurements, 'fromPlan'> {
+    const sending = new PlannedSending(context);
+    const lag = context.cluster === 'sim' ? undefined : sending.lag();
+    if (lag === undefined) return {};
+    const recorder = new MetricRecorder(undefined, sending);
+    measureDissemination(recorder, context);
+    measureRunning(recorder, context);
+    const { metrics, metricBounds } = recorder.#collect();
+    const latencies = Object.entries(metrics).filter(([, metric]) => typeof metric === 'object');
+    return { fromPlan: { lag, metrics: Object.fromEntries(latencies), metricBounds } };
   }
 
   #measure(context: CheckContext, clients?: ClientSummary): Measurements {
@@ -74,6 +90,10 @@ export class MetricRecorder implements MetricSink {
     measureResources(this, context);
     measureOperations(this, context);
     measureOutages(this, context, clients);
+    return this.#collect();
+  }
+
+  #collect(): Measurements {
     for (const [scope, distributions] of [...this.#byScope()].sort(([a], [b]) => (a < b ? -1 : 1))) {
       for (const [name, distribution] of distributions) {
         if (distribution.count === 0) continue;

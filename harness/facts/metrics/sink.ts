@@ -2,6 +2,13 @@
 import type { Bounds } from '../../model/results/measurements.ts';
 import type { Stalls } from '../timeline/stalls.ts';
 
+/** Another start for latencies than the actual sending. */
+export interface Sending {
+  /** How much earlier it is, in ns. */
+  delayOf(op: number): number;
+  scopes(op: number, channel: number): readonly string[];
+}
+
 /**
  * A list of scopes is used as a key by identity, so callers that record many samples reuse the same array. A sample
  * counts for the overall metric and for each scope.
@@ -9,6 +16,7 @@ import type { Stalls } from '../timeline/stalls.ts';
 export interface MetricSink {
   /** Set if it takes the times as they could have been without these stalls (`Stalls.shorten`). */
   readonly stalls?: Stalls | undefined;
+  readonly sending?: Sending | undefined;
   /** Adds a sample to a distribution. */
   record(metric: string, scopes: readonly string[], value: number): void;
   /**

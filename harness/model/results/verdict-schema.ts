@@ -157,6 +157,9 @@ export function createVerdictSchema(z: typeof Zod) {
     offeredPerSecond: z.number(),
     carriedPerSecond: z.number(),
   });
+  const metrics = z.record(z.string(), z.union([z.number(), distribution]));
+  const metricBounds = z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional();
+  const lag = z.strictObject({ by: z.enum(['adapter', 'host', 'hearsay']), call: z.string().optional() });
   return z.strictObject({
     format: z.literal(VERDICT_FORMAT),
     version: z.literal(VERDICT_VERSION),
@@ -177,10 +180,11 @@ export function createVerdictSchema(z: typeof Zod) {
     properties: z.array(property),
     slos: z.array(slo),
     slosLeftOut: z.array(z.strictObject({ metric: z.string(), threshold: z.string(), reason: z.string() })).optional(),
-    metrics: z.record(z.string(), z.union([z.number(), distribution])),
+    metrics,
     amounts: z.record(z.string(), z.tuple([count, count])).optional(),
-    metricBounds: z.record(z.string(), z.tuple([z.number(), z.number().nullable()])).optional(),
+    metricBounds,
     withoutStalls: z.record(z.string(), z.number()).optional(),
+    fromPlan: z.strictObject({ lag, metrics, metricBounds }).optional(),
     countsSharedOnce: z.literal(true).optional(),
     notDue: z.record(z.string(), z.string()).optional(),
     clients: clients.optional(),

@@ -10,6 +10,9 @@ export const LATENCY_METRICS: readonly string[] = [
   'write_all_ms',
 ];
 
+/** A request that is sent within this time of its plan is on time, since Node's timers are no more exact. */
+export const TIMER_RESOLUTION_MS = 3;
+
 const CARRIED =
   'An operation is completed if it ended as ok or as a no-op and, if it is a sample of broadcast_all_ms or write_all_ms, reached all ' +
   'its receivers. For each name of operation, the fraction of such samples that did so stands for all that were responded to. If ' +
