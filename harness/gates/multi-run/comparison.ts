@@ -18,6 +18,7 @@ import {
 import { selectRuns } from '../../slo/compared-runs.ts';
 import { DEFINITIONS, isComparable, isEstimatedTraffic, mixesUsage } from '../../slo/definitions.ts';
 import { discardedLines, type OneSidedDiscards, oneSidedDiscards } from '../../slo/discarded-runs.ts';
+import { asPlanned, blockedRunDoubts, hiddenRegressions } from '../../slo/hidden-regressions.ts';
 import { difference } from '../../slo/rank-tests.ts';
 import { type Summary, uncountedLines } from '../../slo/summary.ts';
 import { isTime, waitedAlike, waitFloorMs } from '../../slo/wait-floor.ts';
@@ -80,20 +81,23 @@ export function compareRuns(
     comparisons: comparisons / RESOURCE_LEVEL,
     look,
   });
-  const counted = compareMetrics(a, b, change, {
-    ...scope,
-    floorsOf: look && waitedAlike(a, b) ? undefined : floorsOf(a, b),
-  });
+  const withFloors = { ...scope, floorsOf: look && waitedAlike(a, b) ? undefined : floorsOf(a, b) };
+  const counted = compareMetrics(a, b, change, withFloors);
+  const isLate = b.some(({ fromPlan }) => fromPlan !== undefined);
+  const planned = isLate ? compareMetrics(a.map(asPlanned), b.map(asPlanned), change, withFloors).rows : [];
+  const hidden = hiddenRegressions(counted.rows, planned, b);
+  const isShown = ({ figure }: ComparedRow) => hidden.skipped.every((each) => each.figure.name !== figure.name);
   const { skipped, isConclusive } = counted;
   const certain = isConclusive || look ? [] : regressionsDespiteOverload(before.runs, after.runs, change, scope);
   const isOpen = ({ figure }: { figure: { name: string } }) => !certain.some((row) => row.figure.name === figure.name);
-  const rows = [...certain, ...counted.rows.filter(isOpen)];
+  const rows = [...certain, ...counted.rows.filter(isOpen).filter(isShown)];
   const checked = (runs: typeof a): number => runs.filter(({ verdict }) => verdict !== 'unknown').length;
   const tooFew = missingEvidence('noRegression', { before: checked(a), after: checked(b), isEnough: isConclusive });
   const failures = compareFailures(before, after, selected, { alpha: ANOMALY_LEVEL * levelOf(scope), margin: change });
   const all = [
     ...failures.skipped,
     ...skipped.filter(isOpen),
+    ...hidden.skipped,
     ...resources.skipped,
     ...sampledApart,
     ...outdated.map((figure) => ({ figure, reason: OUTDATED, isDue: true })),
@@ -108,7 +112,8 @@ export function compareRuns(
   const discardedBefore = before.discarded?.length;
   const comparison = { rows: inOrderOfHarm, skipped: all, isConclusive, oneSided, discardedBefore, isTooLarge };
   if (look !== undefined && !hasRegression(comparison)) {
-    const isUndecided = tooFew !== undefined || comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
+    const isUndecided =
+      tooFew !== undefined || hidden.isSuspected || comparison.rows.some((row) => row.isSuspected || row.isFarWorse);
     const nextLook = a.length < look.runs ? look.runs : isUndecided ? look.next : undefined;
     if (nextLook !== undefined) {
       const missing = `the gate has ${a.length} of the ${nextLook} runs per side that it needs: repeat its command to resume it`;
@@ -118,6 +123,7 @@ export function compareRuns(
   const doubts = [
     ...(oneSided?.isBlocking ? [`${oneSided.text}, so it may cause the stalls itself`] : []),
     ...(tooFew === undefined ? farWorseLines(comparison.rows) : [`${tooFew}: repeat both sides with --runs 10`]),
+    ...blockedRunDoubts(b),
     ...skippedLines(
       all.filter(({ isDue }) => isDue),
       MAX_CHANGES_SHOWN,
