@@ -1,6 +1,8 @@
 /** Lays out the results of `npm run bench`. */
-import Table from 'cli-table3';
+
 import { formatNumber } from '../../harness/util/format.ts';
+import { table as markdownTable } from '../../reports/markdown/layout.ts';
+import { tableLines } from '../../reports/terminal/layout.ts';
 import type { PairedResult } from './against.ts';
 import type { PerfBenchmark } from './benchmarks.ts';
 
@@ -28,12 +30,15 @@ function cellsOf(row: Row): Record<string, string> {
 }
 
 export function formatTable(rows: readonly Row[], isMarkdown: boolean): string {
-  const cells = rows.map(cellsOf);
-  const head = Object.keys(cells[0] ?? {});
-  const body = cells.map((row) => Object.values(row));
-  if (isMarkdown) return [head, head.map(() => '---'), ...body].map((line) => `| ${line.join(' | ')} |`).join('\n');
-  const colWidths = head.map((title) => (title === 'what' ? 60 : null));
-  const table = new Table({ head, colWidths, wordWrap: true, style: { head: [], border: [] } });
-  table.push(...body);
-  return table.toString();
+  const all = rows
+    .map(cellsOf)
+    .map(({ name = '', what, ...cells }) => ({ title: name, details: what ? [what] : [], cells }));
+  const table = {
+    title: 'name',
+    columns: Object.keys(all[0]?.cells ?? {}),
+    rows: all.map((row) => ({ ...row, cells: Object.values(row.cells) })),
+  };
+  return isMarkdown
+    ? markdownTable(table)
+    : tableLines(table, { paint: (_, text) => text, columns: Infinity }).join('\n');
 }

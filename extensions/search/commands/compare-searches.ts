@@ -4,11 +4,10 @@
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import Table from 'cli-table3';
 import { isDirectory, readText, writeOutputFiles } from '../../../harness/app/execution/files.ts';
 import { caveatLines, storedCaveats } from '../../../harness/app/text/caveat-lines.ts';
 import { createOutDirectory } from '../../../harness/cli/common/flags.ts';
-import { type CliIo, createPaint } from '../../../harness/cli/common/io.ts';
+import { type CliIo, terminalOf } from '../../../harness/cli/common/io.ts';
 import { jsonLine } from '../../../harness/cli/common/json-output.ts';
 import type { CompareSearchesOptions } from '../../../harness/cli/extension-points.ts';
 import { resultFiles } from '../../../harness/gates/multi-run/result-files.ts';
@@ -25,8 +24,10 @@ import {
 } from '../../../harness/slo/paired.ts';
 import { formatNumber, percent, plural } from '../../../harness/util/format.ts';
 import { markdownText } from '../../../harness/util/markdown.ts';
-import { FOOTER } from '../../../reports/markdown/layout.ts';
+import { FOOTER, table as markdownTable } from '../../../reports/markdown/layout.ts';
 import type { Outcome } from '../../../reports/summary/model.ts';
+import type { Table } from '../../../reports/table.ts';
+import { tableLines } from '../../../reports/terminal/layout.ts';
 import { resultText } from '../explore/summary.ts';
 import {
   type ExploreFile,
@@ -147,19 +148,16 @@ const metricsOf = ({ tally, measured = [] }: ExploreFile): SearchMetrics => ({
   trials: tally.figures,
 });
 
-const HEADINGS = ['metric', 'after / before', 'trials', 'higher', 'lower', ''];
 const CHANGE_LABELS = { worse: 'regression', better: 'improvement', same: 'unchanged' } as const;
 
-function cellsOf(row: PairedRow): string[] {
-  return [
-    row.figure.doc,
-    ratioText(row),
-    String(row.trials),
-    percent(row.higher),
-    percent(row.lower),
-    CHANGE_LABELS[row.change],
-  ];
-}
+const tableOf = ({ rows }: ComparedSearches): Table => ({
+  title: 'metric',
+  columns: ['after / before', 'trials', 'higher', 'lower', { text: '' }],
+  rows: rows.map((row) => ({
+    title: row.figure.doc,
+    cells: [ratioText(row), String(row.trials), percent(row.higher), percent(row.lower), CHANGE_LABELS[row.change]],
+  })),
+});
 
 /**
  * Formats `1.3 times` or `1.9 times, never in 12 trials`. `lost` counts the trials in which the measured event no
@@ -206,30 +204,11 @@ function conclusion(result: ComparedSearches): string {
   return improvements === '' ? first : `${first}\nimprovements: ${improvements}`;
 }
 
-/** Creates a table without borders. */
-function plainTable(options: Pick<Table.TableConstructorOptions, 'head' | 'colAligns'>): Table.Table {
-  const lines = ['top', 'bottom', 'left', 'right', 'mid'];
-  const corners = ['top-left', 'top-right', 'bottom-left', 'bottom-right'];
-  const joints = lines.map((line) => `${line}-mid`);
-  const blankChars = Object.fromEntries([...lines, ...corners, ...joints].map((part) => [part, '']));
-  return new Table({
-    ...options,
-    style: { head: [], border: [], compact: true },
-    chars: { ...blankChars, middle: ' ' },
-  });
-}
-
 function table(result: ComparedSearches, io: CliIo): string {
-  const { rows } = result;
-  const paint = createPaint(io, io.stdout);
-  const styles = { worse: 'red', better: 'green', same: 'gray' } as const;
-  const grid = plainTable({ head: HEADINGS, colAligns: ['left', 'right', 'right', 'right', 'right', 'left'] });
-  for (const row of rows)
-    grid.push([...cellsOf(row).slice(0, -1), paint(styles[row.change], CHANGE_LABELS[row.change])]);
   const heading = `${plural(result.trials, 'trial')} of the same plans on both sides`;
   return [
     heading,
-    ...(rows.length === 0 ? [] : [grid.toString()]),
+    ...(result.rows.length === 0 ? [] : tableLines(tableOf(result), terminalOf(io, io.stdout))),
     ...caveatLines(notesOf(result)),
     conclusion(result),
     '',
@@ -237,11 +216,8 @@ function table(result: ComparedSearches, io: CliIo): string {
 }
 
 function markdownOf(result: ComparedSearches): string {
-  const { rows } = result;
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
-  const lines = [line(HEADINGS), '|---|---:|---:|---:|---:|---|', ...rows.map((row) => line(cellsOf(row)))];
   const notes = notesOf(result)
     .map((text) => `\nnote: ${markdownText(text)}\n`)
     .join('');
-  return `**${conclusion(result).replace('\n', '. ')}**\n\n${lines.join('\n')}\n${notes}\n${FOOTER}\n`;
+  return `**${conclusion(result).replace('\n', '. ')}**\n\n${markdownTable(tableOf(result))}\n${notes}\n${FOOTER}\n`;
 }

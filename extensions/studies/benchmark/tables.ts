@@ -4,6 +4,7 @@ import { rankOf } from '../../../harness/slo/run-values.ts';
 import { csvLine } from '../../../harness/util/csv.ts';
 import { markdownText } from '../../../harness/util/markdown.ts';
 import { sanitize } from '../../../reports/html.ts';
+import * as markdown from '../../../reports/markdown/layout.ts';
 import { headlinesOf } from './headlines.ts';
 import { measureNames, measureOf, readMeasure } from './measures.ts';
 import { METHOD } from './method.ts';
@@ -24,14 +25,16 @@ export const headlinesText = (results: readonly ScenarioResult[]): string =>
 /** Formats a table per scenario, and the method. */
 export function markdownOf(results: readonly ScenarioResult[]): string {
   const maxRuns = maxRunCount(results);
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |\n`;
   const sections = results.map((result) => {
     const { name, question, note } = result.scenario;
     const { heads, rows, notes } = tableOf(result, maxRuns);
-    const body = rows.map(({ title, values }) => [title, ...values.map(({ text }) => text)].map(escapeMarkdown));
-    const table = [[nameInMarkdown(name), ...heads], ['---', ...heads.map(() => '---')], ...body].map(line).join('');
+    const body = rows.map(({ title, values }) => ({
+      title: escapeMarkdown(title),
+      cells: values.map(({ text }) => escapeMarkdown(text)),
+    }));
+    const table = markdown.table({ title: nameInMarkdown(name), columns: heads.map((text) => ({ text })), rows: body });
     const text = escapeMarkdown([note ?? '', ...notes].join(' ').trim());
-    return `### ${escapeMarkdown(question)}\n\n${table}${text === '' ? '' : `\n${text}\n`}`;
+    return `### ${escapeMarkdown(question)}\n\n${table}\n${text === '' ? '' : `\n${text}\n`}`;
   });
   return [...sections, `### Method\n\n${METHOD.map((text) => `- ${escapeMarkdown(text)}\n`).join('')}`].join('\n');
 }

@@ -4,7 +4,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import type { MemberCommand } from '../../model/system.ts';
 import { directoriesOf } from '../common/backend.ts';
@@ -74,6 +73,6 @@ export async function putFiles(container: Docker.Container, life: number, comman
     ...Object.entries(files).map(([name, text]) => fileOf(name, Buffer.from(text))),
     ...Object.entries(copies).map(([name, source]) => fileOf(name, readFileSync(source))),
   ];
-  const archive = Readable.from(tarOf(entries), { objectMode: false });
+  const archive = tarOf(entries);
   await container.putArchive(archive, { path: STATE_DIRECTORY }).catch(throwStartFailure);
 }

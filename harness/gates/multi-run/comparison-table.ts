@@ -215,17 +215,16 @@ export function terminalTable(table: ComparisonTable, terminal: Terminal): strin
 }
 
 export function markdownTable(table: ComparisonTable): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
   const rows = groupsOf(table.comparison).flatMap(({ heading, mark, rows }) => [
-    line([`**${heading}**`, ...HEADINGS.slice(1).map(() => '')]),
+    { title: `**${heading}**`, cells: [] },
     ...rows.map((row) => {
       const [title, key, ...numbers] = cellsOf(row);
-      return line([`${mark} ${title}`, `\`${key}\``, ...numbers]);
+      return { title: `${mark} ${title}`, cells: [`\`${key}\``, ...numbers] };
     }),
   ]);
-  const alignments = HEADINGS.map((_, column) => (column < FIRST_NUMBER ? '---' : '---:'));
+  const [title = '', key = '', ...numbers] = HEADINGS;
   const paragraphs = (lines: readonly string[]): string[] => lines.map((text) => markdownText(text.replace('\n', ' ')));
-  const grid = [line(HEADINGS), line(alignments), ...rows].join('\n');
+  const grid = markdown.table({ title, columns: [{ text: key }, ...numbers], rows });
   return `${[...paragraphs(headerOf(table)), grid, ...paragraphs(notesOf(table, table.comparison.rows))].join('\n\n')}\n`;
 }
 

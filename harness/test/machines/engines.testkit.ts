@@ -1,7 +1,6 @@
 /** The kinds of engine that users have. Each is private, and reaches no registry. */
 import { chmodSync, chownSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { execa } from 'execa';
 import { writeFiles } from '../../app/subjects/project.testkit.ts';
@@ -103,9 +102,7 @@ export async function addNodeImages({ host, socket }: Engine, tags: readonly str
   const engine = engineAt(socket ?? host);
   const [tag = '', ...others] = tags;
   const repo = 'docker.io/library/node';
-  await awaitProgress(
-    await engine.importImage(Readable.from(tarOf(all), { objectMode: false }), { repo: `${repo}:${tag}` }),
-  );
+  await awaitProgress(await engine.importImage(tarOf(all), { repo: `${repo}:${tag}` }));
   for (const other of others) await engine.getImage(`${repo}:${tag}`).tag({ repo, tag: other });
 }
 

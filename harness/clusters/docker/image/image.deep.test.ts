@@ -1,8 +1,10 @@
 /** Tests the image's contents and the tar archive that carries them. */
+
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import manifest from '../../../../package.json' with { type: 'json' };
@@ -16,17 +18,17 @@ import { type TarEntry, tarOf } from './tar.ts';
 async function unpack(entries: readonly TarEntry[]): Promise<{ folder: string; names: string[] }> {
   const dir = mkdtempSync(join(tmpdir(), 'hearsay-tar-'));
   const archive = join(dir, 'archive.tar');
-  writeFileSync(archive, Buffer.concat([...tarOf(entries)]));
+  writeFileSync(archive, await buffer(tarOf(entries)));
   const { stdout } = await execa('tar', ['--list', '--file', archive]);
-  await execa('tar', ['--extract', '--no-same-owner', '--file', archive, '--directory', dir]);
+  await execa('tar', ['--extract', '--same-permissions', '--no-same-owner', '--file', archive, '--directory', dir]);
   return { folder: dir, names: stdout.split('\n') };
 }
 
 describe('tar archives', () => {
   it('are readable by tar: contents, modes, links, long paths and sizes at block boundaries', async () => {
-    const long = `${'d'.repeat(90)}/${'e'.repeat(60)}/file`;
+    const long = `${'d'.repeat(90)}/${'e'.repeat(160)}/file`;
     const { folder: dir, names } = await unpack([
-      { type: 'directory', path: 'bin', mode: 0o755 },
+      { type: 'directory', path: 'bin', mode: 0o1777 },
       { type: 'file', path: 'bin/a', mode: 0o755, bytes: Buffer.alloc(512, 'a') },
       { type: 'file', path: 'empty', mode: 0o644, bytes: Buffer.alloc(0) },
       { type: 'file', path: long, mode: 0o644, bytes: Buffer.alloc(513, 'b') },
@@ -37,20 +39,11 @@ describe('tar archives', () => {
       expect(readFileSync(join(dir, 'bin/b'), 'utf8')).toBe('a'.repeat(512));
       expect(readFileSync(join(dir, long), 'utf8')).toBe('b'.repeat(513));
       expect(statSync(join(dir, 'bin/a')).mode & 0o777).toBe(0o755);
+      expect(statSync(join(dir, 'bin')).mode & 0o7777).toBe(0o1777);
       expect(statSync(join(dir, 'empty')).size).toBe(0);
     } finally {
       rmSync(dir, { recursive: true, force: true });
     }
-  });
-
-  it('reject a path that is too long', () => {
-    const entry: TarEntry = { type: 'directory', path: 'x'.repeat(101), mode: 0o755 };
-    expect(() => [...tarOf([entry])]).toThrowErrorMatchingInlineSnapshot(
-      `[RangeError: path too long for a tar archive: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx]`,
-    );
-    expect(() => [...tarOf([{ type: 'link', path: 'a', target: entry.path }])]).toThrowErrorMatchingInlineSnapshot(
-      `[RangeError: link target too long for a tar archive: xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx]`,
-    );
   });
 });
 

@@ -2,7 +2,6 @@
  * Provides the member image without a registry: assembles it from local files, or builds it from the Dockerfile if
  * those do not run in it.
  */
-import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import manifest from '../../../../package.json' with { type: 'json' };
 import { UnavailableError } from '../../../model/errors.ts';
@@ -143,7 +142,7 @@ export async function ensureImported(engine: Docker, content: ImageContent): Pro
     ];
     // Podman ignores a separate tag.
     const options = { repo: `${repository}:${tag}`, changes };
-    await awaitProgress(await engine.importImage(Readable.from(tarOf(entries), { objectMode: false }), options));
+    await awaitProgress(await engine.importImage(tarOf(entries), options));
   });
 }
 
