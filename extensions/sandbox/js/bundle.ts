@@ -32,7 +32,7 @@ export function buildScript(
       target: 'node20',
       logLevel: 'silent',
       define,
-      // Transpile async functions, so that they create promises with the sandbox's Promise class (prelude.ts).
+      // Transpile async functions, so that they create promises with the sandbox's Promise class (prelude.cjs).
       supported: { 'async-await': false, 'async-generator': false, 'for-await': false, 'dynamic-import': false },
     });
     return outputFiles[0]?.contents ?? new Uint8Array();

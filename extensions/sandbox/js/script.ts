@@ -13,7 +13,7 @@ import { type Context, createContext, Script as Source } from 'node:vm';
 import { excerpt } from '../../../harness/model/errors.ts';
 import type { Machine, SandboxedProgram } from '../program.ts';
 import { scriptFiles } from './files.ts';
-import { PRELUDE } from './prelude.ts';
+import PRELUDE from './prelude.cjs?raw' with { type: 'text' };
 
 const NS_PER_MS = 1e6;
 /** Each clock read advances the clock by this much; otherwise a busy-waiting program would never see time pass. */

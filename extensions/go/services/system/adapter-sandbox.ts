@@ -11,7 +11,7 @@ import type { Cluster } from '../../../../harness/model/cluster.ts';
 import type { UserError } from '../../../../harness/model/errors.ts';
 import { StalledError } from '../../../../harness/subjects/watchdog/watchdog.ts';
 import { split } from '../../../../harness/util/rng.ts';
-import { PRELUDE } from '../../../sandbox/js/prelude.ts';
+import PRELUDE from '../../../sandbox/js/prelude.cjs?raw' with { type: 'text' };
 import { adapterProblemOf, toUserError } from '../../../systems/adapter-errors.ts';
 import type { PreloadCommand, PreloadResponse } from '../../../systems/driver/preload.ts';
 import type { DriverCommand, DriverReport } from '../../../systems/driver/run-driver.ts';

@@ -22,6 +22,7 @@ import { maxUnavailable } from '../shared/max-unavailable.ts';
 import { MEMBER_METADATA, metadataClaims } from '../shared/member-metadata.ts';
 import { namesByAddress } from '../shared/names-by-address.ts';
 import { seedAddressesOf } from '../shared/seed-hosts.ts';
+import MEMBER_PROGRAM from './member.lua?raw' with { type: 'text' };
 
 export type TarantoolSettings = {
   readonly heartbeatMs: number;
@@ -140,39 +141,6 @@ const claims: readonly Claim<TarantoolSettings>[] = [
 const SWIM_PORT = 3301;
 const VIEW_PORT = 8080;
 
-const MEMBER_PROGRAM = `
-local json, fiber, socket = require('json'), require('fiber'), require('socket')
-local file = io.open('member.json')
-local config = json.decode(file:read('*a'))
-file:close()
-local member = assert(require('swim').new(config.swim))
-for _, seed in ipairs(config.seeds) do assert(member:add_member(seed)) end
-
-local function view()
-  local listed = {}
-  for _, one in member:pairs() do
-    local incarnation = one:incarnation()
-    -- The generation is the start time in microseconds, so adding the version, which counts refutations and payloads, keeps the order.
-    local number = tonumber(incarnation.generation + incarnation.version)
-    table.insert(listed, {uri = one:uri(), status = one:status(), incarnation = number, payload = one:payload()})
-  end
-  return json.encode(listed)
-end
-
-assert(socket.tcp_server(config.host, ${VIEW_PORT}, function(client)
-  local request = client:read('\\r\\n\\r\\n')
-  local payload = request:match('^PUT /payload/(%S*)')
-  if payload then assert(member:set_payload(payload ~= '' and payload or nil)) end
-  local isLeaving = request:startswith('POST /leave')
-  client:write('HTTP/1.0 200 OK\\r\\n\\r\\n' .. view())
-  if not isLeaving then return end
-  member:quit()
-  -- The leave messages are sent in the background.
-  fiber.sleep(1)
-  os.exit(0)
-end))
-`;
-
 /** Derives a member's identity from its address, so that it survives a restart. */
 function identityOf(address: string): { readonly uri: string; readonly uuid: string } {
   const digits = address.split('.').map((octet) => Number(octet).toString(16).padStart(2, '0'));
@@ -280,6 +248,7 @@ export const tarantool: System<TarantoolSettings> = {
         ack_timeout: chosen.ackTimeoutMs / 1000,
         gc_mode: chosen.gcMode,
       },
+      port: VIEW_PORT,
       seeds: seedAddressesOf(member).map(identityOf),
     };
     return { args: ['member.lua'], files: { 'member.lua': MEMBER_PROGRAM, 'member.json': JSON.stringify(config) } };

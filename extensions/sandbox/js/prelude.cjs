@@ -1,9 +1,11 @@
+// biome-ignore-all lint/suspicious/noShadowRestrictedNames: it replaces these globals
+// biome-ignore-all lint/suspicious/noThenProperty: it extends Promise
 /**
  * The runtime environment of a JavaScript program. It is evaluated inside the program's own VM context, so that all
  * promises and errors belong to that realm. `host` is the only way out. It replaces the Node APIs that use time,
  * randomness or I/O.
  */
-export const PRELUDE = `(host) => {
+(host) => {
   'use strict';
   const RealDate = Date;
   globalThis.Date = class Date extends RealDate {
@@ -18,7 +20,8 @@ export const PRELUDE = `(host) => {
   Math.random = host.random;
   for (const name of ['WeakRef', 'FinalizationRegistry', 'Atomics', 'SharedArrayBuffer']) delete globalThis[name];
 
-  // As in Node, an unhandled rejection ends the program. It can only be detected here, and only if every promise uses this class.
+  // As in Node, an unhandled rejection ends the program. It can only be detected here,
+  // and only if every promise uses this class.
   const RealPromise = Promise;
   let isTracking = false;
   globalThis.Promise = class Promise extends RealPromise {
@@ -57,7 +60,10 @@ export const PRELUDE = `(host) => {
       return this.on(name, wrapper);
     }
     off(name, listener) {
-      this.#listeners.set(name, (this.#listeners.get(name) ?? []).filter((other) => other !== listener));
+      this.#listeners.set(
+        name,
+        (this.#listeners.get(name) ?? []).filter((other) => other !== listener),
+      );
       return this;
     }
     removeListener(name, listener) {
@@ -102,11 +108,13 @@ export const PRELUDE = `(host) => {
     };
   };
 
-  const setTimer = (isRepeated) => (action, delayMs = 0, ...args) => {
-    const id = host.setTimer(() => action(...args), Math.max(1, Number(delayMs) || 1), isRepeated);
-    const timer = { ref: () => timer, unref: () => timer, hasRef: () => true, [Symbol.toPrimitive]: () => id };
-    return timer;
-  };
+  const setTimer =
+    (isRepeated) =>
+    (action, delayMs = 0, ...args) => {
+      const id = host.setTimer(() => action(...args), Math.max(1, Number(delayMs) || 1), isRepeated);
+      const timer = { ref: () => timer, unref: () => timer, hasRef: () => true, [Symbol.toPrimitive]: () => id };
+      return timer;
+    };
   const clear = (timer) => host.clearTimer(Number(timer ?? -1));
   const setImmediate = (action, ...args) => {
     const id = host.setTimer(() => action(...args), 0, false);
@@ -149,8 +157,17 @@ export const PRELUDE = `(host) => {
   };
   hrtime.bigint = () => BigInt(Math.round(host.monotonicNs()));
   Object.assign(process, {
-    stdin, stdout: createWritable((text) => host.write(1, text)), stderr: createWritable((text) => host.write(2, text)), argv: ['node', 'program'], env: { HOME: '/' }, pid: 1, platform: 'linux',
-    version: host.version, versions: { node: host.version.slice(1) }, exitCode: 0, hrtime,
+    stdin,
+    stdout: createWritable((text) => host.write(1, text)),
+    stderr: createWritable((text) => host.write(2, text)),
+    argv: ['node', 'program'],
+    env: { HOME: '/' },
+    pid: 1,
+    platform: 'linux',
+    version: host.version,
+    versions: { node: host.version.slice(1) },
+    exitCode: 0,
+    hrtime,
     exit: (code) => host.exit(code ?? process.exitCode),
     nextTick: (action, ...args) => queueMicrotask(() => action(...args)),
     uptime: () => host.monotonicNs() / 1e9,
@@ -158,7 +175,7 @@ export const PRELUDE = `(host) => {
     memoryUsage: () => ({ rss: 0, heapTotal: 0, heapUsed: 0, external: 0 }),
   });
 
-  const formatLine = (args) => host.format(...args) + '\\n';
+  const formatLine = (args) => `${host.format(...args)}\n`;
   const console = {};
   for (const name of ['log', 'info', 'debug']) console[name] = (...args) => host.write(1, formatLine(args));
   for (const name of ['error', 'warn', 'trace']) console[name] = (...args) => host.write(2, formatLine(args));
@@ -168,7 +185,7 @@ export const PRELUDE = `(host) => {
     const lines = new EventEmitter();
     let rest = '';
     (options.input ?? options).on('data', (text) => {
-      const parts = (rest + text).split(/\\r?\\n/);
+      const parts = (rest + text).split(/\r?\n/);
       rest = parts.pop();
       for (const part of parts) lines.emit('line', part);
     });
@@ -179,7 +196,8 @@ export const PRELUDE = `(host) => {
 
   const crypto = {
     randomBytes: host.randomBytes,
-    randomInt: (from, to) => (to === undefined ? Math.floor(host.random() * from) : from + Math.floor(host.random() * (to - from))),
+    randomInt: (from, to) =>
+      to === undefined ? Math.floor(host.random() * from) : from + Math.floor(host.random() * (to - from)),
     randomUUID() {
       const bytes = host.randomBytes(16);
       bytes[6] = (bytes[6] & 15) | 64;
@@ -192,7 +210,8 @@ export const PRELUDE = `(host) => {
     },
     createHash: host.createHash,
   };
-  // Each node:fs function has a sync, a promise and a callback form. Errors are recreated, so that they belong to the program's realm.
+  // Each node:fs function has a sync, a promise and a callback form. Errors are recreated,
+  // so that they belong to the program's realm.
   const fs = { writeSync: (file, text) => host.write(file, text), promises: {} };
   for (const [name, call] of Object.entries(host.files)) {
     const callSync = (...args) => {
@@ -202,7 +221,7 @@ export const PRELUDE = `(host) => {
         throw Object.assign(new Error(error.message), { code: error.code });
       }
     };
-    fs[name + 'Sync'] = callSync;
+    fs[`${name}Sync`] = callSync;
     fs.promises[name] = async (...args) => callSync(...args);
     fs[name] = (...args) => {
       const done = args.pop();
@@ -216,9 +235,17 @@ export const PRELUDE = `(host) => {
 
   Object.assign(globalThis, timers, host.globals, { console, process, performance, crypto, global: globalThis });
   const modules = {
-    events: EventEmitter, readline: { createInterface }, 'readline/promises': { createInterface }, process, fs,
+    events: EventEmitter,
+    readline: { createInterface },
+    'readline/promises': { createInterface },
+    process,
+    fs,
     'fs/promises': fs.promises,
-    timers, 'timers/promises': timerPromises, crypto, perf_hooks: { performance }, console,
+    timers,
+    'timers/promises': timerPromises,
+    crypto,
+    perf_hooks: { performance },
+    console,
     ...host.modules,
   };
   const module = { exports: {} };
@@ -227,8 +254,8 @@ export const PRELUDE = `(host) => {
     feed: (text) => stdin.emit('data', text),
     require(name) {
       const found = modules[name.replace(/^node:/, '')];
-      if (found === undefined) throw new Error('the simulator has no module ' + name);
+      if (found === undefined) throw new Error(`the simulator has no module ${name}`);
       return found;
     },
   };
-}`;
+};
