@@ -2,15 +2,15 @@
 
 import { addTo } from '../../impl/primitives/entries.ts';
 import { maxMembersOn } from '../app/cluster-registry.ts';
-import { OVERLOADED } from '../model/recorded/overload.ts';
 import { describeExpectation } from '../model/results/expectation.ts';
 import { causesFirst, titleOf } from '../model/results/harm.ts';
 import { readMetric } from '../model/results/measurements.ts';
 import { formatChange, formatNumber, listed, plural } from '../util/format.ts';
 import type { Headline } from './answer.ts';
 import { type Caveat, cellOf, exact } from './cells.ts';
-import { CPU, MAX_PEAK_REACH, MEAN, MEMORY, NEVER_COMPLETED } from './estimates.ts';
+import { CPU, MAX_PEAK_REACH, MEAN, MEMORY } from './estimates.ts';
 import { isSameLoad, pointText, rateText } from './load.ts';
+import type { Decline } from './load-model.ts';
 import { isCoarse } from './rate-search.ts';
 import { capacityCommand } from './request.ts';
 import { heaviest, type Study } from './study.ts';
@@ -53,12 +53,12 @@ export function failuresOf({ runs, failed = [] }: Study): string[] {
 /** Returns the command that gives the declined values, if more runs can. */
 export function nextStepOf(
   study: Study,
-  reasons: readonly string[],
+  declines: readonly Decline[],
   members: number,
 ): { text: string; command?: string } | undefined {
   const { request, out, protocols, runMsAt, failed = [], byLoad } = study;
   const { largestRun, runBasis, model, load } = heaviest(study);
-  if (reasons.every((reason) => reason === NEVER_COMPLETED)) return undefined;
+  if (declines.every(({ cause }) => cause === 'incomplete')) return undefined;
   const propose = (
     what: string,
     change: Partial<typeof request>,
@@ -85,7 +85,7 @@ export function nextStepOf(
   }
   const isHostFull =
     failed.length > 0 ||
-    reasons.some((reason) => reason.startsWith(OVERLOADED)) ||
+    declines.some(({ cause }) => cause === 'host') ||
     (backlog ? backlog.limit !== 'service' : !isSameLoad(load, model?.sampled.reference ?? load));
   const where = isHostFull ? ' on a larger machine or with --cluster kubernetes' : '';
   const max = maxMembersOn(request.system?.cluster ?? 'sim');

@@ -2,6 +2,7 @@
  * The value of each metric under one load, at any cluster size: from the runs of that size, or extrapolated where the
  * fit passed its test.
  */
+
 import { entryOf } from '../../impl/primitives/entries.ts';
 import { channelOf } from '../facts/traffic.ts';
 import { STATISTICS, splitStatistic } from '../model/results/measurements.ts';
@@ -9,7 +10,7 @@ import { formatChange, formatNumber } from '../util/format.ts';
 import { type HoldOut, MIN_SIZES, type Prediction } from './extrapolation.ts';
 import { eventPeaks, type Growth, growthOf, kindOfMetric, type SyncScales, TOLERANCES } from './growth.ts';
 import { isSameLoad, type Load, pointText } from './load.ts';
-import type { LoadModel } from './load-model.ts';
+import type { Decline, LoadModel } from './load-model.ts';
 import { MAX_SIZE } from './request.ts';
 import {
   type Basis,
@@ -54,8 +55,6 @@ const MAX_REACH = 25;
  */
 export const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
 
-export const NEVER_COMPLETED = 'in some runs it never reached all members';
-
 type Interval = readonly [min: number, max: number];
 
 interface EstimateKey {
@@ -78,9 +77,7 @@ export interface CapacityEstimate extends EstimateKey {
   readonly law?: Growth['law'];
 }
 
-export interface DeclinedEstimate extends EstimateKey {
-  /** Why the metric has no value. */
-  readonly declined: string;
+export interface DeclinedEstimate extends EstimateKey, Decline {
   /** The interval, if the fit supports that much. */
   readonly between?: Interval;
 }
@@ -170,13 +167,13 @@ export class Estimates {
     const row = (own ?? this.#seriesOf(figure, scope).rows).find((each) => each.members === members);
     if (row !== undefined) return estimateOf(row);
     const unusable = model?.whyUnusable(point, figure, scope);
-    if (unusable !== undefined) return { ...key, declined: unusable };
+    if (unusable !== undefined) return { ...key, ...unusable };
     if (!this.has(figure, scope)) return undefined;
     if (model?.covers(figure, scope)) {
       const declined = this.#whyDeclined(key);
       const fit = model.fit(figure, scope);
       return fit === undefined || declined !== undefined
-        ? { ...key, declined: declined ?? '' }
+        ? { ...key, declined: '', ...declined }
         : this.#ordered(key, fit.at(point), 'by load');
     }
     if (!isSameLoad(load, reference))
@@ -193,37 +190,42 @@ export class Estimates {
   }
 
   /** Payload and received traffic are declined together with what is sent on the wire. */
-  #whyDeclined(key: EstimateKey): string | undefined {
+  #whyDeclined(key: EstimateKey): Decline | undefined {
     const figure = sentOnWire(key.figure);
     const hasLead = figure !== key.figure && this.has(figure, key.scope);
     return (hasLead ? this.#whyUnfit({ ...key, figure }) : undefined) ?? this.#whyUnfit(key);
   }
 
-  #whyUnfit(key: EstimateKey): string | undefined {
+  #whyUnfit(key: EstimateKey): Decline | undefined {
     const { members, figure, scope } = key;
     const model = this.model?.covers(figure, scope) ? this.model : undefined;
     const rows = model?.rowsOf(figure, scope) ?? this.#seriesOf(figure, scope).rows;
-    if (rows.some((row) => isCensored(row, 'max'))) return NEVER_COMPLETED;
+    if (rows.some((row) => isCensored(row, 'max')))
+      return { declined: 'in some runs it never reached all members', cause: 'incomplete' };
     const fit = model === undefined ? this.growth(figure, scope) : model.fit(figure, scope);
-    if (fit === undefined) return `it was measured at fewer than ${MIN_SIZES} sizes`;
+    if (fit === undefined) return { declined: `it was measured at fewer than ${MIN_SIZES} sizes` };
     if ('holdOut' in fit && !fit.holdOut.isWithinTolerance) {
       const { error, members: tested } = fit.holdOut;
-      return `a fit to the smaller sizes misses ${tested} members${Number.isFinite(error) ? ` by ${formatChange(error)}` : ''}`;
+      return {
+        declined: `a fit to the smaller sizes misses ${tested} members${Number.isFinite(error) ? ` by ${formatChange(error)}` : ''}`,
+      };
     }
     if (members > this.reach)
-      return `${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`;
+      return {
+        declined: `${formatNumber(this.reach)} members is the limit, ${MAX_REACH} times the largest size measured`,
+      };
     if (model !== undefined) return model.whyUnfit({ ...this.load, members }, figure, scope);
     const mean = { ...key, figure: meanOf(figure) };
-    return kindOfMetric(mean.figure) === 'mean'
-      ? knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each))
-      : undefined;
+    if (kindOfMetric(mean.figure) !== 'mean') return undefined;
+    const declined = knownErrorOf(this.capacity, mean, (each) => this.growth(mean.figure, each));
+    return declined === undefined ? undefined : { declined };
   }
 
   #extrapolate(key: EstimateKey): CapacityEstimate | DeclinedEstimate | undefined {
     const { members, figure, scope } = key;
     if (kindOfMetric(figure) === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
     const [declined, growth] = [this.#whyDeclined(key), this.growth(figure, scope)];
-    if (growth === undefined || declined !== undefined) return { ...key, declined: declined ?? '' };
+    if (growth === undefined || declined !== undefined) return { ...key, declined: '', ...declined };
     if (figure.startsWith('peak_') && members > this.#peakReach) {
       const reason = `a peak is extrapolated only up to ${formatNumber(this.#peakReach)} members`;
       return { ...key, declined: reason, between: this.#peakInterval(key, growth) };

@@ -103,7 +103,7 @@ test('after a backlog, proposes runs of the size that was asked for, and keeps t
     ...{ profile: 'default', loss: 0, timeMs: undefined, workloads: undefined },
   };
   const commandAt = (members: number) =>
-    nextStepOf({ ...studyOf(request, estimates), out: 'sizing' }, ['a backlog grew'], members)?.command;
+    nextStepOf({ ...studyOf(request, estimates), out: 'sizing' }, [{ declined: 'a backlog grew' }], members)?.command;
   expect(commandAt(24)).toContain('--exact --out sizing --members 24');
   expect(commandAt(12)).toContain('--find rate --members 12');
   expect(commandAt(5)).toContain('--find rate --members 5');

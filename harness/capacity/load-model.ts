@@ -54,6 +54,13 @@ export function withUsableMetrics(run: MeasuredRun): MeasuredRun {
   return { ...run, metrics: Object.fromEntries(Object.entries(run.metrics).filter(([name]) => isUsable(name))) };
 }
 
+export interface Decline {
+  /** Why the metric has no value. */
+  readonly declined: string;
+  /** Set if more runs here would not help: the host is too small, or the event does not always complete. */
+  readonly cause?: 'host' | 'incomplete' | undefined;
+}
+
 export class LoadModel {
   readonly sampled: Sampled;
   readonly rows: readonly LoadRow[];
@@ -105,17 +112,21 @@ export class LoadModel {
   }
 
   /** Says why the runs that measured a metric give no value for this point, if that is so. */
-  whyUnusable(point: Point, figure: string, scope: string): string | undefined {
+  whyUnusable(point: Point, figure: string, scope: string): Decline | undefined {
     const key = scopedName(scope, splitStatistic(figure).key);
     const runs = this.sampled.runs.filter(({ metrics }) => key in metrics);
     const { spec, backlog } = (runs.length > 0 && this.saturatedAt(point)) || {};
     if (spec && backlog) {
       const who = { service: 'the service', host: 'this machine', hearsay: 'hearsay' }[backlog.limit];
-      return `a backlog grew with ${pointText(spec)}, of which ${who} carried ${rateText(backlog.carriedPerSecond)}`;
+      return {
+        declined: `a backlog grew with ${pointText(spec)}, of which ${who} carried ${rateText(backlog.carriedPerSecond)}`,
+      };
     }
     const spoilt = runs.find((run) => run.backlog !== undefined || (run.isOverloaded && isTime(figure)));
     const hasFewSizes = valuesOf(this.rowsOf(figure, scope), ({ members }) => members).length < MIN_SIZES;
-    return spoilt && hasFewSizes ? `${OVERLOADED} with ${pointText(spoilt.spec)}` : undefined;
+    return spoilt && hasFewSizes
+      ? { declined: `${OVERLOADED} with ${pointText(spoilt.spec)}`, cause: 'host' }
+      : undefined;
   }
 
   /** Undefined if there is no fit, whether or not it passed its tests. */
@@ -127,14 +138,17 @@ export class LoadModel {
   }
 
   /** Says why a fit must not be used at this point, if that is so. */
-  whyUnfit({ members, ratePerSecond = 0 }: Point, figure: string, scope: string): string | undefined {
+  whyUnfit({ members, ratePerSecond = 0 }: Point, figure: string, scope: string): Decline | undefined {
     const rows = this.rowsOf(figure, scope);
     const { tests = [] } = this.fit(figure, scope) ?? {};
     // Up to the largest size, only the test of the load matters.
     const failed = tests.slice(members > (tests[0]?.members ?? 0) ? 0 : 1).find((test) => !test.isWithinTolerance);
-    if (failed) return `a fit to the other runs misses ${pointText(failed)} by ${formatChange(failed.error)}`;
+    if (failed)
+      return { declined: `a fit to the other runs misses ${pointText(failed)} by ${formatChange(failed.error)}` };
     const highest = Math.max(...rows.map((row) => row.ratePerSecond ?? 0));
-    return ratePerSecond > MAX_RATE_REACH * highest ? `${OVERLOADED} above ${rateText(highest)}` : undefined;
+    return ratePerSecond > MAX_RATE_REACH * highest
+      ? { declined: `${OVERLOADED} above ${rateText(highest)}`, cause: 'host' }
+      : undefined;
   }
 }
 

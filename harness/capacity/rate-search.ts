@@ -4,8 +4,7 @@ import type { Plan } from '../model/plan.ts';
 import { describeLag } from '../model/results/lag.ts';
 import { type Reading, readMetric } from '../model/results/measurements.ts';
 import type { PropertyResult, SloEvaluation, SloInput } from '../model/verdict.ts';
-import { prepareSlos } from '../slo/evaluate.ts';
-import { lateSendingReason } from '../slo/late-sending.ts';
+import { doubtAbout, prepareSlos } from '../slo/evaluate.ts';
 import type { Slo } from '../slo/slo-file.ts';
 import { percent } from '../util/format.ts';
 import { type Point, rateText, roundTo } from './load.ts';
@@ -64,7 +63,7 @@ export const isCoarse = (reading: Reading | undefined): boolean =>
 const isOwn = ({ by }: RateLimit): boolean => by === 'slo' || by === 'service';
 
 function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): RateLimit | undefined {
-  const { backlog, properties = [], isOverloaded, stall, plan, fromPlan } = trial;
+  const { backlog, properties = [], isOverloaded, plan, fromPlan } = trial;
   const blocked = fromPlan?.lag.by === 'adapter' ? describeLag(fromPlan.lag).cause : undefined;
   const host = { by: 'host', reason: 'this machine could not keep up' } as const;
   if (backlog?.limit === 'hearsay') return { by: 'hearsay', reason: blocked ?? 'hearsay could not keep up' };
@@ -90,11 +89,12 @@ function limitOf(trial: Trial, { slos }: SloEvaluation, given: readonly Slo[]): 
     const { metric, threshold, reason, status } = unmet;
     const reading = readMetric(trial, metric);
     if (reading === undefined) return { by: 'unknown', reason: `${metric} is unknown: ${reason}` };
-    if (stall !== undefined && reason?.startsWith(stall)) return host;
+    const slo = given.find(({ name, text }) => name === metric && text === threshold);
+    const cause = slo && doubtAbout(slo, trial)?.cause;
+    if (cause === 'stall') return host;
     const found = `${metric} was ${formatReading(metric, reading)}`;
     if (status === 'missed') return blame({ by: 'slo', reason: `${found}, and its SLO is ${threshold}` });
-    const isLate = given.some((slo) => slo.name === metric && lateSendingReason(slo, trial) !== undefined);
-    if (isLate) return blame({ by: 'hearsay', reason: `${found}, but ${reason}` });
+    if (cause === 'lag') return blame({ by: 'hearsay', reason: `${found}, but ${reason}` });
     return blame({ by: 'unknown', reason: `${found}, which does not decide its SLO of ${threshold}` });
   }
   const open = properties.find(({ verdict }) => verdict === 'unknown');

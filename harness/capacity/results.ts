@@ -65,7 +65,10 @@ export function capacityJson(study: Study, slo: SloAnswer | undefined) {
   const all = byLoad.flatMap((estimates) =>
     estimates.all(sizes).map((estimate) => {
       const { members, figure, scope } = estimate;
-      if ('declined' in estimate) return { ...estimate, ...estimates.load };
+      if ('declined' in estimate) {
+        const { cause: _, ...stored } = estimate;
+        return { ...stored, ...estimates.load };
+      }
       const event = scope === '' && figure.startsWith('peak_') ? estimates.peakEvent(members, figure) : undefined;
       const validation = verdictOn(request, estimates, estimate)?.status;
       return { ...estimate, ...estimates.load, phase: event ?? phaseOf(estimate), event, validation };

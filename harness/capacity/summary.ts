@@ -110,13 +110,18 @@ export function summarizeCapacity(study: Study, answer?: SloAnswer): CapacitySum
   const headlines = table.labels === undefined ? all : mainHeadlines(all);
   const byReason = declinedOf(study, headlines, members);
   const declined = [...byReason.values()].flat();
-  const nextStep = nextStepOf(study, [...byReason.keys()], members);
+  const declines = headlines
+    .flatMap(({ figure }) => estimates.at(members, figure) ?? [])
+    .filter((one) => 'declined' in one);
+  const nextStep = nextStepOf(study, declines, members);
   // Without a mean there is no answer.
   const status = answer?.status ?? rateStatus(study) ?? (estimates.valueAt(members, MEAN.sent) ? 'met' : 'unknown');
   const unknown = counts.unknown + failed.length > 0 || status === 'unknown';
   const exitCode = exitCodeFor({ invalid: counts.invalid > 0, failed: status === 'missed', unknown });
-  const warnings = headlines.map(({ figure }) => verdictOn(request, estimates, { members, figure })?.warning);
-  const warning = warnings.find((text) => text?.includes('failed')) ?? warnings.find(Boolean);
+  const verdicts = headlines.map(({ figure }) => verdictOn(request, estimates, { members, figure }));
+  const warnings = verdicts.map((verdict) => verdict?.warning);
+  const warning =
+    verdicts.find((verdict) => verdict?.status === 'failed validation')?.warning ?? warnings.find(Boolean);
   const isPartly = warnings.some((each) => each !== warning);
   const isTooLarge = request.asked.length > 0 && status !== 'met' && (answer?.largest ?? members) < members;
   const found = answer

@@ -116,6 +116,8 @@ export type SloInput = Measurements & Pick<RunVerdict, 'stall' | 'backlog'>;
 export interface SloEvaluation {
   readonly slos: readonly SloResult[];
   readonly slosLeftOut: readonly SkippedSlo[];
+  /** A stall of the host left an SLO unknown. */
+  readonly isStalled?: true;
 }
 
 /** The longest time in which requests of some type failed on one path; see facts/metrics/declarations/outages.ts. */

@@ -287,14 +287,14 @@ describe('a verdict', () => {
   });
 
   it.each([
-    ['n1 stalled, so it could be 0', true],
-    ['nothing was measured', undefined],
-  ])('is worth repeating only if a stall left an SLO unknown: %s', (reason, isOverloaded) => {
-    const slos = [{ metric: 'm', threshold: '< 1', measured: 2, met: false, status: 'unknown', reason } as const];
-    const stalled = { ...analysis, stall: 'n1 stalled' };
-    expect(verdictOf('s', 'local', null, '', stalled, { slos, slosLeftOut: [] }, false).isOverloaded).toBe(
-      isOverloaded,
-    );
+    [{ isStalled: true }, true],
+    [{}, undefined],
+  ] as const)('is worth repeating only if a stall left an SLO unknown: %j', (cause, isOverloaded) => {
+    const [stalled, slos] = [
+      { ...analysis, stall: 'n1 stalled' },
+      { slos: [], slosLeftOut: [], ...cause },
+    ];
+    expect(verdictOf('s', 'local', null, '', stalled, slos, false).isOverloaded).toBe(isOverloaded);
   });
 });
 

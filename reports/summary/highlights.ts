@@ -31,14 +31,14 @@ export function propertyHighlights(properties: readonly PropertyRow[]): Highligh
   ]);
   return [...names].slice(0, MAIN_PROPERTIES.length).map((title) => {
     const own = rows.filter(({ name }) => name === title);
-    const { status, reason } = own[0] as PropertyRow;
+    const { status, isPartlyChecked } = own[0] as PropertyRow;
     const protocols = own.flatMap((row) =>
       row.status === status && row.protocol !== MAELSTROM_PROTOCOL ? (row.protocol ?? []) : [],
     );
     return {
       title,
       status,
-      value: /^partly checked/.exec(reason)?.[0] ?? WORDS[status],
+      value: isPartlyChecked ? 'partly checked' : WORDS[status],
       detail: `in ${[...new Set(protocols)].join(', ') || 'this run'}`,
     };
   });

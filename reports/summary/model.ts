@@ -70,6 +70,7 @@ export interface PropertyRow {
   readonly reason: string;
   /** The subject does not guarantee the property, even without faults. */
   readonly isUnclaimed?: boolean;
+  readonly isPartlyChecked?: boolean;
   readonly witness?: Witness | undefined;
   /** The reader must see the reason, not just the status. */
   readonly isNotable: boolean;

@@ -28,11 +28,13 @@ export function propertyRows(run: Pick<RunVerdict, 'verdict' | 'properties' | 'm
   const isNoted = (name: PropertyName): boolean => name === 'detection' && whyDetectionUnchecked(run) !== undefined;
   return run.properties.map((property) => {
     const { name, channel, witness, isOpen = false } = property;
-    const status = whyPartlyChecked(property) === undefined ? propertyStatus(property) : 'allowed';
+    const isPartlyChecked = whyPartlyChecked(property) !== undefined;
+    const status = isPartlyChecked ? 'allowed' : propertyStatus(property);
     const isGap = (isUntested || isOpen) && !isNoted(name);
     const isNotable = status === 'unchecked' ? isGap : status !== 'valid';
     const isUnclaimed = property.beyondClaims !== undefined && !isExempt(property);
-    return { name, protocol: channel, status, reason: reasonOf(property), witness, isNotable, isUnclaimed };
+    const reason = reasonOf(property);
+    return { name, protocol: channel, status, reason, witness, isNotable, isUnclaimed, isPartlyChecked };
   });
 }
 
