@@ -5,6 +5,7 @@ import { PLAN_FORMAT, type Plan } from '../../harness/model/plan.ts';
 import { type RunVerdict, VERDICT_FORMAT } from '../../harness/model/verdict.ts';
 import { HistoryHash } from '../../harness/run/store/history-hash.ts';
 import { lineProblem } from '../../harness/run/store/history-validation.ts';
+import { attempt } from '../../harness/util/attempt.ts';
 import { formatNumber } from '../../harness/util/format.ts';
 import { MAX_MEMBERS } from './view/link.ts';
 import type { Recording } from './view/recording.ts';
@@ -78,7 +79,7 @@ function linesOf(history: string): HistoryLine[] {
   const filter = new PlaybackLineFilter(MAX_LINES);
   // Drop the text after the last newline, which is empty or a truncated line.
   for (const [index, text] of history.split('\n').slice(0, -1).entries()) {
-    const line = lineOf(text);
+    const line = attempt((): HistoryLine => JSON.parse(text));
     if (index === 0 && line?.type === 'environment' && !HISTORY_VERSIONS.includes(line.version))
       throw new Error('This history is from another version of hearsay, and its format is not supported.');
     if (line === undefined || lineProblem(line) !== undefined)
@@ -87,12 +88,4 @@ function linesOf(history: string): HistoryLine[] {
   }
   if (filter.isTruncated) throw new Error(`This page plays at most ${formatNumber(MAX_LINES)} view changes.`);
   return filter.lines;
-}
-
-function lineOf(text: string): HistoryLine | undefined {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

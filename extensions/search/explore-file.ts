@@ -5,6 +5,7 @@ import { NAME_PATTERN } from '../../harness/model/plans/plan-limits.ts';
 import type { BuildPart } from '../../harness/model/recorded/build.ts';
 import { exitCodeFor } from '../../harness/model/results/exit-code.ts';
 import { areExpectationResults } from '../../harness/model/results/expectation.ts';
+import { attempt } from '../../harness/util/attempt.ts';
 import { trialSeed } from './batch.ts';
 import type { Shard } from './explore.ts';
 import { isDeploymentTrial } from './generate/deployment.ts';
@@ -63,12 +64,8 @@ export function exploreFile(fields: Omit<ExploreFile, 'format' | 'version'>): Ex
  */
 export async function parseExploreFile(text: string, path: string): Promise<ExploreFile> {
   const hint = 'pass an explore.json written by hearsay explore';
-  let raw: unknown;
-  try {
-    raw = JSON.parse(text);
-  } catch {
-    throw new UserError(`${path} is truncated or not JSON`, undefined, hint);
-  }
+  const raw = attempt((): unknown => JSON.parse(text));
+  if (raw === undefined) throw new UserError(`${path} is truncated or not JSON`, undefined, hint);
   const head = (typeof raw === 'object' && raw !== null ? raw : {}) as { format?: unknown; version?: unknown };
   if (head.format !== EXPLORE_FORMAT) throw new UserError(`${path} is not a search result`, undefined, hint);
   if (head.version !== EXPLORE_VERSION) {

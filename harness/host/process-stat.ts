@@ -1,5 +1,6 @@
 /** What the system says about a process, mostly from /proc/PID/stat (proc_pid_stat(5)). */
 import { readFileSync, readlinkSync } from 'node:fs';
+import { attempt } from '../util/attempt.ts';
 
 export interface ProcessStat {
   readonly parent: number;
@@ -13,11 +14,7 @@ const STATES: Readonly<Record<string, ProcessStat['state']>> = { T: 'stopped', t
 
 /** Returns undefined if the file cannot be read, as when its process has exited. */
 export function readText(file: string): string | undefined {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readFileSync(file, 'utf8'));
 }
 
 /** Returns the fields from the third on. They follow a name, which may itself contain spaces and parentheses. */
@@ -45,9 +42,5 @@ export function isRunning(pid: number): boolean {
 
 /** Empty where there is no /proc. */
 export function pidNamespace(): string {
-  try {
-    return readlinkSync('/proc/self/ns/pid');
-  } catch {
-    return '';
-  }
+  return attempt(() => readlinkSync('/proc/self/ns/pid')) ?? '';
 }

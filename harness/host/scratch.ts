@@ -96,13 +96,9 @@ export function withScratch<T>(use: (scratch: Scratch) => T): T {
 export const isInScratch = (path: string): boolean => path.split(sep).some((name) => NAME.test(name));
 
 function startWatchdog(path: string): ChildProcess | undefined {
-  let program: string;
-  try {
-    program = programPath('watchdog.js');
-  } catch {
-    // A search's pod has a single bundle, and its files end with it.
-    return undefined;
-  }
+  const program = attempt(() => programPath('watchdog.js'));
+  // A search's pod has a single bundle, and its files end with it.
+  if (program === undefined) return undefined;
   const watchdog = spawn('/bin/sh', ['-c', WATCHDOG, 'hearsay-watchdog', process.execPath, program, path], {
     stdio: ['pipe', 'ignore', 'ignore'],
     // A separate session, so that signals to the owner's process group do not reach it.

@@ -1,7 +1,7 @@
 /** Resolves a command's Kubernetes target once, so that later kubeconfig changes cannot redirect it. */
-import { readFileSync } from 'node:fs';
 import { devNull, homedir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
+import { readText } from '../../../harness/host/process-stat.ts';
 import { UnavailableError, UserError } from '../../../harness/model/errors.ts';
 import { Kubectl, KubectlError, type KubernetesTarget, runKubectl } from './kubectl.ts';
 
@@ -26,11 +26,7 @@ interface Kubeconfig {
 const POD_NAMESPACE_FILE = '/var/run/secrets/kubernetes.io/serviceaccount/namespace';
 
 function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return readText(path)?.trim() ?? '';
 }
 
 /**

@@ -8,6 +8,7 @@ import type { SystemWith } from '../../model/systems/system-capabilities.ts';
 import { parseSetting } from '../../plan/check-settings.ts';
 import { withDeadline } from '../../plan/make-plan.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
+import { attempt } from '../../util/attempt.ts';
 
 export class ReportedSettings {
   readonly #system: AnyDeclaration & SystemWith<'inspection'>;
@@ -86,11 +87,7 @@ export class ReportedSettings {
   #parse(key: string, text: string): Data | undefined {
     const setting = this.#system.settings[key];
     if (setting === undefined) return this.#system.directives?.[key]?.pattern.test(text) ? text : undefined;
-    try {
-      return parseSetting(setting, text, key) as Data;
-    } catch {
-      return undefined;
-    }
+    return attempt(() => parseSetting(setting, text, key) as Data);
   }
 }
 

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { programPath } from '../../host/program-path.ts';
+import { attempt } from '../../util/attempt.ts';
 import { compareClocks, type MeasuredClockOffset } from './clock-comparison.ts';
 import type { BuiltinMethods, Methods, ProgramEvent, RpcRequest, RpcResponse } from './rpc.ts';
 
@@ -112,13 +113,9 @@ export class AgentClient<M extends Methods> {
   }
 
   #receive(line: string): void {
-    let message: RpcResponse | ProgramEvent;
-    try {
-      message = JSON.parse(line);
-    } catch {
-      // Truncated line: the agent was killed while writing it.
-      return;
-    }
+    const message = attempt((): RpcResponse | ProgramEvent => JSON.parse(line));
+    // Truncated line: the agent was killed while writing it.
+    if (message === undefined) return;
     if ('program' in message) this.#dispatch(message);
     else this.#pending.get(message.id)?.(message);
   }

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import type { NamespaceCommandResult } from '../../../nemesis/linux/fault-removal.ts';
+import { attempt } from '../../util/attempt.ts';
 
 const COMMAND_TIMEOUT_MS = 15_000;
 const MAX_OUTPUT_BYTES = 16 * 1024 * 1024;
@@ -19,13 +20,9 @@ export function runCommand([file = '', ...args]: readonly string[], input = ''):
 }
 
 function hostNamespace(): number | undefined {
-  try {
-    return statSync('/proc/1/ns/net').ino;
-  } catch {
-    // A security module may deny access. The controller also learns from the platform which members use host
-    // networking.
-    return undefined;
-  }
+  // A security module may deny access. The controller also learns from the platform which members use host
+  // networking.
+  return attempt(() => statSync('/proc/1/ns/net').ino);
 }
 
 export class NetworkNamespace {

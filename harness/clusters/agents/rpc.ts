@@ -4,6 +4,7 @@
  * Node's modules and ours.
  */
 import { createInterface } from 'node:readline';
+import { attempt } from '../../util/attempt.ts';
 
 export type Methods = { readonly [name: string]: (params: never) => unknown };
 
@@ -89,9 +90,5 @@ export function serve(methods: Methods, { expectsHeartbeat, shutDown }: ServeOpt
 
 /** Returns undefined for invalid JSON: the last line is truncated if the controller was killed mid-write. */
 function parseRequest(line: string): RpcRequest | undefined {
-  try {
-    return JSON.parse(line) ?? undefined;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(line)) ?? undefined;
 }

@@ -3,6 +3,7 @@
  * the longest wait counts. On other platforms, only the controller's own timer lag reveals an overloaded machine.
  */
 import { readdirSync, readFileSync } from 'node:fs';
+import { attempt } from '../../util/attempt.ts';
 
 export class RunQueueMonitor {
   readonly #pid: number | undefined;
@@ -56,9 +57,5 @@ function waitsOf(pid: number, proc: string): [string, number][] {
 
 /** Returns [] if the read fails: a thread or process may exit at any moment, and /proc exists only on Linux. */
 function readOrEmpty<T>(read: () => T[]): T[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
+  return attempt(read) ?? [];
 }

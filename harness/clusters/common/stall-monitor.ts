@@ -3,6 +3,7 @@
  * CPU time that it used meanwhile. Delays caused by a fault are included.
  */
 import { readFileSync } from 'node:fs';
+import { attempt } from '../../util/attempt.ts';
 
 const TICK_MS = 100;
 /** Timers are 1 to 2 ms late even on an idle machine, so delays below this threshold are ignored. */
@@ -88,9 +89,5 @@ function processCpuMs(): number {
 }
 
 export function runQueueMs(): number | undefined {
-  try {
-    return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6);
 }

@@ -1,5 +1,5 @@
 /** Finds which sysctl blocks unprivileged user namespaces, and says how to change it. */
-import { readFileSync } from 'node:fs';
+import { readText } from '../../host/process-stat.ts';
 
 /** On Ubuntu, AppArmor allows user namespaces only to programs with a profile like this. */
 const PROFILE = 'abi <abi/4.0>,\\nprofile hearsay /usr/bin/unshare flags=(unconfined) { userns, }\\n';
@@ -41,9 +41,5 @@ export function namespacesHint(read: (setting: string) => string | undefined = r
 }
 
 function readSetting(setting: string): string | undefined {
-  try {
-    return readFileSync(`/proc/sys/${setting}`, 'utf8').trim();
-  } catch {
-    return undefined;
-  }
+  return readText(`/proc/sys/${setting}`)?.trim();
 }

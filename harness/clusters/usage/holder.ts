@@ -1,6 +1,7 @@
 /** Reads the kernel's counters of what one process holds (proc_pid_status(5)). */
 import { readdirSync, statSync } from 'node:fs';
 import { readStatFields, readText } from '../../host/process-stat.ts';
+import { attempt } from '../../util/attempt.ts';
 
 /** PF_FORKNOEXEC. */
 const FORK_FLAG = 0x40;
@@ -50,9 +51,5 @@ export function bytesIn(text: string, key: string): number {
 
 /** Since Linux 6.2, the size of `fd` is the count. Listing `fdinfo` needs fewer permissions than listing `fd`. */
 function countOpenFiles(pid: number): number {
-  try {
-    return statSync(`/proc/${pid}/fd`).size || readdirSync(`/proc/${pid}/fdinfo`).length;
-  } catch {
-    return Number.NaN;
-  }
+  return attempt(() => statSync(`/proc/${pid}/fd`).size || readdirSync(`/proc/${pid}/fdinfo`).length) ?? Number.NaN;
 }

@@ -2,6 +2,7 @@
 import { readdirSync, readlinkSync } from 'node:fs';
 import { readStatFields } from '../../host/process-stat.ts';
 import type { Usage } from '../../model/history.ts';
+import { attempt } from '../../util/attempt.ts';
 import { type Holder, readHolder } from './holder.ts';
 import { MEMORY } from './memory.ts';
 import { OPEN_FILES } from './open-files.ts';
@@ -100,11 +101,7 @@ export class ProcessTree {
   isRunnable(): boolean {
     return [...this.#last.keys()].some((pid) => {
       const threads = `/proc/${pid}/task`;
-      try {
-        return readdirSync(threads).some((id) => readStatFields(Number(id), threads)?.[0] === 'R');
-      } catch {
-        return false;
-      }
+      return (attempt(() => readdirSync(threads)) ?? []).some((id) => readStatFields(Number(id), threads)?.[0] === 'R');
     });
   }
 
@@ -207,9 +204,5 @@ function mayBeVfork(child: Holder, all: readonly Holder[]): boolean {
 }
 
 function networkOf(pid: number): string {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/net`);
-  } catch {
-    return '';
-  }
+  return attempt(() => readlinkSync(`/proc/${pid}/ns/net`)) ?? '';
 }

@@ -11,6 +11,7 @@ import { removeFile } from '../../host/directories.ts';
 import { UserError } from '../../model/errors.ts';
 import type { Plan } from '../../model/plan.ts';
 import { runConditionsOf } from '../../slo/conditions.ts';
+import { attempt } from '../../util/attempt.ts';
 import { mask } from '../../util/mask.ts';
 import { lockDirectory } from './directory-lock.ts';
 
@@ -42,13 +43,7 @@ export const resumedSeed = (out: string | undefined): string | undefined => stor
 /** Returns the newest directory below `root` whose experiment is of this kind, and was not finished. */
 export function unfinishedDirectory(kind: string, root = 'runs'): string | undefined {
   const entries = existsSync(root) ? readdirSync(root, { withFileTypes: true }) : [];
-  const isOfKind = (path: string): boolean => {
-    try {
-      return storedSetup(path)?.kind === kind;
-    } catch {
-      return false;
-    }
-  };
+  const isOfKind = (path: string): boolean => attempt(() => storedSetup(path))?.kind === kind;
   return entries
     .flatMap((entry) => (entry.isDirectory() ? join(root, entry.name) : []))
     .sort()

@@ -3,6 +3,7 @@
  * them. A damaged file causes a one-line error.
  */
 import type { ZodType } from 'zod';
+import { attempt } from '../../util/attempt.ts';
 import { UserError } from '../errors.ts';
 import { COUNTERS_FORMAT, COUNTERS_VERSION, type KernelCounters } from './counters.ts';
 
@@ -97,12 +98,8 @@ export async function parseMessages(text: string, fileName: string): Promise<Vio
 }
 
 function parse<T>(schema: ZodType<T>, text: string, fileName: string): T {
-  let raw: unknown;
-  try {
-    raw = JSON.parse(text);
-  } catch {
-    throw new UserError(`${fileName} is not JSON`, text.trim().slice(0, 40), HINT);
-  }
+  const raw = attempt((): unknown => JSON.parse(text));
+  if (raw === undefined) throw new UserError(`${fileName} is not JSON`, text.trim().slice(0, 40), HINT);
   const parsed = schema.safeParse(raw);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;

@@ -3,6 +3,7 @@ import { readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { basename, join } from 'node:path';
 import { removeFile } from '../../../../harness/host/directories.ts';
+import { attempt } from '../../../../harness/util/attempt.ts';
 
 const POLL_MS = 50;
 /**
@@ -48,11 +49,7 @@ function tryLock(lock: string): boolean {
 
 /** The thread's id where Linux has one, because a terminated worker thread does not release its lock. */
 function ownerId(): string {
-  try {
-    return basename(readlinkSync('/proc/thread-self'));
-  } catch {
-    return String(process.pid);
-  }
+  return attempt(() => basename(readlinkSync('/proc/thread-self'))) ?? String(process.pid);
 }
 
 function isAbandoned(lock: string): boolean {

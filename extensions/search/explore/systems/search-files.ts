@@ -14,6 +14,7 @@ import { withMaskedSettings } from '../../../../harness/model/plans/masked-setti
 import { HEARSAY_VERSION } from '../../../../harness/model/version.ts';
 import type { Profile } from '../../../../harness/plan/plan-request.ts';
 import { writeAllAtomically, writeAtomically } from '../../../../harness/run/store/store.ts';
+import { attempt } from '../../../../harness/util/attempt.ts';
 import { GENERATOR_REVISION } from '../../generate/generator.ts';
 import { emptyRecord, type SearchFinding, type SearchRecord } from '../../systems/search-record.ts';
 
@@ -64,11 +65,7 @@ export interface SearchDirectory {
 export function profileOfSearch(out: string | undefined): Profile | undefined {
   const file = join(out ?? '', SEARCH_FILE);
   if (out === undefined || !existsSync(file)) return undefined;
-  try {
-    return (JSON.parse(readText(file, 'the earlier search')) as SearchSubject).profile ?? 'default';
-  } catch {
-    return undefined;
-  }
+  return attempt(() => (JSON.parse(readText(file, 'the earlier search')) as SearchSubject).profile ?? 'default');
 }
 
 /** Opens the directory of an earlier search to resume it, or creates a new one. Throws a UserError. */

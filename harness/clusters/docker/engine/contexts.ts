@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { UserError } from '../../../model/errors.ts';
+import { attempt } from '../../../util/attempt.ts';
 
 export interface DockerContext {
   /** In DOCKER_HOST format. */
@@ -27,11 +28,7 @@ export const configDirectoryOf = (environment: NodeJS.ProcessEnv): string =>
   environment.DOCKER_CONFIG || join(environment.HOME || homedir(), '.docker');
 
 function readJson<T>(path: string): T | undefined {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8'));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => JSON.parse(readFileSync(path, 'utf8')));
 }
 
 /** Like the CLI, takes a config.json that cannot be read for an empty one. */

@@ -2,10 +2,9 @@
  * Labels for every object that hearsay creates on an engine. They identify its run and the process responsible for
  * removing it.
  */
-import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import type Docker from 'dockerode';
-import { isRunning, pidNamespace, readProcessStat } from '../../../host/process-stat.ts';
+import { isRunning, pidNamespace, readProcessStat, readText } from '../../../host/process-stat.ts';
 
 const LABEL = {
   run: 'hearsay.run',
@@ -81,11 +80,7 @@ export function isCreatedByThisProcess(labels: Readonly<Record<string, string>> 
 }
 
 function bootId(): string {
-  try {
-    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-  } catch {
-    return '';
-  }
+  return readText('/proc/sys/kernel/random/boot_id')?.trim() ?? '';
 }
 
 /**

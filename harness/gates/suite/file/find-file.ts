@@ -3,18 +3,15 @@ import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { isDirectory, readText } from '../../../app/execution/files.ts';
 import { UserError } from '../../../model/errors.ts';
+import { attempt } from '../../../util/attempt.ts';
 import { SUITE_FILE } from '../suite.ts';
 
 /** Enough for the most scenarios that limits.ts allows, at 1 KiB each. */
 const MAX_BYTES = 256 * 1024;
 
 function namesIn(dir: string): string[] {
-  try {
-    return readdirSync(dir);
-  } catch {
-    // A parent directory need not be readable.
-    return [];
-  }
+  // A parent directory need not be readable.
+  return attempt(() => readdirSync(dir)) ?? [];
 }
 
 /** Returns the directory's file by any of its spellings. Throws a UserError if there are several. */
