@@ -1,6 +1,6 @@
 /** Aggregates runs of several sizes and seeds into a row per metric, scope and size, with the theoretical value. */
 
-import { addTo } from '../../impl/primitives/entries.ts';
+import { addTo, groupBy } from '../../impl/primitives/entries.ts';
 import type { Plan } from '../model/plan.ts';
 import { type ExpectationResult, sumExpectationResults } from '../model/results/expectation.ts';
 import {
@@ -188,8 +188,7 @@ export function aggregateCapacity(
   expectations: readonly Expectation[],
   wanted: readonly string[] = [],
 ): Capacity {
-  const bySize = new Map<number, CapacityRun[]>();
-  for (const run of runs) addTo(bySize, run.plan.members.length, run);
+  const bySize = groupBy(runs, (run) => run.plan.members.length);
   const sizes = [...bySize].sort(([a], [b]) => a - b);
   const expected = new Map(expectations.map((each) => [keyOf(each), each.value]));
   const systems = runs[0]?.plan.channels.filter(({ system }) => system === true) ?? [];

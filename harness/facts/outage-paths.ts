@@ -2,7 +2,7 @@
  * Decides which evidence counts for the outages of one type of request: its probes, and its operations where the probes
  * do not reach.
  */
-import { addTo, entryOf } from '../../impl/primitives/entries.ts';
+import { entryOf, groupBy } from '../../impl/primitives/entries.ts';
 import { type ProbesLine, TIMEOUT_ERROR } from '../model/history.ts';
 import { probesStartMs } from '../model/plan.ts';
 import { isKeyValueWorkload } from '../model/workload.ts';
@@ -93,8 +93,7 @@ function* probeGaps(
   [start, end]: readonly [number, number],
 ): Generator<readonly [Gap, string]> {
   const { finalAt = Number.POSITIVE_INFINITY } = timeline;
-  const paths = new Map<string, ProbesLine[]>();
-  for (const line of lines) addTo(paths, `${line.member} ${line.key}`, line);
+  const paths = groupBy(lines, (line) => `${line.member} ${line.key}`);
   for (const streaks of paths.values()) {
     const member = streaks[0]?.member ?? '';
     streaks.sort((a, b) => a.until - b.until || Number(a.served) - Number(b.served));

@@ -1,4 +1,5 @@
 /** Tracks whether any observer has yet to detect a member that is permanently down. */
+import { entryOf } from '../../impl/primitives/entries.ts';
 import type { Observation } from '../../impl/protocol.ts';
 import { isPermanent } from '../../nemesis/registry.ts';
 import { targetsOf } from '../model/fault.ts';
@@ -26,8 +27,7 @@ export class PendingDetections {
     if (observation.kind !== 'status' && observation.kind !== 'recall') return;
     const observers = this.#views.get(channel);
     if (observers === undefined || !this.#observers.has(member)) return;
-    const up = observers.get(member) ?? new Set<string>();
-    observers.set(member, up);
+    const up = entryOf(observers, member, () => new Set<string>());
     if (observation.status === 'alive' || observation.status === 'suspect') up.add(observation.subject);
     else up.delete(observation.subject);
   }

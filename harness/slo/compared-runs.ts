@@ -1,5 +1,5 @@
 /** Selects the runs of two summaries that are compared. */
-import { addTo } from '../../impl/primitives/entries.ts';
+import { groupBy } from '../../impl/primitives/entries.ts';
 import { type Look, lookAt } from './looks.ts';
 import { countedRuns, type SummarizedRun, type Summary } from './summary.ts';
 
@@ -20,8 +20,7 @@ export function selectRuns(before: Side, after: Side): SelectedRuns {
   if (after.pairing === undefined || before.pairing?.id !== after.pairing.id)
     return { before: countedRuns(before.runs), after: countedRuns(after.runs) };
   // The runs of a saved plan all have its seed, and pair up in their order.
-  const bySeed = new Map<string, SummarizedRun[]>();
-  for (const run of after.runs) addTo(bySeed, run.seed, run);
+  const bySeed = groupBy(after.runs, (run) => run.seed);
   const partners = before.runs.map(({ seed }) => bySeed.get(seed)?.shift());
   const paired = before.runs.filter((_, index) => partners[index] !== undefined);
   return {

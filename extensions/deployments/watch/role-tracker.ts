@@ -1,6 +1,7 @@
 /** Tracks what members report about their roles, data ownership and ability to serve clients, and reports changes. */
 
 import { formatDuration, names } from '../../../harness/util/format.ts';
+import { addTo } from '../../../impl/primitives/entries.ts';
 import type { MemberPollResult } from '../../systems/driver/watch-members.ts';
 import { type ResponseTracker, STALE_MS } from './response-tracker.ts';
 
@@ -67,7 +68,7 @@ export class RoleTracker {
   #roleChanges(views: readonly MemberPollResult[]): string[] {
     const holders = new Map<string, string[]>();
     for (const { member, roles = [] } of views) {
-      for (const role of roles) holders.set(role, [...(holders.get(role) ?? []), member]);
+      for (const role of roles) addTo(holders, role, member);
     }
     // Omit roles that every member has.
     const distinctive = [...holders].filter(([, members]) => members.length < views.length);

@@ -2,6 +2,7 @@
  * Compares each metric over the first pairs of all trials, and of those that share a kind of fault or an option. This
  * takes no further runs.
  */
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import { type Difference, DifferenceSums, type Differences } from './differences.ts';
 import { alphaSpending, sequentialSignP } from './error-rates.ts';
 import { ALL_PLANS, type Example, exampleOf, type Finding, type Pair } from './pair.ts';
@@ -61,9 +62,7 @@ export class MetricTrends {
   #trend(scope: string, name: string): Trend {
     const key = `${scope}\n${name}`;
     const nextLevel = scope === ALL_PLANS ? this.#nextLevel.all : this.#nextLevel.stratum;
-    const trend = this.#trends.get(key) ?? { sums: new DifferenceSums(), level: nextLevel(), squares: 0 };
-    this.#trends.set(key, trend);
-    return trend;
+    return entryOf(this.#trends, key, () => ({ sums: new DifferenceSums(), level: nextLevel(), squares: 0 }));
   }
 }
 

@@ -7,6 +7,7 @@ import { AMOUNT_SPECS } from '../../../harness/facts/metrics/declarations/amount
 import { type HistoryLine, MEMBER_DOWN, type MemberLine, type ObserveLine } from '../../../harness/model/history.ts';
 import { readMetric } from '../../../harness/model/results/measurements.ts';
 import { excusedViolations } from '../../../harness/model/results/verdict-display.ts';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { TrialResult } from '../trial.ts';
 import type { LogCounts, MemberLogs } from './member-logs.ts';
 import type { Measure, RunOutcome } from './pair.ts';
@@ -157,9 +158,8 @@ export class RunMeasures {
   }
 
   #add(title: string, scale: Scale, value: number): void {
-    const entry = this.#sums.get(title) ?? { scale, sum: 0, samples: 0 };
+    const entry = entryOf(this.#sums, title, () => ({ scale, sum: 0, samples: 0 }));
     entry.sum += value;
     entry.samples++;
-    this.#sums.set(title, entry);
   }
 }

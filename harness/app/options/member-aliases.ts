@@ -1,3 +1,4 @@
+import { addTo } from '../../../impl/primitives/entries.ts';
 import type { RequestedFault } from '../../plan/plan-request.ts';
 
 /** By lower-case name. A service with several containers stands for all of them. */
@@ -19,7 +20,7 @@ export function aliasesOf(
       const key = alias.toLowerCase();
       if ((spellings.get(key) ?? alias) !== alias) ambiguous.push(key);
       spellings.set(key, alias);
-      byAlias.set(key, [...(byAlias.get(key) ?? []), name]);
+      addTo(byAlias, key, name);
     }
   for (const taken of [...ambiguous, ...roles, ...members.map(({ name }) => name)]) byAlias.delete(taken);
   return byAlias;

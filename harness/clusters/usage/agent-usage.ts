@@ -1,5 +1,6 @@
 /** Both ends of reading a member's usage through an agent on its host. */
 import { randomUUID } from 'node:crypto';
+import { entryOf } from '../../../impl/primitives/entries.ts';
 import type { AgentClient } from '../agents/agent-client.ts';
 import { type ReadUsage, type UsageSource, usageReader } from './usage-reader.ts';
 
@@ -9,8 +10,7 @@ export function usageMethods() {
   return {
     async readUsage({ id, source, only }: Readonly<{ id: string; source: UsageSource; only?: 'demand' | undefined }>) {
       // A user's volume may be on a network, and an injector must stay able to restore its targets.
-      const read = readers.get(id) ?? usageReader(source, { diskMayHang: true });
-      readers.set(id, read);
+      const read = entryOf(readers, id, () => usageReader(source, { diskMayHang: true }));
       return { usage: await read(only), atMs: performance.now() };
     },
   };

@@ -2,7 +2,7 @@
  * Measures CPU, memory, open files and disk space. A leak may be in one member, so all but the mean CPU are those of
  * the worst process. No two processes are compared, so the drop at a restart counts for nothing.
  */
-import { addTo } from '../../../impl/primitives/entries.ts';
+import { addTo, groupBy } from '../../../impl/primitives/entries.ts';
 import { names } from '../../util/format.ts';
 import type { BandwidthLog } from '../bandwidth.ts';
 import type { CheckContext } from '../checker.ts';
@@ -85,8 +85,7 @@ const spansOf = (timeline: Timeline, processes: readonly UsageSeries[]) =>
   );
 
 function busiestCores(spans: readonly (CpuSpan & { readonly member: string })[]): number {
-  const byMember = new Map<string, CpuSpan[]>();
-  for (const span of spans) addTo(byMember, span.member, span);
+  const byMember = groupBy(spans, (span) => span.member);
   return highest(longLived([...byMember.values()], durationOfSpans).map(coresOf));
 }
 

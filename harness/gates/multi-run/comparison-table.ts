@@ -1,5 +1,6 @@
 /** The table of a comparison: its cells, and their layout for the terminal, Markdown and HTML. */
 
+import { addTo } from '../../../impl/primitives/entries.ts';
 import { html, type Markup, tableCells, tableFrame } from '../../../reports/html.ts';
 import * as markdown from '../../../reports/markdown/layout.ts';
 import { comparedBuildLines } from '../../../reports/summary/build.ts';
@@ -121,7 +122,7 @@ function notesOf(
   )) {
     const [title = ''] = cellsOf(row);
     const label = row.figure.isBetterWhenHigher ? title : row.figure.name;
-    for (const caveat of caveatsOf(row, change)) keysByCaveat.set(caveat, [...(keysByCaveat.get(caveat) ?? []), label]);
+    for (const caveat of caveatsOf(row, change)) addTo(keysByCaveat, caveat, label);
   }
   const selected = selectRuns(before, after);
   const [a, b] = [selected.before.length, selected.after.length];

@@ -1,7 +1,7 @@
 /** The members and intervals of a run to which a claim does not apply. */
 import { type Intervals, mergeIntervals } from '../../../harness/facts/timeline/intervals.ts';
 import { names, seconds } from '../../../harness/util/format.ts';
-import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
+import { entryOf, groupBy } from '../../../impl/primitives/entries.ts';
 import type { Exemption } from '../../../impl/protocol.ts';
 
 const MS = 1e6;
@@ -49,8 +49,7 @@ export class Exemptions {
 
   /** Cites the reasons, each with its members and intervals. Undefined if nothing is exempt. */
   describe(): string | undefined {
-    const byReason = new Map<string, Exemption[]>();
-    for (const one of this.list) addTo(byReason, one.why, one);
+    const byReason = groupBy(this.list, (one) => one.why);
     const cited = [...byReason].map(([why, list]) =>
       list.some(isWholeRun) ? why : `${why}; exempt: ${firstFew(describeScopes(list), ' and ')}`,
     );

@@ -3,7 +3,7 @@
  * value one after the other form a chain. In any valid order, a chain's updates and reads are contiguous, and follow
  * the order of the chain.
  */
-import { addTo } from '../../../impl/primitives/entries.ts';
+import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import type { KeyOperation } from './key-operation.ts';
 
@@ -21,8 +21,7 @@ export function findNonAtomicCas<Operation extends KeyOperation>(
   reads: readonly Operation[],
 ): readonly Operation[] | undefined {
   const successors = new Map<Data, Operation>();
-  const readsByValue = new Map<Data, Operation[]>();
-  for (const read of reads) addTo(readsByValue, read.value, read);
+  const readsByValue = groupBy(reads, (read) => read.value);
   for (const write of writes.values()) {
     // An indeterminate compare-and-set took effect if its value was read, or replaced by one that took effect.
     if (write.end === Infinity && !readsByValue.has(write.value)) continue;

@@ -19,7 +19,7 @@ import {
   plural,
   truncate,
 } from '../../../harness/util/format.ts';
-import { addTo } from '../../../impl/primitives/entries.ts';
+import { groupBy } from '../../../impl/primitives/entries.ts';
 import type { Data, Words } from '../../../impl/protocol.ts';
 import type { Findings } from '../common/claims.ts';
 import {
@@ -161,7 +161,8 @@ class FinalValuesChecker {
   }
 
   #notFailedByKey(): ReadonlyMap<string, KeyUpdates> {
-    return new Map([...groupByKey(this.#notFailed())].map(([key, updates]) => [key, new KeyUpdates(updates)]));
+    const groups = groupBy(this.#notFailed(), ({ key }) => key);
+    return new Map([...groups].map(([key, updates]) => [key, new KeyUpdates(updates)]));
   }
 
   #checkLostWrites(context: CheckContext): readonly PropertyResult[] {
@@ -177,7 +178,7 @@ class FinalValuesChecker {
    */
   #finalKeys({ facts }: CheckContext, exemptions: Exemptions): FinalKey[] {
     const exempt = new DataExemptions(exemptions);
-    const read = groupByKey(this.#finalValues);
+    const read = groupBy(this.#finalValues, ({ key }) => key);
     const ofClients = [...this.#notFailedByKey()].flatMap(([key, updates]): FinalKey | [] => {
       const [finals, last] = [read.get(key) ?? [], updates.lastRequired(exempt)];
       // An exemption allows an older value, but an unreadable key is no evidence of one.
@@ -322,12 +323,6 @@ function describeStaleRead({ key, value, invoked }: RegisterRead, last: KeyUpdat
     `A read of ${key} on ${invoked.member} began at ${formatTimestamp(invoked.time)} and returned ${found}; the key had contained ${newer} since ` +
     `${formatTimestamp(last.ended?.time ?? 0)} at the latest.`
   );
-}
-
-function groupByKey<T extends { readonly key: string }>(items: readonly T[]): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) addTo(groups, item.key, item);
-  return groups;
 }
 
 function lineOf({ key, value, source }: ObservedValue): Data {

@@ -81,11 +81,6 @@ export class Preemptor {
   }
 
   #policyOf(fault: PreemptFault): DelayPolicy {
-    let policy = this.#policies.get(fault.id);
-    if (policy === undefined) {
-      policy = new DelayPolicy(fault, this.#name);
-      this.#policies.set(fault.id, policy);
-    }
-    return policy;
+    return entryOf(this.#policies, fault.id, () => new DelayPolicy(fault, this.#name));
   }
 }

@@ -8,7 +8,7 @@ import {
   wrapped,
 } from '../../../../harness/app/text/terminal-text.ts';
 import { formatDuration, formatInOneUnit, formatNumber, names, plural } from '../../../../harness/util/format.ts';
-import { addTo } from '../../../../impl/primitives/entries.ts';
+import { groupBy } from '../../../../impl/primitives/entries.ts';
 import { joinSections, table } from '../../../../reports/terminal/layout.ts';
 import type { Finding } from '../../differential/pair.ts';
 import type { PairCounts, Regression } from '../../differential/result.ts';
@@ -113,8 +113,7 @@ export const detailsOf = (regression: Regression): string[] => [
 
 /** Returns one section for the regressions that the same pair shows. */
 function regressionSections(report: DifferentialReport): string[][] {
-  const byPair = new Map<string, Regression[]>();
-  for (const each of report.regressions) addTo(byPair, each.example.plans.new.seed, each);
+  const byPair = groupBy(report.regressions, (each) => each.example.plans.new.seed);
   return [...byPair.values()].map((findings) => {
     const { example } = findings[0] as Finding;
     const commands = findings.flatMap((each) => {

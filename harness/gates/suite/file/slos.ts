@@ -1,5 +1,6 @@
 /** Reads the key `slo` of hearsay.yaml: thresholds as in an SLO file, or the path of one. */
 import { resolve } from 'node:path';
+import { entryOf } from '../../../../impl/primitives/entries.ts';
 import { readSloText } from '../../../app/options/read-slo.ts';
 import { createRegistry } from '../../../app/registry.ts';
 import { UserError, unknownName } from '../../../model/errors.ts';
@@ -22,9 +23,7 @@ export function createSloReader(dir: string) {
   const thresholdsOf = (entry: Entry): readonly Entry[] => {
     if (entry.value.type !== 'scalar' || typeof entry.value.value !== 'string') return entriesOf(entry, EXAMPLE);
     const path = pathFrom(dir, entry.value.text);
-    const thresholds = files.get(resolve(path)) ?? readThresholds(entry, path);
-    files.set(resolve(path), thresholds);
-    return thresholds;
+    return entryOf(files, resolve(path), () => readThresholds(entry, path));
   };
   return (entry: Entry | undefined, inherited: readonly Slo[] = []) => {
     if (entry !== undefined && isOff(entry.value) && !isEmpty(entry.value)) return { sharedSlos: [], slos: [] };
