@@ -3,6 +3,7 @@
  */
 
 import { studentT } from '../slo/student-t.ts';
+import { sumOf } from '../util/statistics.ts';
 import type { ScalingModel } from './scaling-model.ts';
 
 /** A fit needs three sizes, and its test a fourth. */
@@ -75,7 +76,6 @@ export function holdOutOf(
   return { ...predicted, members, actual, error: ratio - 1, isInside, isWithinTolerance: ratio >= min && ratio <= max };
 }
 
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const unchanged = (): number => 1;
 
 /**
@@ -96,11 +96,11 @@ function predictorOf(
   const logRatio = (a: number, b: number): number => Math.log(Math.max(a, floor) / Math.max(b, floor));
   const degrees = Math.max(1, runs.length - 2);
   const squares = runs.map(({ members, value }) => members * logRatio(value, curve.at(members)) ** 2);
-  const scatter = Math.sqrt((sum(squares) / sum(runs.map(({ members }) => members))) * (runs.length / degrees));
+  const scatter = Math.sqrt((sumOf(squares) / sumOf(runs.map(({ members }) => members))) * (runs.length / degrees));
   const margin = studentT(degrees) * scatter;
 
-  const centre = sum(runs.map(({ members }) => Math.log(members))) / runs.length;
-  const tilt = margin / Math.sqrt(sum(runs.map(({ members }) => (Math.log(members) - centre) ** 2)));
+  const centre = sumOf(runs.map(({ members }) => Math.log(members))) / runs.length;
+  const tilt = margin / Math.sqrt(sumOf(runs.map(({ members }) => (Math.log(members) - centre) ** 2)));
   const tilted = [-tilt, tilt].map((slope) =>
     fitter(largest, (members) => Math.exp(slope * (Math.log(members) - centre))),
   );

@@ -11,6 +11,7 @@ import {
   splitStatistic,
 } from '../model/results/measurements.ts';
 import type { PropertyResult } from '../model/verdict.ts';
+import { meanOf, median, quantile } from '../util/statistics.ts';
 import type { ScalingPoint } from './scaling-model.ts';
 
 export interface CapacityRun extends Measurements {
@@ -278,10 +279,7 @@ function scopesOf(plan: CapacityRun['plan'], kind: CapacityMetricSpec['scope']):
 
 function statsOf(values: readonly number[]): { median: number; min: number; max: number; mean: number } {
   const sorted = [...values].sort((a, b) => a - b);
-  const at = (index: number): number => sorted[index] ?? Number.NaN;
-  const last = sorted.length - 1;
-  const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
-  return { median: (at(last >> 1) + at((last + 1) >> 1)) / 2, min: at(0), max: at(last), mean };
+  return { median: median(sorted), min: quantile(sorted, 0), max: quantile(sorted, 1), mean: meanOf(values) };
 }
 
 function sizeOf(members: number, runs: readonly CapacityRun[]): CapacitySize {

@@ -1,5 +1,6 @@
 /** How the values of one metric are tested: as two independent samples, or as pairs. */
-import { difference, type Interval, mannWhitneyP, median, shiftInterval } from './rank-tests.ts';
+import { median } from '../util/statistics.ts';
+import { difference, type Interval, mannWhitneyP, shiftInterval } from './rank-tests.ts';
 import { trimmedMean, twoPointP } from './trimmed-t.ts';
 
 interface ShiftTest {

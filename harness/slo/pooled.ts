@@ -11,6 +11,7 @@ import {
   type Reading,
   readMetric,
 } from '../model/results/measurements.ts';
+import { median } from '../util/statistics.ts';
 
 export class PooledMetrics {
   readonly #distributions = new Map<string, { readonly unit: string; readonly samples: Distribution }>();
@@ -59,10 +60,4 @@ export function samplesOf(key: string, metric: Metric): Distribution {
   const samples = Distribution.of(metric);
   if (samples === undefined) throw new InvariantError(`${key} cannot be pooled without its samples`);
   return samples;
-}
-
-function median(values: readonly number[]): number {
-  const sorted = Float64Array.from(values).sort();
-  const at = (index: number): number => sorted[index] ?? Number.NaN;
-  return (at(Math.floor((sorted.length - 1) / 2)) + at(Math.floor(sorted.length / 2))) / 2;
 }

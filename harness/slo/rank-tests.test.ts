@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { holm, mannWhitneyP, median, normalCdf, shiftInterval, upperTailZ } from './rank-tests.ts';
+import { median } from '../util/statistics.ts';
+import { holm, mannWhitneyP, normalCdf, shiftInterval, upperTailZ } from './rank-tests.ts';
 
 const upTo = (n: number): number[] => Array.from({ length: n }, (_, index) => index + 1);
 

@@ -2,14 +2,7 @@
  * Distribution-free statistics for one value per run. They use ranks, so a value may be infinite, and one outlier
  * cannot decide.
  */
-
-/** Returns the median, or NaN for an empty list. */
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  const middle = sorted.length >> 1;
-  const upper = sorted[middle] ?? Number.NaN;
-  return sorted.length % 2 === 1 ? upper : ((sorted[middle - 1] ?? Number.NaN) + upper) / 2;
-}
+import { meanOf, sumOf } from '../util/statistics.ts';
 
 /** Largest total of runs for the exact test, which is O(n^4). Above it, the rank sum is close to normal. */
 const MAX_EXACT_RUNS = 80;
@@ -30,7 +23,7 @@ export function mannWhitneyP(a: readonly number[], b: readonly number[]): number
   }
   const ranks = all.map((value) => rank.get(value) ?? 0);
   const rankSum = b.reduce((sum, value) => sum + (rank.get(value) ?? 0), 0);
-  const totalRankSum = ranks.reduce((sum, value) => sum + value, 0);
+  const totalRankSum = sumOf(ranks);
   if (all.length > MAX_EXACT_RUNS) return normalApproximationP(rankSum, ranks, b.length);
   // ways[k][s]: the number of ways to choose k values with rank sum s.
   const ways = Array.from({ length: b.length + 1 }, () => new Float64Array(totalRankSum + 1));
@@ -50,7 +43,7 @@ export function mannWhitneyP(a: readonly number[], b: readonly number[]): number
  * Returns the normal approximation of the probability that `count` of these doubled ranks sum to at least `rankSum`.
  */
 function normalApproximationP(rankSum: number, ranks: readonly number[], count: number): number {
-  const mean = ranks.reduce((sum, rank) => sum + rank, 0) / ranks.length;
+  const mean = meanOf(ranks);
   const variance = ranks.reduce((sum, rank) => sum + (rank - mean) ** 2, 0) / (ranks.length - 1);
   const stdDev = Math.sqrt(variance * count * (1 - count / ranks.length));
   // The 1 is the continuity correction: half a step, in doubled ranks.

@@ -10,7 +10,7 @@ import {
   type Reading,
   readMetric,
 } from '../model/results/measurements.ts';
-import { median } from './rank-tests.ts';
+import { median } from '../util/statistics.ts';
 
 export interface RunValues extends Pick<Measurements, 'countsSharedOnce'> {
   /**

@@ -3,6 +3,7 @@
  * pairs cannot go below p = 1/1024, which is not significant among 20 metrics, and one outlier defeats an ordinary
  * t-test.
  */
+import { meanOf } from '../util/statistics.ts';
 import type { Interval } from './rank-tests.ts';
 import { studentT, studentTail } from './student-t.ts';
 
@@ -20,8 +21,6 @@ export interface TrimmedMean {
   /** Returns the one-sided p-value that the true mean exceeds `value`. */
   pAbove(value: number): number;
 }
-
-const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 
 export function trimmedMean(values: readonly number[]): TrimmedMean {
   const trimmed = Math.floor(TRIM * values.length);

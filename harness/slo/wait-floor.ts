@@ -1,8 +1,8 @@
 /** How much of the difference in a time the host explains, if two sets of runs waited for a CPU unequally. */
 import { specOfName } from '../facts/metrics/format-metric.ts';
 import type { CpuWait } from '../model/recorded/overload.ts';
+import { median } from '../util/statistics.ts';
 import { PAIRED } from './designs.ts';
-import { median } from './rank-tests.ts';
 import type { SummarizedRun } from './summary.ts';
 
 type Runs = readonly Pick<SummarizedRun, 'cpuWait'>[];

@@ -62,11 +62,6 @@ function propagationTable({ summary, plan }: ReportModel, { channel, kind }: Cha
   return latencyTable(keys.flatMap((wanted) => summary.latency.filter(({ key }) => key === wanted)));
 }
 
-/** Returns a quantile of sorted values, by nearest rank. */
-export function quantile(sorted: readonly number[], q: number): number {
-  return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)] ?? Number.NaN;
-}
-
 interface TheoryCurve {
   readonly text: string;
   readonly points: readonly CurvePoint[];

@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { UserError } from '../../harness/model/errors.ts';
-import { median } from '../../harness/slo/compare.ts';
+import { median } from '../../harness/util/statistics.ts';
 
 /** Returns the path of a checkout's `bench.js`. */
 export function benchOf(checkout: string): string {

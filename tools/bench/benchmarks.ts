@@ -5,7 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { YOUNG_GENERATION_MB } from '../../harness/gates/runner/threads.ts';
-import { median } from '../../harness/slo/compare.ts';
+import { median } from '../../harness/util/statistics.ts';
 import { SUITE } from '../../impl/suite.ts';
 import { costOfRun, cpuRatio, growth, latencyRatio, sentPerAnswered } from './load.ts';
 import {

@@ -8,8 +8,8 @@ import type { HistorySink } from '../../../harness/model/history.ts';
 import type { Plan } from '../../../harness/model/plan.ts';
 import { makePlan } from '../../../harness/plan/make-plan.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
-import { median } from '../../../harness/slo/compare.ts';
 import { requestOf } from '../../../harness/test/e2e/scenario.testkit.ts';
+import { median } from '../../../harness/util/statistics.ts';
 import { hasGo } from '../services/build/go-modules.testkit.ts';
 
 type Subject = readonly [protocol: string, settings: object];

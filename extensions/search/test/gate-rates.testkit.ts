@@ -11,7 +11,6 @@ import { combineVerdicts, EXIT } from '../../../harness/model/verdict.ts';
 import type { SettingOverride } from '../../../harness/plan/plan-request.ts';
 import { runPlanSync } from '../../../harness/run/run-plan.ts';
 import { exitCodeOfRuns } from '../../../harness/slo/outcome.ts';
-import { median } from '../../../harness/slo/rank-tests.ts';
 import { completedOnly, sampleOf } from '../../../harness/slo/run-values.ts';
 import { type SummarizedRun, summarize } from '../../../harness/slo/summary.ts';
 import { planOf } from '../../../harness/test/e2e/scenario.testkit.ts';
@@ -20,6 +19,7 @@ import {
   withDoubledTail,
   withLostDeliveries,
 } from '../../../harness/test/e2e/seeded-regressions.testkit.ts';
+import { median } from '../../../harness/util/statistics.ts';
 import type { AnyProtocol } from '../../../impl/protocol.ts';
 import { protocols } from '../../../impl/registry.ts';
 import { withSwaps } from '../trial.ts';

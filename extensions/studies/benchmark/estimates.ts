@@ -2,11 +2,12 @@
  * One column over the runs of a cell: the median of a time or a bandwidth, or the mean of a count, with its 95%
  * confidence interval.
  */
-import { type Interval, median, medianInterval } from '../../../harness/slo/rank-tests.ts';
+import { type Interval, medianInterval } from '../../../harness/slo/rank-tests.ts';
 import { type RunValues, rankOf } from '../../../harness/slo/run-values.ts';
 import { studentT } from '../../../harness/slo/student-t.ts';
 import { countedRuns, type SummarizedRun } from '../../../harness/slo/summary.ts';
 import { formatNumber, plural } from '../../../harness/util/format.ts';
+import { median, sumOf } from '../../../harness/util/statistics.ts';
 import { type MeasureName, measureOf, readMeasure } from './measures.ts';
 import { FIGURES } from './run-figures.ts';
 
@@ -25,7 +26,6 @@ export interface Estimate {
   readonly atLeast: number;
 }
 
-const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
 const isCount = (name: MeasureName): boolean => measureOf(name).unit === '';
 
 /** Returns undefined if fewer than half of the runs have a value, for example when a system has no keys to write. */
@@ -36,7 +36,7 @@ export function estimateOf(name: MeasureName, all: readonly SummarizedRun[]): Es
   const readings = runs.flatMap((run) => readMeasure(name, run) ?? []);
   const values = readings.map(rankOf);
   const atLeast = Math.min(...readings.filter(({ high }) => !Number.isFinite(high)).map(({ low }) => low));
-  const value = isCount(name) ? total(values) / values.length : median(values);
+  const value = isCount(name) ? sumOf(values) / values.length : median(values);
   const interval = isCount(name) ? countInterval(values) : medianInterval(values);
   return { name, runs, values, value, atLeast, interval: interval ?? [Math.min(...values), Math.max(...values)] };
 }
@@ -51,8 +51,8 @@ const UNSEEN_EVENTS = 3.7;
 export function countInterval(counts: readonly number[]): Interval | undefined {
   const n = counts.length;
   if (n < MIN_RUNS_FOR_INTERVAL) return undefined;
-  const mean = total(counts) / n;
-  const variance = total(counts.map((count) => (count - mean) ** 2)) / (n - 1);
+  const mean = sumOf(counts) / n;
+  const variance = sumOf(counts.map((count) => (count - mean) ** 2)) / (n - 1);
   const margin = studentT(n - 1) * Math.sqrt(variance / n) + UNSEEN_EVENTS / n;
   return [Math.max(0, mean - margin), mean + margin];
 }
@@ -79,7 +79,7 @@ export function formatEstimate(estimate: Estimate): string {
 
 function formatShare({ name, runs, values }: Estimate, outOf: string): string {
   const figuresOf = (key: string): number[] => runs.map(({ figures }) => figures[key] ?? 0);
-  const share = `${formatNumber(total(values))} of ${formatNumber(total(figuresOf(outOf)))}`;
+  const share = `${formatNumber(sumOf(values))} of ${formatNumber(sumOf(figuresOf(outOf)))}`;
   if (name === 'recovered') return `${share}, by ${formatNumber(Math.max(...figuresOf(FIGURES.lastAliveMs)) / 1000)} s`;
   const affected = values.filter((count) => count > 0).length;
   return affected === 0 ? share : `${share}, in ${plural(affected, 'run')}`;

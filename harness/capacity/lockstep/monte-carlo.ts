@@ -1,10 +1,11 @@
 /** Monte Carlo statistics over many runs of the lock-step model. */
 import { meanFieldCoverage } from '../../../impl/theory/coverage.ts';
 import { expectedCoverage } from '../../../impl/theory/rounds-distribution.ts';
+import { quantile } from '../../util/statistics.ts';
 import { FastRandom } from './fast-random.ts';
 import { LockStep, type LockStepResult, type LockStepSpec } from './lock-step.ts';
 import { CompletePartners } from './partners.ts';
-import { type Moments, moments, quantile } from './statistics.ts';
+import { type Moments, moments } from './statistics.ts';
 
 export interface DisseminationRequest extends LockStepSpec {
   readonly n: number;

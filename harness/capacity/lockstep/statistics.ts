@@ -1,4 +1,4 @@
-/** Mean, standard deviation and quantiles over runs. */
+/** Mean and standard deviation over runs. */
 
 export interface Moments {
   /** null if there are no samples. */
@@ -14,9 +14,4 @@ export function moments(values: readonly number[]): Moments {
   if (count === 1) return { mean, sd: null };
   const squares = values.reduce((sum, value) => sum + (value - mean) ** 2, 0);
   return { mean, sd: Math.sqrt(squares / (count - 1)) };
-}
-
-/** Returns the nearest-rank `q` quantile. `sorted` must be ascending and non-empty. */
-export function quantile(sorted: Float64Array, q: number): number {
-  return sorted[Math.max(0, Math.ceil(q * sorted.length) - 1)] ?? Number.NaN;
 }

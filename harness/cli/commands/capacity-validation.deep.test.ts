@@ -16,7 +16,7 @@ import { simulateCapacity } from '../../capacity/simulated-runs.ts';
 import { type Aspect, type Comparison, MODELS } from '../../capacity/validation-data.ts';
 import { readMetric } from '../../model/results/measurements.ts';
 import type { SettingOverride } from '../../plan/plan-request.ts';
-import { median } from '../../slo/compare.ts';
+import { median } from '../../util/statistics.ts';
 import { callCli } from '../call-cli.testkit.ts';
 import {
   CRASH,

@@ -4,8 +4,9 @@
  */
 import { readFile } from 'node:fs/promises';
 import { addTo, entryOf } from '../../../impl/primitives/entries.ts';
+import { sumOf } from '../../util/statistics.ts';
 import { bytesIn, type Holder, readHolder } from './holder.ts';
-import { type Resource, type Scan, sumOf } from './shared-total.ts';
+import type { Resource, Scan } from './shared-total.ts';
 
 /** The kernel visits every resident page. Each of these rates takes 1 to 2% of a core. */
 const SCANNED_BYTES_PER_MS = 1e6;

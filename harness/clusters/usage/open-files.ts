@@ -2,8 +2,9 @@
 import { lstatSync, readlinkSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { sumOf } from '../../util/statistics.ts';
 import { type Holder, readHolder } from './holder.ts';
-import { type Resource, type Scan, sumOf } from './shared-total.ts';
+import type { Resource, Scan } from './shared-total.ts';
 
 /** This rate takes about 1% of a core. */
 const DESCRIPTORS_PER_MS = 2;
@@ -41,7 +42,7 @@ async function scan(holders: readonly Holder[]): Promise<Scan> {
   };
   const own = new Map(holders.map((holder) => [holder, countOwn(holder)]));
   const pauseMs = sumOf(holders.map(({ openFiles }) => openFiles || 0)) / DESCRIPTORS_PER_MS;
-  return { total: sumOf(own.values()), own, pauseMs };
+  return { total: sumOf([...own.values()]), own, pauseMs };
 }
 
 async function targetsOf({ pid, openFiles }: Holder): Promise<Targets> {

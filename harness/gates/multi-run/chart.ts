@@ -1,8 +1,8 @@
 /** A histogram of one metric over runs, or two stacked histograms for a comparison. */
 import type { Chart, Layers } from '../../../reports/chart.ts';
 import { specOfName } from '../../facts/metrics/format-metric.ts';
-import { median } from '../../slo/compare.ts';
 import { displayUnit, formatNumber, plural } from '../../util/format.ts';
+import { median } from '../../util/statistics.ts';
 
 type HistogramLayer = Layers[number];
 

@@ -12,6 +12,7 @@ import { canonicalJson } from '../../../harness/model/canonical-json.ts';
 import type { CheckedChannel } from '../../../harness/model/claims/channel-claims.ts';
 import type { PropertyResult } from '../../../harness/model/verdict.ts';
 import { formatDuration, formatTimestamp, plural } from '../../../harness/util/format.ts';
+import { meanOf, sumOf } from '../../../harness/util/statistics.ts';
 import type { Data } from '../../../impl/protocol.ts';
 import { claimOf, concludeInModel, type Findings, faultFreeSince, operationsPlanned } from '../common/claims.ts';
 import { type CompleteEpoch, finalClaimedError, findCompleteEpochs, setting } from './aggregate-epochs.ts';
@@ -97,7 +98,7 @@ function findingsOutside(
       errorShareClaimed: errorFraction,
       worstAverageErrorShare: worst.average,
       worstCountError: worst.count,
-      varianceFactorPerCycle: decay.length === 0 ? null : decay.reduce((sum, factor) => sum + factor, 0) / decay.length,
+      varianceFactorPerCycle: decay.length === 0 ? null : meanOf(decay),
     },
   };
 }
@@ -183,7 +184,7 @@ function checkEpoch(
 ): void {
   const inputs = [...epoch.entries.values()].map((entry) => entry.input);
   const n = inputs.length;
-  const sum = inputs.reduce((total, input) => total + input, 0);
+  const sum = sumOf(inputs);
   const max = Math.max(...inputs);
   const min = Math.min(...inputs);
   const range = max - min;
@@ -245,6 +246,6 @@ function varianceDecayOf(channel: CheckedChannel, { epoch, enteredAt }: Complete
 
 function variance(masses: ReadonlyMap<string, { value: number; weight: number }>): number {
   const estimates = [...masses.values()].map(({ value, weight }) => value / weight);
-  const mean = estimates.reduce((sum, estimate) => sum + estimate, 0) / estimates.length;
+  const mean = meanOf(estimates);
   return estimates.reduce((sum, estimate) => sum + (estimate - mean) ** 2, 0) / estimates.length;
 }

@@ -1,8 +1,8 @@
 /** Derives thresholds for the counts of failures. */
 import { AMOUNT_SPECS } from '../../../facts/metrics/declarations/amounts.ts';
 import type { Measurements } from '../../../model/results/measurements.ts';
-import { median } from '../../../slo/rank-tests.ts';
 import { formatNumber, plural } from '../../../util/format.ts';
+import { median } from '../../../util/statistics.ts';
 import type { OmittedSlo, ProposedSlo } from './propose-slos.ts';
 
 /** A count is stable if its highest value is within this factor of the median, plus the slack of a small count. */

@@ -7,8 +7,8 @@ import { formatReading, specOfName } from '../../../facts/metrics/format-metric.
 import type { Plan } from '../../../model/plan.ts';
 import { type Measurements, type Reading, readMetric } from '../../../model/results/measurements.ts';
 import { HOST_SPEED_FACTOR } from '../../../slo/compare.ts';
-import { median } from '../../../slo/rank-tests.ts';
 import { plural } from '../../../util/format.ts';
+import { median } from '../../../util/statistics.ts';
 import { TIGHT_MS } from '../../runner/arm.ts';
 
 /** Fewer runs say nothing about the spread. */
