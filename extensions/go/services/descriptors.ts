@@ -1,7 +1,7 @@
 /** A process's descriptors other than files: its sockets, and the pipes for signals and for its glue. */
 
 import type { InspectionDepth, ResourceUsage } from '../../../harness/model/plans/idle.ts';
-import { ByteQueue } from './network/byte-queue.ts';
+import { ByteQueue } from '../../sandbox/byte-queue.ts';
 import { ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';
 import { UdpSocket } from './network/udp-socket.ts';

@@ -4,12 +4,12 @@
  */
 
 import type { SocketCall } from '../../../nemesis/syscall-error.ts';
+import { ByteQueue } from '../../sandbox/byte-queue.ts';
 import { ALL_RIGHTS, EBADF, OK } from '../../sandbox/wasm/files.ts';
 import type { GuestMemory } from '../../sandbox/wasm/memory.ts';
 import type { WasmFunction } from '../../sandbox/wasm/web-assembly.ts';
 import { CONTROL_FD, type Descriptors } from './descriptors.ts';
 import type { FailedCalls } from './failed-calls.ts';
-import { ByteQueue } from './network/byte-queue.ts';
 import type { SimHost } from './network/sim-host.ts';
 import { type Endpoint, ERRNO, ignoreChange, type Socket } from './network/socket.ts';
 import { TcpListener, TcpSocket } from './network/tcp-socket.ts';

@@ -3,8 +3,8 @@
  * program blocks. It then has no frames on any stack, so it can be discarded or resumed at any time.
  */
 import { excerpt } from '../../../harness/model/errors.ts';
+import { ByteQueue } from '../byte-queue.ts';
 import type { Machine, SandboxedProgram } from '../program.ts';
-import { StdinBuffer } from './input.ts';
 import { GuestMemory } from './memory.ts';
 import type { PreparedModule } from './prepare.ts';
 import { asyncifySuspension, goSuspension, type Suspension } from './suspension.ts';
@@ -28,7 +28,7 @@ export class Guest implements SandboxedProgram, WatchedGuest {
   readonly #machine: Machine;
   readonly #exports: WasmExports;
   readonly #suspension: Suspension;
-  readonly #input = new StdinBuffer();
+  readonly #input = new ByteQueue();
   /** What the program is blocked on. Undefined before it starts and while it runs. */
   #wait: Wait | undefined;
   #hasStarted = false;

@@ -1,7 +1,7 @@
 /** The subset of WASI preview 1 needed by programs that use stdin, stdout and files. */
+import type { ByteQueue } from '../byte-queue.ts';
 import type { Machine } from '../program.ts';
 import { ALL_RIGHTS, EBADF, fileFunctions, OK } from './files.ts';
-import type { StdinBuffer } from './input.ts';
 import type { GuestMemory } from './memory.ts';
 import type { WasmFunction } from './web-assembly.ts';
 
@@ -40,7 +40,7 @@ export interface Wait {
 
 export interface WasiPorts {
   readonly machine: Machine;
-  readonly input: StdinBuffer;
+  readonly input: ByteQueue;
   readonly memory: GuestMemory;
   /** Whether reads of stdin block. False for Go, where a blocking read would stall all other goroutines. */
   readonly blocks: boolean;
@@ -80,7 +80,7 @@ export function wasiFunctions(ports: WasiPorts): Readonly<Record<string, WasmFun
   const isReady = ({ type, fd }: Subscription): boolean => {
     if (type === CLOCK) return false;
     if (process !== undefined && fd !== STDIN) return process.isReady(fd, type !== FD_READ);
-    return type !== FD_READ || !input.isEmpty;
+    return type !== FD_READ || input.length > 0;
   };
   const stringTable = (texts: readonly string[]) => ({
     sizes: (countAt: number, bytesAt: number): number => {
@@ -134,8 +134,8 @@ export function wasiFunctions(ports: WasiPorts): Readonly<Record<string, WasmFun
         for (const buffer of memory.buffers(list, count)) filled += input.take(buffer);
         memory.setU32(readAt, filled);
       };
-      if (!input.isEmpty) complete();
-      else if (isBlocking) wait({ untilNs: Number.POSITIVE_INFINITY, isReady: () => !input.isEmpty, complete });
+      if (input.length > 0) complete();
+      else if (isBlocking) wait({ untilNs: Number.POSITIVE_INFINITY, isReady: () => input.length > 0, complete });
       else return EAGAIN;
       return OK;
     },

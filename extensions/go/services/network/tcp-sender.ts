@@ -3,7 +3,7 @@
  * numbered, not bytes.
  */
 
-import { ByteQueue } from './byte-queue.ts';
+import { ByteQueue } from '../../../sandbox/byte-queue.ts';
 import type { CongestionControl } from './congestion-control.ts';
 
 /** Linux tunes its buffers. These are typical sizes for a peer that does not read. */

@@ -2,7 +2,7 @@
  * One end of a simulated TCP connection, with Linux's default timers (tcp(7)). It outlives its process, as in a kernel.
  */
 
-import { ByteQueue } from './byte-queue.ts';
+import { ByteQueue } from '../../../sandbox/byte-queue.ts';
 import { Cubic, SlowStart } from './congestion-control.ts';
 import { type Endpoint, ERRNO, ignoreChange, type PacketPort, type Socket } from './socket.ts';
 import { type Acknowledgement, type DataSegment, RECEIVE_BUFFER_BYTES, TcpSender } from './tcp-sender.ts';
