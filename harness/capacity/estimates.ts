@@ -16,6 +16,7 @@ import {
   type Basis,
   type Capacity,
   isCensored,
+  type MetricAtSize,
   PEAK_EVENTS,
   type PeakEvent,
   PHASE_SCOPES,
@@ -57,13 +58,7 @@ export const MAX_PEAK_REACH = { simulated: 1.5, measured: 2.1 } as const;
 
 type Interval = readonly [min: number, max: number];
 
-interface EstimateKey {
-  readonly members: number;
-  readonly figure: string;
-  readonly scope: string;
-}
-
-export interface CapacityEstimate extends EstimateKey {
+export interface CapacityEstimate extends MetricAtSize {
   readonly basis: Basis;
   readonly value: number;
   /** The value is only a lower bound, because the event never completed. */
@@ -77,7 +72,7 @@ export interface CapacityEstimate extends EstimateKey {
   readonly law?: Growth['law'];
 }
 
-export interface DeclinedEstimate extends EstimateKey, Decline {
+export interface DeclinedEstimate extends MetricAtSize, Decline {
   /** The interval, if the fit supports that much. */
   readonly between?: Interval;
 }
@@ -190,13 +185,13 @@ export class Estimates {
   }
 
   /** Payload and received traffic are declined together with what is sent on the wire. */
-  #whyDeclined(key: EstimateKey): Decline | undefined {
+  #whyDeclined(key: MetricAtSize): Decline | undefined {
     const figure = sentOnWire(key.figure);
     const hasLead = figure !== key.figure && this.has(figure, key.scope);
     return (hasLead ? this.#whyUnfit({ ...key, figure }) : undefined) ?? this.#whyUnfit(key);
   }
 
-  #whyUnfit(key: EstimateKey): Decline | undefined {
+  #whyUnfit(key: MetricAtSize): Decline | undefined {
     const { members, figure, scope } = key;
     const model = this.model?.covers(figure, scope) ? this.model : undefined;
     const rows = model?.rowsOf(figure, scope) ?? this.#seriesOf(figure, scope).rows;
@@ -221,7 +216,7 @@ export class Estimates {
     return declined === undefined ? undefined : { declined };
   }
 
-  #extrapolate(key: EstimateKey): CapacityEstimate | DeclinedEstimate | undefined {
+  #extrapolate(key: MetricAtSize): CapacityEstimate | DeclinedEstimate | undefined {
     const { members, figure, scope } = key;
     if (kindOfMetric(figure) === undefined || scope === PHASE_SCOPES.bootstrap) return undefined;
     const [declined, growth] = [this.#whyDeclined(key), this.growth(figure, scope)];
@@ -234,7 +229,7 @@ export class Estimates {
   }
 
   /** Each metric has its own fit, so their order must be enforced. */
-  #ordered(key: EstimateKey, prediction: Prediction, law: Growth['law']): CapacityEstimate {
+  #ordered(key: MetricAtSize, prediction: Prediction, law: Growth['law']): CapacityEstimate {
     const { members, figure, scope } = key;
     const { value, low, high } = prediction;
     const floors = floorsOf(figure).flatMap((name) => this.valueAt(members, name, scope) ?? []);
@@ -254,7 +249,7 @@ export class Estimates {
    * consists of full-state syncs. Linear growth may turn quadratic: each transfer grows with the size, and so may the
    * number of members that contact a restarted one.
    */
-  #peakInterval({ members, figure, scope }: EstimateKey, growth: Growth): Interval {
+  #peakInterval({ members, figure, scope }: MetricAtSize, growth: Growth): Interval {
     const { value, low, high } = growth.at(members);
     const channels = [...this.capacity.sentOnWire.keys()].map(channelOf);
     const hasSyncs = (channels.includes(scope) ? [scope] : channels).every((name) => this.#scales(name) !== undefined);

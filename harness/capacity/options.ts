@@ -1,4 +1,5 @@
 /** The options of `hearsay capacity`, and the request that they make. */
+import { flagOf } from '../app/options/aliases.ts';
 import { parseProtocols } from '../app/options/parse-options.ts';
 import type { PlanOptions } from '../app/options/plan-from-options.ts';
 import { readSlo, slosForPlan } from '../app/options/read-slo.ts';
@@ -71,8 +72,6 @@ const CONFLICTS = [
   ['find', MODES],
   ['fit', ['validate']],
 ] as const;
-
-const flagOf = (key: string): string => `--${key.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
 
 /** Throws a UserError for flags that exclude each other, or would have no effect. */
 export function checkConflicts(options: CapacityOptions): void {

@@ -50,7 +50,7 @@ export type Phase = keyof typeof PHASE_SCOPES;
 export const PEAK_EVENTS = ['steady', 'crash', 'restart'] as const satisfies readonly Phase[];
 export type PeakEvent = (typeof PEAK_EVENTS)[number];
 
-interface MetricAtSize {
+export interface MetricAtSize {
   readonly members: number;
   /** A protocol or workload name; empty for the whole run. */
   readonly scope: string;

@@ -26,7 +26,6 @@ import { propertiesTestedBy } from '../model/claims/tested-properties.ts';
 import { configuredOf, defencesOf, propertiesLost } from '../model/claims/tolerance.ts';
 import type { HistoryLine } from '../model/history.ts';
 import type { Plan } from '../model/plan.ts';
-import type { Contention, CpuWait } from '../model/recorded/overload.ts';
 import type { ScopedExpectation } from '../model/results/expectation.ts';
 import type { Measurements } from '../model/results/measurements.ts';
 import { isExempt, isUnchecked } from '../model/results/verdict-display.ts';
@@ -34,9 +33,9 @@ import { configCaveats } from '../model/systems/omitted-keys.ts';
 import type {
   Backlog,
   ClientSummary,
-  ConfigReadBack,
   MembershipAnomalies,
   PropertyResult,
+  RunVerdict,
   Serving,
 } from '../model/verdict.ts';
 import { listed, plural } from '../util/format.ts';
@@ -56,30 +55,9 @@ export interface AnalyzerDependencies {
   readonly measures?: boolean;
 }
 
-export interface Analysis extends Measurements {
-  readonly properties: readonly PropertyResult[];
-  readonly clients?: ClientSummary | undefined;
-  readonly serving?: Serving | undefined;
-  readonly members?: MembershipAnomalies | undefined;
-  /** Protocols or systems that guarantee nothing, and that were checked against hearsay's defaults. */
-  readonly unpromised?: readonly string[] | undefined;
-  /**
-   * The caveats that the subjects declare, those of their configuration, and the state of their defences against
-   * Byzantine members.
-   */
-  readonly caveats?: readonly string[] | undefined;
-  readonly configReadBack?: ConfigReadBack | undefined;
-  /** The version that the system under test reports. */
-  readonly product?: string | undefined;
-  /** See RunVerdict for the rest. */
-  readonly backlog?: Backlog | undefined;
-  readonly overrun?: string | undefined;
-  readonly isOverloaded?: true;
-  readonly contention?: Contention | undefined;
-  readonly cpuWait?: CpuWait | undefined;
-  readonly stall?: string | undefined;
-  readonly stalledMs?: number | undefined;
-}
+/** The part of a verdict that follows from the history alone. */
+export type Analysis = Omit<RunVerdict, RunIdentity | 'verdict' | 'exitCode' | 'slos' | 'slosLeftOut'>;
+type RunIdentity = 'format' | 'version' | 'hearsay' | 'seed' | 'cluster' | 'runDir' | 'historyHash';
 
 export interface Analyzer {
   readonly context: CheckContext;

@@ -1,4 +1,5 @@
 /** Resolves the addresses of an attached cluster's members, and the networks from which all of them are reachable. */
+import { parseIp } from '../../../harness/clusters/sim/sim-addresses.ts';
 import { UserError } from '../../../harness/model/errors.ts';
 import { type AttachedMember, type FoundMembers, LOOPBACK } from './find-members.ts';
 import type { Addresses, Container, DriverNetworks, Network } from './platform.ts';
@@ -61,7 +62,7 @@ export function resolveEndpoints<Other extends Networked = never>(
   const memberNetworks = new Set(members.flatMap(({ network }) => Object.keys(network.addresses)));
   return {
     networks,
-    endpoints: members.map(withEndpoint).sort((a, b) => ipv4ToNumber(a.address) - ipv4ToNumber(b.address)),
+    endpoints: members.map(withEndpoint).sort((a, b) => parseIp(a.address) - parseIp(b.address)),
     others: others
       .filter(({ network }) => Object.keys(network.addresses).some((name) => memberNetworks.has(name)))
       .map(withEndpoint),
@@ -89,8 +90,4 @@ function commonNetworksOf(members: readonly AttachedMember[]): DriverNetworks {
   if (first !== undefined) return [first, ...more];
   const hint = 'connect them to one network, or use their published ports: watch --addresses HOST:PORT,...';
   throw new UserError('the members are in different Docker networks', members.map(({ name }) => name).join(', '), hint);
-}
-
-export function ipv4ToNumber(address: string): number {
-  return address.split('.').reduce((total, part) => total * 256 + Number(part), 0);
 }

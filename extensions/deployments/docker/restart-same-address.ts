@@ -5,7 +5,7 @@
 import type Docker from 'dockerode';
 import { statusOf } from '../../../harness/clusters/docker/engine/engine.ts';
 import type { Helper } from '../../../harness/clusters/docker/engine/sidecar.ts';
-import { ipv4ToNumber } from '../attached/member-endpoints.ts';
+import { parseIp } from '../../../harness/clusters/sim/sim-addresses.ts';
 import type { MemberContainer } from '../attached/platform.ts';
 
 /** Maximum number of addresses to occupy per network. Beyond that, the container may get a different address. */
@@ -52,7 +52,7 @@ async function occupyLowerAddresses(
   const isBelow = await Promise.all(
     helpers.map(async ({ container }) => {
       const info = await container.inspect().catch(() => undefined);
-      return ipv4ToNumber(info?.NetworkSettings.Networks[network]?.IPAddress ?? '') < ipv4ToNumber(below);
+      return parseIp(info?.NetworkSettings.Networks[network]?.IPAddress ?? '') < parseIp(below);
     }),
   );
   // A placeholder gets a higher address if another container took a free one in the meantime.
@@ -63,20 +63,20 @@ async function occupyLowerAddresses(
 /** Returns how many addresses the engine would assign before this one, up to MAX_PLACEHOLDERS. */
 export function countFreeBelow(address: string, network: Docker.NetworkInspectInfo): number {
   const { IPAM: ipam, Containers: containers } = network;
-  const target = ipv4ToNumber(address);
+  const target = parseIp(address);
   const ranges = (ipam?.Config ?? []).flatMap(({ Subnet, IPRange, Gateway, AuxiliaryAddresses }) => {
     const [subnet = '', bits] = (Subnet ?? '').split('/');
-    const first = ipv4ToNumber(subnet);
+    const first = parseIp(subnet);
     if (subnet.includes(':') || target < first || target >= first + 2 ** (32 - Number(bits))) return [];
     const auxiliary = Object.values(AuxiliaryAddresses ?? {}).map((used) => used ?? '');
-    const lowest = Math.max(first + 1, ipv4ToNumber(IPRange?.split('/')[0] ?? ''));
+    const lowest = Math.max(first + 1, parseIp(IPRange?.split('/')[0] ?? ''));
     // The engine does not report a gateway that it chose itself; it is then the lowest address.
-    return [{ lowest, used: [...auxiliary.map(ipv4ToNumber), Gateway ? ipv4ToNumber(Gateway) : lowest] }];
+    return [{ lowest, used: [...auxiliary.map(parseIp), Gateway ? parseIp(Gateway) : lowest] }];
   });
   const [range] = ranges;
   if (range === undefined) return 0;
   const inUse = Object.values(containers ?? {}).map(({ IPv4Address: used }) => used.split('/')[0] ?? '');
-  const taken = new Set([...range.used, ...inUse.map(ipv4ToNumber)]);
+  const taken = new Set([...range.used, ...inUse.map(parseIp)]);
   let free = 0;
   for (let next = range.lowest; next < target && free < MAX_PLACEHOLDERS; next++) if (!taken.has(next)) free++;
   return free;

@@ -14,6 +14,7 @@ import { split } from '../../../harness/util/rng.ts';
 import type { Data, Random } from '../../../impl/protocol.ts';
 import { hasPreemption, preempt } from '../../../nemesis/preempt.ts';
 import { withLead } from '../generate/after-bootstrap.ts';
+import { pickOne } from '../generate/pick.ts';
 
 const API_P = 0.7;
 /** A trial takes one of these as the probability of each option, and of each action. */
@@ -39,17 +40,15 @@ const IN_WINDOW_P = 0.75;
 /** An earlier fault aims at the start-up, and stays there. */
 const STARTUP_MS = 1000;
 
-const pick = <T>(items: readonly T[], random: Random): T => items[random.int(items.length)] as T;
-
 export function withApiCalls(original: Plan, api: Api | undefined, catalog: PlanCatalog): Plan {
   const random = split(original.seed, 'api');
   if (api === undefined || original.channels.length === 0 || random.next() >= API_P) return original;
   const [optionP, actionP] = [
-    pick(OPTION_PS, random),
-    pick(hasPreemption(original) ? BURSTS.actionPs : ACTION_PS, random),
+    pickOne(random, OPTION_PS),
+    pickOne(random, hasPreemption(original) ? BURSTS.actionPs : ACTION_PS),
   ];
   const declared = Object.entries(api.actions);
-  const certain = pick(declared, random);
+  const certain = pickOne(random, declared);
   const actions = declared.filter((action) => random.next() < actionP || action === certain);
   const options = optionsWith(api, optionP, random);
   const quietMs = Math.min(firstFaultMs(original), original.closing.healAtMs);
@@ -69,12 +68,14 @@ interface CallWindow {
 
 const optionsWith = (api: Api, p: number, random: Random): Options =>
   Object.fromEntries(
-    Object.entries(api.options).flatMap(([name, values]) => (random.next() < p ? [[name, pick(values, random)]] : [])),
+    Object.entries(api.options).flatMap(([name, values]) =>
+      random.next() < p ? [[name, pickOne(random, values)]] : [],
+    ),
   );
 
 /** With `isFew`, the options are to be added to those of another plan. */
 export const sampleOptions = (api: Api, random: Random, isFew: boolean): Options =>
-  optionsWith(api, pick(isFew ? OPTION_PS.slice(0, 2) : OPTION_PS, random), random);
+  optionsWith(api, pickOne(random, isFew ? OPTION_PS.slice(0, 2) : OPTION_PS), random);
 
 /** Adds calls of the named actions, most of them within `windowMs` if that is set, and replaces the options. */
 export function withCalls(
@@ -111,7 +112,7 @@ function sampleCalls(plan: Plan, actions: Actions, window: CallWindow | undefine
   const firstId = plan.operations.reduce((next, { id }) => Math.max(next, id + 1), 0);
   const calls: PlannedOperation[] = [];
   const bursts = Array.from({ length: hasPreemption(plan) ? BURSTS.count : 0 }, () => {
-    const { member = pick(names, random), atMs } = sampleMoment(plan, [], undefined, random);
+    const { member = pickOne(random, names), atMs } = sampleMoment(plan, [], undefined, random);
     return { member, atMs };
   });
   for (const [action, declared] of actions) {
@@ -119,11 +120,11 @@ function sampleCalls(plan: Plan, actions: Actions, window: CallWindow | undefine
       .sample(bursts, bursts.length)
       .map((one) => ({ ...one, atMs: one.atMs + random.int(BURSTS.spreadMs) }));
     for (let left = 1 + random.int(MAX_CALLS_PER_ACTION); left > 0; left--) {
-      const { member = pick(names, random), atMs } = moments.pop() ?? sampleMoment(plan, calls, window, random);
+      const { member = pickOne(random, names), atMs } = moments.pop() ?? sampleMoment(plan, calls, window, random);
       const peers = names.filter((name) => name !== member);
       const value = {
         action,
-        peer: pick(peers, random) ?? member,
+        peer: pickOne(random, peers) ?? member,
         ...sampleAmounts(declared, random),
         seed: random.int(CALL_LIMITS.seed),
       };
@@ -157,14 +158,14 @@ function sampleMoment(
   const roll = random.next();
   const offsetMs = 2000 ** random.next();
   if (roll < 0.25 && earlier.length > 0) {
-    const { member, atMs } = pick(earlier, random);
-    return { member: pick([member, undefined], random), atMs };
+    const { member, atMs } = pickOne(random, earlier);
+    return { member: pickOne(random, [member, undefined]), atMs };
   }
   const faults = plan.faults.filter(({ type }) => type !== preempt.type);
   if (roll < 0.6 && faults.length > 0) {
-    const fault = pick(faults, random);
-    const atMs = pick([fault.atMs - offsetMs, fault.atMs + offsetMs, fault.untilMs + offsetMs], random);
-    return { member: pick([...targetsOf(fault), undefined], random), atMs };
+    const fault = pickOne(random, faults);
+    const atMs = pickOne(random, [fault.atMs - offsetMs, fault.atMs + offsetMs, fault.untilMs + offsetMs]);
+    return { member: pickOne(random, [...targetsOf(fault), undefined]), atMs };
   }
   return { atMs: roll < 0.7 ? offsetMs : random.next() * plan.closing.healAtMs };
 }

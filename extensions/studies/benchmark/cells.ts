@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import type { ClusterName } from '../../../harness/app/cluster-registry.ts';
 import { readText } from '../../../harness/app/execution/files.ts';
 import type { Subject } from '../../../harness/app/subjects/subject.ts';
+import { storedSummary } from '../../../harness/gates/multi-run/stored-runs.ts';
 import { removeFile } from '../../../harness/host/directories.ts';
 import { MARKERS, writeAtomically } from '../../../harness/run/store/store.ts';
-import { parseSummary, SUMMARY_FILE, type SummarizedRun, type Summary } from '../../../harness/slo/summary.ts';
+import type { SummarizedRun, Summary } from '../../../harness/slo/summary.ts';
 import { type BenchmarkScenario, type Contender, type ContenderSettings, LEADER } from './definitions.ts';
 
 /** Which settings a system runs with. `curve-1` has the first of its `curve`. Also the name of a directory. */
@@ -74,15 +75,10 @@ export interface BenchmarkRun extends SummarizedRun {
 /** File in a cell's directory that records why its last run was discarded. */
 const DISCARD_REASON_FILE = 'why-missing.txt';
 
-export function summaryIn(directory: string): Summary | undefined {
-  const file = join(directory, SUMMARY_FILE);
-  return existsSync(file) ? parseSummary(readText(file, 'the summary'), file) : undefined;
-}
-
 /** Returns a run finished by an earlier invocation, or undefined if there is none. */
 function storedRun(out: string, cell: BenchmarkCell, run: number): BenchmarkRun | undefined {
   const dir = runDirectory(cell, run);
-  const summary = summaryIn(join(out, dir));
+  const summary = storedSummary(join(out, dir));
   if (summary === undefined) return undefined;
   const { runs, subject, build, definitions } = summary;
   const machine = readText(join(out, dir, MARKERS.machine), "the run's machine").trim();

@@ -8,6 +8,7 @@ import { storeSummary, summaryOf } from '../../../harness/app/execution/run-summ
 import { checkPlacement } from '../../../harness/app/options/plan-from-options.ts';
 import { identifyBuild } from '../../../harness/app/subjects/build-identity.ts';
 import { subjectOf } from '../../../harness/app/subjects/choose-subject.ts';
+import { storedSummary } from '../../../harness/gates/multi-run/stored-runs.ts';
 import { type Arm, type CheckedRun, concurrencyOf } from '../../../harness/gates/runner/arm.ts';
 import type { RunObserver, RunRecords } from '../../../harness/gates/runner/capabilities.ts';
 import { runExperiment } from '../../../harness/gates/runner/experiment.ts';
@@ -27,7 +28,6 @@ import {
   recordDiscardReason,
   runDirectory,
   storedRuns,
-  summaryIn,
 } from './cells.ts';
 import { readStoredDefinitions } from './corpus.ts';
 import type { Contender } from './definitions.ts';
@@ -53,9 +53,9 @@ export interface BenchmarkRuns {
  * `--runs`.
  */
 const RECORDS: RunRecords<Summary> = {
-  resultIn: summaryIn,
+  resultIn: storedSummary,
   legacyMarkerIn(directory) {
-    const summary = summaryIn(directory);
+    const summary = storedSummary(directory);
     return summary && { file: join(directory, SUMMARY_FILE), version: summary.subject?.version };
   },
 };

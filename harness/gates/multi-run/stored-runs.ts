@@ -22,7 +22,7 @@ export interface StoredRunsOptions extends Partial<Omit<StoredRunOptions, 'write
 
 const isRun = (dir: string): boolean => [FILES.plan, FILES.history].every((file) => existsSync(join(dir, file)));
 
-function storedSummary(dir: string): Summary | undefined {
+export function storedSummary(dir: string): Summary | undefined {
   const path = join(dir, SUMMARY_FILE);
   return existsSync(path) ? parseSummary(readText(path, 'the summary'), path) : undefined;
 }

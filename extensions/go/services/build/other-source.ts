@@ -2,8 +2,9 @@
  * Resolves a checkout or a version of a Go program, or of one of its dependencies, as `--binary` and `--upgrade-to`
  * name them.
  */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, posix, relative, resolve } from 'node:path';
+import { isDirectory } from '../../../../harness/app/execution/files.ts';
 import { portablePath } from '../../../../harness/app/execution/self-command.ts';
 import { UserError } from '../../../../harness/model/errors.ts';
 import { type GoSource, isPublished } from '../../../../harness/model/systems/go-source.ts';
@@ -11,7 +12,6 @@ import { locatePackage } from './locate-package.ts';
 
 const VERSION = /^@?v?(\d+\.\d+\.\d[\w.+-]*)$/;
 
-const isDirectory = (path: string): boolean => existsSync(path) && statSync(path).isDirectory();
 const withoutVersion = (name: string): string => name.replace(/@.*/, '');
 
 /** Returns the value of `--binary` that selects this source from any working directory. */
