@@ -88,10 +88,10 @@ function caveatsOf(request: CapacityRequest, estimates: Estimates, figure: strin
 
 export function sizeTables(request: CapacityRequest, estimates: Estimates, sizes: readonly number[]): CapacityTable[] {
   const build = new SizeTables(request, estimates, sizes);
-  const directions = ({ sent, received }: { sent: string; received: string }, scope = ''): Column[] => [
-    build.column('wire sent', sent, { scope, isMain: true }),
-    build.column('wire received', received, { scope }),
-    build.column('payload sent', payloadOf(sent), { scope }),
+  const directions = ({ sent, received }: { sent: string; received: string }): Column[] => [
+    build.column('wire sent', sent, { isMain: true }),
+    build.column('wire received', received),
+    build.column('payload sent', payloadOf(sent)),
   ];
   const events = sizes.map((members) => estimates.peakEvent(members, PEAK.sent)).map((text) => text && { text });
   const total = (head: string, sendersOf: (members: number) => number): Column => ({

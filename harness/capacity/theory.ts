@@ -36,7 +36,7 @@ export function expectationsOf({ channels, workloads }: Plan, members: number, l
       const probes = { arrives: 1 - loss, alive: 1, indirect: Number(settings.indirectProbes) };
       add(name, 'messages_per_member_second', (probeMessagesPerPeriod(probes) * 1000) / intervalMs);
     } else if (protocol === 'rumor') {
-      const { summary } = simulateDissemination({
+      const summary = simulateDissemination({
         ...(settings as unknown as Pick<LockStepSpec, 'mode' | 'stop' | 'feedback' | 'k' | 'fanout'>),
         n: members,
         loss,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { cyclesToReduceVariance, varianceFactor } from './averaging.ts';
+import { varianceFactor } from './averaging.ts';
 
 describe('averaging', () => {
   it('has the variance factors 1/e, 1/(2√e), 1/4, and 1/2 - 1/(2n) for push-sum', () => {
@@ -7,10 +7,5 @@ describe('averaging', () => {
     expect(varianceFactor('sequential', 1000)).toBeCloseTo(0.303, 3);
     expect(varianceFactor('matching', 1000)).toBe(0.25);
     expect(varianceFactor('push-sum', 200)).toBeCloseTo(0.4975, 6);
-  });
-
-  it('computes the cycles needed for a given variance reduction', () => {
-    expect(cyclesToReduceVariance('matching', 10, 1 / 64)).toBeCloseTo(3, 12);
-    expect(cyclesToReduceVariance('random', 10, 1e-6)).toBeGreaterThan(cyclesToReduceVariance('sequential', 10, 1e-6));
   });
 });

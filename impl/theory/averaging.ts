@@ -23,8 +23,3 @@ export function varianceFactor(pairs: PairSelection, n: number): number {
       return 1 / 2 - 1 / (2 * n);
   }
 }
-
-/** Returns the cycles until the expected variance falls to `fraction` of its initial value. */
-export function cyclesToReduceVariance(pairs: PairSelection, n: number, fraction: number): number {
-  return Math.log(fraction) / Math.log(varianceFactor(pairs, n));
-}

@@ -10,7 +10,6 @@ import {
   probeMessagesPerPeriod,
   probeProbability,
   suspicionPeriods,
-  uninformedAfterPiggyback,
 } from './detection.ts';
 
 describe('SWIM (literature, section 2)', () => {
@@ -60,8 +59,7 @@ describe('SWIM (literature, section 2)', () => {
     expect(falseSuspicionPerProbe({ arrives: 1, alive: 1, indirect: 0 })).toBe(0);
   });
 
-  it('computes piggyback residue, suspicion timeout, message load and detection time', () => {
-    expect(uninformedAfterPiggyback(100, 3)).toBeCloseTo(1e-8, 12);
+  it('computes suspicion timeout, message load and detection time', () => {
     expect([suspicionPeriods(1), suspicionPeriods(7), suspicionPeriods(100)]).toEqual([3, 9, 15]);
     expect(probeMessagesPerPeriod({ arrives: 1, alive: 1, indirect: 3 })).toBe(2);
     expect(probeMessagesPerPeriod({ arrives: 0.9, alive: 1, indirect: 3 })).toBeGreaterThan(2);

@@ -1,4 +1,4 @@
-/** Analysis of probe-based failure detection: Das, Gupta, Motivala, "SWIM", 2002, sections 3.1, 4.1 and 4.3. */
+/** Analysis of probe-based failure detection: Das, Gupta, Motivala, "SWIM", 2002, sections 3.1 and 4.3. */
 import { closedFormRounds } from './rounds.ts';
 
 /**
@@ -95,13 +95,6 @@ export function falseSuspicionsPerPeriod(conditions: ProbeConditions): number {
  */
 export function suspicionPeriods(n: number, multiplier = 3): number {
   return multiplier * Math.max(1, Math.ceil(Math.log(n + 1)));
-}
-
-/**
- * Returns the fraction of members that lack an update after λ ln n periods of piggybacking: n^{-(2λ-2)} (section 4.1).
- */
-export function uninformedAfterPiggyback(n: number, lambda: number): number {
-  return n ** -(2 * lambda - 2);
 }
 
 /**

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { roundsToAll } from './dissemination.ts';
-import { closedFormRounds, commonlyQuotedRounds, growthFactor } from './rounds.ts';
+import { closedFormRounds, growthFactor } from './rounds.ts';
 import { expectedCoverage, roundsUntilAll } from './rounds-distribution.ts';
 
 /** Published mean rounds (literature, section 5), as [n, mode, mean]. */
@@ -22,13 +22,6 @@ describe('closed forms', () => {
     // The additive constant that the closed forms omit, which is independent of n.
     const constant = { push: 1.1, pull: 1.0, 'push-pull': 0.08 }[mode];
     expect(Math.abs(missing - constant)).toBeLessThan(0.1);
-  });
-
-  it('the commonly quoted formula is off by more than 2.5 rounds for some mode at every n', () => {
-    for (const n of [100, 1000, 10_000]) {
-      const off = MEANS.filter(([size]) => size === n).map(([, , mean]) => Math.abs(commonlyQuotedRounds(n) - mean));
-      expect(Math.max(...off)).toBeGreaterThan(2.5);
-    }
   });
 
   it('loss slows push by less than 1 / (1 - loss), and pull by more', () => {

@@ -50,8 +50,3 @@ function tailRounds(mode: GossipMode, n: number, fanout: number, loss: number): 
   const shrink = fanout * (Math.log(1 / pPullFails) + (mode === 'push-pull' ? pDelivery : 0));
   return fastRounds + (maxReduction < n ? Math.log(n / maxReduction) / shrink : 0);
 }
-
-/** Returns the commonly quoted formula, for comparison only: it matches no mode. */
-export function commonlyQuotedRounds(n: number, loss = 0): number {
-  return n <= 2 ? 1 : (Math.log2(n) + Math.log2(Math.log2(n))) / (1 - loss);
-}

@@ -60,7 +60,7 @@ function paper(
       const runs = quick ? RUNS.quick : RUNS.full;
       const cells = rows.flatMap((row) => {
         const request = { ...spec, n: N, k: row.k, fanout: 1, loss: 0, runs, seed } as const;
-        return cellsOf(row, simulateDissemination(request).summary);
+        return cellsOf(row, simulateDissemination(request));
       });
       const method = `${N} sites in lock-step, ${runs} runs; stopping rule from impl/rumor/stopping.ts`;
       return { name, title, method, cells };

@@ -32,7 +32,7 @@ export const disseminationRounds: Paper = {
     for (const [n, mode, referenceMean, referenceSd] of REFERENCES) {
       if (quick && n === LARGEST_SIZE) continue;
       const spec = { mode, stop: 'never', feedback: 'feedback', k: 1, fanout: 1, loss: 0 } as const;
-      const { mean, sd } = simulateDissemination({ ...spec, n, runs, seed }).summary.roundsToAll;
+      const { mean, sd } = simulateDissemination({ ...spec, n, runs, seed }).roundsToAll;
       const row = `n=${n} ${mode}`;
       cells.push({ row, figure: 'mean rounds', simulated: referenceMean, measured: mean ?? Number.NaN });
       // Quick mode has too few runs to estimate the standard deviation within the tolerance.

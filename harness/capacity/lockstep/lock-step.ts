@@ -22,8 +22,6 @@ export interface LockStepResult {
   readonly infectedByCycle: readonly number[];
   /** Updates sent, including lost and useless ones. Requests and feedback are not counted. */
   readonly messages: number;
-  /** Whether the run was stopped at `MAX_CYCLES`. */
-  readonly isTruncated: boolean;
 }
 
 export const MAX_CYCLES = 100_000;
@@ -86,7 +84,7 @@ export class LockStep {
       knownByCycle.push(infected);
       this.#updateHot(cycle);
     }
-    return { infectedByCycle: knownByCycle, messages: this.#messages, isTruncated: cycle === MAX_CYCLES };
+    return { infectedByCycle: knownByCycle, messages: this.#messages };
   }
 
   #pushes(partners: Partners, random: FastRandom, cycle: number): void {

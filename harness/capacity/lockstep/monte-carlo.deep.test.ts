@@ -26,17 +26,17 @@ const meanOf = (moments: { mean: number | null }): number => moments.mean ?? Num
 describe('lock-step', () => {
   it('is deterministic for a given request', () => {
     expect(simulate({ loss: 0.2, stop: 'coin', k: 3 })).toEqual(simulate({ loss: 0.2, stop: 'coin', k: 3 }));
-    expect(simulate({}).summary).not.toEqual(simulate({ seed: 'other' }).summary);
+    expect(simulate({})).not.toEqual(simulate({ seed: 'other' }));
   });
 
   it('takes one cycle and one message for two members in every mode', () => {
     for (const mode of ['push', 'pull', 'push-pull'] as const) {
-      const { summary } = simulate({ n: 2, mode });
+      const summary = simulate({ n: 2, mode });
       expect([summary.roundsToAll.mean, summary.roundsToAll.sd]).toEqual([1, 0]);
       expect(summary.residue.mean).toBe(0);
       expect(summary.coverage.map((point) => point.mean)).toEqual([0.5, 1]);
     }
-    expect(simulate({ n: 2 }).summary.traffic.mean).toBe(0.5);
+    expect(simulate({ n: 2 }).traffic.mean).toBe(0.5);
   });
 
   it('spreads from the cycle after infection: push at most doubles coverage, push-pull may exceed that', () => {
@@ -54,19 +54,19 @@ describe('lock-step', () => {
   });
 
   it('keeps each member hot for exactly k cycles with the rounds rule', () => {
-    const { summary } = simulate({ n: 50, stop: 'rounds', k: 3, fanout: 2 });
+    const summary = simulate({ n: 50, stop: 'rounds', k: 3, fanout: 2 });
     const reached = 1 - meanOf(summary.residue);
     expect(meanOf(summary.traffic)).toBeCloseTo(reached * 6, 10);
   });
 
   it('sends exactly k pushes per member with a blind counter', () => {
-    const { summary } = simulate({ n: 50, stop: 'counter', feedback: 'blind', k: 4 });
+    const summary = simulate({ n: 50, stop: 'counter', feedback: 'blind', k: 4 });
     expect(meanOf(summary.traffic)).toBeCloseTo((1 - meanOf(summary.residue)) * 4, 10);
   });
 
   it('ignores lost feedback, so loss alone never makes a member stop', () => {
     // With k = 1, a member stops at the first response to a useless push.
-    const { summary } = simulate({ n: 2, stop: 'counter', k: 1, loss: 0.9, runs: 2000 });
+    const summary = simulate({ n: 2, stop: 'counter', k: 1, loss: 0.9, runs: 2000 });
     // Push and response both arrive with probability 0.01, so each member makes about 100 useless pushes, plus the
     // earlier ones.
     expect(meanOf(summary.traffic)).toBeGreaterThan(90);
@@ -75,7 +75,7 @@ describe('lock-step', () => {
 
   it('slows down under loss as theory predicts', () => {
     for (const mode of ['push', 'pull', 'push-pull'] as const) {
-      const measured = meanOf(simulate({ mode, loss: 0.3, fanout: 2, runs: 600 }).summary.roundsToAll);
+      const measured = meanOf(simulate({ mode, loss: 0.3, fanout: 2, runs: 600 }).roundsToAll);
       const expected = roundsUntilAll({ n: 300, mode, fanout: 2, loss: 0.3 }).expected ?? Number.NaN;
       expect(Math.abs(measured / expected - 1)).toBeLessThan(0.03);
     }
@@ -84,7 +84,7 @@ describe('lock-step', () => {
   it.each(['push', 'pull', 'push-pull'] as const)(
     '%s: mean coverage per cycle is close to theory, and p10 does not exceed p90',
     (mode) => {
-      const { coverage } = simulate({ mode, n: 1000, runs: 500 }).summary;
+      const { coverage } = simulate({ mode, n: 1000, runs: 500 });
       for (const { mean, p10, p90, theory } of coverage) {
         expect(Math.abs(mean - (theory ?? Number.NaN))).toBeLessThan(0.03);
         expect(p10).toBeLessThanOrEqual(p90);
@@ -107,7 +107,7 @@ describe('lock-step', () => {
     '%s %s %s k=%i fanout %i loss %f matches the mean-field residue and traffic',
     (mode, stop, feedback, k, fanout, loss) => {
       const spec = { n: 2000, mode, stop, feedback, k, fanout, loss };
-      const { summary } = simulate({ ...spec, runs: 100 });
+      const summary = simulate({ ...spec, runs: 100 });
       const end = meanFieldResult(spec);
       expect(Math.abs(meanOf(summary.residue) - end.residue)).toBeLessThan(0.1 * end.residue + 0.001);
       expect(Math.abs(meanOf(summary.traffic) / end.traffic - 1)).toBeLessThan(0.03);
@@ -116,7 +116,7 @@ describe('lock-step', () => {
 
   it('lets a blind rumour die out early with the probability that all its pushes are lost', () => {
     const spec = { n: 300, stop: 'counter', feedback: 'blind', k: 3, loss: 0.3 } as const;
-    const { residue } = simulate({ ...spec, runs: 4000 }).summary;
+    const { residue } = simulate({ ...spec, runs: 4000 });
     // The extinction probability solves q = (loss + (1 - loss) q)^k. The other runs leave the mean-field residue.
     let q = 0;
     for (let i = 0; i < 200; i++) q = (0.3 + 0.7 * q) ** 3;
@@ -125,20 +125,19 @@ describe('lock-step', () => {
   });
 
   it('resets the counter on a useful push, which lowers the residue', () => {
-    const measured = meanOf(simulate({ n: 1000, stop: 'counter', k: 2 }).summary.residue);
+    const measured = meanOf(simulate({ n: 1000, stop: 'counter', k: 2 }).residue);
     expect(measured).toBeLessThan(0.7 * residueOfCounter(2));
   });
 
   it('reaches 1 - s with s = e^(-9(1-s)), about 1 - e^-9, when flooding once with fanout 10 and 10% loss', () => {
-    const { summary } = simulate({ n: 200_000, stop: 'rounds', k: 1, fanout: 10, loss: 0.1, runs: 1 });
+    const summary = simulate({ n: 200_000, stop: 'rounds', k: 1, fanout: 10, loss: 0.1, runs: 1 });
     const reached = 1 - meanOf(summary.residue);
     expect(Math.abs(reached - (1 - Math.exp(-9)))).toBeLessThan(1e-4);
   });
 
   it('reports a null mean when there are no samples', () => {
-    const { summary, runsToAll } = simulate({ stop: 'coin', feedback: 'blind', k: 1, runs: 20 });
-    expect(runsToAll).toBe(0);
+    const summary = simulate({ stop: 'coin', feedback: 'blind', k: 1, runs: 20 });
     expect(summary.roundsToAll).toEqual({ mean: null, sd: null });
-    expect(simulate({ runs: 1 }).summary.residue).toEqual({ mean: 0, sd: null });
+    expect(simulate({ runs: 1 }).residue).toEqual({ mean: 0, sd: null });
   });
 });

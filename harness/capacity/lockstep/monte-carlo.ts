@@ -36,15 +36,8 @@ export interface DisseminationSummary {
   readonly coverage: readonly CoveragePoint[];
 }
 
-export interface DisseminationOutcome {
-  readonly summary: DisseminationSummary;
-  readonly runsToAll: number;
-  /** Runs that were stopped at `MAX_CYCLES`. */
-  readonly truncatedRuns: number;
-}
-
 /** Simulates many runs. Deterministic for a given request. */
-export function simulateDissemination(request: DisseminationRequest): DisseminationOutcome {
+export function simulateDissemination(request: DisseminationRequest): DisseminationSummary {
   const { n, runs, seed } = request;
   const model = new LockStep(n, request);
   const partners = new CompletePartners(n);
@@ -52,22 +45,18 @@ export function simulateDissemination(request: DisseminationRequest): Disseminat
   return summarize(request, results);
 }
 
-function summarize(request: DisseminationRequest, results: readonly LockStepResult[]): DisseminationOutcome {
+function summarize(request: DisseminationRequest, results: readonly LockStepResult[]): DisseminationSummary {
   const { n } = request;
   const curves = results.map((result) => result.infectedByCycle);
   const reached = curves.map((curve) => curve.at(-1) ?? 1);
   const complete = curves.filter((curve) => curve.at(-1) === n);
   return {
-    summary: {
-      residue: moments(reached.map((infected) => (n - infected) / n)),
-      traffic: moments(results.map((result) => result.messages / n)),
-      meanArrival: moments(curves.filter((curve) => (curve.at(-1) ?? 1) > 1).map(meanArrival)),
-      lastArrival: moments(curves.map(lastArrival)),
-      roundsToAll: moments(complete.map(lastArrival)),
-      coverage: coverage(request, curves),
-    },
-    runsToAll: complete.length,
-    truncatedRuns: results.filter((result) => result.isTruncated).length,
+    residue: moments(reached.map((infected) => (n - infected) / n)),
+    traffic: moments(results.map((result) => result.messages / n)),
+    meanArrival: moments(curves.filter((curve) => (curve.at(-1) ?? 1) > 1).map(meanArrival)),
+    lastArrival: moments(curves.map(lastArrival)),
+    roundsToAll: moments(complete.map(lastArrival)),
+    coverage: coverage(request, curves),
   };
 }
 

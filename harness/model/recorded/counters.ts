@@ -30,18 +30,7 @@ export interface KernelCounters {
   readonly members: readonly MemberCounters[];
 }
 
-/** Returns the counts of the run: `after` minus `before`, which defaults to zero. */
-export function kernelCounters(
-  after: ReadonlyMap<string, DeviceCounters>,
-  before: ReadonlyMap<string, DeviceCounters> = new Map(),
-): KernelCounters {
-  const members = [...after].map(([member, { sent, received }]) => {
-    const first = before.get(member);
-    return { member, sent: subtract(sent, first?.sent), received: subtract(received, first?.received) };
-  });
+export function kernelCounters(devices: ReadonlyMap<string, DeviceCounters>): KernelCounters {
+  const members = [...devices].map(([member, { sent, received }]) => ({ member, sent, received }));
   return { format: COUNTERS_FORMAT, version: COUNTERS_VERSION, members };
-}
-
-function subtract(after: Counter, before: Counter | undefined): Counter {
-  return { packets: after.packets - (before?.packets ?? 0), bytes: after.bytes - (before?.bytes ?? 0) };
 }

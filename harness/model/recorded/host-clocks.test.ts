@@ -10,10 +10,8 @@ const line = (hosts: readonly (readonly [string, readonly string[], number, numb
 
 test('times are exact without a clock comparison, and within one host', () => {
   const clocks = new HostClocks();
-  expect(clocks.betweenMs('n1', 'n2')).toBe(0);
   expect(clocks.maxBetweenMs).toBe(0);
   clocks.line(line([['a', ['n1', 'n2'], 0, 3]]));
-  expect(clocks.betweenMs('n1', 'n2')).toBe(0);
   expect(clocks.maxBetweenMs).toBe(0);
   expect(clocks.boundMs('n1')).toBe(3);
 });
@@ -34,10 +32,6 @@ test("the error between two hosts is the sum of each host's worst error", () => 
       ['c', ['n3'], 0, 0.1],
     ]),
   );
-  expect(clocks.betweenMs('n1', 'n2')).toBe(3.75);
-  expect(clocks.betweenMs('n2', 'n1')).toBe(3.75);
-  expect(clocks.betweenMs('n1', 'n4')).toBe(0);
-  expect(clocks.betweenMs('n3', 'n1')).toBe(1.85);
   expect(clocks.maxBetweenMs).toBe(3.75);
-  expect(clocks.maxMs).toBe(2);
+  expect(['n1', 'n2', 'n3', 'n4'].map((member) => clocks.boundMs(member))).toEqual([1.75, 2, 0.1, 1.75]);
 });

@@ -36,16 +36,6 @@ export class HostClocks {
     return this.#bounds.get(this.#hostOf.get(member) ?? '')?.boundMs ?? 0;
   }
 
-  /** Returns the maximum error of a one-way delay between two members. It is 0 on one host, where the errors cancel. */
-  betweenMs(from: string, to: string): number {
-    return this.#hostOf.get(from) === this.#hostOf.get(to) ? 0 : this.boundMs(from) + this.boundMs(to);
-  }
-
-  /** The maximum error of any member's timestamps against the controller's clock. */
-  get maxMs(): number {
-    return Math.max(0, ...this.hosts.map((host) => host.boundMs));
-  }
-
   /** The maximum error of a one-way delay between any two members. */
   get maxBetweenMs(): number {
     const [largest = 0, secondLargest = 0] = this.hosts.map((host) => host.boundMs).sort((a, b) => b - a);

@@ -4,8 +4,7 @@ import { type KernelCounters, kernelCounters } from './counters.ts';
 import { parseCounters, parseMessages, type ViolationMessages } from './run-attachments.ts';
 
 const counters: KernelCounters = kernelCounters(
-  new Map([['n1', { sent: { packets: 5, bytes: 500 }, received: { packets: 4, bytes: 400 } }]]),
-  new Map([['n1', { sent: { packets: 2, bytes: 200 }, received: { packets: 4, bytes: 400 } }]]),
+  new Map([['n1', { sent: { packets: 3, bytes: 300 }, received: { packets: 0, bytes: 0 } }]]),
 );
 
 describe('run attachments', () => {

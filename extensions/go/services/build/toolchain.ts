@@ -11,7 +11,6 @@ export interface Toolchain {
   /** Such as `go1.26.8`. */
   readonly version: string;
   readonly root: string;
-  readonly moduleCache: string;
   /** The go.mod and go.work that govern the directory. */
   readonly goMod: string | undefined;
   readonly goWork: string | undefined;
@@ -39,7 +38,6 @@ export function toolchainIn(directory: string, given: string | undefined, env: G
   return {
     version: GOVERSION,
     root,
-    moduleCache: GOMODCACHE,
     goMod: GOMOD.endsWith('go.mod') ? GOMOD : undefined,
     goWork: GOWORK === '' || GOWORK === 'off' ? undefined : GOWORK,
     call: { given, env: { GOROOT: root, GOTOOLCHAIN: 'local' }, ...(existsSync(go) && { go }) },
