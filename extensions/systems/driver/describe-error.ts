@@ -21,6 +21,10 @@ export const accessHintOf = (message: string): string | undefined =>
 
 export const errorMessageOf = (error: unknown): string => quoteOutput(unmaskedMessageOf(error));
 
+/** Client libraries and the adapter's RPC keep only the message of a socket error, so the port is read from that. */
+export const refusedPortOf = (error: unknown): number | undefined =>
+  Number(/ECONNREFUSED \S+:(\d+)/.exec(unmaskedMessageOf(error))?.[1]) || undefined;
+
 function unmaskedMessageOf(error: unknown): string {
   // The cause of a fetch error contains the real reason.
   const { cause = error } = error instanceof Error ? error : {};

@@ -17,7 +17,7 @@ import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../i
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import type { ApiCaller } from './api-caller.ts';
 import type { DeliveryReporter } from './delivery-reporter.ts';
-import { describeCallError, describeMemberError } from './describe-error.ts';
+import { describeCallError, describeMemberError, refusedPortOf } from './describe-error.ts';
 import type { ConfigObservation } from './effective-config.ts';
 import { areEntries, type EntryReporter } from './entry-reporter.ts';
 import { type DataChecks, MemberData, type WrittenData } from './member-data.ts';
@@ -131,6 +131,7 @@ export class MemberProxy {
   view: MemberView | undefined;
   /** Why the last attempt to read a view failed. */
   problem = 'not polled yet';
+  refusedPort: number | undefined;
   /** The last reported view. Undefined until this member has been started. */
   #reportedView: MemberView | undefined;
   /** The last reported owner of each shard. */
@@ -334,6 +335,7 @@ export class MemberProxy {
       if (this.#isClosed) return;
       // The call may never settle.
       this.problem = `no response within ${READ_TIMEOUT_MS / 1000} s`;
+      this.refusedPort = undefined;
       reportError(this.#options, 'view', this.problem);
       this.#reportResponsiveness(false);
       if (deliveries?.isSubscribed !== true) client.close();
@@ -358,6 +360,7 @@ export class MemberProxy {
       // No response from a member can cause a ReferenceError, so it is a bug in the adapter.
       if (error instanceof ReferenceError) this.#options.onAdapterProblem(adapterProblemOf('view()', error));
       this.problem = describeMemberError(error, this.#options);
+      this.refusedPort = refusedPortOf(error);
       reportError(this.#options, 'view', error);
       return undefined;
     } finally {

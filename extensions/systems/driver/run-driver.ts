@@ -388,7 +388,10 @@ export class RunDriver {
     const hint = isAlone
       ? '; if it responds only once others are running, add startsTogether: true to the adapter'
       : why;
-    this.#reportFailure(boot, `after ${this.#agreementTimeoutMs / 1000} s ${summaries.join('; ')}${hint}`);
+    const reason = `after ${this.#agreementTimeoutMs / 1000} s ${summaries.join('; ')}${hint}`;
+    const proxy = this.proxies.get(boot);
+    const unreadView = proxy !== undefined && proxy.view === undefined ? { refusedPort: proxy.refusedPort } : undefined;
+    this.#options.send({ boot, report: { type: 'failed', reason, unreadView } });
   }
 
   /** Fails the start if a view keeps using unknown member names, since waiting would not help. */

@@ -310,9 +310,9 @@ export function withCpuWait(report: MemberReport, cpuWait: Pick<RunQueueMonitor,
 
 /** Adds what the process does to a report that its view cannot be read. */
 function withState(report: FailedReport, member: string, { log, ports }: ProcessState): FailedReport {
-  if (!report.reason.includes(`cannot read the view of ${member} `)) return report;
-  const refused = Number(/ECONNREFUSED \S+:(\d+)/.exec(report.reason)?.[1]);
-  if (refused > 0 && ports !== undefined && ports.length > 0 && !ports.includes(refused)) {
+  if (report.unreadView === undefined) return report;
+  const refused = report.unreadView.refusedPort;
+  if (refused !== undefined && ports !== undefined && ports.length > 0 && !ports.includes(refused)) {
     const what = `the adapter's view() connects to port ${refused}, but ${member} ${describePorts(ports)}`;
     return {
       ...report,

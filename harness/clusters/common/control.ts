@@ -139,6 +139,8 @@ export type MemberReport =
       readonly portInUse?: number | undefined;
       /** The member's own code threw, and its process exits for that reason. */
       readonly hasThrown?: true | undefined;
+      /** The member's view was never read. `refusedPort` is where the last attempt was refused, if it was. */
+      readonly unreadView?: { readonly refusedPort: number | undefined } | undefined;
     };
 
 /** Derives the hex key of a pair; the order of the names does not matter. Only the controller knows `secret`. */
