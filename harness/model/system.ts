@@ -156,44 +156,48 @@ export interface ListedEntry {
   readonly address?: string | undefined;
 }
 
-/** A read-only client for one member. It must connect lazily, and reject calls that fail. */
-export interface MemberReader {
-  /** Returns the member's current view. Called several times a second, never concurrently. */
-  view(): Promise<MemberView>;
+/** Everything that one call of `view()` has read from a member. */
+export interface MemberObservation {
+  /** The status of each member that this one knows, by name. */
+  members: MemberView;
   /**
-   * All entries of the last view, whatever their status, including the member's own and those of old incarnations.
-   * Update it in every `view()` call. Defaults to one entry for each name in the view.
+   * The raw entries of the view, whatever their status, including the member's own and those of old incarnations.
+   * Defaults to one entry for each name in `members`.
    */
   entries?: readonly ListedEntry[] | undefined;
-  /** The member that serves each shard (`part`) of the data, as of the last view. Omit if the data is not sharded. */
+  /** The member that serves each shard of the data. Probing several shards also needs the client's `ownerOf`. */
   owners?: { readonly [part: string]: string };
-  /**
-   * Each member's incarnation number in the last view, by name, for the history. Omit if the system does not expose
-   * them.
-   */
+  /** Each member's incarnation number, by name, for the history. */
   incarnations?: { readonly [member: string]: number };
   /**
-   * The roles that the member reports for itself, from the adapter's `memberRoles`, such as `['server', 'leader']`.
-   * Update it in every `view()` call. A fault that targets a role affects the members that have it when the fault
-   * begins. Omit if members have no roles.
+   * The roles that the member reports for itself, from the adapter's `memberRoles`, such as `['server', 'leader']`. A
+   * fault that targets a role affects the members that have it when the fault begins.
    */
   roles?: readonly string[];
-  /**
-   * Whether the member reports that it can serve clients. Update it in every `view()` call. Omit if the system does not
-   * report this.
-   */
+  /** Whether the member reports that it can serve clients. */
   serves?: boolean | undefined;
   /**
-   * The member's readiness probe, for which a rollout waits. Update it in every `view()` call. If omitted, a member is
-   * ready when it lists another one as alive and `serves` is not false.
+   * The member's readiness probe, for which a rollout waits. If omitted, a member is ready when it lists another one as
+   * alive and `serves` is not false.
    */
   isReady?: boolean | undefined;
+}
+
+export type ViewResult = MemberView | MemberObservation;
+
+/**
+ * A read-only client for one member. It must connect lazily, and reject calls that fail. A property such as `roles`
+ * takes precedence over that field of the observation.
+ */
+export interface MemberReader<Result = MemberView> extends Omit<MemberObservation, 'members'> {
+  /** Returns the member's observation, or only its `members`. Called several times a second, never concurrently. */
+  view(): Promise<Result>;
   /** Closes the connection, even while a call is pending. A later call must reconnect. */
   close(): void;
 }
 
 /** A client that can also modify the member or its data. */
-export interface MemberClient extends MemberReader {
+export interface MemberClient<Result = MemberView> extends MemberReader<Result> {
   /**
    * Runs a client operation on this member. `hearsay list` shows `f` and `value` for the system's workloads. Reject if
    * the outcome is indeterminate. Omit if `membership` is the only workload.
@@ -229,6 +233,9 @@ export interface MemberClient extends MemberReader {
    */
   leave?(): Promise<void>;
 }
+
+export type ObservingClient = MemberClient<MemberObservation>;
+export type AnyClient = MemberClient<ViewResult>;
 
 /** The files that a configuration refers to. */
 export interface ConfigFiles {
@@ -326,7 +333,7 @@ export interface SkippedDataChecks {
   readonly 'phantom-values'?: string | undefined;
 }
 
-export interface System<Settings = unknown> extends Declaration<Settings> {
+export interface System<Settings = unknown, Client = MemberClient> extends Declaration<Settings> {
   /** The executable to start. `install` tells the user how to get it. */
   readonly program: string;
   /**
@@ -431,7 +438,7 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
    * recover by themselves.
    */
   reunite?(members: readonly Member<Settings>[]): Promise<string | undefined>;
-  connect(member: Member<Settings>): MemberClient;
+  connect(member: Member<Settings>): Client;
   /**
    * Administrative actions by name. Plans refer to them in the fault `operator`, and a randomized search samples from
    * them.
@@ -483,7 +490,7 @@ export interface System<Settings = unknown> extends Declaration<Settings> {
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: the type of its settings stays inside each adapter
-export type AnySystem = System<any>;
+export type AnySystem = System<any, AnyClient>;
 
 /** The default export of a custom adapter module. Omitted fields get defaults (custom-adapter.ts). */
 export type Adapter<Settings = Record<string, never>, Client = MemberClient> = Pick<
@@ -499,3 +506,6 @@ export type Adapter<Settings = Record<string, never>, Client = MemberClient> = P
      */
     readonly isLinearizable?: true | undefined;
   };
+
+/** An adapter whose clients return their whole observation from `view()`. */
+export type ObservingAdapter<Settings = Record<string, never>> = Adapter<Settings, ObservingClient>;

@@ -4,7 +4,8 @@
  * to the checkers.
  */
 
-import type { MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient, ViewResult } from '../../../harness/model/system.ts';
+import { observationOf } from '../../../harness/subjects/adapter/observation.ts';
 import { probeArgument } from '../../../impl/member/dry-run.ts';
 import type { Outcome } from '../../../impl/protocol.ts';
 import { accessHintOf, errorMessageOf } from './describe-error.ts';
@@ -35,6 +36,8 @@ export interface ClientCheck {
   readonly probeKeys: ProbeKeys;
 }
 
+type CheckedClient = { readonly member: string; readonly client: AnyClient; lastView: ViewResult };
+
 /** A cluster that has just started may still have to elect a leader. */
 const PATIENCE_MS = { attached: 10_000, started: 30_000 };
 const MIN_ATTEMPTS = 3;
@@ -47,14 +50,14 @@ const isAccessError = (error: string): boolean =>
 
 /** Returns the first lasting failure at each member. Never rejects. */
 export async function checkClients(
-  clients: ReadonlyMap<string, MemberClient>,
+  clients: ReadonlyMap<string, AnyClient>,
   check: ClientCheck,
 ): Promise<ClientFailure[]> {
   let isOverdue = false;
   const cancel = setStallAwareTimeout(PATIENCE_MS[check.isAttached ? 'attached' : 'started'], () => (isOverdue = true));
-  let pending = [...clients];
+  let pending = [...clients].map(([member, client]): CheckedClient => ({ member, client, lastView: {} }));
   for (let attempt = 1; ; attempt++) {
-    const tried = await Promise.all(pending.map(([member, client]) => firstFailure(member, client, check)));
+    const tried = await Promise.all(pending.map((checked) => firstFailure(checked, check)));
     const found = tried.flatMap((failure) => failure ?? []);
     const mayBeByDesign = check.isCustomAdapter && found.length < clients.size;
     const failures = mayBeByDesign ? found.filter(({ error }) => isAccessError(error)) : found;
@@ -62,16 +65,13 @@ export async function checkClients(
       cancel();
       return failures;
     }
-    pending = pending.filter(([name]) => failures.some(({ member }) => member === name));
+    pending = pending.filter((checked) => failures.some(({ member }) => member === checked.member));
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
   }
 }
 
-async function firstFailure(
-  member: string,
-  client: MemberClient,
-  check: ClientCheck,
-): Promise<ClientFailure | undefined> {
+async function firstFailure(checked: CheckedClient, check: ClientCheck): Promise<ClientFailure | undefined> {
+  const { member, client } = checked;
   const { mayWrite, isCustomAdapter, isAttached, keyPrefix, probeKeys } = check;
   const send = async (f: ClientFailure['f'], name: string): Promise<Outcome | undefined> => {
     const key = keyPrefix + name;
@@ -81,10 +81,14 @@ async function firstFailure(
     return client.operate?.(f, probeArgument(f, key));
   };
   // The view names the shards.
-  await errorOf(async () => void (await client.view()));
-  const shards = Math.max(1, new Set(Object.values(client.owners ?? {})).size);
+  await errorOf(async () => {
+    checked.lastView = (await client.view()) ?? {};
+    return undefined;
+  });
+  const { owners } = observationOf(client, checked.lastView);
+  const shards = Math.max(1, new Set(Object.values(owners ?? {})).size);
   for (let shard = 0; shard < shards; shard++) {
-    const name = probeKeys.nameOf(shard, client);
+    const name = probeKeys.nameOf(shard, client, owners);
     for (const f of isAttached && mayWrite ? (['write', 'read', 'delete'] as const) : (['write', 'read'] as const)) {
       const error = await errorOf(() => send(f, name));
       const mayLackKey = f === 'delete' || (f === 'read' && isCustomAdapter);

@@ -4,7 +4,7 @@
  */
 
 import { canonicalJson } from '../../../harness/model/canonical-json.ts';
-import type { MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient } from '../../../harness/model/system.ts';
 import { toData } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
@@ -19,7 +19,7 @@ const POLL_TIMEOUT_MS = 2000;
 export interface DeliveryReporterOptions {
   readonly member: string;
   readonly life: number;
-  readonly client: MemberClient;
+  readonly client: AnyClient;
   readonly published: PublishedValues;
   readonly pollEveryMs?: number | undefined;
   readonly onAdapterProblem: (problem: AdapterProblem) => void;

@@ -1,7 +1,7 @@
 /** Writes and reads the keys and the set of one process, for clients, polls and read-back. Times are in ns. */
 
 import type { PlannedSystemData } from '../../../harness/model/plan.ts';
-import type { MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient } from '../../../harness/model/system.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { DataRounds } from './data-rounds.ts';
 import { ReadBack } from './read-back.ts';
@@ -56,7 +56,7 @@ export const createDataChecks = (
 
 interface MemberDataOptions {
   readonly member: string;
-  readonly client: Pick<MemberClient, 'numbers' | 'holdsAllData'>;
+  readonly client: Pick<AnyClient, 'numbers' | 'holdsAllData'>;
   readonly written: WrittenData;
   readonly keyPrefix: string;
   readonly checks?: DataChecks | undefined;

@@ -171,6 +171,23 @@ describe('MemberProxy', () => {
     expect(readiness).toEqual([false, true, false, true, false]);
   });
 
+  it('reports the details of a returned observation, and names a misspelt one', async () => {
+    const { client, reports, readiness, adapterProblems, proxy, start } = setUp();
+    const observation = { members: { n2: 'dead' }, incarnations: { n2: 7 }, roles: ['leader'], isReady: true };
+    Object.assign(client, { current: observation });
+    await until(() => proxy.view?.n2 === 'dead', 'it is read');
+    start();
+    expect(readiness).toEqual([true]);
+    expect(reports.slice(1)).toMatchObject([
+      { observation: { incarnation: 7 } },
+      { observation: { roles: ['leader'] } },
+    ]);
+    Object.assign(client, { current: { members: {}, ready: true } });
+    await until(() => adapterProblems.length > 0, 'it is refused');
+    proxy.handleCommand({ type: 'stop' });
+    expect(adapterProblems[0]).toMatch(/\bready\b.*isReady/);
+  });
+
   it('is no longer ready once it has stopped responding', async () => {
     const { client, readiness, proxy, start } = setUp();
     await until(() => proxy.view !== undefined, 'a view was read');

@@ -9,8 +9,9 @@ import { digestOf } from '../../../harness/model/canonical-json.ts';
 import { excerpt } from '../../../harness/model/errors.ts';
 import type { TrafficLine } from '../../../harness/model/history.ts';
 import type { StepResult } from '../../../harness/model/plans/operator-steps.ts';
-import type { MemberClient, MemberView } from '../../../harness/model/system.ts';
+import type { AnyClient, MemberObservation, MemberView, ViewResult } from '../../../harness/model/system.ts';
 import { CALL_API, DESCRIBE_API } from '../../../harness/model/systems/api.ts';
+import { OBSERVATION_DETAILS, observationOf } from '../../../harness/subjects/adapter/observation.ts';
 import { names } from '../../../harness/util/format.ts';
 import { probeArgument } from '../../../impl/member/dry-run.ts';
 import type { Data, MemberStatus, Observation, Outcome, Probe } from '../../../impl/protocol.ts';
@@ -90,7 +91,7 @@ export interface MemberProxyOptions {
   readonly address: string;
   readonly life: number;
   readonly channel: string;
-  readonly client: MemberClient;
+  readonly client: AnyClient;
   /**
    * Overrides the interval between reads of the view. A poll then waits for the next read, so that it does not wake all
    * members at once.
@@ -129,6 +130,7 @@ export class MemberProxy {
   readonly #data: MemberData;
   /** The last view that was read. */
   view: MemberView | undefined;
+  #lastResult: ViewResult = {};
   /** Why the last attempt to read a view failed. */
   problem = 'not polled yet';
   refusedPort: number | undefined;
@@ -174,6 +176,10 @@ export class MemberProxy {
   /** Whether the member has been started and has responded. */
   get isUp(): boolean {
     return this.#countedUntil !== undefined && this.view !== undefined;
+  }
+
+  get #observation(): MemberObservation {
+    return observationOf(this.#options.client, this.#lastResult);
   }
 
   handleCommand(command: ControllerCommand): void {
@@ -341,21 +347,16 @@ export class MemberProxy {
       if (deliveries?.isSubscribed !== true) client.close();
     });
     try {
-      const view = await client.view();
+      const result = await client.view();
       if (deliveries !== undefined) await deliveries.open();
-      const invalid = Object.entries(view).find(([, status]) => !STATUSES.includes(status));
+      const observation = observationOf(client, result);
+      const invalid = Object.entries(observation.members).find(([, status]) => !STATUSES.includes(status));
       if (invalid !== undefined)
         throw new Error(`${invalid[0]} is listed as ${invalid[1]}, which is none of ${STATUSES.join(', ')}`);
-      const { roles = [], entries = [] } = client;
-      if (!areEntries(entries, STATUSES)) {
-        const hint = "set this.entries = [{ id: 'n1-3f9a', member: 'n1', status: 'alive' }] in view()";
-        this.#options.onAdapterProblem({ what: "the adapter's entries are not a list of view entries", hint });
-        return undefined;
-      }
-      if (Array.isArray(roles)) return view;
-      const hint = "set this.roles = ['leader'] in view()";
-      this.#options.onAdapterProblem({ what: "the adapter's roles are not an array", hint });
-      return undefined;
+      const problem = observationProblem(observation);
+      if (problem !== undefined) return void this.#options.onAdapterProblem(problem);
+      this.#lastResult = result;
+      return observation.members;
     } catch (error) {
       // No response from a member can cause a ReferenceError, so it is a bug in the adapter.
       if (error instanceof ReferenceError) this.#options.onAdapterProblem(adapterProblemOf('view()', error));
@@ -380,20 +381,20 @@ export class MemberProxy {
   #reportChanges(): void {
     if (this.#reportedView === undefined || this.view === undefined) return;
     const time = this.#now();
+    const { incarnations, entries, owners, roles: unsorted } = this.#observation;
     for (const { subject, status } of changesBetween(this.#reportedView, this.view)) {
       if (subject === this.member || subject === this.#options.alias) continue;
-      const incarnation = this.#options.client.incarnations?.[subject] ?? 0;
+      const incarnation = incarnations?.[subject] ?? 0;
       this.#observe(time, { kind: 'status', subject, subjectLife: 0, status, incarnation });
     }
     this.#reportedView = this.view;
-    const { entries, client } = this.#options;
-    for (const change of entries?.changes(this.view, client.entries) ?? []) this.#observe(time, change);
-    for (const [shard, owner] of Object.entries(this.#options.client.owners ?? {})) {
+    for (const change of this.#options.entries?.changes(this.view, entries) ?? []) this.#observe(time, change);
+    for (const [shard, owner] of Object.entries(owners ?? {})) {
       if (this.#owners.get(shard) === owner) continue;
       this.#owners.set(shard, owner);
       this.#observe(time, { kind: 'owner', part: shard, owner });
     }
-    const roles = [...(this.#options.client.roles ?? [])].sort();
+    const roles = [...(unsorted ?? [])].sort();
     if (roles.join() === this.#roles) return;
     this.#roles = roles.join();
     this.#observe(time, { kind: 'roles', roles });
@@ -401,12 +402,12 @@ export class MemberProxy {
 
   #reportReadiness(isResponding = true): void {
     if (this.#reportedView === undefined) return;
-    const { client, report } = this.#options;
+    const observed = this.#observation;
     const hasPeer = Object.entries(this.#ours(this.view ?? {})).some(
       ([name, status]) => name !== this.member && status === 'alive',
     );
-    const isReady = isResponding && !this.isJoining && (client.isReady ?? (hasPeer && client.serves !== false));
-    if (isReady !== this.#wasReady) report({ type: 'readiness', time: this.#now(), isReady });
+    const isReady = isResponding && !this.isJoining && (observed.isReady ?? (hasPeer && observed.serves !== false));
+    if (isReady !== this.#wasReady) this.#options.report({ type: 'readiness', time: this.#now(), isReady });
     this.#wasReady = isReady;
   }
 
@@ -421,7 +422,7 @@ export class MemberProxy {
   }
 
   #reportAvailability(): void {
-    const { serves } = this.#options.client;
+    const { serves } = this.#observation;
     if (this.#reportedView === undefined || typeof serves !== 'boolean') return;
     this.#responseCount++;
     const time = this.#now();
@@ -444,7 +445,7 @@ export class MemberProxy {
 
   async #probe({ id, f, key: number }: Probe): Promise<void> {
     const { client, probeKeys, keyPrefix, report } = this.#options;
-    const name = probeKeys.nameOf(number, client);
+    const name = probeKeys.nameOf(number, client, this.#observation.owners);
     const key = keyPrefix + name;
     const dryWrite = f === 'write' ? client.probeWrite?.(key) : undefined;
     if (f === 'write' && dryWrite === undefined) probeKeys.written.add(name);
@@ -493,6 +494,21 @@ async function runOperation(options: MemberProxyOptions, f: string, value: Data)
 
 function reportError({ report }: MemberProxyOptions, call: 'view' | 'operate', error: unknown): void {
   report({ type: 'error', call, error: describeCallError(error).slice(0, MAX_ERROR_LENGTH) });
+}
+
+function observationProblem({ members: _, ...details }: MemberObservation): AdapterProblem | undefined {
+  const { roles = [], entries = [] } = details;
+  const unknown = Object.keys(details).find((key) => !OBSERVATION_DETAILS.some((known) => known === key));
+  if (unknown !== undefined) {
+    const hint = `put statuses into members, and beside it use only ${OBSERVATION_DETAILS.join(', ')}`;
+    return { what: `the adapter's view() returned the unknown field ${excerpt(unknown)}`, hint };
+  }
+  if (!areEntries(entries, STATUSES)) {
+    const hint = "write them as [{ id: 'n1-3f9a', member: 'n1', status: 'alive' }]";
+    return { what: "the adapter's entries are not a list of view entries", hint };
+  }
+  if (Array.isArray(roles)) return undefined;
+  return { what: "the adapter's roles are not an array", hint: "write them as ['leader']" };
 }
 
 function outcomeProblem(f: string, isRead: boolean, outcome: unknown): AdapterProblem | undefined {

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
 import { PRELOAD_VALUE_BYTES } from '../../../harness/model/plans/preload.ts';
 import { preloadKey, type StoredKeyCounts, writeOnceKey } from '../../../harness/model/plans/stored-keys.ts';
-import type { MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient } from '../../../harness/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Observation, Outcome } from '../../../impl/protocol.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
@@ -37,7 +37,7 @@ export const preloadValueOf = (key: string): string =>
     .digest('base64url');
 
 /** Never rejects. Stops at the first write that keeps failing. */
-export async function preloadKeys(client: Pick<MemberClient, 'operate'>, keys: number): Promise<PreloadResult> {
+export async function preloadKeys(client: Pick<AnyClient, 'operate'>, keys: number): Promise<PreloadResult> {
   /** Returns why the operation kept failing, or undefined once it succeeded with a result that `isRight`. */
   const problemOf = async (f: string, value: Data, isRight = (_?: Data) => true): Promise<string | undefined> => {
     for (let attempt = 1; ; attempt++) {
@@ -78,7 +78,7 @@ const SPREAD_ATTEMPTS = 10;
  * bandwidth. Never rejects.
  */
 export async function writeOnce(
-  clients: readonly Pick<MemberClient, 'operate'>[],
+  clients: readonly Pick<AnyClient, 'operate'>[],
   keys: number,
   prefix: string,
 ): Promise<number> {
@@ -92,7 +92,7 @@ export async function writeOnce(
     }
     written = Math.min(written, index);
   };
-  const awaitLast = async (client: Pick<MemberClient, 'operate'>): Promise<void> => {
+  const awaitLast = async (client: Pick<AnyClient, 'operate'>): Promise<void> => {
     for (let attempt = 0; attempt < SPREAD_ATTEMPTS && written > 0; attempt++) {
       const outcome = await operate(client, 'read', { key: prefix + writeOnceKey(written - 1) });
       if (outcome.type !== 'ok' || fieldsOf(outcome.value).value === PROBE_VALUE) return;
@@ -110,7 +110,7 @@ export async function writeOnce(
 }
 
 /** Never rejects. */
-export async function operate(client: Pick<MemberClient, 'operate'>, f: string, value: Data): Promise<Outcome> {
+export async function operate(client: Pick<AnyClient, 'operate'>, f: string, value: Data): Promise<Outcome> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<Outcome>((resolve) => {
     timer = setTimeout(() => resolve({ type: 'info', error: `no response within ${TIMEOUT_MS / 1000} s` }), TIMEOUT_MS);

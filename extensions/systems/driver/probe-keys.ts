@@ -1,7 +1,7 @@
 /** Names the keys that availability probes use in a real system. No workload uses these names. */
 
 import { fieldsOf } from '../../../harness/facts/data-fields.ts';
-import type { MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient, MemberObservation } from '../../../harness/model/system.ts';
 import { operate } from './preload.ts';
 
 /** Enough to hit a shard that has a thousandth of the keys. */
@@ -26,10 +26,10 @@ export class ProbeKeys {
     this.#prefix = prefix;
   }
 
-  /** Returns the key with this number, without the run's prefix. `client` must have read a view. */
-  nameOf(key: number, client: MemberClient): string {
+  /** Returns the key with this number, without the run's prefix. `owners` are those of the client's last view. */
+  nameOf(key: number, client: AnyClient, owners: MemberObservation['owners']): string {
     if (this.isReplicated) return FIRST_KEY;
-    if (this.#byShard.length === 0 && client.ownerOf !== undefined) this.#byShard = this.#choose(client);
+    if (this.#byShard.length === 0 && client.ownerOf !== undefined) this.#byShard = this.#choose(client, owners);
     return this.#byShard[key % this.#byShard.length] ?? `probe${key}`;
   }
 
@@ -37,13 +37,13 @@ export class ProbeKeys {
    * A write that at first only its own member returns spreads by gossip. In a sharded store, other members ask the
    * key's owner.
    */
-  async detectReplication(clients: readonly MemberClient[]): Promise<void> {
+  async detectReplication(clients: readonly AnyClient[]): Promise<void> {
     if (clients.length < 2 || clients.some(({ ownerOf }) => ownerOf !== undefined)) return;
     this.isReplicated = clients.every(({ holdsAllData }) => holdsAllData === true);
     const key = this.#prefix + FIRST_KEY;
     this.written.add(FIRST_KEY);
     for (const [index, value] of TRIAL_VALUES.entries()) {
-      const writer = clients[index % clients.length] as MemberClient;
+      const writer = clients[index % clients.length] as AnyClient;
       if (this.isReplicated || (await operate(writer, 'write', { key, value })).type !== 'ok') return;
       const reads = await Promise.all(clients.map((client) => operate(client, 'read', { key })));
       const returned = reads.map((read) => read.type === 'ok' && fieldsOf(read.value).value === value);
@@ -51,8 +51,8 @@ export class ProbeKeys {
     }
   }
 
-  #choose(client: MemberClient): string[] {
-    const missing = new Set(Object.values(client.owners ?? {}));
+  #choose(client: AnyClient, owners: MemberObservation['owners']): string[] {
+    const missing = new Set(Object.values(owners ?? {}));
     const keys: string[] = [];
     for (let n = 0; n < CANDIDATES && missing.size > 0; n++) {
       if (missing.delete(client.ownerOf?.(`${this.#prefix}probe${n}`) ?? '')) keys.push(`probe${n}`);

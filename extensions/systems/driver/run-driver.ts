@@ -7,7 +7,7 @@
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
 import type { StepScheduler } from '../../../harness/model/plans/operator-steps.ts';
 import { type StoredKeyCounts, writeOnceKey } from '../../../harness/model/plans/stored-keys.ts';
-import type { Member, MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient, Member } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
@@ -209,7 +209,7 @@ export class RunDriver {
     const clients = members.map((member) => this.#system.connect(member));
     // A client of an adapter in another process has its methods only after its first response.
     await Promise.all(clients.map((client) => client.view().catch(() => undefined)));
-    if (preload > 0) this.#preloaded = await preloadKeys(clients[0] as MemberClient, preload);
+    if (preload > 0) this.#preloaded = await preloadKeys(clients[0] as AnyClient, preload);
     for (const deliveries of this.#deliveries.values())
       for (const value of [PROBE_VALUE, ...TRIAL_VALUES]) deliveries.ignore(value);
     if (planned > 0) await this.#probeKeys.detectReplication(clients);
@@ -301,7 +301,7 @@ export class RunDriver {
   }
 
   /** Creates the member's client. If the adapter fails to, reports that and returns undefined. */
-  #tryConnect(boot: string, member: Member): MemberClient | undefined {
+  #tryConnect(boot: string, member: Member): AnyClient | undefined {
     const { send } = this.#options;
     try {
       const client = this.#system.connect(member);

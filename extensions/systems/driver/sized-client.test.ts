@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import type { MemberClient, MemberView } from '../../../harness/model/system.ts';
+import type { AnyClient, MemberView } from '../../../harness/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
 import { preloadValueOf } from './preload.ts';
 import { withSizedValues } from './sized-client.ts';
 
-class Store implements MemberClient {
+class Store implements AnyClient {
   readonly #values = new Map<string, string>([['preload0', preloadValueOf('preload0')]]);
   readonly published: string[] = [];
   roles: readonly string[] = [];
@@ -29,7 +29,7 @@ class Store implements MemberClient {
   close(): void {}
 }
 
-async function read(client: MemberClient, key: string): Promise<Data> {
+async function read(client: AnyClient, key: string): Promise<Data> {
   const outcome = await client.operate?.('read', { key });
   return (outcome as unknown as { value: { value: Data } }).value.value;
 }

@@ -4,16 +4,16 @@
  */
 import { carriedValue } from '../../../harness/model/plans/message-size.ts';
 import { SizedValues, shortenError } from '../../../harness/model/plans/sized-values.ts';
-import type { MemberClient } from '../../../harness/model/system.ts';
+import type { AnyClient } from '../../../harness/model/system.ts';
 import { toData } from '../../../harness/subjects/adapter/adapter-rpc-client.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import type { Data, Outcome } from '../../../impl/protocol.ts';
 
-export function withSizedValues(client: MemberClient, bytes: number | undefined): MemberClient {
+export function withSizedValues(client: AnyClient, bytes: number | undefined): AnyClient {
   if (bytes === undefined) return client;
   const values = new SizedValues(bytes);
   const shorten = (value: Data): Data => values.shorten({ value: toData(value) }).value;
-  const overrides: Partial<MemberClient> = {
+  const overrides: Partial<AnyClient> = {
     async operate(f, value) {
       const isProbe = f === 'write' && carriedValue({ f, value }) === PROBE_VALUE;
       const isPreloaded = f === 'read' && (value as { readonly key?: string }).key?.startsWith('preload');
@@ -32,7 +32,7 @@ export function withSizedValues(client: MemberClient, bytes: number | undefined)
     },
     onDelivery: (deliver) => client.onDelivery?.((value) => deliver(shorten(value))),
   };
-  // A client changes its fields with every view, may have private ones, and may get its methods only later.
+  // A client may change its fields with every view, may have private ones, and may get its methods only later.
   return new Proxy(client, {
     get(_, key) {
       const own = Reflect.get(client, key);

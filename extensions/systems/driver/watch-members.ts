@@ -1,5 +1,6 @@
-import type { Member, MemberReader, MemberView } from '../../../harness/model/system.ts';
+import type { Member, MemberReader, MemberView, ViewResult } from '../../../harness/model/system.ts';
 import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import { observationOf } from '../../../harness/subjects/adapter/observation.ts';
 import { describeMemberError } from './describe-error.ts';
 import { setStallAwareTimeout } from './timeouts.ts';
 
@@ -24,7 +25,11 @@ export function watchMembers(system: SystemWith<'views'>, members: readonly Memb
   for (const member of members) void watchMember(member, names, system.connect(member));
 }
 
-async function watchMember(member: Member, names: ReadonlySet<string>, reader: MemberReader): Promise<never> {
+async function watchMember(
+  member: Member,
+  names: ReadonlySet<string>,
+  reader: MemberReader<ViewResult>,
+): Promise<never> {
   for (let isFirst = true; ; isFirst = false) {
     const result = { member: member.name, ...(await read(member, reader)) } satisfies MemberPollResult;
     // Skip a first view with unknown names: the adapter may still have to learn them by polling the other members.
@@ -34,12 +39,11 @@ async function watchMember(member: Member, names: ReadonlySet<string>, reader: M
   }
 }
 
-async function read(member: Member, reader: MemberReader): Promise<Omit<MemberPollResult, 'member'>> {
+async function read(member: Member, reader: MemberReader<ViewResult>): Promise<Omit<MemberPollResult, 'member'>> {
   const cancelTimeout = setStallAwareTimeout(READ_TIMEOUT_MS, () => reader.close());
   try {
-    const view = await reader.view();
-    const owners = reader.owners === undefined ? undefined : sortByKey(reader.owners);
-    return { view: sortByKey(view), owners, roles: reader.roles, serves: reader.serves };
+    const { members, owners, roles, serves } = observationOf(reader, await reader.view());
+    return { view: sortByKey(members), owners: owners && sortByKey(owners), roles, serves };
   } catch (error) {
     return { problem: describeMemberError(error, member) };
   } finally {

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Data } from '../../../impl/protocol.ts';
-import type { AnySystem, Member, MemberClient, MemberView } from '../../model/system.ts';
+import type { AnyClient, AnySystem, Member, MemberObservation } from '../../model/system.ts';
 import { LineSplitter } from '../../util/line-splitter.ts';
 import type { RemoteStep } from './step-attempt.ts';
 import { listenTcpProxy } from './tcp-proxy.ts';
@@ -39,16 +39,8 @@ export interface AdapterDescription {
 /** The response to `connect`. */
 export interface ClientDescription {
   readonly functions: readonly string[];
-  readonly holdsAllData: MemberClient['holdsAllData'];
+  readonly holdsAllData: AnyClient['holdsAllData'];
 }
-
-/** The response to `view`. */
-export interface ViewResponse extends Pick<MemberClient, (typeof VIEW_FIELDS)[number]> {
-  readonly view: MemberView;
-}
-
-/** Client properties that each `view()` call refreshes. */
-export const VIEW_FIELDS = ['entries', 'owners', 'incarnations', 'roles', 'serves', 'isReady'] as const;
 
 type RpcCall = (part: string, args?: readonly unknown[], client?: number) => Promise<unknown>;
 
@@ -75,12 +67,12 @@ function clientOf(
   client: number,
   rpc: RpcCall,
   { role, clientPort }: AdapterDescription['facts'],
-): MemberClient {
+): AnyClient {
   // The forwarded port accepts a subscriber even before the member listens, and without views nothing else waits for
   // that.
   let awaitedPort = role === 'dissemination' ? clientPort : undefined;
   const connected = rpc('connect', [member], client) as Promise<ClientDescription>;
-  const proxy: MemberClient = {
+  const proxy: AnyClient = {
     async view() {
       await connected;
       if (awaitedPort !== undefined) {
@@ -88,9 +80,7 @@ function clientOf(
         await once(socket, 'connect').finally(() => socket.destroy());
         awaitedPort = undefined;
       }
-      const response = (await rpc('view', [], client)) as ViewResponse;
-      Object.assign(proxy, Object.fromEntries(VIEW_FIELDS.map((key) => [key, response[key]])));
-      return response.view;
+      return (await rpc('view', [], client)) as MemberObservation;
     },
     close: () => void rpc('close', [], client).catch(() => undefined),
   };

@@ -39,7 +39,7 @@ function whyMajorityMayLoseState(_: unknown, { n, livesLost }: Conditions): stri
  * Returns the default claims of an adapter that declares none. A claim's `beyond` returns why a plan is outside its
  * fault model.
  */
-function defaultClaims(adapter: Partial<Adapter<unknown>>) {
+function defaultClaims(adapter: Partial<Adapter<unknown, unknown>>) {
   const claim = (property: PropertyName, statement: string, beyond?: Claim<unknown>['beyond']): FallbackClaim => ({
     property,
     strength: 'guaranteed',

@@ -2,7 +2,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, expect, it } from 'vitest';
 import { type Data, settingsOf } from '../../../../impl/protocol.ts';
-import { alertmanager, readPeers } from './alertmanager.ts';
+import { viewOfEntries } from '../shared/view-entries.ts';
+import { alertmanager, readEntries } from './alertmanager.ts';
+
+const readPeers = (...args: Parameters<typeof readEntries>) => viewOfEntries(readEntries(...args));
 
 const NAMES = new Map([
   ['198.18.1.1', 'n1'],

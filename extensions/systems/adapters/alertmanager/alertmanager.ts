@@ -5,7 +5,7 @@
 
 import { MAX_RETENTION_MS } from '../../../../harness/model/claims/channel-claims.ts';
 import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
-import type { Member, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
+import type { Member, MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { formatDuration } from '../../../../harness/util/format.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
@@ -180,7 +180,7 @@ const CLUSTER_PORT = 9094;
  * Parses the peer list. A peer is the member that reported its name, or else the one at its address; an unknown one
  * keeps its name.
  */
-function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
+export function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEntry[] {
   const { cluster } = (body ?? {}) as { readonly cluster?: { readonly peers?: unknown } };
   if (!Array.isArray(cluster?.peers)) throw new Error('alertmanager returned no peer list');
   return cluster.peers.map(({ name, address: socket }: { readonly name?: unknown; readonly address?: unknown }) => {
@@ -188,10 +188,6 @@ function readEntries(body: unknown, names: ReadonlyMap<string, string>): NamedEn
     const [id, address] = [String(name), socket.replace(/:\d+$/, '')];
     return { id, member: memberByAlias(id) ?? names.get(address) ?? id, status: 'alive', address };
   });
-}
-
-export function readPeers(body: unknown, names: ReadonlyMap<string, string>): MemberView {
-  return viewOfEntries(readEntries(body, names));
 }
 
 interface Silence {
@@ -206,11 +202,8 @@ interface Silence {
 /** The label that silences match on. Its value is the workload's key. */
 const LABEL = 'key';
 
-class AlertmanagerClient implements MemberClient {
+class AlertmanagerClient implements ObservingClient {
   readonly holdsAllData = true;
-  /** The probe of the usual Helm chart and of the operator, /-/ready, passes as soon as the web server responds. */
-  readonly isReady = true;
-  entries: readonly NamedEntry[] = [];
   readonly #url: string;
   readonly #fetch: ReturnType<typeof fetchWith>;
   readonly #name: string;
@@ -230,11 +223,12 @@ class AlertmanagerClient implements MemberClient {
     this.#authHeaders = basicAuthHeaders(member);
   }
 
-  async view(): Promise<MemberView> {
+  async view(): Promise<MemberObservation> {
     const status = (await this.#request('GET', 'status')) as { readonly cluster?: { readonly name?: string } };
     registerAlias(status.cluster?.name, this.#name);
-    this.entries = readEntries(status, this.#names);
-    return readPeers(status, this.#names);
+    const entries = readEntries(status, this.#names);
+    // The probe of the usual Helm chart and of the operator, /-/ready, passes as soon as the web server responds.
+    return { members: viewOfEntries(entries), entries, isReady: true };
   }
 
   async operate(f: string, value: Data): Promise<Outcome> {
@@ -370,7 +364,7 @@ async function readBackConfig(member: Member<AlertmanagerSettings>): Promise<Con
   return keys;
 }
 
-export const alertmanager: System<AlertmanagerSettings> = {
+export const alertmanager: System<AlertmanagerSettings, ObservingClient> = {
   name: 'alertmanager',
   summary: 'Prometheus Alertmanager in high-availability mode',
   source: 'alertmanager, as installed',

@@ -24,7 +24,7 @@ describe("a Cassandra member's view", () => {
       state('198.18.1.3', 'LEFT,0,1798056442'),
     ];
     const isUp = { '/198.18.1.1': 'UP', '/198.18.1.2': 'DOWN', '/198.18.1.3': 'UP' };
-    const { view, incarnations } = readStates(isUp, states.join(''), NAMES);
+    const { members: view, incarnations } = readStates(isUp, states.join(''), NAMES);
     expect(view).toEqual({ n1: 'alive', n2: 'dead', n3: 'left' });
     expect(incarnations).toEqual({ n1: 1797797242, n2: 1797797242, n3: 1797797242 });
   });
@@ -48,8 +48,9 @@ describe("a Cassandra member's view", () => {
       `[Error: cassandra is not accepting clients yet]`,
     );
     acceptsClients = true;
-    expect(await client.view()).toEqual({ n1: 'alive' });
-    expect(client.roles).toEqual(['seed']);
+    const observation = await client.view();
+    expect(observation.members).toEqual({ n1: 'alive' });
+    expect(observation.roles).toEqual(['seed']);
     client.close();
     server.close();
   });
@@ -240,6 +241,6 @@ it('sends the user name and password if the member asks for them', async () => {
 });
 
 it('finds the status of a member that is listed with its host name', () => {
-  const { view } = readStates({ 'db-1/198.18.1.1': 'UP' }, `db-1${state('198.18.1.1', 'NORMAL,0')}`, NAMES);
+  const { members: view } = readStates({ 'db-1/198.18.1.1': 'UP' }, `db-1${state('198.18.1.1', 'NORMAL,0')}`, NAMES);
   expect(view).toEqual({ n1: 'alive' });
 });

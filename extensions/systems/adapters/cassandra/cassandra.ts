@@ -8,9 +8,9 @@ import { SEEDS } from '../../../../harness/model/claims/conditions.ts';
 import type {
   ListedEntry,
   Member,
-  MemberClient,
   MemberCommand,
-  MemberView,
+  MemberObservation,
+  ObservingClient,
   StepContext,
   System,
 } from '../../../../harness/model/system.ts';
@@ -48,22 +48,16 @@ const STEP_MS = 180_000;
 /** How long gossip keeps the state of a member that left (Gossiper.aVeryLongTime). */
 const LEFT_EXPIRY_MS = 3 * 86_400_000;
 
-interface CassandraEndpointStates {
-  readonly view: MemberView;
-  readonly entries: readonly ListedEntry[];
-  /** Each member's gossip generation: the wall-clock time of its last start, in seconds. */
-  readonly incarnations: { readonly [member: string]: number };
-}
-
 /**
  * Parses a member's view. `isUp` looks like `{ "/198.18.1.1": "UP" }`. `states` has a line with each member's address,
- * followed by lines such as `  generation:1797797242` and `  STATUS_WITH_PORT:28:NORMAL,0`.
+ * followed by lines such as `  generation:1797797242` and `  STATUS_WITH_PORT:28:NORMAL,0`. A member's incarnation is
+ * its gossip generation: the wall-clock time of its last start, in seconds.
  */
 export function readStates(
   isUp: { readonly [address: string]: string },
   states: string,
   names: ReadonlyMap<string, string>,
-): CassandraEndpointStates {
+): MemberObservation {
   const view: Record<string, MemberStatus> = {};
   const incarnations: Record<string, number> = {};
   const entries: ListedEntry[] = [];
@@ -81,18 +75,15 @@ export function readStates(
     view[name] = status;
     incarnations[name] = Number(/^ {2}generation:(\d+)/m.exec(entry)?.[1] ?? 0);
   }
-  return { view, entries, incarnations };
+  return { members: view, entries, incarnations };
 }
 
-class CassandraClient implements MemberClient {
+class CassandraClient implements ObservingClient {
   readonly #member: Member<CassandraSystemSettings>;
   readonly #names: ReadonlyMap<string, string>;
   readonly #cql: CqlConnection;
-  readonly roles: readonly string[];
   /** Every member serves all rows, and the same ones unless the consistency level is ONE. */
   readonly holdsAllData?: true;
-  entries: readonly ListedEntry[] = [];
-  incarnations: { readonly [member: string]: number } = {};
   /** The query shared by the reads of this event loop turn, and the number of those reads. */
   #rows: Promise<Rows> | undefined;
   #readCount = 0;
@@ -102,11 +93,10 @@ class CassandraClient implements MemberClient {
     this.#member = member;
     this.#names = namesByAddress(member);
     this.#cql = new CqlConnection(member.address, member.port, member);
-    this.roles = member.place < SEEDS ? ['seed'] : [];
     if (member.settings.consistency !== 'ONE') this.holdsAllData = true;
   }
 
-  async view(): Promise<MemberView> {
+  async view(): Promise<MemberObservation> {
     const [detector, service] = (await this.#jolokia([
       { type: 'read', mbean: DETECTOR, attribute: ['SimpleStates', 'AllEndpointStates'] },
       { type: 'read', mbean: SERVICE, attribute: ['NativeTransportRunning'] },
@@ -116,10 +106,8 @@ class CassandraClient implements MemberClient {
     ];
     // A starting member first lists no members, and then lists all others as down.
     if (!service.NativeTransportRunning) throw new Error('cassandra is not accepting clients yet');
-    const { view, entries, incarnations } = readStates(detector.SimpleStates, detector.AllEndpointStates, this.#names);
-    this.entries = entries;
-    this.incarnations = incarnations;
-    return view;
+    const roles = this.#member.place < SEEDS ? ['seed'] : [];
+    return { ...readStates(detector.SimpleStates, detector.AllEndpointStates, this.#names), roles };
   }
 
   async operate(f: string, value: Data): Promise<Outcome> {
@@ -232,7 +220,7 @@ async function form(members: readonly Member<CassandraSystemSettings>[]): Promis
     await pollUntil('not all members mark each other up', FORM_TIMEOUT_MS, async () => {
       // A busy member may time out.
       const views = await Promise.all(clients.map((client) => client.view().catch(() => undefined)));
-      return views.every((view) => members.every(({ name }) => view?.[name] === 'alive'));
+      return views.every((view) => members.every(({ name }) => view?.members[name] === 'alive'));
     });
     await pollUntil('the table could not be created', FORM_TIMEOUT_MS, async () => {
       const created = clients[0]?.createTable(members.length).then(() => true);
@@ -343,7 +331,7 @@ function commandInImage(member: Member<CassandraSystemSettings>): MemberCommand 
   };
 }
 
-export const cassandra: System<CassandraSystemSettings> = {
+export const cassandra: System<CassandraSystemSettings, ObservingClient> = {
   name: 'cassandra',
   summary: 'Apache Cassandra: rows with three replicas and tunable consistency',
   source: 'Cassandra 5.0.9, or as installed',

@@ -93,8 +93,9 @@ describe.skipIf(process.platform !== 'linux')('the Consul client', () => {
     });
     const client = consul.connect({ ...member, others: [{ name: 'n2', address: '198.18.0.8' }] });
     await client.view();
-    expect(await client.view()).toEqual({ n1: 'alive', n2: 'alive' });
-    expect(client.roles).toEqual(['server', 'leader']);
+    const observation = await client.view();
+    expect(observation.members).toEqual({ n1: 'alive', n2: 'alive' });
+    expect(observation.roles).toEqual(['server', 'leader']);
     client.close();
   });
 
@@ -139,9 +140,10 @@ describe.skipIf(process.platform !== 'linux')('the Consul client', () => {
       'GET status/leader': [200, JSON.stringify(leader)],
     });
     const client = consul.connect(member);
-    expect(await client.view()).toEqual({ n1: role === 'consul' && leader === '' ? 'suspect' : 'alive', n2: 'alive' });
-    expect(client.roles).toEqual(roles);
-    expect(client.serves).toBe(role === 'consul' ? leader !== '' : undefined);
+    const observation = await client.view();
+    expect(observation.members).toEqual({ n1: role === 'consul' && leader === '' ? 'suspect' : 'alive', n2: 'alive' });
+    expect(observation.roles).toEqual(roles);
+    expect(observation.serves).toBe(role === 'consul' ? leader !== '' : undefined);
   });
 
   it('batches concurrent reads into one request', async () => {

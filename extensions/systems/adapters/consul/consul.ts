@@ -3,7 +3,13 @@
  * each other with Serf gossip. The `register` workload writes keys through any member.
  */
 
-import type { Member, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
+import type {
+  Member,
+  MemberObservation,
+  MemberView,
+  ObservingClient,
+  System,
+} from '../../../../harness/model/system.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { pushPullScale } from '../../../../impl/primitives/push-pull-scale.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
@@ -91,7 +97,7 @@ function withHttps(member: Member<ConsulSettings>): Member<ConsulSettings> {
   return { ...member, port: HTTPS_PORT, tls: { ca: [ca], cert, key } };
 }
 
-class ConsulClient implements MemberClient {
+class ConsulClient implements ObservingClient {
   readonly #name: string;
   /** The address that the member advertises to its peers. */
   #address: string;
@@ -105,15 +111,8 @@ class ConsulClient implements MemberClient {
   /** The batch of reads that started in the current tick. */
   #batch: { readonly keys: string[]; readonly values: Promise<ReadonlyMap<string, string>> } | undefined;
   #abort = new AbortController();
-  entries: readonly NamedEntry[] = [];
-  roles: readonly string[] = [];
-  /**
-   * Whether the member can serve clients: false for a server without a leader. Undefined for a client agent, which
-   * would have to ask a server.
-   */
-  serves: boolean | undefined;
-  /** Whether the member knows a leader, which the Helm chart's readiness probes ask of servers and clients. */
-  isReady = false;
+  /** The Helm chart's readiness probes ask this of servers and clients. */
+  #knowsLeader = false;
   #isAskingForLeader = false;
 
   constructor(member: Member<ConsulSettings>) {
@@ -131,34 +130,32 @@ class ConsulClient implements MemberClient {
   /**
    * A server without a leader is unavailable. It lists itself as suspect, so that no run starts or ends in this state.
    */
-  async view(): Promise<MemberView> {
+  async view(): Promise<MemberObservation> {
     const body = (await this.json('agent/members')) as readonly ConsulMemberEntry[];
     // The member that had this address before may still be listed.
     const isSelf = ({ Addr: address, Name: name }: ConsulMemberEntry): boolean =>
       address === this.#address && (name === this.#name || ![...this.#names.values()].includes(String(name)));
     if (!Array.isArray(body) || !body.some(isSelf)) await this.#identify();
     this.#view = readMembers(body, this.#names, this.#view);
-    this.entries = readEntries(body, this.#names);
+    const entries = readEntries(body, this.#names);
     // Servers are tagged with the role `consul`.
     if (body.some((entry) => isSelf(entry) && entry.Tags?.role === 'consul')) {
       // A server responds locally. A client agent would forward this to a server, which may be down.
       const leader = await this.json('status/leader');
-      this.roles = leader === `${this.#address}:${RAFT_PORT}` ? ['server', 'leader'] : ['server'];
-      this.serves = leader !== '';
-      this.isReady = this.serves;
-      if (leader === '') return { ...this.#view, [this.#name]: 'suspect' };
-    } else {
-      this.roles = ['client'];
-      this.serves = undefined;
-      if (!this.isReady && !this.#isAskingForLeader) void this.#askForLeader();
+      const roles = leader === `${this.#address}:${RAFT_PORT}` ? ['server', 'leader'] : ['server'];
+      this.#knowsLeader = leader !== '';
+      const members: MemberView = this.#knowsLeader ? this.#view : { ...this.#view, [this.#name]: 'suspect' };
+      return { members, entries, roles, serves: this.#knowsLeader, isReady: this.#knowsLeader };
     }
-    return this.#view;
+    if (!this.#knowsLeader && !this.#isAskingForLeader) void this.#askForLeader();
+    // A client agent would have to ask a server whether it can serve clients.
+    return { members: this.#view, entries, roles: ['client'], isReady: this.#knowsLeader };
   }
 
   /** A client agent forwards this request, so its view must not wait for the response. */
   async #askForLeader(): Promise<void> {
     this.#isAskingForLeader = true;
-    this.isReady = Boolean(await this.json('status/leader').catch(() => ''));
+    this.#knowsLeader = Boolean(await this.json('status/leader').catch(() => ''));
     this.#isAskingForLeader = false;
   }
 
@@ -312,7 +309,7 @@ const operatorSteps = serfSteps<ConsulSettings>(({ name, address, port }, member
 /** An agent's default client address. */
 const LOOPBACK = '127.0.0.1';
 
-export const consul: System<ConsulSettings> = {
+export const consul: System<ConsulSettings, ObservingClient> = {
   name: 'consul',
   summary: 'HashiCorp Consul: servers with a key-value store, and clients, in one gossip pool',
   source: 'consul agent, as installed',

@@ -70,8 +70,9 @@ it("reads the roles leader and oldest from the member's own report", async () =>
   const server = createServer((_, response) => response.end(JSON.stringify(reply))).listen(8558, '127.0.0.6');
   await once(server, 'listening');
   const client = pekko.connect({ name: 'n1', place: 0, address: '127.0.0.6', others, settings, isBack: false });
-  expect(await client.view()).toMatchObject({ n1: 'alive', n2: 'alive' });
-  expect(client.roles).toEqual(['leader']);
+  const observation = await client.view();
+  expect(observation.members).toMatchObject({ n1: 'alive', n2: 'alive' });
+  expect(observation.roles).toEqual(['leader']);
   client.close();
   server.close();
 });
@@ -84,7 +85,7 @@ it('names the setting to add if a service cannot join because its actor system n
   const client = pekko.connect(member);
   await expect(client.view()).rejects.toThrow('add --set pekko.actorSystem=Shop');
   const named = pekko.connect({ ...member, settings: { ...settings, actorSystem: 'Shop' } });
-  expect(await named.view()).toEqual({ n1: 'alive' });
+  expect((await named.view()).members).toEqual({ n1: 'alive' });
   client.close();
   named.close();
   server.close();

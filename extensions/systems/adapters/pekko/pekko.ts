@@ -3,7 +3,14 @@
  * (examples/pekko/) or a custom one given with --binary. Views come from pekko-management.
  */
 
-import type { ListedEntry, Member, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
+import type {
+  ListedEntry,
+  Member,
+  MemberObservation,
+  MemberView,
+  ObservingClient,
+  System,
+} from '../../../../harness/model/system.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { basicAuthHeaders } from '../shared/basic-auth.ts';
 import { flagValue } from '../shared/command-line.ts';
@@ -82,14 +89,10 @@ export function readPekkoEntries(body: unknown, names: ReadonlyMap<string, strin
 const actorSystemOf = ({ name, isForeign, settings }: Member<PekkoSettings>): string =>
   isForeign === true && settings.uniqueActorSystem !== false ? name : settings.actorSystem;
 
-class PekkoClient implements MemberClient {
+class PekkoClient implements ObservingClient {
   readonly holdsAllData = true;
   readonly #member: Member<PekkoSettings>;
   readonly #names: ReadonlyMap<string, string>;
-  entries: readonly ListedEntry[] = [];
-  roles: readonly string[] = [];
-  /** Whether the member has been admitted, as in pekko-management's readiness check. */
-  isReady = false;
   #abort = new AbortController();
 
   constructor(member: Member<PekkoSettings>) {
@@ -97,7 +100,7 @@ class PekkoClient implements MemberClient {
     this.#names = namesByAddress(member);
   }
 
-  async view(): Promise<MemberView> {
+  async view(): Promise<MemberObservation> {
     const body = await this.#request('GET', this.#member.port ?? VIEW_PORT, 'cluster/members');
     const response = JSON.parse(body) as Partial<PekkoMembersResponse>;
     const [, actorSystem] = /:\/\/([^@]+)@/.exec(response.selfNode ?? '') ?? [];
@@ -107,12 +110,12 @@ class PekkoClient implements MemberClient {
     }
     // Its canonical host may be a name, or an address that other members share.
     registerAlias(response.selfNode, this.#member.name);
-    this.roles = ROLES.filter((role) => response[role] !== undefined && response[role] === response.selfNode);
+    const roles = ROLES.filter((role) => response[role] !== undefined && response[role] === response.selfNode);
     const status = response.members?.find(({ node }) => node === response.selfNode)?.status;
-    this.isReady = status === 'Up' || status === 'WeaklyUp';
-    const view = readPekkoMembers(response, this.#member.name, this.#names);
-    this.entries = readPekkoEntries(response, this.#names);
-    return view;
+    // As in pekko-management's readiness check, a member is ready once it has been admitted.
+    const isReady = status === 'Up' || status === 'WeaklyUp';
+    const members = readPekkoMembers(response, this.#member.name, this.#names);
+    return { members, entries: readPekkoEntries(response, this.#names), roles, isReady };
   }
 
   async numbers(): Promise<readonly number[]> {
@@ -184,7 +187,7 @@ function propertiesOf(member: Member<PekkoSettings>): string[] {
   return Object.entries(properties).map(([key, value]) => `-D${key}=${value}`);
 }
 
-export const pekko: System<PekkoSettings> = {
+export const pekko: System<PekkoSettings, ObservingClient> = {
   name: 'pekko',
   summary: 'Apache Pekko Cluster, the open-source fork of Akka Cluster',
   source: 'Pekko 1.7.0, or the version in your service',

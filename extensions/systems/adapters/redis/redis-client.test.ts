@@ -105,8 +105,9 @@ it.skipIf(process.platform !== 'linux')(
     const servesValues: (boolean | undefined)[] = [];
     for (const info of ['$16\r\ncluster_state:ok', '$18\r\ncluster_state:fail', '-NOPERM no right']) {
       replies.INFO = info;
-      expect(await client.view()).toEqual({ n1: 'alive', n2: 'alive', '198.18.0.9:7000': 'dead' });
-      servesValues.push(client.serves);
+      const observation = await client.view();
+      expect(observation.members).toEqual({ n1: 'alive', n2: 'alive', '198.18.0.9:7000': 'dead' });
+      servesValues.push(observation.serves);
     }
     expect(servesValues).toEqual([true, false, undefined]);
     client.close();
@@ -193,8 +194,8 @@ it.skipIf(process.platform !== 'linux')(
     const first = redis.connect({ ...member, others: member.others.map((one) => ({ ...one, port: 6379 })) });
     const second = redis.connect({ ...member, name: 'n2', address: OTHER_ADDRESS, others: [member] });
     await first.view();
-    expect(await second.view()).toEqual({ n1: 'alive', n2: 'alive' });
-    expect(await first.view()).toEqual({ n1: 'alive', n2: 'alive' });
+    expect((await second.view()).members).toEqual({ n1: 'alive', n2: 'alive' });
+    expect((await first.view()).members).toEqual({ n1: 'alive', n2: 'alive' });
     expect(await first.operate?.('write', { key: 'there', value: 'v' })).toEqual({ type: 'ok' });
     expect(other).toContain('SET there');
     first.close();
@@ -217,9 +218,9 @@ it.skipIf(process.platform !== 'linux')(
       NODES: bulk(`${self}\nid-b :0@0 master,noaddr - 0 0 2 disconnected 8001-16383`),
     });
     const [client, other] = [redis.connect(member), redis.connect({ ...member, name: 'n2', address: OTHER_ADDRESS })];
-    await other.view();
-    expect(await client.view()).toEqual({ n1: 'alive', n2: 'alive' });
-    expect([other.serves, client.serves]).toEqual([true, false]);
+    const [ofOther, own] = [await other.view(), await client.view()];
+    expect(own.members).toEqual({ n1: 'alive', n2: 'alive' });
+    expect([ofOther.serves, own.serves]).toEqual([true, false]);
     for (const each of [client, other]) each.close();
   },
 );

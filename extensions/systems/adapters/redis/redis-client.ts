@@ -1,6 +1,12 @@
 /** Client for one Redis Cluster member: reads its view and slots, runs client operations, and makes it leave. */
 
-import type { ListedEntry, Member, MemberClient, MemberView } from '../../../../harness/model/system.ts';
+import type {
+  ListedEntry,
+  Member,
+  MemberObservation,
+  MemberView,
+  ObservingClient,
+} from '../../../../harness/model/system.ts';
 import type { Data, MemberStatus, Outcome } from '../../../../impl/protocol.ts';
 import { TOPIC } from '../shared/event-claims.ts';
 import { memberByAlias, registerAlias } from '../shared/names-by-address.ts';
@@ -138,18 +144,14 @@ const hasIpAddress = (socket: string): boolean => /^[\d.]+:\d+$/.test(socket);
 const MAX_REDIRECTS = 5;
 
 /** Connects to one member, and also to the members that it redirects client operations to. */
-export class RedisClient implements MemberClient {
+export class RedisClient implements ObservingClient {
   readonly #member: Member<RedisSettings>;
   readonly #names: ReadonlyMap<string, string>;
   readonly #connections: RedisConnections;
   readonly #minReplicas: number;
   /** The latest node list. */
   #listed: readonly RedisNode[] = [];
-  owners: { readonly [range: string]: string } = {};
-  entries: readonly ListedEntry[] = [];
-  roles: readonly string[] = [];
-  serves: boolean | undefined;
-  isReady = false;
+  #owners: { readonly [range: string]: string } = {};
   #hasSynced = false;
 
   constructor(member: Member<RedisSettings>) {
@@ -179,18 +181,17 @@ export class RedisClient implements MemberClient {
     return named;
   }
 
-  async view(): Promise<MemberView> {
+  async view(): Promise<MemberObservation> {
     const nodes = await this.nodes();
-    this.roles = rolesOf(nodes.find(isSelf));
+    const roles = rolesOf(nodes.find(isSelf));
     // CLUSTER INFO counts the slots of a master without an address as served, although no client can reach it.
     const hasOrphanedSlots = nodes.some((node) => hasNoAddress(node) && node.slots.length > 0);
-    this.serves = hasOrphanedSlots ? false : await this.#fetchAvailability();
-    this.owners = Object.fromEntries(
+    const serves = hasOrphanedSlots ? false : await this.#fetchAvailability(roles.includes('master'));
+    this.#owners = Object.fromEntries(
       nodes.flatMap(({ name, slots }) => (name === undefined ? [] : slots.map((range) => [`slots ${range}`, name]))),
     );
-    this.isReady = this.serves !== false && (!this.roles.includes('replica') || (await this.#isInSync()));
-    this.entries = entriesOf(nodes);
-    return viewOf(nodes);
+    const isReady = serves !== false && (!roles.includes('replica') || (await this.#isInSync()));
+    return { members: viewOf(nodes), entries: entriesOf(nodes), owners: this.#owners, roles, serves, isReady };
   }
 
   /** Whether a replica has caught up with its master since it started. It is not asked again once it has. */
@@ -204,10 +205,10 @@ export class RedisClient implements MemberClient {
     return this.#hasSynced;
   }
 
-  async #fetchAvailability(): Promise<boolean | undefined> {
+  async #fetchAvailability(isMaster: boolean): Promise<boolean | undefined> {
     try {
       const isAvailable = readAvailability(String(await this.send('CLUSTER', 'INFO')));
-      return isAvailable && (await this.#hasEnoughReplicas());
+      return isAvailable && (!isMaster || (await this.#hasEnoughReplicas()));
     } catch (error) {
       // The ACL user may not be allowed to run CLUSTER INFO.
       if (error instanceof RedisRejection) return undefined;
@@ -219,7 +220,7 @@ export class RedisClient implements MemberClient {
    * With `min-replicas-to-write`, a master that has fewer replicas rejects writes, which CLUSTER INFO does not show.
    */
   async #hasEnoughReplicas(): Promise<boolean> {
-    if (this.#minReplicas === 0 || !this.roles.includes('master')) return true;
+    if (this.#minReplicas === 0) return true;
     const [, good] = /^min_slaves_good_slaves:(\d+)/m.exec(String(await this.send('INFO', 'replication'))) ?? [];
     return good === undefined || Number(good) >= this.#minReplicas;
   }
@@ -241,7 +242,7 @@ export class RedisClient implements MemberClient {
 
   ownerOf(key: string): string | undefined {
     const slot = slotOf(key);
-    return Object.entries(this.owners).find(([range]) => hasSlot(range, slot))?.[1];
+    return Object.entries(this.#owners).find(([range]) => hasSlot(range, slot))?.[1];
   }
 
   async #run(f: string, command: readonly string[]): Promise<Outcome> {

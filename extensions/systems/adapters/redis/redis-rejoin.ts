@@ -1,5 +1,5 @@
 /** Reconnects Redis Cluster members that were replaced. They cannot find each other at new addresses by themselves. */
-import type { Member } from '../../../../harness/model/system.ts';
+import type { Member, MemberObservation } from '../../../../harness/model/system.ts';
 import { waitForEffect } from '../shared/poll-until.ts';
 import type { RedisSettings } from './redis-claims.ts';
 import { isSelf, RedisClient, type RedisNode } from './redis-client.ts';
@@ -16,13 +16,10 @@ const ADDRESS_UPDATE_TIMEOUT_MS = 10_000;
  */
 export async function rejoinRedis(members: readonly Member<RedisSettings>[]): Promise<string | undefined> {
   const clients = members.map((member) => new RedisClient(member));
-  const missingPeersOf = async (client: RedisClient): Promise<readonly Member<RedisSettings>[]> => {
-    const view = await client.view();
-    return members.filter(({ name }) => view[name] !== 'alive');
-  };
+  const missingPeersOf = (view: MemberObservation) => members.filter(({ name }) => view.members[name] !== 'alive');
   const isRecovered = async (): Promise<boolean> => {
-    const all = await Promise.all(clients.map(missingPeersOf));
-    return all.flat().length === 0 && clients.every(({ serves: isAvailable }) => isAvailable !== false);
+    const views = await Promise.all(clients.map((client) => client.view()));
+    return views.every((view) => missingPeersOf(view).length === 0 && view.serves !== false);
   };
   // A restarted member lists its peers as alive from its saved state, and detects dead ones only after the node
   // timeout.
@@ -36,7 +33,7 @@ export async function rejoinRedis(members: readonly Member<RedisSettings>[]): Pr
   const meet = async (): Promise<void> => {
     const [first] = clients;
     await waitForEffect(REJOIN_TIMEOUT_MS, async () => {
-      const missingPeers = first === undefined ? [] : await missingPeersOf(first);
+      const missingPeers = first === undefined ? [] : missingPeersOf(await first.view());
       for (const peer of missingPeers) {
         const { address, port = PORT } = peer.among ?? peer;
         await first?.send('CLUSTER', 'MEET', address, `${port}`);

@@ -3,7 +3,7 @@
  * master crashes. Members start out isolated; `form` joins them into a cluster, like `redis-cli --cluster create`.
  */
 
-import type { Endpoint, Member, System } from '../../../../harness/model/system.ts';
+import type { Endpoint, Member, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { flagValue, parseEndpoint } from '../shared/command-line.ts';
 import { publishClaims } from '../shared/event-claims.ts';
 import { unlessAsReported, unlessStarted } from '../shared/ignored-settings.ts';
@@ -45,7 +45,7 @@ async function form(members: readonly Member<RedisSettings>[]): Promise<void> {
     }
     // Gossip introduces the members to each other a few at a time, which can take 30 s with 48 of them.
     await pollUntil('not all members know each other', 2 * FORM_TIMEOUT_MS, () =>
-      holdsForAll(async (client) => Object.keys(await client.view()).length === members.length),
+      holdsForAll(async (client) => Object.keys((await client.view()).members).length === members.length),
     );
     for (const [index, client] of clients.entries()) {
       if (index < masters || index >= firstSpare) continue;
@@ -102,7 +102,7 @@ function connected<T>(action: (client: RedisClient, member: Member<RedisSettings
   return (member: Member<RedisSettings>) => withClient(new RedisClient(member), (client) => action(client, member));
 }
 
-export const redis: System<RedisSettings> = {
+export const redis: System<RedisSettings, ObservingClient> = {
   name: 'redis',
   summary: 'Redis Cluster: masters that shard the keys, with replicas for failover',
   source: 'redis-server, as installed',

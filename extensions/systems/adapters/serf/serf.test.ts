@@ -79,7 +79,7 @@ describe("Serf's RPC client", () => {
       serf.connect({ ...member, settings, isBack: true, others: members.filter((other) => other !== member) }),
     );
     for (const client of clients) await client.view();
-    expect(await clients[0]?.view()).toEqual({ 'serf-0': 'alive', 'serf-1': 'alive' });
+    expect((await clients[0]?.view())?.members).toEqual({ 'serf-0': 'alive', 'serf-1': 'alive' });
     for (const client of clients) client.close();
   });
 

@@ -3,7 +3,7 @@
  * the sides of a partition.
  */
 
-import type { Member, MemberView, System } from '../../../../harness/model/system.ts';
+import type { Member, MemberView, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { stringifyExact } from '../../../../harness/util/exact-json.ts';
 import { consulProfiles } from '../../../../impl/consul/profiles.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
@@ -326,7 +326,7 @@ const operatorSteps = serfSteps<SerfSettings>(({ address, port }, member) => {
 /** An agent's default RPC address. */
 const DEFAULT_RPC_ADDRESS = '127.0.0.1:7373';
 
-export const serf: System<SerfSettings> = {
+export const serf: System<SerfSettings, ObservingClient> = {
   name: 'serf',
   summary: 'HashiCorp Serf, the membership layer of Consul and Nomad: one agent per member',
   source: 'serf agent, as installed',
@@ -391,8 +391,7 @@ export const serf: System<SerfSettings> = {
           isIdentified = true;
         }
         const entries = readEntries(await rpc.call('members', true), names);
-        this.entries = entries;
-        return viewOfEntries(entries);
+        return { members: viewOfEntries(entries), entries };
       },
       async leave() {
         await withClient(new SerfRpc(address, port, password), (leaveRpc) => leaveRpc.call('leave', false));

@@ -59,7 +59,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('members that require mutual 
     });
     const member = await memberAt(server, 'ops:secret');
     const client = alertmanager.connect({ ...member, tls });
-    expect(await client.view()).toEqual({ n1: 'alive' });
+    expect((await client.view()).members).toEqual({ n1: 'alive' });
     client.close();
     await expect(alertmanager.connect(member).view()).rejects.toThrow();
     await expect(alertmanager.connect({ ...member, tls: { ca: tls.ca } }).view()).rejects.toThrow();
@@ -76,7 +76,7 @@ describe.skipIf(whyNoCertificates() !== undefined)('members that require mutual 
     });
     const member = await memberAt(server, 'secret');
     const client = redis.connect({ ...member, tls });
-    expect(await client.view()).toEqual({ n1: 'alive' });
+    expect((await client.view()).members).toEqual({ n1: 'alive' });
     client.close();
     const wrongCaClient = redis.connect({ ...member, tls: { ...tls, ca: [pem('cert.pem')] } });
     await expect(wrongCaClient.view()).rejects.toThrow(/certificate/);

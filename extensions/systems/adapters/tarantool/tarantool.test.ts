@@ -31,8 +31,9 @@ it('reads the member table by address, with incarnations, and rejects a member o
   const server = createServer((_, response) => response.end(JSON.stringify(table))).listen(8080, member.address);
   await once(server, 'listening');
   const client = tarantool.connect(member);
-  expect(await client.view()).toEqual({ n1: 'alive', n2: 'suspect' });
-  expect(client.incarnations).toEqual({ n1: 7, n2: 5 });
+  const observation = await client.view();
+  expect(observation.members).toEqual({ n1: 'alive', n2: 'suspect' });
+  expect(observation.incarnations).toEqual({ n1: 7, n2: 5 });
   table.push({ uri: '127.0.0.9:3301', status: 'alive', incarnation: 1 });
   await expect(client.view()).rejects.toThrowErrorMatchingInlineSnapshot(
     `[Error: tarantool lists 127.0.0.9:3301 as alive]`,

@@ -3,7 +3,7 @@
  * library, so a member is a small program that starts the module, joins, and serves the member table over HTTP.
  */
 
-import type { ListedEntry, MemberClient, MemberView, System } from '../../../../harness/model/system.ts';
+import type { MemberObservation, ObservingClient, System } from '../../../../harness/model/system.ts';
 import { guaranteed } from '../../../../impl/primitives/common-claims.ts';
 import { combinedLossRate } from '../../../../impl/primitives/effects.ts';
 import type {
@@ -162,19 +162,17 @@ interface SwimMember {
   readonly payload?: string;
 }
 
-class TarantoolClient implements MemberClient {
+class TarantoolClient implements ObservingClient {
   readonly #address: string;
   readonly #names: ReadonlyMap<string, string>;
   #abort = new AbortController();
-  entries: readonly ListedEntry[] = [];
-  incarnations: { readonly [member: string]: number } = {};
 
   constructor(address: string, names: ReadonlyMap<string, string>) {
     this.#address = address;
     this.#names = names;
   }
 
-  async view(): Promise<MemberView> {
+  async view(): Promise<MemberObservation> {
     const listed = (await this.#request('GET', '')).map((entry) => {
       const [address = ''] = entry.uri.split(':');
       const name = this.#names.get(address);
@@ -183,11 +181,11 @@ class TarantoolClient implements MemberClient {
         throw new Error(`tarantool lists ${entry.uri} as ${entry.status}`);
       return { name, status, address, incarnation: entry.incarnation };
     });
-    this.entries = listed.map(({ name, status, address }) => ({ id: address, member: name, status, address }));
+    const entries = listed.map(({ name, status, address }) => ({ id: address, member: name, status, address }));
     // A member whose address changed may also be listed under its old one. Sort alive entries last, so that they win.
     listed.sort((a, b) => Number(a.status === 'alive') - Number(b.status === 'alive'));
-    this.incarnations = Object.fromEntries(listed.map(({ name, incarnation }) => [name, incarnation]));
-    return Object.fromEntries(listed.map(({ name, status }) => [name, status]));
+    const incarnations = Object.fromEntries(listed.map(({ name, incarnation }) => [name, incarnation]));
+    return { members: Object.fromEntries(listed.map(({ name, status }) => [name, status])), entries, incarnations };
   }
 
   async operate(f: string, argument: Data): Promise<Outcome> {
@@ -219,7 +217,7 @@ class TarantoolClient implements MemberClient {
   }
 }
 
-export const tarantool: System<TarantoolSettings> = {
+export const tarantool: System<TarantoolSettings, ObservingClient> = {
   name: 'tarantool',
   summary: "Tarantool's SWIM implementation, the swim module",
   source: 'tarantool, as installed',
