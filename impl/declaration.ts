@@ -144,18 +144,20 @@ export interface Words {
 export interface Declaration<Settings> {
   /** As in `--protocol NAME` or `--system NAME`; also the name of its channel. */
   readonly name: string;
+  /** A short description. */
   readonly summary: string;
-  /** A paper and section, or a system and version. */
+  /** The system and version that this was written for, or a paper and section. */
   readonly source: string;
   readonly role: ProtocolRole;
   /** Workloads that can drive it. */
   readonly workloads: readonly string[];
-  /** Those that run without `--workload`. Defaults to all. */
+  /** The workloads that run without `--workload`. Defaults to all. */
   readonly usualWorkloads?: readonly string[];
   /** In the workload `register`, each member writes only one key, named after it, as for metadata about itself. */
   readonly hasKeyPerMember?: true;
+  /** What `--set` can change. */
   readonly settings: SettingsSpec<Settings>;
-  /** True if the views of correct members are claimed to become equal after the heal. */
+  /** Whether the views of correct members must become equal after the heal. */
   readonly converges: boolean;
   /**
    * Claims and bounds account for `Conditions.overlay`, so the protocol may run where members know only a few peers.
@@ -169,8 +171,9 @@ export interface Declaration<Settings> {
   /** The workload's last operations go to each member in turn, so that an unresponsive member is detected. */
   readonly endsWithAll?: true;
   /**
-   * The settings that matter most to users, with the candidates that `hearsay tune` tries: a number multiplies the
-   * current value, anything else replaces it. Defaults to halving and doubling every setting in ms.
+   * The settings that matter most to users, with the candidates that `tune` tries, as in `{ timeoutMs: [0.5, 2] }`. A
+   * number multiplies the current value, anything else replaces it. Defaults to halving and doubling every setting in
+   * ms.
    */
   readonly tuning?: { readonly [K in keyof Settings]?: readonly (number | string | boolean)[] };
   /**
@@ -178,10 +181,7 @@ export interface Declaration<Settings> {
    * longest. Defaults to every setting in ms of up to 5 minutes.
    */
   readonly timers?: readonly (string | number)[];
-  /**
-   * The factor by which it lengthens the interval of its full-state sync at a cluster size, for `capacity`. Defaults to
-   * 1.
-   */
+  /** Tells `capacity` by what factor the interval of full-state syncs grows at `n` members. Defaults to 1. */
   readonly syncIntervalScale?: (n: number) => number;
   /** Returns a one-line error, with a fix, if settings contradict each other. */
   readonly checkSettings?: (settings: Settings, n: number) => string | undefined;
@@ -194,12 +194,14 @@ export interface Declaration<Settings> {
     workloads: readonly string[],
     context?: SettingContext,
   ) => IgnoredSettings;
+  /** The properties that it guarantees, each with its fault model. */
   readonly claims: readonly Claim<Settings>[];
   bounds(settings: Settings, conditions: Conditions): Bounds;
   /**
    * How long views keep the entry of a departed member or an old incarnation once it is known to be gone; Infinity if
-   * forever. Declaring it claims the property `ghosts`. A run waits for up to 10 minutes of it. A protocol reports each
-   * removal, as `forget` or `entry`.
+   * forever. It may be a function of `(settings, { status, step, hasLeft }, conditions)`. Declaring it claims the
+   * property `ghosts`. A run waits for up to 10 minutes of it. Protocols only: report each removal, as `forget` or
+   * `entry`.
    */
   readonly retentionMs?: number | ((settings: Settings, entry: DepartedEntry, conditions: Conditions) => number);
   /** Byzantine behaviours, by name. */
@@ -208,11 +210,11 @@ export interface Declaration<Settings> {
    * A plan is outside a claim's fault model if no entry covers both its Byzantine behaviour and the claim's property.
    */
   readonly tolerates?: readonly Tolerance<Settings>[];
+  /** Its own terms for reports. Omitted ones fall back to generic terms. */
   readonly words?: Words;
   /**
    * The roles that members can have, each briefly described: `{ leader: 'takes all writes' }`. Faults can target them,
-   * as in `--kill leader`. Members report their roles with the `roles` observation; an adapter returns them as `roles`
-   * from its reader.
+   * as in `--kill leader`. Members report theirs in the observation `roles`.
    */
   readonly memberRoles?: { readonly [role: string]: string };
   /**
@@ -227,13 +229,12 @@ export interface Declaration<Settings> {
    */
   readonly restartMs?: number | undefined;
   /**
-   * The members share state that `--preload` can fill, with up to `maxBytes` of values. Each member of a protocol
-   * receives the operation `preload` with `{ keys, valueBytes }`, stores the same keys without reporting them, and
-   * replies with their number. A real system with the workload `register` is filled by writes, and needs this only for
-   * the limit.
+   * `{ maxBytes }` limits the values with which `--preload` fills the members' state. A real system with the workload
+   * `register` is filled by writes, even without this. Protocols only: with this, each member receives the operation
+   * `preload` with `{ keys, valueBytes }`, stores the same keys without reporting them, and replies with their number.
    */
   readonly sharedState?: { readonly maxBytes?: number };
-  /** Returns the largest value that it accepts in a workload, if known. A larger `--message-size` is refused. */
+  /** Returns a workload's largest value as `{ maxBytes, reason }`, if known. A larger `--message-size` is refused. */
   readonly messageLimit?: (settings: Settings, conditions: Conditions, workload: string) => MessageLimit | undefined;
   /** For a library: its program takes addresses from hearsay, and not from the members' indexes, so they can change. */
   readonly hasAddresses?: true;
@@ -243,8 +244,8 @@ export interface Declaration<Settings> {
    */
   readonly bindsNameToAddress?: true;
   /**
-   * Its members are a fixed set that must keep their state, as in Raft without reconfiguration. A search in the
-   * simulator respects that.
+   * Members cannot be added or lose their state, as in Raft without reconfiguration. A search in the simulator respects
+   * that.
    */
   readonly hasFixedMembers?: true;
   /**
@@ -256,11 +257,11 @@ export interface Declaration<Settings> {
    * What limits the meaning of all its results, such as a dependency that had to be replaced. Shown with each of them.
    */
   readonly caveat?: string;
-  /** The protocol has no graceful leave. */
+  /** Members have no graceful leave. */
   readonly cannotLeave?: true;
   /**
-   * How outages of the `register` workload are probed; `false` turns probes off. By default each member is probed with
-   * a few keys.
+   * How outages of the `register` workload are probed; `false` turns off probes and write-once keys. By default each
+   * member is probed with a few keys.
    */
   readonly probing?: Probing<Settings> | false;
 }
@@ -276,13 +277,11 @@ export interface MessageLimit {
 
 export interface Probing<Settings> {
   /**
-   * Returns the number of shards. Each is probed with one key: k0, k1, ... of a protocol; see `ownerOf` for a real
-   * system.
+   * Returns the number of shards. Each is probed with one key, which a client's `ownerOf` selects. Protocols only: the
+   * keys are k0, k1, ...
    */
   readonly shards?: (settings: Settings, n: number) => number;
-  /**
-   * A protocol answers every operation in the step that receives it, so a probe only tests that the member responds.
-   */
+  /** Protocols only: each operation is answered in the step that receives it, so a probe only tests for a response. */
   readonly answersLocally?: true;
   /** Probes of a real system cause no traffic between its members. Otherwise only runs with faults are probed. */
   readonly addsNoTraffic?: true;

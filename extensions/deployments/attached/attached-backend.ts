@@ -34,7 +34,7 @@ export interface AttachedSetup
   readonly restoration: Restoration;
   readonly capabilities: KernelCapabilities;
   readonly driver: Driver;
-  readonly system: SystemWith<'description'>;
+  readonly system: SystemWith<'core'>;
   /** Called before the first member is replaced. */
   readonly onReplace?: (() => void) | undefined;
 }

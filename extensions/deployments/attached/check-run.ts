@@ -45,7 +45,7 @@ function flagFor(faults: readonly PlannedFault[], member: string): string | unde
 }
 
 /** Throws a UserError unless the plan names exactly the running members and all its faults are reversible. */
-export function checkPlan(plan: Plan, system: SystemWith<'steps'>, running: Members): void {
+export function checkPlan(plan: Plan, system: SystemWith<'administration'>, running: Members): void {
   refuseIfAny(unsafeParts(plan, system));
   const { members } = plan;
   const unknownMember = members.find(({ name }) => running.every((member) => member.name !== name));
@@ -56,7 +56,7 @@ export function checkPlan(plan: Plan, system: SystemWith<'steps'>, running: Memb
 }
 
 /** Returns an obstacle for each part of the plan that is not allowed on a user's cluster, or could not be undone. */
-export function unsafeParts(plan: Plan, system: SystemWith<'steps'>): Obstacle[] {
+export function unsafeParts(plan: Plan, system: SystemWith<'administration'>): Obstacle[] {
   const unlisted = unlistedParts(plan);
   const faults = plan.faults.flatMap((fault) => {
     const reason = unlisted.some((part) => part.fault === fault.id) ? undefined : whyIrreversible(fault, system);
@@ -75,7 +75,7 @@ export function unsafeParts(plan: Plan, system: SystemWith<'steps'>): Obstacle[]
 }
 
 /** Returns why the fault cannot be undone, or undefined if it can. */
-function whyIrreversible(fault: PlannedFault, { operatorSteps }: SystemWith<'steps'>): string | undefined {
+function whyIrreversible(fault: PlannedFault, { operatorSteps }: SystemWith<'administration'>): string | undefined {
   if (losesState(fault) && !changesAddress(fault)) return 'an attached container always restarts with its state';
   if (!isOperatorFault(fault)) return undefined;
   const { timing, isIrreversible } = operatorSteps?.[fault.step] ?? {};

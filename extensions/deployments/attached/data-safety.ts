@@ -64,7 +64,7 @@ const locationText = ({ member, mount, directory }: MemberAtRisk): string =>
 /** Names the members whose files these faults may destroy, whether or not other members have a copy. */
 export function dataLossCaveats(
   { faults }: Pick<Plan, 'faults'>,
-  system: SystemWith<'data'>,
+  system: SystemWith<'attachment'>,
   storages: ReadonlyMap<string, Storage>,
 ): string[] {
   const atRisk = faults.filter(killsMembers).flatMap((fault) => membersAtRisk(fault, storages));
@@ -105,7 +105,7 @@ function mayStartDuring(fault: PlannedFault, other: PlannedFault): boolean {
  */
 export function checkDataLoss(
   plan: Plan,
-  system: SystemWith<'data' | 'formation'>,
+  system: SystemWith<'attachment' | 'formation'>,
   storages: ReadonlyMap<string, Storage>,
 ): void {
   const data = dataModelOf(system);

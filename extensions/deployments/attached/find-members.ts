@@ -7,7 +7,7 @@ import { installationOf, type SystemWith } from '../../../harness/model/systems/
 import type { Container, Network, Platform, ProcessListing, Server } from './platform.ts';
 
 /** What it takes to recognize a system's servers among a container's processes. */
-export type Findable = SystemWith<'recognition' | 'installation' | 'access' | 'settings'>;
+export type Findable = SystemWith<'attachment' | 'core' | 'installation' | 'connectivity' | 'configuration'>;
 
 /** A server that listens only on this address is unreachable from other network namespaces. */
 export const LOOPBACK = '127.0.0.1';

@@ -39,7 +39,7 @@ export interface SafetyOverrides {
 }
 
 export interface AttachedOptions extends Omit<SafetyOverrides, 'allowDataLoss'> {
-  readonly system: SystemWith<'description'>;
+  readonly system: SystemWith<'core'>;
   /** The value of `--system`. */
   readonly systemSpec: string;
   readonly members: readonly AttachedMember[];
@@ -156,7 +156,7 @@ async function refreshMember(platform: Platform, member: AttachedMember): Promis
  */
 async function checkProcesses(
   injectors: InjectorPool,
-  system: SystemWith<'description'>,
+  system: SystemWith<'core'>,
   members: readonly AttachedMember[],
   clients: readonly { readonly id: string }[],
 ): Promise<ProcessId[]> {

@@ -41,7 +41,7 @@ async function query<Response extends object>(
 
 /** Asks every member for its settings. `found` has those of their command lines. */
 export async function querySettings(
-  system: AnyDeclaration & SystemWith<'inspection'>,
+  system: AnyDeclaration & SystemWith<'attachment'>,
   watched: WatchedCluster,
   access: Access,
   found: readonly Pick<AttachedMember, 'name' | 'settings'>[] = [],

@@ -127,7 +127,7 @@ test('a foreign member merges with a cluster that has no name', async () => {
 test("the adapter's form, join and operator steps run in virtual time", async () => {
   const system = variant(`
     async form(members) { await put(members[0], 'formed'); console.log('form', members.length); },
-    async join(member) { await put(member, 'joined'); console.log('join', member.name); },
+    formation: { async join(member) { await put(member, 'joined'); console.log('join', member.name); } },
     operatorSteps: { touch: { summary: 'writes a key', async run(member, { command }) {
       await new Promise((resolve) => setTimeout(resolve, 1000));
       await command(() => put(member, 'touched'));

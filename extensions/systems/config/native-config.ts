@@ -10,7 +10,7 @@ import { flagsAsLines } from './server-flags/server-flags.ts';
 import type { ConfigReader } from './start-sources.ts';
 
 /** Undefined if the adapter reads no configuration. */
-export function nativeConfigOf(system: SystemWith<'config'>): NativeConfig | undefined {
+export function nativeConfigOf(system: SystemWith<'configImport'>): NativeConfig | undefined {
   const { name, ownFlag, configFile = `the file with the settings of ${name}` } = system;
   const readConfig = system.readConfig?.bind(system);
   if (readConfig === undefined) return undefined;

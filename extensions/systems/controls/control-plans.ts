@@ -48,7 +48,7 @@ export interface ControlRun {
 }
 
 function operationsOf(
-  system: SystemWith<'workloads'>,
+  system: SystemWith<'core' | 'clientLoad'>,
   workloads: readonly ControlWorkload[],
   untilMs: number,
 ): PlannedOperation[] {
@@ -90,7 +90,7 @@ function baseOf(subject: SystemSubject, workloads: readonly ControlWorkload[], p
 }
 
 function valueControls(
-  system: SystemWith<'data'>,
+  system: SystemWith<'guarantees' | 'clientLoad'>,
   workloads: readonly ControlWorkload[],
   effect: string,
   create: typeof delayControl,

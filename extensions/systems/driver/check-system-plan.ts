@@ -12,7 +12,7 @@ import { checkKeys } from '../../../harness/subjects/unknown-keys.ts';
 import { hitsColdStart } from '../../../nemesis/discovery.ts';
 
 /** Throws a UserError. `where` is undefined for real processes. */
-export function checkSystemPlan(plan: Plan, system: SystemWith<'config' | 'claims'>, where?: 'sim'): void {
+export function checkSystemPlan(plan: Plan, system: SystemWith<'core' | 'configImport'>, where?: 'sim'): void {
   checkPreload(plan);
   const channel = plan.channels.find(({ protocol }) => protocol === system.name);
   for (const config of [channel?.config, channel?.upgrade?.config]) checkConfig(config, system);
@@ -31,7 +31,7 @@ export function startFailure({ name }: Pick<AnySystem, 'name'>, reason: string, 
 }
 
 /** A plan may be untrusted, so its config lines must pass the same filter as a configuration file. */
-function checkConfig(config: PlannedConfig | undefined, system: SystemWith<'config'>): void {
+function checkConfig(config: PlannedConfig | undefined, system: SystemWith<'configImport'>): void {
   if (config === undefined) return;
   let allowed: readonly string[] = [];
   try {

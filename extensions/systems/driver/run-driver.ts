@@ -7,8 +7,7 @@
 import type { ControllerCommand, MemberReport } from '../../../harness/clusters/common/control.ts';
 import type { StepScheduler } from '../../../harness/model/plans/operator-steps.ts';
 import { type StoredKeyCounts, writeOnceKey } from '../../../harness/model/plans/stored-keys.ts';
-import type { AnyClient, Member } from '../../../harness/model/system.ts';
-import type { SystemWith } from '../../../harness/model/systems/system-capabilities.ts';
+import type { AnyClient, AnySystem, Member } from '../../../harness/model/system.ts';
 import { PROBE_VALUE } from '../../../impl/member/dry-run.ts';
 import { type AdapterProblem, adapterProblemOf } from '../adapter-errors.ts';
 import { memberByAlias } from '../adapters/shared/names-by-address.ts';
@@ -59,12 +58,8 @@ export type DriverReport =
   /** The adapter itself is wrong, so the run proves nothing about its system. */
   | { readonly boot: string; readonly adapterProblem: AdapterProblem };
 
-type DrivenSystem = SystemWith<
-  'description' | 'workloads' | 'settings' | 'startup' | 'formation' | 'views' | 'steps' | 'config' | 'simulation'
->;
-
 export interface RunDriverOptions {
-  readonly system: DrivenSystem;
+  readonly system: AnySystem;
   readonly isCustomAdapter: boolean;
   send(report: DriverReport | PreloadResponse): void;
   /**
@@ -101,7 +96,7 @@ export class RunDriver {
   /** Whether any member has restarted at a different address. */
   hasMoved = false;
   readonly #options: RunDriverOptions;
-  readonly #system: DrivenSystem;
+  readonly #system: AnySystem;
   readonly #keyPrefix: string;
   readonly #probeKeys: ProbeKeys;
   readonly #written: WrittenData;

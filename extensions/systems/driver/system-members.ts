@@ -45,7 +45,7 @@ export interface MemberStart {
 export class SystemMembers {
   readonly seeds: SystemSeeds;
   readonly #plan: Plan;
-  readonly #system: SystemWith<'launch' | 'steps'>;
+  readonly #system: SystemWith<'core' | 'formation' | 'administration'>;
   readonly #addresses: Addresses;
   readonly #access: Access | undefined;
   readonly #startSteps: StartSteps;
@@ -55,7 +55,12 @@ export class SystemMembers {
   /** The version of each member's latest process. */
   readonly #versions = new Map<string, Version>();
 
-  constructor(plan: Plan, system: SystemWith<'launch' | 'steps'>, addresses: Addresses, access?: Access) {
+  constructor(
+    plan: Plan,
+    system: SystemWith<'core' | 'formation' | 'administration'>,
+    addresses: Addresses,
+    access?: Access,
+  ) {
     this.#plan = plan;
     this.#system = system;
     this.#addresses = addresses;
@@ -137,7 +142,7 @@ export class SystemMembers {
 
 /** Returns the reason of an exit for the history. `output` is what the process wrote, if that is known. */
 export function explainExit(
-  { endsOnPurpose }: SystemWith<'launch'>,
+  { endsOnPurpose }: SystemWith<'guarantees'>,
   exitStatus: string,
   output: string | undefined,
 ): string {

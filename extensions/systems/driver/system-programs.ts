@@ -16,12 +16,8 @@ import type { Discovery } from '../../../harness/model/plans/seeds.ts';
 import { hasStoredKeys, plannedStoredKeys } from '../../../harness/model/plans/stored-keys.ts';
 import { formatExitReason } from '../../../harness/model/recorded/exit-reason.ts';
 import { describePorts } from '../../../harness/model/results/harm.ts';
-import type { Access } from '../../../harness/model/system.ts';
-import {
-  type GracefulStop,
-  gracefulStopOf,
-  type SystemWith,
-} from '../../../harness/model/systems/system-capabilities.ts';
+import type { Access, AnySystem } from '../../../harness/model/system.ts';
+import { type GracefulStop, gracefulStopOf } from '../../../harness/model/systems/system-capabilities.ts';
 import { names } from '../../../harness/util/format.ts';
 import type { RunningProgram } from '../../../nemesis/linux/shell.ts';
 import { toUserError } from '../adapter-errors.ts';
@@ -45,7 +41,7 @@ const LAST_REPORTS: ReadonlySet<MemberReport['type']> = new Set(['sent', 'unsent
 
 interface SystemLauncherContext {
   readonly plan: Plan;
-  readonly system: SystemWith<'installation' | 'launch' | 'steps' | 'formation' | 'gracefulStop' | 'workloads'>;
+  readonly system: AnySystem;
   readonly backend: Backend;
   /** Holds the members' logs and state. */
   readonly directory: string;

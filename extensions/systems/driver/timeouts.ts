@@ -8,7 +8,7 @@ const MARGIN_MS = 10_000;
 const BUSY_FACTOR = 8;
 
 /** Returns how long a cluster may make no progress before all started members list each other as alive. */
-export function formTimeoutMs(system: SystemWith<'startup' | 'settings'>): number {
+export function formTimeoutMs(system: SystemWith<'lifecycle' | 'configuration'>): number {
   const syncMs = Math.max(SYNC_INTERVAL_MS, Number(system.settings?.pushPullIntervalMs?.default ?? 0));
   return 2 * syncMs + MARGIN_MS + BUSY_FACTOR * startupOf(system).startMs;
 }

@@ -20,7 +20,7 @@ export interface MemberPollResult {
   readonly problem?: string | undefined;
 }
 
-export function watchMembers(system: SystemWith<'views'>, members: readonly Member[]): void {
+export function watchMembers(system: SystemWith<'core'>, members: readonly Member[]): void {
   const names = new Set(members.map(({ name }) => name));
   for (const member of members) void watchMember(member, names, system.connect(member));
 }

@@ -26,6 +26,7 @@ import { MAX_RETENTION_MS, retentionOf } from '../../../harness/model/claims/cha
 import { UserError } from '../../../harness/model/errors.ts';
 import type { AnySystem } from '../../../harness/model/system.ts';
 import { type Installation, installationOf } from '../../../harness/model/systems/system-capabilities.ts';
+import { withOverrides } from '../../../harness/subjects/adapter/flat-adapter.ts';
 import { mask } from '../../../harness/util/mask.ts';
 import type { Claim } from '../../../impl/protocol.ts';
 import { UPGRADE_ARROW, versionOf, withImage } from '../../../reports/system-version.ts';
@@ -62,7 +63,7 @@ export async function resolveSystem(name: string, options: SystemFlags = {}): Pr
     // Without a source it is refused later, together with the obstacles of its plan.
     return adapter.go === undefined ? real : GO_SERVICES.one.simulate(real, systemSpec, otherBuilds);
   }
-  if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, adapter.inImage ?? {});
+  if (image !== undefined && attach === undefined) adapter = withOverrides(adapter, { ...adapter.inImage });
   if (binary !== undefined) {
     // With an image, the binary is a name or path inside the image, so it is not resolved here.
     const program = image === undefined ? findBinary(binary) : binary;
@@ -231,14 +232,6 @@ function versionIn(text: string, name: string): string | undefined {
   const version = mask(printable).trim().slice(0, MAX_VERSION_LENGTH);
   if (version === '') return undefined;
   return version.toLowerCase().includes(name) ? version : `${name} ${version}`;
-}
-
-/**
- * Overrides some fields of an adapter. Delegates by prototype rather than copying, because the adapter may be a class
- * instance.
- */
-function withOverrides(system: AnySystem, overrides: Partial<AnySystem>): AnySystem {
-  return Object.assign(Object.create(system), overrides);
 }
 
 /** The adapter's own search paths come first. */

@@ -11,13 +11,13 @@ import type { SettingOverride } from '../../plan/plan-request.ts';
 import { attempt } from '../../util/attempt.ts';
 
 export class ReportedSettings {
-  readonly #system: AnyDeclaration & SystemWith<'inspection'>;
+  readonly #system: AnyDeclaration & SystemWith<'attachment'>;
   /** The distinct values of each setting and directive, the largest number first. */
   readonly #values = new Map<string, readonly Data[]>();
   readonly #unread: Record<string, AttachedSettings['unread'][string]> = {};
 
   /** `reports` has one entry for each member. Those that report a setting stand for those that do not. */
-  constructor(system: AnyDeclaration & SystemWith<'inspection'>, reports: readonly SettingsReport[]) {
+  constructor(system: AnyDeclaration & SystemWith<'attachment'>, reports: readonly SettingsReport[]) {
     this.#system = system;
     const { problem = 'not reported by the members' } = reports.find((report) => report.problem !== undefined) ?? {};
     for (const key of Object.keys({ ...system.settings, ...system.directives })) {

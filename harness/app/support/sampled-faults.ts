@@ -17,7 +17,7 @@ const withId = (fault: FaultWithoutId<PlannedFault>) => ({ id: '', ...fault }) a
 
 /** Returns a predicate for the faults whose needs the system and the backend meet. */
 export function supportedBy(
-  system: AnyDeclaration & SystemWith<'views' | 'gracefulStop'>,
+  system: AnyDeclaration & SystemWith<'core' | 'lifecycle'>,
   cluster: ClusterName,
   kind: SubjectKind = 'system',
 ): FaultFilter {

@@ -72,7 +72,7 @@ export function missingImage({ kind, clusters, repeat }: Subject, cluster: strin
 /** Returns the obstacle if a system would run in hearsay's pods, and only its image's entrypoint can start it. */
 function missingBinary({ kind, only, flags }: Subject, cluster: ClusterName): Obstacle[] {
   if (cluster !== 'kubernetes' || (kind !== 'system' && kind !== 'image') || flags.includes('--binary')) return [];
-  const { name, program, inImage } = only as AnyDeclaration & SystemWith<'installation' | 'image'>;
+  const { name, program, inImage } = only as AnyDeclaration & SystemWith<'core' | 'installation'>;
   if ((inImage?.program ?? program) !== '') return [];
   const reason = `in Kubernetes, hearsay starts ${name} directly and cannot use the image's entrypoint`;
   return [{ reason, given: '--cluster kubernetes', fix: 'add --binary EXECUTABLE' }];

@@ -18,7 +18,7 @@ export function describeReadiness(
     (fault) => isDeploymentStep(fault) && fault.after !== undefined && fault.gate !== 'started',
   );
   if (!waits || only === undefined || !('connect' in only)) return undefined;
-  const { readyWhen = builtinSystems().has(only.name) ? LISTS_A_PEER : BY_ADAPTER } = only as SystemWith<'views'>;
+  const { readyWhen = builtinSystems().has(only.name) ? LISTS_A_PEER : BY_ADAPTER } = only as SystemWith<'reporting'>;
   return attached === undefined
     ? `assumed readiness: a member is ready when ${readyWhen}`
     : `readiness: a member's health check or Ready condition decides; without one, it is ready when ${readyWhen}`;

@@ -38,7 +38,10 @@ export interface CommandLine {
   readonly reconfiguration?: RegExp;
   /** Those of the files that the server reads from a directory. Defaults to `.json`. */
   readonly extensions?: readonly string[];
-  /** Returns undefined if the arguments start no server, as with `--version`. */
+  /**
+   * Turns `{ args, variables, files }` into the `texts` for `readConfig`, and what it `left` out. Returns undefined if
+   * the arguments start no server, as with `--version`.
+   */
   translate(start: ServerStart): NativeConfig | undefined;
   /** Joins texts that must be read as one. If omitted, each is read alone. */
   join?(texts: readonly string[]): string;

@@ -1,37 +1,47 @@
 /**
- * Divides the adapter contract into capabilities. A module names those that it needs with `SystemWith`. Where a
+ * Lists the fields of an adapter's capabilities. A module names those that it needs with `SystemWith`. Where a
  * capability's fields have defaults, a function below applies them. Adapters may be class instances, so their methods
  * are called on them, and never copied.
  */
-import type { AnySystem, SkippedDataChecks } from '../system.ts';
+import type { AnySystem, Capabilities, SkippedDataChecks } from '../system.ts';
+
+export const CAPABILITY_FIELDS = {
+  guarantees: ['isLinearizable', 'skipDataChecks', 'endsOnPurpose', 'claims', 'converges', 'retentionMs'],
+  clientLoad: [
+    'hasLocalReads',
+    'usualWorkloads',
+    'hasKeyPerMember',
+    'endsWithAll',
+    'probing',
+    'sharedState',
+    'messageLimit',
+  ],
+  lifecycle: ['startMs', 'startsTogether', 'stopSignal', 'leaveSignal', 'leaveMs', 'restartMs', 'cannotLeave'],
+  formation: ['form', 'join', 'reunite', 'discovery', 'bindsNameToAddress', 'hasFixedMembers'],
+  administration: ['operatorSteps', 'memberRoles'],
+  installation: ['otherPrograms', 'install', 'versionFlag', 'inImage', 'dataFolders'],
+  simulation: ['go', 'api'],
+  configuration: ['settings', 'checkSettings', 'ignoredSettings', 'tuning', 'timers', 'syncIntervalScale'],
+  configImport: ['readConfig', 'readBackConfig', 'ownFlag', 'commandLine', 'configFile'],
+  connectivity: ['clientPort', 'clientAccess', 'hasClientTls', 'listenFlag'],
+  attachment: [
+    'process',
+    'readCommand',
+    'readSettings',
+    'clientSettings',
+    'directives',
+    'readDataDirectory',
+    'isReplicated',
+    'isStateless',
+  ],
+  reporting: ['readyWhen', 'unlistedBecause', 'summary', 'source', 'caveat', 'assistance', 'words'],
+} as const satisfies { [Name in keyof Capabilities<unknown>]: readonly (keyof Capabilities<unknown>[Name])[] };
 
 const FIELDS = {
-  // What a system declares as any protocol does.
-  description: ['name', 'summary', 'source', 'role', 'words', 'caveat', 'assistance'],
-  workloads: ['workloads', 'usualWorkloads', 'hasKeyPerMember', 'sharedState', 'messageLimit', 'probing'],
-  settings: ['settings', 'checkSettings', 'ignoredSettings', 'tuning', 'timers', 'syncIntervalScale'],
-  claims: ['claims', 'bounds', 'converges', 'retentionMs', 'restartMs', 'byzantineBehaviours', 'tolerates'],
-  membership: ['sparse', 'startsFormed', 'endsWithAll', 'hasFixedMembers', 'cannotLeave'],
-  addressing: ['hasAddresses', 'bindsNameToAddress'],
-  roles: ['memberRoles'],
-  steps: ['operatorSteps'],
-  // What only a system has.
-  installation: ['program', 'otherPrograms', 'install', 'dataFolders', 'versionFlag'],
-  image: ['inImage'],
-  simulation: ['go', 'api'],
-  runDefaults: ['usualTimeMs', 'usualMembers'],
-  launch: ['command', 'discovery', 'endsOnPurpose'],
-  startup: ['startMs', 'startsTogether'],
-  formation: ['form', 'join', 'reunite'],
-  gracefulStop: ['leaveSignal', 'leaveMs', 'stopSignal'],
-  views: ['connect', 'readyWhen', 'unlistedBecause'],
-  access: ['clientPort', 'clientAccess', 'hasClientTls'],
-  data: ['isStateless', 'isReplicated', 'hasLocalReads', 'skipDataChecks'],
-  config: ['readConfig', 'readBackConfig', 'commandLine', 'ownFlag', 'configFile'],
-  // For members that hearsay did not start.
-  recognition: ['process', 'readCommand', 'listenFlag'],
-  inspection: ['readSettings', 'clientSettings', 'directives', 'readDataDirectory'],
-} as const satisfies Record<string, readonly (keyof AnySystem)[]>;
+  core: ['name', 'program', 'command', 'connect', 'workloads', 'bounds', 'usualMembers', 'usualTimeMs'],
+  ...CAPABILITY_FIELDS,
+  protocol: ['role', 'sparse', 'startsFormed', 'hasAddresses', 'byzantineBehaviours', 'tolerates'],
+} as const;
 
 type Capability = keyof typeof FIELDS;
 type FieldOf<Name extends Capability> = (typeof FIELDS)[Name][number];
@@ -56,13 +66,13 @@ export interface Installation extends Pick<AnySystem, 'name' | 'program' | 'inst
   readonly dataFolders: readonly string[];
 }
 
-export function installationOf(system: SystemWith<'installation'>): Installation {
+export function installationOf(system: SystemWith<'installation'> & Pick<AnySystem, 'program'>): Installation {
   const { name, program, otherPrograms, install, dataFolders, versionFlag } = system;
   const programs = [program, ...(otherPrograms ?? [])];
   return { name, program, programs, install, dataFolders: dataFolders ?? [], versionFlag };
 }
 
-export function startupOf({ startMs = 0, startsTogether }: SystemWith<'startup'>) {
+export function startupOf({ startMs = 0, startsTogether }: SystemWith<'lifecycle'>) {
   return { startMs, startsTogether: startsTogether === true } as const;
 }
 
@@ -72,12 +82,12 @@ export const DEFAULT_LEAVE_MS = 5000;
 export type GracefulStop = ReturnType<typeof gracefulStopOf>;
 
 /** Without a `leaveSignal`, a member leaves through its client. */
-export function gracefulStopOf(system: SystemWith<'gracefulStop'>) {
+export function gracefulStopOf(system: SystemWith<'lifecycle'>) {
   const { leaveSignal, leaveMs = DEFAULT_LEAVE_MS, stopSignal = 'SIGTERM' } = system;
   return { leaveSignal, leaveMs, stopSignal } as const;
 }
 
-export function dataModelOf(system: Partial<SystemWith<'data'>>) {
+export function dataModelOf(system: Partial<SystemWith<'guarantees' | 'clientLoad' | 'attachment'>>) {
   const { skipDataChecks: skipped } = system;
   return {
     isStateless: system.isStateless === true,

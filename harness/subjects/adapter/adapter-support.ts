@@ -73,10 +73,10 @@ export function whyUnsupported(support: Support | undefined): string | undefined
 
 /** Each lookup returns undefined for a name that no adapter can support. */
 export class AdapterSupport {
-  readonly #system: SystemWith<'description' | 'workloads' | 'claims' | 'views' | 'settings'>;
+  readonly #system: SystemWith<'core' | 'guarantees' | 'configuration' | 'protocol'>;
   #methods: ReadonlySet<ClientMethod> | undefined;
 
-  constructor(system: SystemWith<'description' | 'workloads' | 'claims' | 'views' | 'settings'>) {
+  constructor(system: SystemWith<'core' | 'guarantees' | 'configuration' | 'protocol'>) {
     this.#system = system;
   }
 

@@ -4,6 +4,7 @@ import { BROADCAST_WORKLOADS } from '../../model/claims/broadcast-claims.ts';
 import { DEFAULT_CLAIM_SOURCE, DEFAULT_CLAIMS, type FallbackClaim } from '../../model/claims/channel-claims.ts';
 import type { AnySystem } from '../../model/system.ts';
 import { clientMethodsOf, reportsDeliveries } from './client-methods.ts';
+import { withOverrides } from './flat-adapter.ts';
 
 const DELIVERY_MS = 10_000;
 
@@ -35,15 +36,14 @@ export function withBroadcastDefaults(system: AnySystem): AnySystem {
     ({ property, isDefault }: FallbackClaim) =>
       hasView || !(isDefault && (property === 'convergence' || property === 'detection')),
   );
-  const overrides: Partial<AnySystem> = {
+  return withOverrides(system, {
     claims: [...kept, ...CLAIMS.filter(({ property }) => kept.every((claim) => claim.property !== property))],
     bounds: (settings, conditions) => ({
       ...(conditions.load.has('broadcast') && { deliveryMs: DELIVERY_MS }),
       ...system.bounds(settings, conditions),
     }),
     ...(!hasView && withoutView(system)),
-  };
-  return Object.create(system, Object.getOwnPropertyDescriptors(overrides));
+  });
 }
 
 /**

@@ -16,7 +16,7 @@ export type ClientMethod = (typeof METHODS)[number];
  * Creating a client is safe, because clients connect lazily. If that fails, nothing counts as missing, and the run
  * reports the error.
  */
-export function clientMethodsOf(system: SystemWith<'views' | 'settings'>): ReadonlySet<ClientMethod> {
+export function clientMethodsOf(system: SystemWith<'core' | 'configuration'>): ReadonlySet<ClientMethod> {
   try {
     const settings = settingsOf(system.settings ?? {}, 'default');
     const client = system.connect({ name: 'n1', place: 0, address: UNREACHABLE, others: [], settings, isBack: false });

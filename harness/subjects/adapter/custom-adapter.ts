@@ -5,11 +5,12 @@ import type { Claim, Conditions } from '../../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE, type FallbackClaim } from '../../model/claims/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
 import { PROTOCOL_PATTERN } from '../../model/plans/plan-limits.ts';
-import type { Adapter, AnySystem } from '../../model/system.ts';
+import type { AnySystem } from '../../model/system.ts';
 import { isDataWorkload } from '../../model/systems/system-data.ts';
 import { AdapterSupport } from './adapter-support.ts';
 import { withBroadcastDefaults } from './broadcast-defaults.ts';
 import { checkSkippedDataChecks, lacksPhantomClaim, phantomClaimOf } from './data-claims.ts';
+import { flattenAdapter, withOverrides } from './flat-adapter.ts';
 
 const DETECTION_MS = 30_000;
 const CONVERGENCE_MS = 60_000;
@@ -39,7 +40,7 @@ function whyMajorityMayLoseState(_: unknown, { n, livesLost }: Conditions): stri
  * Returns the default claims of an adapter that declares none. A claim's `beyond` returns why a plan is outside its
  * fault model.
  */
-function defaultClaims(adapter: Partial<Adapter<unknown, unknown>>) {
+function defaultClaims(adapter: Partial<AnySystem>) {
   const claim = (property: PropertyName, statement: string, beyond?: Claim<unknown>['beyond']): FallbackClaim => ({
     property,
     strength: 'guaranteed',
@@ -95,7 +96,7 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
   if (typeof exported !== 'object' || exported === null) {
     throw new UserError("the module's default export is not an adapter", path, hint);
   }
-  const adapter = exported as AnySystem;
+  const adapter = flattenAdapter(exported as AnySystem);
   if (isProtocol(adapter))
     throw new UserError("this file is a protocol, not a system's adapter", path, 'pass it with --protocol');
   for (const [field, type] of Object.entries(REQUIRED_FIELDS)) {
@@ -117,15 +118,14 @@ export function completeAdapter(exported: unknown, path: string): AnySystem {
     source: path,
     install: `install ${program}`,
   };
-  // The adapter may be a class instance, so inherit from it instead of copying its fields.
   const missing = Object.entries({ ...DEFAULTS, ...derived }).filter(([field]) => !(field in adapter));
   checkSkippedDataChecks(adapter, path);
   if (lacksPhantomClaim(adapter)) missing.push(['claims', [...adapter.claims, phantomClaimOf(adapter)]]);
   const system = withBroadcastDefaults(
-    missing.length === 0 ? adapter : Object.assign(Object.create(adapter), Object.fromEntries(missing)),
+    missing.length === 0 ? adapter : withOverrides(adapter, Object.fromEntries(missing)),
   );
   const { claimCaveats } = new AdapterSupport(system);
   if (claimCaveats.length === 0) return system;
   const caveat = [system.caveat ?? [], claimCaveats].flat().join('; ');
-  return Object.create(system, Object.getOwnPropertyDescriptors({ caveat }));
+  return withOverrides(system, { caveat });
 }

@@ -4,10 +4,11 @@ import type { Claim } from '../../../impl/protocol.ts';
 import { settingsOf } from '../../../impl/protocol.ts';
 import { DEFAULT_CLAIM_SOURCE } from '../../model/claims/channel-claims.ts';
 import { UserError } from '../../model/errors.ts';
-import { dataModelOf, type SystemWith } from '../../model/systems/system-capabilities.ts';
+import type { AnySystem } from '../../model/system.ts';
+import { dataModelOf } from '../../model/systems/system-capabilities.ts';
 import { isDataWorkload } from '../../model/systems/system-data.ts';
 
-export const phantomClaimOf = (adapter: Partial<SystemWith<'data'>>): Claim<unknown> => ({
+export const phantomClaimOf = (adapter: Partial<AnySystem>): Claim<unknown> => ({
   property: 'phantom-values',
   strength: 'guaranteed',
   statement: 'every stored value was written by a client',
@@ -16,14 +17,11 @@ export const phantomClaimOf = (adapter: Partial<SystemWith<'data'>>): Claim<unkn
 });
 
 /** Whether a store has claims of its own, and none about phantom values. */
-export const lacksPhantomClaim = ({
-  workloads = [],
-  claims = [],
-}: Partial<SystemWith<'workloads' | 'claims'>>): boolean =>
+export const lacksPhantomClaim = ({ workloads = [], claims = [] }: Partial<AnySystem>): boolean =>
   workloads.some(isDataWorkload) && claims.length > 0 && claims.every(({ property }) => property !== 'phantom-values');
 
 /** Throws a UserError unless each opt-out names a check and gives a reason. */
-export function checkSkippedDataChecks(adapter: Partial<SystemWith<'data' | 'settings'>>, path: string): void {
+export function checkSkippedDataChecks(adapter: Partial<AnySystem>, path: string): void {
   if (adapter.skipDataChecks === undefined) return;
   const skipped = dataModelOf(adapter).skippedChecks(settingsOf(adapter.settings ?? {}, 'default'));
   const isValid = ([check, why]: [string, unknown]): boolean =>

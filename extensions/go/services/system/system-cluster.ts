@@ -65,7 +65,7 @@ const ADAPTER_LOG = '_adapter';
 
 export class SystemCluster implements Cluster {
   readonly kind = 'sim';
-  readonly #system: SystemWith<'launch' | 'startup' | 'gracefulStop'>;
+  readonly #system: SystemWith<'guarantees' | 'lifecycle'>;
   readonly #options: ClusterOptions;
   readonly #sim: SimCluster;
   readonly #processes: SystemProcesses;

@@ -37,13 +37,13 @@ interface MemberSlot {
 
 export class SystemProcesses {
   readonly protocol: ProgramProtocol;
-  readonly #system: SystemWith<'startup' | 'gracefulStop'>;
+  readonly #system: SystemWith<'lifecycle'>;
   readonly #programs: Programs;
   /** The latest boot of each member. */
   readonly #slots = new Map<string, MemberSlot>();
   #run: ServiceRun | undefined;
 
-  constructor(system: AnyDeclaration & SystemWith<'startup' | 'gracefulStop'>, programs: Programs) {
+  constructor(system: AnyDeclaration & SystemWith<'lifecycle'>, programs: Programs) {
     this.#system = system;
     this.#programs = programs;
     const { name, summary, source, role, settings, converges, bounds } = system;

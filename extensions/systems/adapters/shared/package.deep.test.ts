@@ -21,6 +21,22 @@ const adapter: Adapter = {
 export default adapter;
 `;
 
+const composed = `
+import type { Adapter, MemberView, ObservingAdapter } from 'hearsay/system';
+import base from './right.js';
+export const flat: Adapter = { ...base, role: 'membership', startMs: 1 };
+export const named: ObservingAdapter = {
+  ...base,
+  formation: { join: async ({ name }) => void name.length },
+  // @ts-expect-error
+  lifecycle: { stopSignl: 'SIGINT' },
+  connect: (member) => ({
+    view: async () => ({ members: (await base.connect(member).view()) satisfies MemberView, roles: ['leader'] }),
+    close: () => undefined,
+  }),
+};
+`;
+
 const inTest = `
 import { run } from 'hearsay';
 const { verdict } = await run({
@@ -70,10 +86,11 @@ it('the packed package alone has a working Docker client', async () => {
 it('the packed package alone type-checks an adapter, both in its own file and inline in a library call', async () => {
   writeFileSync(join(dir, 'right.ts'), adapter('alive'));
   writeFileSync(join(dir, 'wrong.ts'), adapter('dancing'));
+  writeFileSync(join(dir, 'composed.ts'), composed);
   writeFileSync(join(dir, 'in-test.mts'), inTest);
   const options = ['--noEmit', '--strict', '--module', 'nodenext', '--target', 'es2023'];
   const tsc = join(ROOT, 'node_modules', 'typescript-7', 'bin', 'tsc');
-  const compiled = await execa(tsc, [...options, 'right.ts', 'wrong.ts', 'in-test.mts'], {
+  const compiled = await execa(tsc, [...options, 'right.ts', 'wrong.ts', 'composed.ts', 'in-test.mts'], {
     cwd: dir,
     reject: false,
   });

@@ -113,7 +113,7 @@ export const adapterInputs = (spec: string): BuildInput[] =>
  * Returns the first member's command and the files that it names. An isolated member sees only the files that it
  * copies.
  */
-export function commandInputs(system: SystemWith<'launch'>, plan: Plan, { isIsolated = false } = {}): BuildInput[] {
+export function commandInputs(system: SystemWith<'core'>, plan: Plan, { isIsolated = false } = {}): BuildInput[] {
   try {
     const {
       args,
@@ -130,7 +130,7 @@ export function commandInputs(system: SystemWith<'launch'>, plan: Plan, { isIsol
   }
 }
 
-export function containerInputs(system: SystemWith<'installation' | 'launch'>, plan: Plan): BuildInput[] {
+export function containerInputs(system: SystemWith<'core' | 'installation'>, plan: Plan): BuildInput[] {
   return [{ type: 'configuration', text: system.program }, ...commandInputs(system, plan, { isIsolated: true })];
 }
 

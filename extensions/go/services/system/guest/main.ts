@@ -3,6 +3,7 @@
  * adapter-sandbox.ts.
  */
 import type { AnySystem } from '../../../../../harness/model/system.ts';
+import { flattenAdapter } from '../../../../../harness/subjects/adapter/flat-adapter.ts';
 import { alertmanager } from '../../../../systems/adapters/alertmanager/alertmanager.ts';
 import type { PreloadCommand } from '../../../../systems/driver/preload.ts';
 import { type DriverCommand, RunDriver } from '../../../../systems/driver/run-driver.ts';
@@ -23,7 +24,8 @@ export const startGuest: StartGuest = (host, adapter) => {
   // Stacks have the lines of bundles, which would send an adapter's author to the wrong place.
   Error.stackTraceLimit = 0;
   const isCustomAdapter = typeof adapter !== 'string';
-  const system = (isCustomAdapter ? adapter() : SIMULATED_SYSTEMS.find(({ name }) => name === adapter)) as AnySystem;
+  const given = (isCustomAdapter ? adapter() : SIMULATED_SYSTEMS.find(({ name }) => name === adapter)) as AnySystem;
+  const system = flattenAdapter(given);
   const driver = new RunDriver({ system, isCustomAdapter, send: (report) => host.send(JSON.stringify(report)) });
   return {
     handle(text) {

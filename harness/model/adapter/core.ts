@@ -1,0 +1,41 @@
+import type { Bounds, Conditions, Declaration } from '../../../impl/protocol.ts';
+import type { Member } from './member.ts';
+import type { MemberClient } from './member-client.ts';
+
+/** How to start a member and talk to it. Many adapters need nothing else. */
+export interface AdapterCore<Settings, Client = MemberClient> {
+  /** Lowercase letters, digits and hyphens. It is the prefix of the system's settings. */
+  readonly name: string;
+  /** The executable: a name on the PATH, or an absolute path. It must stay in the foreground, as an exit is a crash. */
+  readonly program: string;
+  /** Returns the command that starts a member. */
+  command(member: Member<Settings>): MemberCommand;
+  /** Returns a client for a member. */
+  connect(member: Member<Settings>): Client;
+  /** What the client serves: `membership` (the default), `register`, `g-set` or `broadcast`. */
+  readonly workloads?: readonly string[];
+  /** Returns the deadlines that the system guarantees. */
+  bounds?(settings: Settings, conditions: Conditions): Bounds;
+  /** The default of `--members`. If omitted, it is 6. */
+  readonly usualMembers?: number | undefined;
+  /** The default of `--time`, which must let the system's default timeouts take effect. If omitted, it is 70,000. */
+  readonly usualTimeMs?: number;
+}
+
+/**
+ * How to start a member's process. It runs in its own working directory, which is preserved if the member restarts with
+ * its state and is empty otherwise. It must stay in the foreground: faults pause and kill the started process and its
+ * children.
+ */
+export interface MemberCommand {
+  readonly args: readonly string[];
+  /** File contents to write before each start, keyed by path in the working directory, such as `data/settings.json`. */
+  readonly files?: { readonly [name: string]: string } | undefined;
+  /** Paths of local files to copy before each start, keyed by destination in the working directory. */
+  readonly copies?: { readonly [name: string]: string } | undefined;
+  /** Additional environment variables. */
+  readonly environment?: { readonly [name: string]: string } | undefined;
+}
+
+/** Fields that an adapter declares as a protocol does. */
+export type Declared<Settings, Field extends keyof Declaration<Settings>> = Partial<Pick<Declaration<Settings>, Field>>;

@@ -1,0 +1,22 @@
+import type { Declared } from './core.ts';
+
+/** What the system guarantees, and so what a run checks. */
+export interface GuaranteesCapability<Settings> extends Declared<Settings, 'claims' | 'converges' | 'retentionMs'> {
+  /**
+   * Claims that each key is linearizable, and that no acknowledged write is lost while a majority of members keeps its
+   * state. Omit it if the adapter declares `claims`.
+   */
+  readonly isLinearizable?: true | undefined;
+  /** Switches off checks of data, each with a reason: `{ convergence: 'each member is a separate cache' }`. */
+  readonly skipDataChecks?: SkippedDataChecks | ((settings: Settings) => SkippedDataChecks) | undefined;
+  /** A regular expression for the log line of a deliberate shutdown, as by a split brain resolver. That is no crash. */
+  readonly endsOnPurpose?: RegExp | undefined;
+}
+
+/** The default checks of a data workload that do not apply to a system, each with the reason, which reports show. */
+export interface SkippedDataChecks {
+  /** Why members may return different data forever. Their member lists are still compared. */
+  readonly convergence?: string | undefined;
+  /** Why a read may return a value that no client wrote. */
+  readonly 'phantom-values'?: string | undefined;
+}
