@@ -1,13 +1,13 @@
 /** Checks another revision of a repository out, with its submodules, into a scratch directory. */
 
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { removeDirectory } from '../../host/directories.ts';
 import type { Environment } from '../../host/environment.ts';
 import type { Scratch } from '../../host/scratch.ts';
 import { cloneShared } from './clone.ts';
 import { commitOf, type GitPlace, git, listFiles, type Repository, repositoryOf, tryGit } from './git.ts';
-import { statsOf } from './sources.ts';
+import { realPathOf, statsOf, textOf } from './paths.ts';
 import { CHECKOUT_MARKER, type Trees } from './trees.ts';
 
 /** Only reads `source`. */
@@ -24,6 +24,14 @@ export async function checkOut(
   await populate(commit, source, clone);
   writeFileSync(join(old, CHECKOUT_MARKER), source.cwd);
   return { working: source.cwd, old };
+}
+
+/** Keeps the change from git, so that a build does not call its version dirty. Never writes through a link. */
+export async function editInCheckout(path: string, edit: (text: string) => string): Promise<void> {
+  const text = realPathOf(path) === path ? textOf(path) : '';
+  if (text === '' || edit(text) === text) return;
+  await tryGit({ cwd: dirname(path) }, 'update-index', '--assume-unchanged', '--', basename(path));
+  writeFileSync(path, edit(text));
 }
 
 async function populate(commit: string, source: Repository, clone: GitPlace): Promise<void> {

@@ -10,9 +10,9 @@ import { createNewDirectory } from '../../host/directories.ts';
 import { isIdentified, isSameBuild } from '../../model/recorded/build.ts';
 import type { LocatedBuild, LocatedPart } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
-import { FILE_CLOCK_TICK_MS } from './build-caches.ts';
 import type { Cleanup } from './cleanup.ts';
 import { tagImage } from './image-tags.ts';
+import { FILE_CLOCK_TICK_MS } from './sources.ts';
 
 export interface BuiltRevision {
   readonly build: LocatedBuild;
@@ -67,9 +67,6 @@ export function whyNotDistinct(old: BuiltRevision, next: LocatedBuild): string |
   const differs = old.written === undefined ? !isSameBuild(old.build, next) : productsOf(old).some(hasChanged);
   return differs ? undefined : 'the files that hearsay can see are the same on both sides';
 }
-
-export const installedFiles = ({ written = [], checkout }: BuiltRevision): string[] =>
-  written.filter((file) => !file.startsWith(checkout + sep));
 
 /**
  * Tags the image, and copies what was built outside the checkout into `directory`. Returns them as values of

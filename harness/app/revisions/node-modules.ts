@@ -1,48 +1,59 @@
 /** Gives another revision's checkout the installed packages, which git does not have. */
-import {
-  constants,
-  cpSync,
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  readFileSync,
-  readlinkSync,
-  realpathSync,
-  symlinkSync,
-} from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { constants, cpSync, existsSync, lstatSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { removeFile } from '../../host/directories.ts';
+import type { Environment } from '../../host/environment.ts';
 import { listFiles, type Repository } from './git.ts';
-import { type Sources, statsOf } from './sources.ts';
-import { inOldTree, isInside, type Trees } from './trees.ts';
+import { copiedPackages } from './local-packages.ts';
+import { jsonOf, realPathOf, statsOf, targetOf, textOf } from './paths.ts';
+import type { Sources } from './sources.ts';
+import { inOldTree, isInside } from './trees.ts';
 
+/** Yarn's Plug'n'Play has a file in place of node_modules. */
+const INSTALLED = ['node_modules', '.pnp.cjs'];
 /** What tools remember of the working tree's build. */
 const BUILD_STATE = /^\.cache$|\.tsbuildinfo$/;
 
-/** Copies, because a build may change them. Resolves to the directories that got packages, relative to the root. */
-export async function copyNodeModules(repository: Repository, trees: Trees): Promise<string[]> {
+/**
+ * Copies, because a build may change them. Copies none if they include a copy of the working tree's code, which an
+ * installer would take for up to date. Resolves to the directories that need packages, relative to the root.
+ */
+export async function copyNodeModules(repository: Repository, sources: Sources): Promise<string[]> {
+  const { trees, changed } = sources;
+  const hasNewCode = copiedPackages(sources).some(({ source }) =>
+    statsOf(join(trees.working, source))?.isFile() ? changed.includes(source) : changed.length > 0,
+  );
   const patterns = [':(glob)**/package.json', ':(glob,exclude)**/node_modules/**'];
   const manifests = await listFiles(repository, '-co', '--exclude-standard', ...patterns);
   // A committed link that leaves the checkout leads nowhere, or to the working tree's packages.
   const lacksOwn = (path: string): boolean =>
-    statsOf(path)?.isSymbolicLink()
-      ? !isInside(resolve(dirname(path), readlinkSync(path)), trees.old)
-      : !existsSync(path);
-  const directories = [...new Set(['.', ...manifests.map(dirname)])].filter(
-    (dir) => existsSync(join(trees.working, dir, 'node_modules')) && lacksOwn(join(trees.old, dir, 'node_modules')),
+    statsOf(path)?.isSymbolicLink() ? !isInside(targetOf(path), trees.old) : !existsSync(path);
+  const directories = [...new Set(['.', ...manifests.map(dirname)])].filter((dir) =>
+    INSTALLED.some((name) => existsSync(join(trees.working, dir, name)) && lacksOwn(join(trees.old, dir, name))),
   );
   for (const dir of directories) {
     mkdirSync(join(trees.old, dir), { recursive: true });
+    if (!lacksOwn(join(trees.old, dir, 'node_modules'))) continue;
     removeFile(join(trees.old, dir, 'node_modules'));
-    cpSync(realpathSync(join(trees.working, dir, 'node_modules')), join(trees.old, dir, 'node_modules'), {
+    if (
+      hasNewCode ||
+      !existsSync(join(trees.working, dir, 'node_modules')) ||
+      existsSync(join(trees.working, dir, '.pnp.cjs'))
+    )
+      continue;
+    const [working, old] = [
+      realpathSync(join(trees.working, dir, 'node_modules')),
+      join(trees.old, dir, 'node_modules'),
+    ];
+    cpSync(working, old, {
       recursive: true,
       // Generated files must not look newer than the checkout's sources.
       preserveTimestamps: true,
       mode: constants.COPYFILE_FICLONE,
       filter(from, to) {
         if (!lstatSync(from).isSymbolicLink()) return !BUILD_STATE.test(basename(from));
-        // The link to a workspace must lead to the old code.
-        symlinkSync(inOldTree(resolve(dirname(from), readlinkSync(from)), trees), to);
+        // The link to a workspace must lead to the old code, also if `npm link` has made it through a global directory.
+        symlinkSync(inOldTree(inOldTree(realPathOf(targetOf(from)), { working, old }), trees), to);
         return false;
       },
     });
@@ -50,12 +61,12 @@ export async function copyNodeModules(repository: Repository, trees: Trees): Pro
   return directories;
 }
 
-function readJson(path: string) {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8').trim());
-  } catch {
-    return undefined;
-  }
+/** pnpm would choose another store on another mount, and then refuse the copied packages. */
+export function pnpmVariables({ trees, names }: Sources): Environment {
+  const lock = names.find((name) => basename(name) === 'pnpm-lock.yaml');
+  const record = lock === undefined ? '' : textOf(join(trees.working, dirname(lock), 'node_modules/.modules.yaml'));
+  const store = /\bstoreDir"?: "?([^"\n]+)/.exec(record)?.[1];
+  return store === undefined ? {} : { npm_config_store_dir: store, pnpm_config_store_dir: store };
 }
 
 interface LockedPackage {
@@ -72,7 +83,7 @@ type LockedPackages = Readonly<Record<string, LockedPackage>>;
 function outdatedPackage(dir: string, locked: LockedPackages, installed: LockedPackages = {}): string | undefined {
   return Object.entries(locked).find(([path, { version, resolved, integrity, optional, devOptional }]) => {
     if (!path.includes('node_modules/') || (version ?? resolved) === undefined) return false;
-    const [manifest, origin] = [readJson(join(dir, path, 'package.json')), installed[path]];
+    const [manifest, origin] = [jsonOf(join(dir, path, 'package.json')), installed[path]];
     if (manifest === undefined) return !(optional ?? devOptional);
     if (version !== undefined && manifest.version !== version) return true;
     // Two commits or archives may have the same version, and a mirror has the same archive at another URL.
@@ -97,9 +108,12 @@ export function neededInstall(dir: string, { trees, changed }: Sources): { what:
   const [old, working] = [join(trees.old, dir), join(trees.working, dir)];
   const [file, command] = Object.entries(INSTALLERS).find(([name]) => existsSync(join(old, name))) ?? [];
   if (file === undefined || command === undefined) return undefined;
-  const [wanted, current] = [old, working].map((root) => readJson(join(root, file)));
+  // The root of a workspace installs for its members.
+  const isRoot = file !== 'package.json' || existsSync(join(working, 'node_modules/.package-lock.json'));
+  if (isRoot && !INSTALLED.some((name) => existsSync(join(old, name)))) return { what: 'installation', command };
+  const [wanted, current] = [old, working].map((root) => jsonOf(join(root, file)));
   // npm's record of what it has installed. The members of a workspace have none.
-  const installed = readJson(join(old, 'node_modules/.package-lock.json'));
+  const installed = jsonOf(join(old, 'node_modules/.package-lock.json'));
   const difference = (): string | undefined => {
     if (wanted?.packages) return outdatedPackage(old, wanted.packages, (installed ?? current)?.packages);
     if (file !== 'package.json') return changed.find((name) => name === join(dir, file));

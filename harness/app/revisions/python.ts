@@ -5,13 +5,16 @@
 
 import { cpSync, existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { createNewDirectory } from '../../host/directories.ts';
 import { type Environment, environmentFor } from '../../host/environment.ts';
 import type { LocatedBuild } from '../subjects/build-identity.ts';
 import { formatOf } from '../subjects/identity/dependencies.ts';
+import type { Overlay } from './isolation/overlay.ts';
+import { entriesBelow, jsonOf, statsOf, textOf } from './paths.ts';
 import type { Sources } from './sources.ts';
-import { isInside, type Trees } from './trees.ts';
+import { isInside } from './trees.ts';
 
 /** Each interpreter appends its directories of installed packages to this file. */
 const SITES_FILE = 'sites.txt';
@@ -57,13 +60,15 @@ if hidden:
 `;
 
 export class OldPython {
-  readonly #trees: Trees;
+  readonly #sources: Sources;
+  readonly #overlay: Overlay;
   readonly #directory: string;
   /** The metadata of packages that the old side takes from a shared environment. */
   readonly #borrowed = new Set<string>();
 
-  constructor(sources: Sources, scratch: string) {
-    this.#trees = sources.trees;
+  constructor(sources: Sources, scratch: string, overlay: Overlay) {
+    this.#sources = sources;
+    this.#overlay = overlay;
     this.#directory = createNewDirectory(join(scratch, 'python-path'));
     writeFileSync(join(this.#directory, 'sitecustomize.py'), siteCustomize(sources));
     writeFileSync(join(this.#directory, SITES_FILE), '');
@@ -74,27 +79,46 @@ export class OldPython {
     return { ...variables, PYTHONPATH: [this.#directory, rest || []].flat().join(delimiter) };
   }
 
-  #installed(): string[] {
+  #installed(locate = (site: string): string => site): string[] {
     const sites = new Set(readFileSync(join(this.#directory, SITES_FILE), 'utf8').split('\n'));
     return [...sites]
+      .filter(Boolean)
+      .map(locate)
       .filter((site) => existsSync(site))
       .flatMap((site) => readdirSync(site).map((name) => join(site, name)))
       .filter((path) => existsSync(path) && basename(path) !== '__pycache__');
   }
 
-  /**
-   * Copies the packages that the build has installed in a shared environment since `startMs`, and returns their metadata.
-   */
-  keepPackages(startMs: number): string[] {
-    const shared = this.#installed().filter((path) => !isInside(path, this.#trees.old));
+  /** Copies the packages that the build has installed in a shared environment since `startMs`. Returns whether it has. */
+  keepPackages(startMs: number): boolean {
+    const shared = this.#installed().filter((path) => !isInside(path, this.#sources.trees.old));
     const isMetadata = (path: string): boolean => /\.(dist-info|egg-info|egg-link)$/.test(path);
-    const written = shared.filter((path) => statSync(path).ctimeMs >= startMs);
-    for (const path of shared.filter(isMetadata)) if (!written.includes(path)) this.#borrowed.add(path);
-    if (!written.some(isMetadata)) return [];
+    const isNew = (path: string): boolean => statSync(path).ctimeMs >= startMs;
+    for (const path of shared.filter(isMetadata))
+      if (!isNew(path) && statsOf(this.#overlay.shadowOf(path)) === undefined) this.#borrowed.add(path);
+    // The shadow of a removed file is a device, and a package that was only imported has a shadow for its bytecode.
+    const isWritten = (path: string): boolean =>
+      statSync(path).isFile() ||
+      entriesBelow(path, (entry) => entry.isFile() && !entry.name.endsWith('.pyc')).length > 0;
+    const written = [
+      ...this.#installed((site) => this.#overlay.shadowOf(site)).filter(isWritten),
+      ...shared.filter(isNew),
+    ];
+    if (!written.some(isMetadata)) return false;
+    const filter = (path: string): boolean => !statsOf(path)?.isCharacterDevice();
     for (const path of written)
       if (!existsSync(join(this.#directory, basename(path))))
-        cpSync(path, join(this.#directory, basename(path)), { recursive: true, preserveTimestamps: true });
-    return written.filter(isMetadata);
+        cpSync(path, join(this.#directory, basename(path)), { recursive: true, preserveTimestamps: true, filter });
+    return true;
+  }
+
+  /** Returns a changed file that the old side has only as a copy, which was installed from the working tree. */
+  copiedSource(): string | undefined {
+    const { trees, changed } = this.#sources;
+    const copies = [...this.#borrowed]
+      .filter((path) => isInside(String(jsonOf(join(path, 'direct_url.json'))?.url), pathToFileURL(trees.working).href))
+      .flatMap((path) => textOf(join(path, 'RECORD')).match(/^[^,\n]+/gm) ?? []);
+    return changed.find((name) => copies.some((copy) => `/${name}`.endsWith(`/${copy}`)));
   }
 
   /** Returns a package of the old side that the working tree's build has removed, or replaced by another version. */
@@ -112,13 +136,10 @@ export class OldPython {
         stdin: 'ignore',
         ...environmentFor('command', this.addTo({})),
       });
-    const { working, old } = this.#trees;
+    const { working, old } = this.#sources.trees;
     const leadsToTree = (path: string): boolean =>
       /(\.pth|editable[^/]*\.py)$/.test(path) && readFileSync(path, 'utf8').includes(working);
-    return (
-      this.keepPackages(startMs).length > 0 ||
-      this.#installed().some((path) => isInside(path, old) || leadsToTree(path))
-    );
+    return this.keepPackages(startMs) || this.#installed().some((path) => isInside(path, old) || leadsToTree(path));
   }
 }
 

@@ -22,6 +22,9 @@ export interface BuildOptions {
   readonly scratch: Scratch;
   readonly signal: AbortSignal;
   readonly output: 'stdout' | 'stderr';
+  /** The words before the shell. */
+  readonly prefix?: readonly string[];
+  readonly onLine?: ((line: string) => void) | undefined;
 }
 
 /**
@@ -29,11 +32,12 @@ export interface BuildOptions {
  */
 export async function runBuild(
   command: string,
-  { cwd, variables, scratch, signal, output }: BuildOptions,
+  { cwd, variables, scratch, signal, output, prefix = [], onLine }: BuildOptions,
 ): Promise<boolean> {
   if (signal.aborted) throw new InterruptedError();
+  const [program = '', ...args] = [...prefix, 'bash', '-c', THROUGH_PIPES, command];
   // In its own process group, because a compiler that outlives the shell would write into what is being removed.
-  const shell = spawn('bash', ['-c', THROUGH_PIPES, command], {
+  const shell = spawn(program, args, {
     cwd,
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -41,8 +45,8 @@ export async function runBuild(
   });
   scratch.watchGroup(shell.pid);
   const printed = Promise.all([
-    printMasked(shell.stdout as Socket, output),
-    printMasked(shell.stderr as Socket, 'stderr'),
+    printMasked(shell.stdout as Socket, output, onLine),
+    printMasked(shell.stderr as Socket, 'stderr', onLine),
   ]);
   const signalBuild = (name: NodeJS.Signals): void => void (shell.pid !== undefined && signalGroup(shell.pid, name));
   let timer: NodeJS.Timeout | undefined;
@@ -65,7 +69,9 @@ export async function runBuild(
 }
 
 /** Bypasses the escaping of CI commands, which a build may print on purpose. */
-async function printMasked(input: Socket, to: BuildOptions['output']): Promise<void> {
-  for await (const line of createInterface({ input: input.unref(), crlfDelay: Number.POSITIVE_INFINITY }))
+async function printMasked(input: Socket, to: BuildOptions['output'], onLine: BuildOptions['onLine']): Promise<void> {
+  for await (const line of createInterface({ input: input.unref(), crlfDelay: Number.POSITIVE_INFINITY })) {
+    onLine?.(line);
     Object.getPrototypeOf(process[to]).write.call(process[to], `${quoteOutput(line)}\n`);
+  }
 }

@@ -1,9 +1,15 @@
 /** The tracked files of the working tree and of another revision's checkout. */
-import { lstatSync, readlinkSync, type Stats } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { removeDirectory } from '../../host/directories.ts';
 import { digestOfFiles } from '../subjects/identity/digest.ts';
 import { listFiles, type Repository } from './git.ts';
+import { realPathOf, statsOf } from './paths.ts';
 import type { Trees } from './trees.ts';
+
+/** Longer than a tick of the clock that file times come from. The make of macOS compares whole seconds. */
+export const FILE_CLOCK_TICK_MS = process.platform === 'darwin' ? 1000 : 20;
 
 /** Names are relative to the roots. */
 export interface Sources {
@@ -11,15 +17,6 @@ export interface Sources {
   /** What either tree tracks, with its submodules. */
   readonly names: readonly string[];
   readonly changed: readonly string[];
-}
-
-/** Does not follow a link. Returns undefined if the path cannot be reached. */
-export function statsOf(path: string): Stats | undefined {
-  try {
-    return lstatSync(path);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Compares what the builds will read. `git diff` would write the index, and see neither filters nor submodules' files. */
@@ -34,7 +31,19 @@ export async function compareSources(repository: Repository, trees: Trees): Prom
   return { trees, names, changed };
 }
 
-async function contentOf(path: string): Promise<string | undefined> {
+/** Gives a checkout the working tree's sources, with new times. */
+export async function copyChanges(repository: Repository, trees: Trees): Promise<void> {
+  const { changed } = await compareSources(repository, trees);
+  await sleep(FILE_CLOCK_TICK_MS);
+  for (const name of [...changed, ...(await listFiles(repository, '--others', '--exclude-standard'))]) {
+    const [from, to] = [join(trees.working, name), join(trees.old, name)];
+    if (realPathOf(dirname(to)) !== dirname(to)) continue;
+    if (statsOf(to) !== undefined) removeDirectory(to);
+    if (statsOf(from)?.isDirectory() === false) cpSync(from, to, { verbatimSymlinks: true });
+  }
+}
+
+export async function contentOf(path: string): Promise<string | undefined> {
   const stats = statsOf(path);
   if (stats?.isSymbolicLink()) return readlinkSync(path);
   return stats?.isFile() ? digestOfFiles([path]).catch(() => undefined) : undefined;

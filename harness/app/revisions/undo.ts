@@ -4,15 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { removeDirectory } from '../../host/directories.ts';
 import { removeAbandoned, UNDO_FILE } from '../../host/scratch.ts';
-import { touchSources } from './build-caches.ts';
 import { restoreLeftTags, restoreTags, type TagRecord } from './image-tags.ts';
-import type { Sources } from './sources.ts';
 
 export async function undoAndRemove(directory: string, undoTags = restoreTags): Promise<void> {
   const file = join(directory, UNDO_FILE);
   if (existsSync(file)) {
-    const record: TagRecord | Sources = JSON.parse(readFileSync(file, 'utf8'));
-    await ('trees' in record ? touchSources(record, directory) : undoTags(record));
+    const record: TagRecord | object = JSON.parse(readFileSync(file, 'utf8'));
+    // An earlier release may have left another kind of record.
+    if ('kept' in record) await undoTags(record);
   }
   removeDirectory(directory);
 }

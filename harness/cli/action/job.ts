@@ -4,13 +4,13 @@ import { existsSync, realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { separateCaches, touchSources } from '../../app/revisions/build-caches.ts';
 import { checkOut } from '../../app/revisions/checkout.ts';
 import { Cleanup } from '../../app/revisions/cleanup.ts';
-import { repositoryOf } from '../../app/revisions/git.ts';
+import { git, repositoryOf } from '../../app/revisions/git.ts';
+import { separateCacheMounts } from '../../app/revisions/isolation/cache-mounts.ts';
 import { oldBuildVariables } from '../../app/revisions/old-environment.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
-import { compareSources } from '../../app/revisions/sources.ts';
+import { compareSources, copyChanges } from '../../app/revisions/sources.ts';
 import { inOldTree } from '../../app/revisions/trees.ts';
 import type { LocatedBuild } from '../../app/subjects/build-identity.ts';
 import { environmentFor } from '../../host/environment.ts';
@@ -87,21 +87,26 @@ export class Job {
 
   /**
    * Always a new checkout, where no earlier output can make the build skip a step. `directory` corresponds to `cwd`.
+   * Without a commit, it has the working tree's sources.
    */
-  async checkOut(commit: string, cwd: string) {
+  async checkOut(commit: string | undefined, cwd: string) {
     const repository = await repositoryOf(cwd);
     if (repository === undefined) throw new InvariantError('a baseline needs a repository');
     const scratch = this.cleanup.scratch({ parent: this.#temporary });
     this.#checkouts.push(scratch);
-    const trees = await checkOut(commit, repository, scratch, this.#signal);
+    const trees = await checkOut(
+      commit ?? (await git(repository, 'rev-parse', 'HEAD')),
+      repository,
+      scratch,
+      this.#signal,
+    );
     const directory = inOldTree(realpathSync(cwd), trees);
     // Flags with an absolute path expect the build to write there, as through $GITHUB_WORKSPACE.
     const isAbsolute = this.#args.some((arg) => arg.includes(trees.working));
     const build = (): Promise<boolean> => this.build(directory, scratch, isAbsolute ? {} : oldBuildVariables(trees));
-    const sources = this.buildCommand === '' ? undefined : await compareSources(repository, trees);
-    if (sources !== undefined) await separateCaches(sources, commit, scratch.path);
-    const afterBuild = async (): Promise<unknown> => sources && touchSources(sources, scratch.path);
-    return { directory, scratch: scratch.path, build, afterBuild };
+    if (commit === undefined) await copyChanges(repository, trees);
+    else if (this.buildCommand !== '') await separateCacheMounts(await compareSources(repository, trees), commit);
+    return { directory, scratch: scratch.path, build };
   }
 
   async installPackages(): Promise<void> {

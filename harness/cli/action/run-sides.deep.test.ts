@@ -98,7 +98,7 @@ test("gives no result if the baseline's build may still be installed", async () 
   const root = enterProject({ 'out/after/summary.json': '' });
   const cwd = join(root, 'work');
   const base = commit(cwd, { source: 'same' });
-  const BUILD = `echo >> ${root}/builds; test $(wc -l < ${root}/builds) -lt 4; ${link(`${root}/app`)}`;
+  const BUILD = `echo >> ${root}/builds; test $(wc -l < ${root}/builds) -lt 6; ${link(`${root}/app`)}`;
   const environment = { ARGS: `--system serf --binary ${root}/app`, BUILD, RUNS: '7', OUT: join(root, 'out') };
   const job = new Job(environment, new AbortController().signal);
   job.runSide = async () => EXIT.ok;

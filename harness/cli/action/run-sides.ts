@@ -50,15 +50,17 @@ const inTurn = (why: string): string => `each side runs directly after its own b
 export async function runWithBaseline(commit: string, sides: Sides): Promise<number> {
   const { job, cwd, log } = sides;
   const baseline = await buildBaseline(commit, sides);
-  if (baseline === undefined) return runCommit(sides);
+  if (baseline === undefined) return renewCaches(sides).then(() => runCommit(sides));
   const { checkout, scratch, old } = baseline;
   const kept =
     old === undefined ? 'the baseline cannot be loaded' : (whyNotKept(old) ?? (await tryToKeep(old, scratch, job)));
   if (old === undefined || typeof kept === 'string') {
     log(inTurn(String(kept)));
     await job.runSide('before', checkout);
+    await renewCaches(sides);
     return runCommit(sides);
   }
+  await renewCaches(sides);
   if (!(await job.build(cwd))) return reportBrokenBuild(sides);
   const paired = await runPaired(old, kept, sides);
   if (typeof paired === 'number') return paired;
@@ -67,23 +69,29 @@ export async function runWithBaseline(commit: string, sides: Sides): Promise<num
 }
 
 async function buildBaseline(commit: string, { job, cwd, log }: Sides) {
-  const { directory: checkout, scratch, build: buildIt, afterBuild } = await job.checkOut(commit, cwd);
+  const { directory: checkout, scratch, build: buildIt } = await job.checkOut(commit, cwd);
   const startMs = await fileClockMs(scratch);
-  try {
-    if (!(await buildIt())) {
-      log(`the baseline ${commit} does not build`);
-      return undefined;
-    }
-    const build = await job.identify(checkout);
-    const old = build && {
-      build,
-      checkout,
-      written: job.buildCommand === '' ? undefined : filesWrittenSince(startMs, build),
-    };
-    return { checkout, scratch, old };
-  } finally {
-    await afterBuild();
+  if (!(await buildIt())) {
+    log(`the baseline ${commit} does not build`);
+    return undefined;
   }
+  const build = await job.identify(checkout);
+  const old = build && {
+    build,
+    checkout,
+    written: job.buildCommand === '' ? undefined : filesWrittenSince(startMs, build),
+  };
+  return { checkout, scratch, old };
+}
+
+/**
+ * The baseline may have installed anywhere, and make or cargo would take its output for newer than the working tree. A
+ * build in a new checkout of this commit replaces that output. If it fails, the working tree's build says why.
+ */
+async function renewCaches({ job, cwd, log }: Sides): Promise<void> {
+  if (job.buildCommand === '') return;
+  log("building a copy of this commit, to replace the baseline's output in shared caches");
+  await (await job.checkOut(undefined, cwd)).build();
 }
 
 function tryToKeep(old: BuiltRevision, scratch: string, { cleanup }: Job): Promise<string[] | string> {
@@ -120,6 +128,7 @@ async function runBaselineLast(commit: string, sides: Sides): Promise<number> {
   const baseline = await buildBaseline(commit, sides);
   if (baseline !== undefined) await job.runSide('before', baseline.checkout);
   // Later steps of the workflow expect this commit's build, and may publish it.
+  await renewCaches(sides);
   if (await job.build(cwd)) return code;
   log("failed: the build failed when it ran again, so what it installs may still be the baseline's");
   return EXIT.unavailable;

@@ -1,72 +1,12 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { execa, execaNode } from 'execa';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import {
-  adapterOf,
-  commit,
-  enterProject,
-  git,
-  protocolWithFanout,
-  writeFiles,
-} from '../../app/subjects/project.testkit.ts';
+import { expect, test, vi } from 'vitest';
+import { adapterOf, commit, git, protocolWithFanout, writeFiles } from '../../app/subjects/project.testkit.ts';
 import { programPath } from '../../host/program-path.ts';
-import type { AnySystem } from '../../model/system.ts';
 import { EXIT } from '../../model/verdict.ts';
-import { PIP_INSTALL, PYPROJECT, VENV } from '../../test/repository/build-systems.testkit.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
-import { withBuilds } from './builds.ts';
-import { readSuite } from './file/read-suite.ts';
-import type { Scenario } from './suite.ts';
-
-type Files = Readonly<Record<string, string>>;
-
-const suiteOf = (text: string): Files => ({ 'hearsay.yaml': `${text}\nscenarios:\n  crash: { kill: one }\n` });
-const ADAPTER = {
-  ...suiteOf('system: ./hearsay/adapter.mjs'),
-  'hearsay/adapter.mjs': adapterOf('sh', '../service.mjs'),
-};
-const BUILD = 'build: mkdir -p bin && cp source bin/app';
-const script = (word: string): string => `#!/bin/sh\n# ${word}\n`;
-
-const commandOf = ({ subject }: LocatedSide) => (subject.only as AnySystem).command({} as never);
-
-/** Commits `old`, and leaves `changes` uncommitted. Returns a check that nothing has changed since. */
-function project(old: Files, changes: Files = {}): () => void {
-  const root = enterProject({});
-  commit('work', { '.gitignore': 'bin\nnode_modules\nruns\n', ...old });
-  writeFiles('work', changes);
-  mkdirSync('tmp');
-  vi.stubEnv('TMPDIR', join(root, 'tmp'));
-  onTestFinished(() => void vi.unstubAllEnvs());
-  process.chdir('work');
-  const state = () => [
-    ...['status --porcelain', 'diff', 'ls-files --stage', 'worktree list'].map((args) =>
-      git(join(root, 'work'), ...args.split(' ')),
-    ),
-    readdirSync(join(root, 'tmp')).filter((name) => name.startsWith('hearsay-')),
-  ];
-  const before = state();
-  return () => expect(state()).toEqual(before);
-}
-
-/** `versions` has the words OLD and NEW in the files that the old side runs, once both sides are built. */
-function oldSide(file?: string, flags = {}) {
-  const [suite, lines] = [readSuite(file), [] as string[]];
-  return withBuilds(
-    suite,
-    { against: 'HEAD', build: true, log: (line) => lines.push(line), ...flags },
-    async (builds) => {
-      const side = builds.baselineOf?.(suite.scenarios[0] as Scenario) as LocatedSide | undefined;
-      const files = [
-        side?.build?.parts.flatMap(({ files = [] }) => files) ?? [],
-        side?.request?.planning.config ?? [],
-      ].flat();
-      const versions = new Set(files.flatMap((path) => readFileSync(path, 'utf8').match(/(?<= )(OLD|NEW)$/gm) ?? []));
-      return { ...builds, side, versions: [...versions], log: lines.join('\n') };
-    },
-  );
-}
+import { ADAPTER, BUILD, commandOf, type Files, oldSide, project, script, suiteOf } from './builds.testkit.ts';
 
 test.each<[string, Files, (word: string) => Files]>([
   ['a service behind an adapter', ADAPTER, (word) => ({ 'service.mjs': `// ${word}` })],
@@ -124,17 +64,6 @@ test("the old side does not get the working tree's revision from an interpreter 
   const { side } = await oldSide();
   expect(side?.build.parts[0]?.path).toBe(join(process.cwd(), 'bin/interpreter'));
   expect(side?.build.revision).toEqual({ commit: git('.', 'rev-parse', 'HEAD') });
-});
-
-test('keeps a binary that the build installs elsewhere, and ends with the new one even with --no-build', async () => {
-  project({ source: script('OLD') });
-  const installed = join(process.cwd(), '../app');
-  writeFiles('.', {
-    source: script('NEW'),
-    ...suiteOf(`system: serf\nbinary: ${installed}\nbuild: cp source ${installed}`),
-  });
-  expect((await oldSide(undefined, { build: false })).versions).toEqual(['OLD']);
-  expect(readFileSync(installed, 'utf8')).toBe(script('NEW'));
 });
 
 test('a revision without the file and the adapter gets them, the packages, and its own workspaces', async () => {
@@ -219,12 +148,9 @@ test('tells an unknown revision from a value of nemesis --against', async () => 
 });
 
 test('Ctrl-C ends a build with its children, whose output went to stderr', async () => {
-  const expectUnchanged = project(
-    suiteOf('protocol: swim\nbuild: echo $((6 * 7)); touch $TMPDIR/began; sleep 600; true'),
-  );
+  const expectUnchanged = project(suiteOf('protocol: swim\nbuild: echo $((6 * 7)); sleep 600; true'));
   const child = execaNode(programPath('cli.js'), ['test', '--against', 'HEAD'], { reject: false });
-  await vi.waitUntil(() => existsSync('../tmp/began'), { timeout: 60_000 });
-  child.kill('SIGINT');
+  for await (const line of child.iterable({ from: 'stderr' })) if (line === '42') child.kill('SIGINT');
   expect(await child).toMatchObject({ exitCode: EXIT.interrupted, stdout: '', stderr: expect.stringMatching(/^42$/m) });
   expectUnchanged();
 });
@@ -274,17 +200,6 @@ test.each(['relative', 'absolute'])('a committed %s link to node_modules becomes
   expect(readFileSync('../packages/gossip/index.js', 'utf8')).toBe('// NEW');
 });
 
-test("refuses an old side whose binary the working tree's build replaces", async () => {
-  project({ source: script('OLD') });
-  const app = resolve('../app');
-  writeFiles('.', {
-    source: script('NEW'),
-    '../app': script('OLD'),
-    ...suiteOf(`system: serf\nbinary: ${app}\nbuild: cmp -s source ${app} || cp source ${app}`),
-  });
-  await expect(oldSide()).rejects.toMatchObject({ exitCode: EXIT.unknown, message: expect.stringContaining(app) });
-});
-
 test.runIf(process.getuid?.() === 0)(
   "reads another user's repository only if hearsay.yaml is that user's too",
   async () => {
@@ -297,51 +212,3 @@ test.runIf(process.getuid?.() === 0)(
     await expect(oldSide()).rejects.toThrow('safe.directory');
   },
 );
-
-test.each([
-  ['an editable install by path', 'src/service', '-e .', false],
-  ['an editable install by import hook', 'service', '-e .', false],
-  ['an editable install that each build repeats', 'service', '-e .', true],
-  ['a copy that each build installs', 'src/service', '.', true],
-])('members of each side import their own code from %s', { tags: ['slow'] }, async (_, directory, what, isBuilt) => {
-  const install = `python ${PIP_INSTALL} ${what}`;
-  const main = (word: string): Files => ({ [`${directory}/__main__.py`]: `print("${word}")` });
-  project(
-    {
-      ...suiteOf(`system: ./a.mjs${isBuilt ? `\nbuild: ${install}` : ''}`),
-      'a.mjs': adapterOf('python', '').replace(/args: .*\]/, "args: ['-m', 'service']"),
-      'pyproject.toml': PYPROJECT,
-      [`${directory}/__init__.py`]: '',
-      ...main('OLD'),
-    },
-    main('NEW'),
-  );
-  vi.stubEnv('PATH', `${resolve('.venv/bin')}:${process.env.PATH}`);
-  await execa('sh', ['-c', `${VENV} .venv && ${install}`]);
-  const outputOf = async (side: LocatedSide): Promise<string> => {
-    const { args, environment: env = {} } = commandOf(side);
-    return (await execa(resolve('.venv/bin/python'), args, { env, cwd: '../tmp' })).stdout;
-  };
-  const suite = readSuite();
-  const scenario = suite.scenarios[0] as Scenario;
-  await withBuilds(suite, { against: 'HEAD', build: true, log: () => undefined }, async (builds) => {
-    expect([await outputOf(builds.baselineOf?.(scenario) as LocatedSide), builds.untestedChanges]).toEqual([
-      'OLD',
-      undefined,
-    ]);
-  });
-  expect(await outputOf(await locateSide(scenario.options))).toBe('NEW');
-});
-
-test('equal builds are not compared if git is applying commits, so that no source could be touched', async () => {
-  const build = 'build: mkdir -p bin; [ $TMPDIR/out -nt source ] || cp source $TMPDIR/out; cp $TMPDIR/out bin/app';
-  const suite = suiteOf(`system: serf\nbinary: bin/app\n${build}`);
-  project({ ...suite, source: script('OLD'), rebase: 'read line' }, { source: script('NEW') });
-  vi.stubEnv('GIT_EXEC_PATH', git('.', '--exec-path'));
-  const rebase = execa('sh', ['rebase'], { argv0: 'git', reject: false });
-  onTestFinished(() => void rebase.stdin.end());
-  await expect(oldSide()).rejects.toMatchObject({
-    message: expect.stringContaining('could not be touched'),
-    exitCode: EXIT.unknown,
-  });
-});

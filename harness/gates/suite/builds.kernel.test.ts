@@ -1,7 +1,6 @@
 /** A build that ends in `docker build -t app`, on a real engine. */
 
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { execa, execaNode } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { sha256 } from '../../app/subjects/identity/digest.ts';
@@ -66,11 +65,11 @@ describe.skipIf(whyNot !== undefined && skipLoudly('test --against with an image
   it('gets its tag back if hearsay is killed after the old build has moved it', async () => {
     const engine = engineAt(server.host);
     const root = enterProject({});
-    commit(root, sources('old', 'docker build -q -t killed . && touch "$BEGAN" && sleep 600'));
+    commit(root, sources('old', 'docker build -q -t killed . && echo began && sleep 600'));
     const named = (text: string): string => text.replace('image: app', 'image: killed');
     commit(root, { 'hearsay.yaml': named(readFileSync('hearsay.yaml', 'utf8')) });
     writeFiles('.', { Dockerfile: sources('mine').Dockerfile });
-    const env = { DOCKER_HOST: server.host, BEGAN: join(root, 'began') };
+    const env = { DOCKER_HOST: server.host };
     await execa('docker', ['build', '-q', '-t', 'killed', '.'], { env });
     const state = async () => [
       (await engine.getImage('killed').inspect()).Config.Labels.release,
@@ -79,9 +78,10 @@ describe.skipIf(whyNot !== undefined && skipLoudly('test --against with an image
     const child = execaNode(programPath('cli.js'), ['test', '--against', 'HEAD'], {
       env,
       reject: false,
-      stdio: 'ignore',
     });
-    await vi.waitUntil(() => existsSync('began'), { timeout: 60_000 });
+    let output = '';
+    child.stderr.on('data', (chunk) => (output += chunk));
+    await vi.waitUntil(() => /^began$/m.test(output), { timeout: 60_000 });
     expect(await state()).toEqual(['old', 1]);
     child.kill('SIGKILL');
     await vi.waitFor(async () => expect(await state()).toEqual(['mine', 0]), { timeout: 60_000 });

@@ -8,11 +8,12 @@ import { commitOf, repositoryOf } from '../../app/revisions/git.ts';
 import { runBuild } from '../../app/revisions/run-build.ts';
 import { removeLeftBuilds } from '../../app/revisions/undo.ts';
 import { revisionOf } from '../../app/subjects/identity/revision.ts';
+import { isSameCode } from '../../app/subjects/identity/same-code.ts';
 import { withPinnedImages } from '../../clusters/docker/image/image-ids.ts';
 import type { Environment } from '../../host/environment.ts';
 import { trapInterrupt } from '../../host/interrupt.ts';
 import { InterruptedError, UserError } from '../../model/errors.ts';
-import { isIdentified, isSameBuild } from '../../model/recorded/build.ts';
+import { isIdentified } from '../../model/recorded/build.ts';
 import { exitCodeFor } from '../../model/results/exit-code.ts';
 import { addSecretArguments } from '../../util/mask.ts';
 import type { GateFlags } from '../multi-run/plan-gate.ts';
@@ -24,6 +25,7 @@ import {
   type OldRevision,
 } from './baseline/build-revision.ts';
 import { checkNoRevision } from './baseline/check-no-revision.ts';
+import { checkNotStale } from './baseline/check-not-stale.ts';
 import { type LocatedSide, locateSide } from './baseline/locate-side.ts';
 import type { Scenario, Suite, SuiteResult } from './suite.ts';
 
@@ -65,13 +67,7 @@ export async function withBuilds<T>(
   const throwIfInterrupted = (): void => {
     if (interrupt.wasInterrupted()) throw new InterruptedError();
   };
-  const context = {
-    signal: interrupt.signal,
-    cleanup,
-    log,
-    overwritten: new Set<string>(),
-    variables: repository?.location,
-  };
+  const context = { signal: interrupt.signal, cleanup, log, variables: repository?.location };
   const pinned = (next: () => Promise<T>): Promise<T> => withPinnedImages(imagesOf(suite.scenarios), next);
   try {
     if (against === undefined || repository === undefined || commit === undefined) {
@@ -90,7 +86,6 @@ export async function withBuilds<T>(
     });
   } finally {
     for (const name of await cleanup.run()) log(`warning: could not remove ${name}`);
-    for (const file of context.overwritten) log(`warning: ${file} is still that of ${against}; build it again`);
     interrupt.end();
   }
 }
@@ -101,14 +96,13 @@ interface Context extends BuildContext {
 }
 
 async function buildWorkingTree({ path, build }: Suite, context: Context): Promise<void> {
-  const { signal, log, overwritten, cleanup, variables } = context;
+  const { signal, log, cleanup, variables } = context;
   if (build === undefined) return;
   log(`building: ${build.trim()}`);
   // What the build starts in the background, such as a compiler's daemon, stays as after the same command in a shell.
   const scratch = cleanup.scratch({ mayRunOn: () => !signal.aborted });
   if (!(await runBuild(build, { cwd: dirname(path), variables, scratch, signal, output: 'stderr' })))
     throw new UserError(`${path}: the build failed`, build, 'see its output above', exitCodeFor({ invalid: true }));
-  overwritten.clear();
 }
 
 const asUserError = (error: unknown) => (error instanceof UserError ? error : Promise.reject(error));
@@ -125,9 +119,12 @@ async function buildBoth(
     throw new UserError('an attached cluster cannot run another revision', attach, 'leave --against out');
   const old = await buildRevision(suite, revision, context).catch(asUserError);
   if (context.signal.aborted) throw new InterruptedError();
-  if (suite.build === undefined || !(options.build || context.overwritten.size > 0)) return old;
-  await buildWorkingTree(suite, context);
-  return old instanceof UserError ? old : old.afterNextBuild().then(() => old, asUserError);
+  if (options.build) await buildWorkingTree(suite, context);
+  if (old instanceof UserError) return old;
+  return old
+    .checkApart()
+    .then(() => checkNotStale(suite, old, revision, context))
+    .then(() => old, asUserError);
 }
 
 async function compareBuilds(
@@ -145,12 +142,7 @@ async function compareBuilds(
       throw error;
     });
     if (!isIdentified(build)) options.log(`warning: ${name}: hearsay cannot verify that the two builds differ`);
-    if (!(old instanceof UserError) && isSameBuild(old.sides.get(name)?.build, build)) same.push(name);
-  }
-  if (!(old instanceof UserError) && old.untouched !== undefined && same.length > 0) {
-    const what = 'both sides gave the same build, and a changed file could not be touched to rule out a shared cache';
-    const hint = "clean the build directory, and run the test as the file's owner and outside git's hooks";
-    return compareBuilds(suite, new UserError(what, old.untouched, hint), label, options);
+    if (!(old instanceof UserError) && isSameCode(old.sides.get(name)?.build, build)) same.push(name);
   }
   if (old instanceof UserError) {
     const notCompared = `not compared with ${options.against}: ${old.what.split('\n')[0]}`;

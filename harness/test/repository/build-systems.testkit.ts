@@ -14,13 +14,23 @@ export interface BuildSystem {
     readonly environment?: Record<string, string>;
     /** Runs once, before the first commit. */
     readonly setUp?: string;
+    /** What the user runs after the second commit. */
+    readonly update?: string;
   };
 }
 
-const moduleOf = (copies: number): string => `export default ${copies};`;
+export const JVM = '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC';
+export const moduleOf = (copies: number): string => `export default ${copies};`;
 const TSC = fileURLToPath(new URL('../../../node_modules/typescript/bin/tsc', import.meta.url));
 const makefile = (directory: string): string =>
   `${directory}/copies: copies.txt\n\tmkdir -p ${directory} && cat copies.txt > $@\n`;
+
+const rustMain = (copies: number) => ({ 'src/main.rs': `fn main() { println!("${moduleOf(copies)}"); }` });
+const CARGO = {
+  files: { 'Cargo.toml': '[package]\nname = "service"\nversion = "0.1.0"\nedition = "2021"\n' },
+  build: 'cargo run -q --offline',
+  setUp: 'cargo generate-lockfile -q --offline',
+};
 
 /** Debian's pip and setuptools, so that nothing is downloaded. */
 export const VENV = '/usr/bin/python3 -m venv --without-pip --system-site-packages';
@@ -36,22 +46,41 @@ export const BUILD_SYSTEMS: Readonly<Record<string, BuildSystem>> = {
       build: `make -s && cat ${directory}/copies`,
     }),
   },
-  cargo: {
-    source: (copies) => ({ 'src/main.rs': `fn main() { println!("${moduleOf(copies)}"); }` }),
+  'edited generated files': {
+    source: (copies) => ({ 'copies.txt': moduleOf(copies) }),
     project: (directory = 'target') => ({
-      files: { 'Cargo.toml': '[package]\nname = "service"\nversion = "0.1.0"\nedition = "2021"\n' },
-      build: 'cargo run -q --offline',
-      environment: { CARGO_TARGET_DIR: directory },
-      setUp: 'cargo generate-lockfile -q --offline',
+      files: {
+        template: 'change me',
+        Makefile: `all: .env ${directory}/.env\n.env ${directory}/.env: template\n\tmkdir -p $(@D) && cp template $@\n`,
+      },
+      update: `echo mine | tee .env > ${directory}/.env`,
+      build: 'make -s && cat copies.txt',
     }),
+  },
+  'an ignored link': {
+    source: (copies) => ({ 'copies.txt': moduleOf(copies) }),
+    project: (directory = 'build') => ({
+      files: { Makefile: makefile('target') },
+      setUp: `mkdir ${directory} && ln -s ${directory} target`,
+      build: 'make -s && cat target/copies',
+    }),
+  },
+  'cargo with target-dir': {
+    source: rustMain,
+    project: (directory = 'target') => ({
+      ...CARGO,
+      files: { ...CARGO.files, '.cargo/config.toml': `[build]\ntarget-dir = "${directory}"\n` },
+    }),
+  },
+  cargo: {
+    source: rustMain,
+    project: (directory = 'target') => ({ ...CARGO, environment: { CARGO_TARGET_DIR: directory } }),
   },
   Go: {
     source: (copies) => ({ 'main.go': `package main\nfunc main() { println("${moduleOf(copies)}") }\n` }),
     project: (shared) => ({
       files: { 'go.mod': 'module service\ngo 1.21\n' },
-      // A cache of the checkout's own starts with the runtime, which takes long to compile.
-      setUp: 'GOCACHE=$ROOT/runtime go build runtime',
-      build: `dir=${shared ?? '$PWD/target'}; [ -d $dir ] || cp -r $ROOT/runtime $dir; GOCACHE=$dir GOBIN=$dir go install && $dir/service 2>&1`,
+      build: `dir=${shared ?? '$PWD/target'}; GOBIN=$dir go install && $dir/service 2>&1`,
     }),
   },
   Maven: {
@@ -65,7 +94,6 @@ export const BUILD_SYSTEMS: Readonly<Record<string, BuildSystem>> = {
 <build><directory>${directory}</directory></build></project>`,
       },
       build: `mvn -B -q compile >&2 && java -cp ${directory}/classes Main`,
-      environment: { MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' },
     }),
   },
   'incremental tsc': {

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { EXIT } from '../../model/verdict.ts';
@@ -31,8 +31,8 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
   test('if the watchdogs are killed too, the next command ends the build and removes the checkout', async () => {
     const world = enterWorld();
     writeFileSync(join(world.control, 'old-hangs'), '');
-    const { child, ended } = startHearsay(world, world.environment, AGAINST);
-    await vi.waitUntil(() => existsSync(join(world.control, 'old-began')), { timeout: 60_000 });
+    const { child, output, ended } = startHearsay(world, world.environment, AGAINST);
+    await vi.waitUntil(() => output.stderr.includes('old-began'), { timeout: 60_000 });
     const watchdogs = processesOf(world).filter((line) => line.includes('hearsay-watchdog'));
     for (const line of watchdogs) process.kill(Number.parseInt(line, 10), 'SIGKILL');
     child.kill('SIGKILL');
@@ -46,8 +46,8 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
   test('a command leaves the checkout of another that still runs', { tags: ['slow'] }, async () => {
     const world = enterWorld();
     writeFileSync(join(world.control, 'old-hangs'), '');
-    startHearsay(world, world.environment, AGAINST);
-    await vi.waitUntil(() => existsSync(join(world.control, 'old-began')), { timeout: 60_000 });
+    const { output } = startHearsay(world, world.environment, AGAINST);
+    await vi.waitUntil(() => output.stderr.includes('old-began'), { timeout: 60_000 });
     const before = scratchesIn(world);
     expect(await startHearsay(world, world.environment, ['--runs', '1']).ended).toBe(EXIT.ok);
     expect([scratchesIn(world), processesOf(world).join()]).toEqual([before, expect.stringContaining('sleep 600')]);

@@ -55,11 +55,11 @@ export function killAll(world: World): void {
   }
 }
 
-function hasReached(moment: (typeof MOMENTS)[number], world: World): boolean {
-  const { control, work } = world;
+function hasReached(moment: (typeof MOMENTS)[number], world: World, stderr: string): boolean {
+  const { work } = world;
   if (moment === 'checkout') return scratchesIn(world).length > 0;
   if (moment === 'runs') return existsSync(join(work, 'runs')) && readdirSync(join(work, 'runs')).length > 0;
-  return moment === 'start' || existsSync(join(control, `${moment.slice(0, 3)}-began`));
+  return moment === 'start' || stderr.includes(`${moment.slice(0, 3)}-began`);
 }
 
 /**
@@ -81,7 +81,7 @@ export async function runWithoutTrace(
     if (ending.type === 'closed pipe') for (const stream of [child.stdout, child.stderr]) stream.destroy();
     if (ending.type === 'signal') {
       const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
-      await vi.waitUntil(() => hasReached(ending.after, world) || !isRunning(), DEADLINE);
+      await vi.waitUntil(() => hasReached(ending.after, world, output.stderr) || !isRunning(), DEADLINE);
       await sleep(ending.delayMs);
       if (isRunning()) process.kill((ending.isToGroup ? -1 : 1) * Number(child.pid), ending.signal);
     }

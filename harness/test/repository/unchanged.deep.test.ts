@@ -2,8 +2,6 @@
  * `test --against` leaves a repository as it was, whoever calls it and however it ends.
  * `HEARSAY_SEEDS` sets the number of draws, and runs a gate from every hook.
  */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { git } from '../../app/subjects/project.testkit.ts';
@@ -55,8 +53,8 @@ function enterWorld(layout: Layout): World {
 }
 
 /** Each side's build saw its own commit, and had the submodule. */
-function expectStamps({ control, base, work }: World): void {
-  const stamps = ['old', 'new'].map((side) => readFileSync(join(control, `${side}-stamp`), 'utf8').trim());
+function expectStamps({ base, work }: World, stderr: string): void {
+  const stamps = stderr.match(/(?<=^(old|new)-stamp ).*/gm);
   expect(stamps).toEqual([`${base} library`, `${git(work, 'rev-parse', 'HEAD')} library`]);
 }
 
@@ -79,7 +77,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
       expect(allowedStatuses(draw.ending), stderr).toContain(status);
       if (draw.ending.type !== 'success') return;
       expect(stdout).toContain('against base');
-      expectStamps(world);
+      expectStamps(world, stderr);
     });
   });
 
@@ -99,7 +97,7 @@ describe.runIf(process.platform === 'linux')('test --against', () => {
       expect(status, stderr).toBe(EXIT.slo);
       const worse = expect.objectContaining({ name: expect.stringContaining('detection_ms'), status: 'worse' });
       expect(JSON.parse(stdout).scenarios[0].changes).toContainEqual(worse);
-      expectStamps(world);
+      expectStamps(world, stderr);
     });
   });
 });

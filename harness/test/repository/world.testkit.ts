@@ -25,9 +25,9 @@ const buildOf = (side: 'old' | 'new'): string => `set -e
 mkdir -p built
 echo "$(git rev-parse HEAD) $(cat library/file)" > built/stamp
 git ${side === 'old' ? '' : '--no-optional-locks'} status --porcelain > /dev/null
-cp built/stamp "$CONTROL/${side}-stamp"
+echo "${side}-stamp $(cat built/stamp)"
 if [ -e "$CONTROL/${side}-fails" ]; then exit 1; fi
-if [ -e "$CONTROL/${side}-hangs" ]; then setsid sleep 600 & touch "$CONTROL/${side}-began"; sleep 600; fi
+if [ -e "$CONTROL/${side}-hangs" ]; then setsid sleep 600 & echo ${side}-began; sleep 600; fi
 `;
 
 export interface World {

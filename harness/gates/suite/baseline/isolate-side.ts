@@ -1,52 +1,52 @@
 /** Makes sure that the old side runs nothing of the working tree, and nothing that the next build can overwrite. */
 
 import { existsSync } from 'node:fs';
-import { relative, resolve } from 'node:path';
+import { basename, delimiter, dirname, join, relative, resolve } from 'node:path';
 import { isProgramSource } from '../../../app/declaration-points.ts';
 import { shellQuote } from '../../../app/execution/self-command.ts';
-import { copyPart, filesWrittenSince, installedFiles } from '../../../app/revisions/keep-build.ts';
+import { copyPart, filesWrittenSince } from '../../../app/revisions/keep-build.ts';
 import { oldMemberVariables } from '../../../app/revisions/old-environment.ts';
-import type { OldPython } from '../../../app/revisions/python.ts';
-import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
-import { digestOfFiles } from '../../../app/subjects/identity/digest.ts';
+import { realPathOf } from '../../../app/revisions/paths.ts';
+import { inOldTree, isInside } from '../../../app/revisions/trees.ts';
 import { UserError } from '../../../model/errors.ts';
 import { isIdentified } from '../../../model/recorded/build.ts';
 import type { Scenario } from '../suite.ts';
 import { type LocatedSide, locateSide } from './locate-side.ts';
+import { checkExecutable, type OldCheckout } from './run-old-build.ts';
 
-export interface BuiltCheckout {
-  readonly trees: Trees;
-  readonly scratch: string;
-  /** Undefined if the repository has no Python code. */
-  readonly python: OldPython | undefined;
+export interface BuiltCheckout extends OldCheckout {
   /** The file time at which its build began. */
   readonly startMs: number;
-  /** Collects the files that the build has written outside the checkout. */
-  readonly overwritten: Set<string>;
+  /** The files outside the checkout whose shadows the build has written. */
+  readonly written: readonly string[];
 }
 
 /** Rejects with a UserError. */
-export async function isolateSide(
-  options: Scenario['options'],
-  { trees, scratch, python, startMs, overwritten }: BuiltCheckout,
-): Promise<LocatedSide> {
+export async function isolateSide(given: Scenario['options'], checkout: BuiltCheckout): Promise<LocatedSide> {
+  const {
+    sources: { trees },
+    scratch,
+    python,
+    startMs,
+  } = checkout;
+  const installedBinary = given.binary && installedProgram(given.binary, checkout);
+  const options = installedBinary ? { ...given, binary: installedBinary } : given;
   const side = await locateSide(options);
   const {
     build,
     subject: { only },
   } = side;
-  const built = { build, checkout: trees.old, written: filesWrittenSince(startMs, build) };
-  for (const file of installedFiles(built)) overwritten.add(file);
+  const leaked = filesWrittenSince(startMs, build).filter((file) => !isInside(file, scratch.path));
   const program = only !== undefined && 'program' in only ? String(only.program) : undefined;
   // A relative program is looked up in the current directory, where it may not be built yet.
   const isRelative = /^[^/]+\//.test(program ?? '') && build.parts.some(({ kind }) => kind === 'binary');
   let binary = isRelative ? inOldTree(resolve(program ?? ''), trees) : undefined;
   for (const { kind, path, files = [] } of build.parts) {
     if (path === undefined || kind === 'hearsay') continue;
-    const installed = files.find((file) => overwritten.has(file));
+    const installed = files.find((file) => leaked.includes(file));
     const counterpart = inOldTree(path, trees);
-    if (kind === 'binary' && program !== undefined && (installed !== undefined || !isInside(path, trees.old))) {
-      if (installed !== undefined) binary = copyPart(path, files, scratch);
+    if (kind === 'binary' && program !== undefined && (installed !== undefined || !isInside(path, scratch.path))) {
+      if (installed !== undefined) binary = copyPart(path, files, scratch.path);
       // An interpreter on the PATH may lie in the working tree, as that of a virtual environment does.
       else if (counterpart !== path && (program.includes('/') || existsSync(counterpart))) binary = counterpart;
     } else if (installed !== undefined) {
@@ -55,6 +55,10 @@ export async function isolateSide(
       const hint = "name it by a relative path, in an adapter with new URL('./FILE', import.meta.url)";
       throw new UserError('it would run a file of the working tree', relative('', path) || '.', hint);
     }
+  }
+  if (program !== undefined && build.parts.some(({ kind }) => kind === 'binary')) {
+    binary = installedProgram(program, checkout) ?? binary;
+    if (isInside(binary ?? program, scratch.path)) checkExecutable(scratch);
   }
   const paths = options.image !== undefined || options.cluster === 'sim' ? undefined : oldMemberVariables(trees);
   const variables = paths && python && (await python.isNeededBy(build, startMs)) ? python.addTo(paths) : paths;
@@ -70,9 +74,15 @@ export async function isolateSide(
   return isShell && steps.length > 0 ? locateSide({ ...options, program: [...steps, command].join(' && ') }) : side;
 }
 
-/** Resolves to a part of the old side that has changed since the side was located. */
-export async function changedPart({ build }: LocatedSide): Promise<string | undefined> {
-  for (const { path, files, digest } of build.parts)
-    if (files !== undefined && (await digestOfFiles(files).catch(() => undefined)) !== digest) return path;
+/** Returns a program that the build has written outside the checkout, where it may not exist yet. */
+function installedProgram(program: string, { isolated, written }: BuiltCheckout): string | undefined {
+  const directories = program.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter);
+  for (const path of directories.map((directory) => resolve(directory, program))) {
+    const own = [join(realPathOf(dirname(path)), basename(path)), realPathOf(path)].find((each) =>
+      written.includes(each),
+    );
+    if (own !== undefined) return isolated.overlay.shadowOf(own);
+    if (existsSync(path)) break;
+  }
   return undefined;
 }

@@ -8,6 +8,7 @@ import type { Scenario } from '../suite.ts';
 
 export interface LocatedSide extends GateSide {
   readonly build: LocatedBuild;
+  locateAgain(): Promise<LocatedBuild>;
 }
 
 /** Loads a scenario's subject, and finds the files and images that it runs. Rejects with a UserError. */
@@ -20,5 +21,6 @@ export async function locateSide(options: Scenario['options'], variables?: Envir
     { ...request.planning, ...(options.plan === undefined && { seed: '1' }) },
     request.runs,
   );
-  return { subject, request, build: await locateBuild(subject, first) };
+  const locateAgain = (): Promise<LocatedBuild> => locateBuild(subject, first);
+  return { subject, request, build: await locateAgain(), locateAgain };
 }

@@ -1,10 +1,22 @@
 /** The pull request that adds hearsay is compared with a revision that has no adapter yet. */
 import { cpSync, existsSync, realpathSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { listFiles, type Repository } from '../../../app/revisions/git.ts';
+import { lineageOf } from '../../../app/revisions/paths.ts';
+import type { Sources } from '../../../app/revisions/sources.ts';
 import { inOldTree, isInside, type Trees } from '../../../app/revisions/trees.ts';
 import { dependenciesOf } from '../../../app/subjects/identity/dependencies.ts';
 import type { Suite } from '../suite.ts';
+
+/** Many projects ignore go.work. Without it, Go would take a published version of a module in the same repository. */
+export function copyGoWork(dir: string, { trees: { working, old }, names }: Sources): void {
+  for (const parent of lineageOf(dir).filter((each) => isInside(each, old) && !existsSync(join(each, 'go.work'))))
+    for (const to of ['go.work', 'go.work.sum'].map((name) => join(parent, name))) {
+      const name = relative(old, to);
+      if (!names.includes(name) && existsSync(join(working, name)))
+        cpSync(join(working, name), to, { dereference: true });
+    }
+}
 
 /**
  * Copies the modules and files that the scenarios name and the checkout lacks, and resolves to their names. A module

@@ -1,0 +1,151 @@
+/** Prepares another revision's build so that it neither writes the user's files nor reads the working tree's code. */
+import { cpSync, existsSync, symlinkSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
+import { dirname, isAbsolute, join } from 'node:path';
+import { findProgram } from '../../../clusters/requirements.ts';
+import { removeFile } from '../../../host/directories.ts';
+import type { Environment } from '../../../host/environment.ts';
+import type { Scratch } from '../../../host/scratch.ts';
+import { UserError } from '../../../model/errors.ts';
+import { editInCheckout } from '../checkout.ts';
+import { oldBuildVariables } from '../old-environment.ts';
+import { realPathOf, statsOf, targetOf } from '../paths.ts';
+import type { Sources } from '../sources.ts';
+import { inOldTree, isInside, type Trees } from '../trees.ts';
+import { type BuildLine, buildLines } from './build-lines.ts';
+import { openDownloadCaches } from './download-caches.ts';
+import { MavenRepository } from './maven-repository.ts';
+import { isRun, type NamedPath, namedPaths, withPaths } from './named-paths.ts';
+import { Overlay } from './overlay.ts';
+import { sharedOutputs } from './shared-outputs.ts';
+
+export interface IsolatedBuild {
+  readonly command: string;
+  readonly variables: Environment;
+  readonly overlay: Overlay;
+  readonly maven: MavenRepository;
+  /** The paths outside the checkout that the build names. */
+  readonly outputs: readonly string[];
+}
+
+/** `dir` is where the command runs. Rejects with a UserError, before anything has run, if it cannot be isolated. */
+export async function isolateBuild(
+  command: string,
+  dir: string,
+  sources: Sources,
+  scratch: Scratch,
+): Promise<IsolatedBuild> {
+  const { trees } = sources;
+  const environment = { ...process.env, ...oldBuildVariables(trees) };
+  const lines = buildLines(command, dir, sources);
+  const given = namedPaths(lines, environment);
+  const maven = new MavenRepository(sources, given, scratch.path);
+  const named = given.map((each) => ({ ...each, path: ownPath(each, trees, maven) }));
+  const moved = named.filter(({ path }, index) => path !== given[index]?.path);
+  const movedIn = (file?: string): NamedPath[] => moved.filter(({ line }) => line.file === file);
+  for (const file of new Set(moved.flatMap(({ line }) => line.file ?? [])))
+    await editInCheckout(join(trees.old, file), (text) => withPaths(text, movedIn(file)));
+  redirectLinks(sources);
+
+  const caches = openDownloadCaches(sources.names, trees);
+  const shared = sharedOutputs(lines, named, sources).filter(
+    ({ name }) => !caches.some((cache) => isInside(name, cache)),
+  );
+  const outputs = shared.flatMap(({ name, path }) => (name === path ? path : []));
+  const overlay = new Overlay(scratch);
+  const runsAnything = command !== '' || sources.names.some((name) => name.endsWith('package.json'));
+  if (runsAnything && mayUseOverlay(lines)) await openOverlay(overlay, outputs, caches, sources);
+  const exposed = shared.find(({ path }) => path === undefined || !overlay.covers(path));
+  if (exposed !== undefined)
+    throw new UserError(
+      `its build cannot be kept from ${exposed.name}, which yours uses too`,
+      undefined,
+      `change ${exposed.source} to use a directory in the repository, and add --allow-regression until both revisions do`,
+    );
+  return {
+    command: withPaths(command, movedIn(undefined)),
+    variables: toolVariables({ ...environment, ...maven.variables }, maven, overlay, scratch.path),
+    overlay,
+    maven,
+    outputs,
+  };
+}
+
+/** A tool that only the working tree has stays where it is, and so does what a variable names there. */
+function ownPath(named: NamedPath, trees: Trees, maven: MavenRepository): string {
+  const { line, word, path } = named;
+  if (isAbsolute(line.file ?? '')) return path;
+  const own = inOldTree(maven.redirect(path), trees);
+  const isLiteral = word.startsWith('/') || (/^(~|\$\W?HOME\b)/.test(word) && !isInside(homedir(), trees.working));
+  return !isInside(own, trees.old) || existsSync(own) || (isLiteral && !isRun(named)) ? own : path;
+}
+
+function redirectLinks({ trees, names }: Sources): void {
+  for (const link of names.map((name) => join(trees.old, name))) {
+    if (!statsOf(link)?.isSymbolicLink() || realPathOf(dirname(link)) !== dirname(link)) continue;
+    const target = realPathOf(targetOf(link));
+    if (inOldTree(target, trees) === target) continue;
+    removeFile(link);
+    symlinkSync(inOldTree(target, trees), link);
+  }
+}
+
+/** Snaps and Podman make mounts of their own, and sudo does not work in a user namespace. */
+function mayUseOverlay(lines: readonly BuildLine[]): boolean {
+  const words = new Set(lines.flatMap(({ text }) => text.match(/[\w-]+/g) ?? []));
+  const isSnap = (word: string): boolean =>
+    existsSync(`/snap/bin/${word}`) && findProgram(process.env, word) === `/snap/bin/${word}`;
+  const unfit = ['podman', 'buildah', ...(process.getuid?.() === 0 ? [] : ['sudo'])];
+  return process.env.HEARSAY_OVERLAY !== '0' && ![...words].some((word) => unfit.includes(word) || isSnap(word));
+}
+
+async function openOverlay(
+  overlay: Overlay,
+  outputs: readonly string[],
+  caches: readonly string[],
+  { trees, changed }: Sources,
+): Promise<void> {
+  const values = Object.values(process.env).flatMap(
+    (value = '') => /^(?:unix:\/\/)?(\/[^:\n]*)$/.exec(value)?.[1] ?? [],
+  );
+  const places = [homedir(), tmpdir(), '/tmp', '/var/tmp', '/usr/local', trees.working, ...outputs, ...values].map(
+    realPathOf,
+  );
+  const sockets = [...places, realPathOf(join(homedir(), '.docker/desktop/docker.sock'))].filter((path) =>
+    statsOf(path)?.isSocket(),
+  );
+  await overlay.open(places, [...sockets, ...caches]);
+  // A setting outside the repository may lead into the working tree, where the build then reads its own revision.
+  for (const name of changed) {
+    const [old, working] = [join(trees.old, name), join(trees.working, name)];
+    if (!overlay.covers(working) || !statsOf(old)?.isFile()) continue;
+    overlay.createParents(dirname(working));
+    cpSync(old, overlay.shadowOf(working));
+  }
+}
+
+/** A daemon of the user's would write outside the overlay, and members need their environment after it has ended. */
+function toolVariables(
+  environment: Environment,
+  maven: MavenRepository,
+  overlay: Overlay,
+  scratch: string,
+): Environment {
+  const directories = [
+    'CARGO_TARGET_DIR',
+    'CARGO_BUILD_TARGET_DIR',
+    'CARGO_BUILD_BUILD_DIR',
+    'UV_PROJECT_ENVIRONMENT',
+  ].flatMap((name) => {
+    const path = environment[name]?.startsWith('/') ? realPathOf(environment[name]) : scratch;
+    return isInside(path, scratch) || overlay.covers(path) ? [] : [[name, overlay.shadowOf(path)]];
+  });
+  return {
+    ...Object.fromEntries(directories),
+    ...maven.variables,
+    ...(environment.RUSTC_WRAPPER?.endsWith('sccache') && { RUSTC_WRAPPER: '' }),
+    GRADLE_OPTS: `${environment.GRADLE_OPTS ?? ''} -Dorg.gradle.daemon=false`,
+    POETRY_VIRTUALENVS_IN_PROJECT: 'true',
+    PIPENV_VENV_IN_PROJECT: '1',
+  };
+}
