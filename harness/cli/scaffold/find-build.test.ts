@@ -1,6 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { adapterOf, enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
+import { adapterOf, commit, enterProject, writeFiles } from '../../app/subjects/project.testkit.ts';
 import type { Options } from '../../gates/suite/proposal/standard-scenarios.ts';
+import { POMS } from '../../test/repository/modules.testkit.ts';
+import { buildOf } from './find-build.ts';
 import { ADAPTER, chooseInitSubject } from './init-subject.ts';
 
 type Files = Record<string, string>;
@@ -65,6 +67,19 @@ test.each<[string, Files, string | undefined, RegExp, string]>([
   const { default: adapter } = await import(`${root}/${ADAPTER}`);
   const words = [second.options.binary ?? adapter.program, ...adapter.command({ others: [] }).args];
   expect(words.join(' ').replaceAll(root, '.')).toBe(command);
+});
+
+test("a module's build includes the modules of its repository that it needs", async () => {
+  const member = (name: string, dependencies = {}): Files => ({
+    [`${name}/package.json`]: JSON.stringify({ name, dependencies, scripts: { build: 'tsc' } }),
+  });
+  const members = { ...member('server', { lib: '*', wire: '*' }), ...member('lib', { wire: '*' }), ...member('wire') };
+  commit(enterProject({ ...POMS, ...members, ...member('other') }));
+  process.chdir('server');
+  expect(await buildOf('target/a.jar')).toContain('-f ../pom.xml -pl server -am package');
+  expect(await buildOf('dist/a.js')).toBe(
+    '(cd ../wire && npm run build) && (cd ../lib && npm run build) && npm run build',
+  );
 });
 
 test('an existing adapter says which build is needed, and a built-in system needs none', async () => {

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { readText } from '../../app/execution/files.ts';
 import { shellQuote } from '../../app/execution/self-command.ts';
+import { reactorFlags, siblingBuilds } from './find-build-siblings.ts';
 import { packageManager } from './package-manager.ts';
 import { directoryWith, explicitPath, manifestIn } from './project.ts';
 
@@ -26,7 +27,7 @@ export function jvmBuild(): string | undefined {
     const directory = directoryWith(`${program}w`);
     return directory === undefined ? program : explicitPath('.', join(directory, `${program}w`));
   };
-  if (existsSync('pom.xml')) return `${wrapped('mvn')} --batch-mode --quiet -DskipTests package`;
+  if (existsSync('pom.xml')) return `${wrapped('mvn')} --batch-mode --quiet -DskipTests ${reactorFlags()}package`;
   const gradle = first('build.gradle', 'build.gradle.kts', 'settings.gradle', 'settings.gradle.kts');
   if (gradle === undefined) return existsSync('build.sbt') ? 'sbt assembly' : undefined;
   return `${wrapped('gradle')} ${/[\w.]+\.shadow\b/.test(textOf(gradle)) ? 'shadowJar' : 'assemble'}`;
@@ -62,7 +63,8 @@ export function otherEntry(): string | undefined {
 export async function buildOf(file: string): Promise<string | undefined> {
   const path = relative('.', file);
   if (path.startsWith('..') || !(/[./]/.test(file) || existsSync(file))) return undefined;
-  if (/\.[cm]?[jt]s$/.test(path)) return nodeBuild(path);
+  if (/\.[cm]?[jt]s$/.test(path))
+    return [...(await siblingBuilds()), (await nodeBuild(path)) ?? []].flat().join(' && ') || undefined;
   if (/\.py$|^\.venv\//.test(path)) return pythonBuild();
   if (/\.jar$|^target\/classes/.test(path) && jvmBuild() !== undefined) return jvmBuild();
   if (/(^|\/)build\/install\//.test(path)) return jvmBuild()?.replace(/(assemble|shadowJar)$/, 'installDist');
