@@ -209,7 +209,9 @@ jobs:
           # Only the last attempt of each scenario counts.
           shopt -s nullglob
           for last in "$RUNNER_TEMP"/scenarios/scenario.*.*.*; do
-            for ((n = 1; n < \${last##*.}; n++)); do rm -rf "\${last%.*}.$n"; done
+            for ((n = 1; n < \${last##*.}; n++)); do
+              [ ! -e "\${last%.*}.$n" ] || mv "\${last%.*}.$n" "$RUNNER_TEMP"
+            done
           done
           code=0
           ${hearsay} --combine "$RUNNER_TEMP/scenarios" ${flags} || code=$?

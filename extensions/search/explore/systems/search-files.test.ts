@@ -52,7 +52,7 @@ it('rejects the directory of a different search, and a corrupt one', () => {
 it('writes a directory per kind of failure and removes stale ones', () => {
   const out = join(root, 'finds');
   const { path } = openSearchDirectory(out, 'a', subject);
-  const plan = { operations: [] } as unknown as Plan;
+  const plan = { channels: [], operations: [] } as unknown as Plan;
   const finding = (property: string) => ({ property, plan }) as SearchFinding;
   writeFindings(path, [finding('detection'), finding('lost-writes')], ({ property }) => property);
   expect(readdirSync(out).sort()).toEqual(['1-detection', '2-lost-writes']);
@@ -65,7 +65,7 @@ it("preserves the user's edits to a failure report, and the user's files", () =>
   const out = join(root, 'edited');
   const { path } = openSearchDirectory(out, 'a', subject);
   const finding = (seed: string) =>
-    ({ property: 'detection', plan: { seed, operations: [] } as unknown as Plan }) as SearchFinding;
+    ({ property: 'detection', plan: { seed, channels: [], operations: [] } as unknown as Plan }) as SearchFinding;
   writeFindings(path, [finding('a')], () => 'ours');
   const text = join(out, '1-detection', 'failure.md');
   writeFileSync(text, 'theirs');
